@@ -14,13 +14,13 @@ constexpr duration form_interval = duration::milliseconds(100);
 constexpr duration founder_interval = duration::milliseconds(250);
 constexpr duration forget_interval = duration::seconds(60);
 
-// As many as `next_voter_change` wants.
+// The same numbers as in `next_voter_change`.
 std::size_t first_voters(std::size_t founders) noexcept {
   return founders < 3 ? 1 : founders < 5 ? 3 : 5;
 }
 
-// Which of two clusters has the newer incarnation of a common founder: -1 for the second, 1 for the
-// first, 0 if they have none.
+// Finds the cluster that has the newer incarnation of a common founder: 1 for the first, -1 for the
+// second, 0 if there is no such founder.
 int compare_founders(const std::vector<node_incarnation>& first,
                      const std::vector<node_incarnation>& second) {
   for (const node_incarnation& one : first) {
@@ -32,9 +32,9 @@ int compare_founders(const std::vector<node_incarnation>& first,
   return 0;
 }
 
-// Which of two clusters gives way: 1 for the first, -1 for the second, 0 if they have nothing in
-// common. The one with fewer take-overs does, and otherwise the one with the newer incarnation of a
-// common founder.
+// Chooses the cluster that gives way to the other: 1 for the first, -1 for the second, 0 if they
+// have nothing in common. The cluster with fewer take-overs gives way, and otherwise the cluster
+// with the newer incarnation of a common founder.
 int compare_clusters(const introduction& first, const introduction& second) {
   if (first.take_overs != second.take_overs) {
     return first.take_overs < second.take_overs ? 1 : -1;
@@ -103,7 +103,8 @@ introduction membership::introduce() const {
           .take_overs = state_->get().take_overs};
 }
 
-// So a founder that restarts finds its cluster before it can form another one.
+// Contacts founders that are not members. So a founder that restarts finds its cluster before it
+// can form another one.
 void membership::contact_founders() {
   if (now_ < contact_founders_at_) {
     return;
@@ -165,6 +166,9 @@ void membership::consider_giving_up() {
 }
 
 void membership::receive(const node_incarnation& from, const formation_message& received) {
+  if (identity(received.node) != from) {
+    return;  // a peer cannot pretend to be another founder
+  }
   if (!is_running()) {
     if (formation_->receive(now_, received)) {
       send(from.address, formation_->own(), from.incarnation);
@@ -213,7 +217,8 @@ void membership::receive(const node_incarnation& from, const heartbeat& received
     receive(from, join_request{from});
     return;
   }
-  if (watch_) {
+  const member* const sender = find(from);
+  if (watch_ && sender != nullptr && sender->id == received.sender) {
     watch_->heartbeat_received(now_, received.sender);
   }
   // A member that lags must not take a new member for a removed one.

@@ -127,7 +127,7 @@ void node_membership::look_up_seeds(std::size_t done) {
   looking_up_ = transport_.after(lookup_interval, [this] { look_up_seeds(0); });
 }
 
-// Names what keeps a cluster from forming, and closes unused connections.
+// Logs the reason why no cluster forms, and closes unused connections.
 void node_membership::look_after() {
   const duration now = transport_.now();
   if (looking_ != nullptr && driver_.is_forming()) {
@@ -221,6 +221,7 @@ void node_membership::happened(const cluster_event& event) {
   };
   switch (changed->kind) {
     case member_event_kind::up:
+      node_.node_joined(subject.address);
       return publish("a member is up", member_up{subject});
     case member_event_kind::left:
       return publish("a member leaves the cluster", member_left{subject});
@@ -254,7 +255,8 @@ void node_membership::record_refused(const std::string& reason) {
                         {{"reason", reason}});
 }
 
-// Links between members may break for long. Then the refs of the receptionist must be replaced.
+// A link between members may be broken for a long time. Then the refs of the receptionist must be
+// replaced.
 void node_membership::refs_ended(const std::string& address) {
   const membership* const core = driver_.core();
   const member* const found =

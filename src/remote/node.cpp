@@ -42,6 +42,7 @@ node::node(actor_system& system, net::transport& transport, const node_settings&
       watcher_(system.spawn(
           watcher([this](const any_ref& gone) { actor_ended(detail::actor_handle(gone)); }))),
       dead_ref_(detail::ref_access::get(system.spawn(dead_ref()))),
+      waiting_bytes_{settings.limits.waiting_bytes_of_all, [this] { give_up_slowest(); }},
       numbers_{transport.random(), transport.random()},
       refusals_(transport, system.log()),
       endpoint_(transport, settings.credentials, *this, settings.endpoint) {
@@ -127,7 +128,7 @@ void node::lookup(std::string_view path, std::string_view address,
     for (unsigned at = 0; at < descriptor.count; ++at) {
       request.append_number(descriptor.messages[at].fingerprint);
     }
-    put(std::string(address), request);
+    send_lookup(std::string(address), request);
     pending_lookups_.add(number,
                          pending_lookup{std::string(address), std::string(path), &descriptor,
                                         std::move(pending), std::move(request)});
@@ -165,13 +166,10 @@ std::shared_ptr<outbound_queue> node::channel_to(const std::string& address) {
     return known->second;
   }
   (void)net::parts_of(address);
-  const auto give_up_peer = [this, address] {
-    give_up(address, "more than " + std::to_string(limits_.waiting_bytes) +
-                         " bytes of replies and notifications wait for it");
-  };
+  const auto give_up_peer = [this, address] { give_up(address, too_many_bytes); };
   return queues_
       .emplace(address, std::make_shared<outbound_queue>(endpoint_, address, limits_.waiting_bytes,
-                                                         give_up_peer))
+                                                         waiting_bytes_, give_up_peer))
       .first->second;
 }
 

@@ -48,21 +48,23 @@ class cluster_messages {
   virtual void received(const net::node_identity& from, byte_view message) = 0;
   /// The process at this address has ended, or has not started yet.
   virtual void connection_refused(const std::string& address) = 0;
-  /// All refs to actors of this node have ended, because it was lost or has restarted.
+  /// All refs to actors of the node at this address have ended, because that node was lost or has
+  /// restarted.
   virtual void refs_ended(const std::string& address) = 0;
 
  protected:
   ~cluster_messages() = default;
 };
 
-/// The most that a node stores because of one peer. The connection to a peer that causes more is
-/// closed, and the peer counts as lost.
+/// Limits of the data that a node stores because of its peers. If a peer exceeds one, its
+/// connection is closed, and the peer counts as lost.
 struct peer_limits {
-  std::size_t refs = 1'000'000;  ///< to remote actors, from messages of the peer
+  std::size_t refs = 1'000'000;  ///< to remote actors, from all peers on one host
   /// Texts that describe messages. All peers on one host share this limit.
   std::size_t schema_bytes = 16U << 20;
   std::size_t waiting_bytes = 128U
                               << 20;  ///< replies and notifications that the peer does not take
+  std::size_t waiting_bytes_of_all = 1U << 30;  ///< the same, for all peers together
 };
 
 struct node_settings {
@@ -112,6 +114,8 @@ class node final : public detail::remote_node,
   /// The cluster has removed this incarnation of a node: it is lost now, not after
   /// `unreachable_timeout`.
   void node_removed(const std::string& address, std::uint64_t incarnation);
+  /// The cluster has this member: attempts to connect to it need not wait for others.
+  void node_joined(const std::string& address) { endpoint_.add_chosen(address); }
   /// Closes the connections that `send_best_effort` has opened.
   void end_best_effort(const std::string& address) {
     endpoint_.forget(address, net::lane::control);
@@ -258,21 +262,24 @@ class node final : public detail::remote_node,
 
   void send_goodbyes();
   void send_goodbye(const net::node_identity& peer);
-  // Ends everything that belongs to other incarnations of this node.
+  // Ends everything that belongs to other incarnations of the sender.
   void meet(const net::node_identity& from);
   [[nodiscard]] known_peer& add_peer(const net::node_identity& from);
   // Closes the connection to a peer that causes too much work or memory. The peer counts as lost.
   void give_up(const std::string& address, std::string_view reason);
+  // For the peer with the most waiting bytes.
+  void give_up_slowest();
   void forget_peer(const std::string& address);
-  // Connects to all nodes with refs here, from the address after `last` on. The refs of those that
-  // are gone end.
+  // Connects to the nodes of all remote actors to which this node has refs, from the address after
+  // `last` on. Refs to nodes that are gone then end.
   void contact_homes(const std::string& last = {});
-  // Called for each new peer and each lost one. Removes what belongs to peers that the endpoint has
-  // forgotten, after so many calls that the cost for each is constant.
+  // Called for each new peer and each lost one. Removes the data of peers that the endpoint has
+  // forgotten. This happens only once in many calls, so that the cost of a call is constant on
+  // average.
   void forget_gone_peers();
   // `asks` are the asks in the message. They fail if the message cannot be delivered.
   void dispatch(const net::node_identity& from, byte_view bytes, byte_view asks);
-  // At most once a second, because a peer can send any number of them.
+  // Logs an invalid message, at most once a second, because a peer can send any number of them.
   void log_invalid(std::string_view text, const std::string& address, std::string_view reason);
   void on_tell(const net::node_identity& from, byte_view bytes, byte_view asks);
   void on_reply(const net::node_identity& from, byte_view bytes, byte_view asks);
@@ -291,7 +298,7 @@ class node final : public detail::remote_node,
   void send_drops();
   // Publishes a message to a remote actor as a dead letter.
   void lose_message(const actor_address& to, std::uint64_t fingerprint, dead_letter_reason reason);
-  // Refuses a message with an unknown schema, or with another one than here.
+  // Refuses a message whose schema is unknown, or differs from the schema on this node.
   void refuse_message(const net::node_identity& from, std::uint64_t fingerprint,
                       const wire::protocol_descriptor& descriptor);
 
@@ -329,6 +336,7 @@ class node final : public detail::remote_node,
   void forget_holder(const std::string& address);
   void fail_ask(std::uint64_t number, errc error) noexcept;
   void repeat_lookups(const std::string& address);
+  void send_lookup(const std::string& address, const wire::byte_buffer& request);
   void fail_last_calls(const std::string& address);
   void put(const std::string& address, const wire::byte_buffer& bytes) {
     channel_to(address)->enqueue_unbounded(bytes.view());
@@ -343,6 +351,9 @@ class node final : public detail::remote_node,
   detail::actor_handle dead_ref_;
 
   std::atomic<std::uint64_t> messages_sent_{0};
+  outbound_queue::shared_limit waiting_bytes_;
+  static constexpr std::string_view too_many_bytes =
+      "too many bytes of replies and notifications wait for it";
 
   // Protects all tables. Never held while a message is delivered.
   std::recursive_mutex mutex_;

@@ -69,13 +69,14 @@ known_peer& node::add_peer(const net::node_identity& from) {
   if (const auto known = peers_.find(from.address); known != peers_.end()) {
     return known->second;
   }
-  std::weak_ptr<peer_host>& known_host = hosts_[net::parts_of(from.address).host];
+  std::weak_ptr<peer_host>& known_host = hosts_[endpoint_.source_of(from)];
   std::shared_ptr<peer_host> host = known_host.lock();
   if (host == nullptr) {
     host = std::make_shared<peer_host>();
     known_host = host;
   }
-  return peers_.try_emplace(from.address, from, ++last_peer_, std::move(host)).first->second;
+  return peers_.emplace(from.address, known_peer{from, ++last_peer_, std::move(host)})
+      .first->second;
 }
 
 void node::log_invalid(std::string_view text, const std::string& address, std::string_view reason) {
@@ -178,14 +179,15 @@ void node::on_tell(const net::node_identity& from, byte_view bytes, byte_view as
 
 void node::refuse_message(const net::node_identity& from, std::uint64_t fingerprint,
                           const wire::protocol_descriptor& descriptor) {
-  auto& schemas = peers_.at(from.address).schemas;
-  const auto theirs = schemas.find(fingerprint);
-  if (theirs == schemas.end()) {
+  known_peer& sender = peers_.at(from.address);
+  const auto theirs = sender.host->schemas.find(fingerprint);
+  if (theirs == sender.host->schemas.end()) {
     throw error(errc::corrupt, "a message of an unknown type");
   }
-  if (std::exchange(theirs->second.is_refused, true)) {
+  if (!sender.refused_schemas.insert(fingerprint).second) {
     return;
   }
+  constexpr std::size_t reports_max = 100;  // for each host, because each one is logged
   const wire::message_descriptor* ours = descriptor_in(descriptor, theirs->second.name);
   const std::string_view local = ours == nullptr ? std::string_view() : ours->description;
   wire::byte_buffer bytes;
@@ -196,8 +198,10 @@ void node::refuse_message(const net::node_identity& from, std::uint64_t fingerpr
   write_text(bytes, theirs->second.description);
   write_text(bytes, local);
   put(from.address, bytes);
-  report(system_, schema_mismatch::of(from.address, theirs->second.name, std::string(local),
-                                      theirs->second.description));
+  if (++sender.host->refused_schemas <= reports_max) {
+    report(system_, schema_mismatch::of(from.address, theirs->second.name, std::string(local),
+                                        theirs->second.description));
+  }
 }
 
 void node::on_schema(const net::node_identity& from, wire::byte_reader& reader) {
@@ -208,7 +212,8 @@ void node::on_schema(const net::node_identity& from, wire::byte_reader& reader) 
     throw error(errc::corrupt, "a schema that does not match its fingerprint");
   }
   known_peer& peer = peers_.at(from.address);
-  peer.add_schema(fingerprint, {std::move(name), std::move(description)});
+  peer.refused_schemas.erase(fingerprint);
+  peer.host->add_schema(fingerprint, {std::move(name), std::move(description)});
   if (peer.host->schema_bytes > limits_.schema_bytes) {
     throw limit_exceeded("its host has sent schemas of more than " +
                          std::to_string(limits_.schema_bytes) + " bytes");
@@ -229,7 +234,8 @@ void node::on_schema_refused(const net::node_identity& from, wire::byte_reader& 
 }
 
 // Refs, asks and watches belong to the session that announced them to the peer. If this node has
-// begun a later session since, it has lost the peer, too, and what it has now is valid.
+// begun a later session since, it has lost the peer, too, and its present refs, asks and watches
+// are valid.
 void node::on_peer_lost(const net::node_identity& from, wire::byte_reader& reader) {
   if (!is_for_this_incarnation(reader)) {
     return;
@@ -244,8 +250,8 @@ void node::on_peer_lost(const net::node_identity& from, wire::byte_reader& reade
   system_.event_stream().publish(node_lost{from.address});
 }
 
-// Ends refs and asks to this node. Messages that are on their way are lost when it closes the
-// connection. Lookups wait for the next incarnation.
+// Ends refs and asks to the node that has terminated. Messages on their way are lost when that node
+// closes the connection. Lookups wait for the next incarnation.
 void node::on_goodbye(const net::node_identity& from, wire::byte_reader& reader) {
   if (!is_for_this_incarnation(reader)) {
     return;

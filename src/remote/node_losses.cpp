@@ -1,4 +1,4 @@
-// Messages to actors that were lost: the node that has sent them publishes them as dead letters.
+// Lost messages to remote actors: the node that has sent them publishes them as dead letters.
 #include <algorithm>
 #include <exception>
 #include <mutex>

@@ -1,5 +1,5 @@
 /// @file
-/// What a node does when another node connects, terminates, or can no longer be reached.
+/// Connected, terminated and lost nodes: ends refs and asks, and notifies watchers and subscribers.
 #include <algorithm>
 #include <exception>
 #include <functional>
@@ -29,8 +29,8 @@ void node::system_terminated() {
   transport_.post([this] { send_goodbyes(); });
 }
 
-// A node that is not connected now gets its goodbye if it connects before this one has ended.
-// Otherwise it notices the end by its timeout.
+// A node that is not connected now gets its goodbye if it connects before this node has ended.
+// Otherwise it detects the end by its timeout.
 void node::send_goodbyes() {
   has_terminated_ = true;
   for (const net::node_identity& peer : endpoint_.connected_peers(net::lane::user)) {
@@ -61,8 +61,8 @@ void node::best_effort_message(const net::node_identity& from, byte_view bytes) 
 }
 
 // Another incarnation has replaced the node, or the node was forgotten. Lookups are repeated: any
-// incarnation can reply to them. The outlet comes first: a ref that another thread receives
-// meanwhile is either ended here, or announced to the node after the loss.
+// incarnation can reply to them. The outbound queue is cleared first. So a ref that another thread
+// receives meanwhile is either ended here, or announced to the node after the loss.
 void node::lost(const std::string& address, net::lane lane, const net::lost_messages& losses) {
   if (lane != net::lane::user) {
     return;
@@ -97,6 +97,20 @@ void node::give_up(const std::string& address, std::string_view reason) {
   endpoint_.give_up(address, net::lane::user, reason);
 }
 
+void node::give_up_slowest() {
+  std::pair<std::size_t, std::string> slowest;
+  {
+    const std::lock_guard lock(mutex_);
+    for (const auto& [address, queue] : queues_) {
+      slowest = std::max(slowest, std::pair(queue->shared_bytes(), address));
+    }
+  }
+  waiting_bytes_.is_exceeded = false;
+  if (slowest.first != 0) {
+    give_up(slowest.second, too_many_bytes);
+  }
+}
+
 void node::forget_peer(const std::string& address) {
   if (inbound_.sender() != nullptr && inbound_.sender()->identity.address == address) {
     inbound_.set_sender(nullptr);
@@ -104,8 +118,8 @@ void node::forget_peer(const std::string& address) {
   peers_.erase(address);
 }
 
-// In steps, because a peer can send refs to a million addresses. Other events are handled
-// meanwhile.
+// Contacts the nodes in steps, because a peer can send refs to a million addresses. Other events
+// are handled in between.
 void node::contact_homes(const std::string& last) {
   constexpr int homes_a_step = 100;
   const std::lock_guard lock(mutex_);
@@ -166,8 +180,13 @@ void node::node_removed(const std::string& address, std::uint64_t incarnation) {
 
 void node::repeat_lookups(const std::string& address) {
   const std::lock_guard lock(mutex_);
-  pending_lookups_.for_each(address,
-                            [&](const pending_lookup& each) { put(address, each.request); });
+  pending_lookups_.for_each(
+      address, [&](const pending_lookup& each) { send_lookup(address, each.request); });
+}
+
+void node::send_lookup(const std::string& address, const wire::byte_buffer& request) {
+  transport_.post([this, address] { endpoint_.add_chosen(address); });
+  put(address, request);
 }
 
 void node::fail_last_calls(const std::string& address) {
@@ -182,8 +201,8 @@ void node::fail_last_calls(const std::string& address) {
   }
 }
 
-// A node that was paused has not lost this node. Without a notice it would wait for replies and
-// ends of actors that this node has dropped.
+// A node that was paused has not lost this node. Without a notice, it would wait for replies and
+// notifications that this node has dropped.
 void node::authenticated(const net::node_identity& peer, net::lane lane) {
   if (lane != net::lane::user) {
     return;

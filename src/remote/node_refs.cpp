@@ -172,8 +172,8 @@ std::shared_ptr<wire::reply_route> node::read_reply_to(wire::byte_reader& from) 
   from.throw_bad("a reply_to without a sender");
 }
 
-// A node that passes on a `reply_to` also passes on the reply. So the ask belongs to the sender of
-// the message, unless the sender wants this node to forge a reply.
+// A node that passes on a `reply_to` also passes on the reply. So the ask must belong to the sender
+// of the message. Otherwise the sender could make this node forge a reply.
 std::shared_ptr<wire::reply_route> node::inbound::read_reply_to(wire::byte_reader& from) {
   const net::node_identity asker{read_text(from), from.read_number<std::uint64_t>()};
   const std::uint64_t number = from.read_varint();

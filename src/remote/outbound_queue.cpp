@@ -1,5 +1,6 @@
 #include "remote/outbound_queue.hpp"
 
+#include <algorithm>
 #include <cstring>
 #include <utility>
 
@@ -82,10 +83,12 @@ bool is_for(std::uint64_t run, byte_view message, bool may_have_arrived) {
 }  // namespace
 
 outbound_queue::outbound_queue(net::endpoint& endpoint, std::string address,
-                               std::size_t waiting_max, std::function<void()> on_overflow)
+                               std::size_t waiting_max, shared_limit& shared,
+                               std::function<void()> on_overflow)
     : endpoint_(endpoint),
       address_(std::move(address)),
       waiting_max_(waiting_max),
+      shared_(shared),
       on_overflow_(std::move(on_overflow)) {}
 
 outbound_queue::addressee outbound_queue::addressee_for(std::uint64_t run) {
@@ -165,6 +168,21 @@ void outbound_queue::check_size(byte_view message) const {
   }
 }
 
+void outbound_queue::count_shared(std::size_t waiting) {
+  const std::size_t bytes = waiting - std::min(waiting, bytes_max);
+  if (bytes == shared_bytes_) {
+    return;
+  }
+  shared_.bytes += bytes - std::exchange(shared_bytes_, bytes);
+  if (shared_.bytes > shared_.limit && !shared_.is_exceeded.exchange(true)) {
+    endpoint_.on().post([self = weak_from_this(), &shared = shared_] {
+      if (!self.expired()) {
+        shared.on_overflow();
+      }
+    });
+  }
+}
+
 bool outbound_queue::append(byte_view message) {
   if (has_overflowed_) {
     return false;
@@ -180,6 +198,7 @@ bool outbound_queue::append(byte_view message) {
   }
   append_notices();
   append_with_length(waiting_, message);
+  count_shared(waiting_.size() + moved_bytes_);
   drain_soon();
   return true;
 }
@@ -208,6 +227,11 @@ void outbound_queue::drain_soon() {
   }
 }
 
+std::size_t outbound_queue::shared_bytes() {
+  const std::lock_guard lock(mutex_);
+  return shared_bytes_;
+}
+
 bool outbound_queue::is_empty() {
   const std::lock_guard lock(mutex_);
   return waiting_.size() == 0 && outgoing_.size() == 0;
@@ -230,6 +254,7 @@ void outbound_queue::drain() {
       const std::lock_guard lock(mutex_);
       std::swap(outgoing_, waiting_);
       moved_bytes_ = outgoing_.size();
+      count_shared(moved_bytes_);
       waiters.swap(writable_waiters_);
       is_scheduled_ = outgoing_.size() != 0;
     }
@@ -276,6 +301,7 @@ outbound_queue::losses outbound_queue::forget(const net::lost_messages& unacknow
     is_taken_.clear();
     has_overflowed_ = false;
     moved_bytes_ = 0;
+    count_shared(0);
     epoch_.fetch_add(1, std::memory_order_release);
     waiters.swap(writable_waiters_);
     is_scheduled_ = false;

@@ -28,12 +28,20 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
   /// The most bytes that wait here. The endpoint stores more.
   static constexpr std::size_t bytes_max = 1U << 20;
 
-  /// @param waiting_max  If more bytes wait here, the node does not take them. Then `on_overflow`
-  /// is
-  ///                     called on the network's thread, which must call `forget`. Further messages
-  ///                     are lost.
+  /// The bytes that wait in all queues, without the first `bytes_max` of each.
+  struct shared_limit {
+    std::size_t limit;
+    std::function<void()>
+        on_overflow;  // called on the network's thread: gives up the largest queue
+    std::atomic<std::size_t> bytes{0};
+    std::atomic<bool> is_exceeded{false};
+  };
+
+  /// @param waiting_max  If more bytes wait here, the other node does not accept them.
+  ///                     `on_overflow` is then called on the network's thread, and must call
+  ///                     `forget`. Further messages are lost.
   outbound_queue(net::endpoint& endpoint, std::string address, std::size_t waiting_max,
-                 std::function<void()> on_overflow);
+                 shared_limit& shared, std::function<void()> on_overflow);
 
   [[nodiscard]] const std::string& address() const noexcept { return address_; }
 
@@ -53,9 +61,9 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
   ///
   /// @throws  Like `enqueue`.
   void enqueue_unbounded(byte_view message);
-  /// Sends a short message now if this node has ever connected to the other one since its last
-  /// loss, or the other way round. Otherwise it precedes the next message, and opens no connection
-  /// before many of them wait.
+  /// Sends a short message now if the two nodes have been connected since the last loss. Otherwise
+  /// the message waits, and is sent before the next message to the node. It opens a connection only
+  /// when many such messages wait.
   void enqueue_if_connected(byte_view message);
   /// Replies true when the queue may accept messages again, or when the node is lost.
   void when_writable(reply_to<bool> waiter);
@@ -72,6 +80,8 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
 
   // On the network's thread.
   [[nodiscard]] bool is_empty();
+  /// The part of `shared_limit::bytes` that waits here.
+  [[nodiscard]] std::size_t shared_bytes();
   void drain();
   struct lost_message {
     std::uint64_t incarnation = 0;  ///< of the node
@@ -97,6 +107,7 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
 
  private:
   void check_size(byte_view message) const;
+  void count_shared(std::size_t waiting);
   // Returns false if too many bytes wait.
   bool append(byte_view message);
   void append_notices();
@@ -118,6 +129,8 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
   std::atomic<std::uint64_t> epoch_{0};
   bool is_scheduled_ = false;
   std::size_t waiting_max_;
+  shared_limit& shared_;
+  std::size_t shared_bytes_ = 0;
   std::function<void()> on_overflow_;
   bool has_overflowed_ = false;
   std::size_t moved_bytes_ = 0;  // the size of `outgoing_` when it was filled

@@ -166,10 +166,10 @@ TEST_CASE("cluster/membership: nobody is removed in a day with lost packets and 
 TEST_CASE("cluster/membership: a broken link between two members removes nobody") {
   under_seeds({}, [](membership_world& world) {
     const std::size_t leader = world.leader().value();
-    const std::size_t one = (leader + 1) % 5;
+    const std::size_t follower = (leader + 1) % 5;
     const std::size_t other = (leader + 2) % 5;
-    world.cut(one, other);
-    world.cut(other, one);
+    world.cut(follower, other);
+    world.cut(other, follower);
     world.run(duration::seconds(60));
 
     CHECK(world.endings().empty());
@@ -345,6 +345,20 @@ TEST_CASE("cluster/membership: a barrier releases all parties") {
     world.run(duration::seconds(1));
     CHECK_FALSE(world.core(1).state()->is_waiting(world.core(1).self(), "phase"));
   });
+}
+
+TEST_CASE("cluster/membership: a peer cannot speak for a founder") {
+  const node_incarnation caller{.address = "caller:1", .incarnation = 1, .log_id = 9};
+  membership founder({.self = {.address = "two:1", .incarnation = 1, .log_id = 2},
+                      .seed_nodes = {"one:1", "two:1"}},
+                     duration());
+  const formation_message forged{
+      .node = {.address = "one:1", .incarnation = UINT64_MAX, .log_id = 1},
+      .seed_nodes = {"one:1", "two:1", "invented:1"}};
+
+  founder.step(duration(), membership_message{caller, "two:1", 0, forged});
+
+  CHECK(founder.missing_founders() == std::vector<std::string>{"one:1"});
 }
 
 }  // namespace

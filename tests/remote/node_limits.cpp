@@ -21,7 +21,7 @@ using namespace support;
 // Checks that the first node has closed the connection of the peer, and still serves others.
 void check_ended(two_nodes& nodes, const hostile_node& third, std::string_view reason) {
   nodes.pass(duration::milliseconds(100));
-  CHECK(third.peer.told.size() > 1);  // connected, and disconnected
+  CHECK(third.peer.events.size() > 1);  // connected, and disconnected
   CHECK(nodes.first_log.find(reason) != std::string::npos);
   CHECK(nodes.outcome_of(nodes.first.ask<Measure>(*nodes.found, std::string("text"))) == errc{});
 }
@@ -69,7 +69,7 @@ TEST_CASE("remote/node: a peer is disconnected if it sends refs to more actors t
     third.measure(scale_of_first, reply_kind::actor, {"c:1", hostile_node::incarnation}, number);
   }
   nodes.pass(duration::milliseconds(100));
-  REQUIRE(third.peer.told.size() == 1);
+  REQUIRE(third.peer.events.size() == 1);
   third.measure(scale_of_first, reply_kind::actor, {"c:1", hostile_node::incarnation}, 101);
   check_ended(nodes, third, "it has sent refs to more than 100 actors");
 }
@@ -97,14 +97,14 @@ TEST_CASE("remote/node: refs with long paths take little memory") {
   hostile_node third(nodes);
   nodes.first.spawn(scale(), "scale");
   const std::uint64_t scale_of_first = third.find("/user/scale");
-  [[maybe_unused]] const std::size_t before = resident_bytes();
+  [[maybe_unused]] const std::size_t bytes_before = resident_bytes();
   for (std::uint64_t number = 1; number <= 300; ++number) {
     third.keep(scale_of_first, {"c:1", hostile_node::incarnation}, number,
                "/user/" + std::string(megabyte, 'p'));
     nodes.pass(duration::milliseconds(100));
   }
 #ifndef CASTY_SANITIZED  // a sanitizer keeps memory that has been freed
-  CHECK(resident_bytes() < before + 150 * megabyte);
+  CHECK(resident_bytes() < bytes_before + 150 * megabyte);
 #endif
 }
 
@@ -122,7 +122,33 @@ TEST_CASE("remote/node: a peer is disconnected if it does not take its replies")
   nodes.pass(duration::milliseconds(100));
   nodes.fabric.release("a:1", "c:1");
   nodes.pass(duration::seconds(5));
-  check_ended(nodes, third, "more than 4194304 bytes of replies and notifications wait for it");
+  check_ended(nodes, third, "too many bytes of replies and notifications wait for it");
+}
+
+TEST_CASE("remote/node: all peers share a limit of replies that they do not take") {
+  constexpr std::size_t megabyte = 1U << 20;
+  two_nodes nodes({.waiting_bytes_of_all = 6 * megabyte}, {.resend = {.bytes = megabyte}});
+  hostile_node third(nodes, 1, "c:1");
+  hostile_node fourth(nodes, 1, "d:1");
+  nodes.first.spawn(scale(), "scale");
+  const std::uint64_t scale_of_first = third.find("/user/scale");
+  nodes.fabric.hold("a:1", "c:1");
+  nodes.fabric.hold("a:1", "d:1");
+  const std::string reason = "too many bytes of replies and notifications wait for it";
+
+  for (std::uint64_t ask = 0; ask < 6; ++ask) {
+    third.fill(scale_of_first, megabyte, ask);
+  }
+  nodes.pass(duration::milliseconds(100));
+  CHECK(nodes.first_log.find(reason) == std::string::npos);
+  for (std::uint64_t ask = 0; ask < 6; ++ask) {
+    fourth.fill(scale_of_first, megabyte, ask);
+  }
+  nodes.pass(duration::milliseconds(100));
+  nodes.fabric.release("a:1", "c:1");
+  nodes.fabric.release("a:1", "d:1");
+  nodes.pass(duration::seconds(5));
+  check_ended(nodes, fourth, reason);
 }
 
 TEST_CASE("remote/node: peers that are gone leave the tables") {

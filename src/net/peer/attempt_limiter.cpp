@@ -21,10 +21,13 @@ bool attempt_limiter::begin(channel& caller) {
   return false;
 }
 
+bool attempt_limiter::stop_waiting(const channel& caller) {
+  const auto waited = numbers_.extract(&caller);
+  return !waited.empty() && waiting_.erase(waited.mapped()) != 0;
+}
+
 void attempt_limiter::end(channel& caller) {
-  if (const auto waited = numbers_.extract(&caller); !waited.empty()) {
-    waiting_.erase(waited.mapped());
-  }
+  stop_waiting(caller);
   if (std::erase(attempts_, &caller) != 0 && !waiting_.empty()) {
     const auto newest = waiting_.extract(std::prev(waiting_.end()));
     numbers_.erase(newest.mapped());

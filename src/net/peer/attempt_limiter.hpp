@@ -24,6 +24,8 @@ class attempt_limiter {
   [[nodiscard]] bool begin(channel& caller);
   /// Ends an attempt, or a wait for one. Has no effect if there is none.
   void end(channel& caller);
+  /// Returns true if the channel was waiting for an attempt.
+  bool stop_waiting(const channel& caller);
 
  private:
   std::size_t attempts_max_;

@@ -25,10 +25,17 @@ bool channel::put(byte_view message) {
     throw error(errc::bad_argument, "a message of " + std::to_string(message.size()) +
                                         " bytes exceeds the limit of frames");
   }
-  if (!unacknowledged_.put(message)) {
+  // Peers that acknowledge nothing must not stop the messages to others.
+  constexpr std::size_t own_bytes = 64U << 10;
+  std::size_t& total = endpoint_.unacknowledged_bytes();
+  const bool must_wait = total + message.size() > endpoint_.options().unacknowledged_bytes_max &&
+                         unacknowledged_.messages() != 0 &&
+                         unacknowledged_.bytes() + message.size() > own_bytes;
+  if (must_wait || !unacknowledged_.put(message)) {
     has_refused_ = true;
     return false;
   }
+  total += message.size();
   return true;
 }
 
@@ -59,6 +66,7 @@ duration channel::reconnect_delay_max() const noexcept {
 }
 
 lost_messages channel::take_unacknowledged() {
+  endpoint_.unacknowledged_bytes() -= unacknowledged_.bytes();
   lost_messages lost{.unsent = unacknowledged_.messages() - unacknowledged_.sent(),
                      .unknown = unacknowledged_.sent()};
   lost.messages = std::exchange(unacknowledged_, resend_buffer(endpoint_.options().resend));
@@ -83,9 +91,10 @@ void channel::attach(connection& call) {
   call.carry(*this);
 }
 
-// The number of cluster members and known peers is limited, and they need not wait for strangers.
+// The numbers of known peers and chosen addresses are limited. They need not wait for strangers.
 bool channel::is_limited() const noexcept {
-  return lane_ != lane::control && !peer_ && endpoint_.last_incarnation(address_) == 0;
+  return lane_ != lane::control && !peer_ && endpoint_.last_incarnation(address_) == 0 &&
+         !endpoint_.is_chosen(address_);
 }
 
 void channel::call_soon() {
@@ -129,7 +138,10 @@ void channel::connected(const authenticated_peer& met) {
     reset_session(met.peer.incarnation);
   }
   peer_ = met.peer.incarnation;
-  if (!unacknowledged_.connected(met.received)) {
+  const std::size_t earlier_bytes = unacknowledged_.bytes();
+  const bool is_possible = unacknowledged_.connected(met.received);
+  endpoint_.unacknowledged_bytes() -= earlier_bytes - unacknowledged_.bytes();
+  if (!is_possible) {
     session_ = endpoint_.new_session();
     reset_session(met.peer.incarnation);
     throw error(errc::corrupt, "the peer claims to have received messages that were never sent");
@@ -138,15 +150,24 @@ void channel::connected(const authenticated_peer& met) {
   if (!is_shut_) {
     endpoint_.events().connected(address_, lane_);
   }
+  // The peer may have received all messages, although their acknowledgement was lost.
+  notify_drained();
+}
+
+void channel::notify_drained() {
+  if (!is_shut_ && std::exchange(has_refused_, false)) {
+    endpoint_.events().drained(address_, lane_);
+  }
 }
 
 void channel::acknowledged(std::uint64_t received) {
-  if (!unacknowledged_.acknowledged(received)) {
+  const std::size_t earlier_bytes = unacknowledged_.bytes();
+  const bool is_possible = unacknowledged_.acknowledged(received);
+  endpoint_.unacknowledged_bytes() -= earlier_bytes - unacknowledged_.bytes();
+  if (!is_possible) {
     throw error(errc::corrupt, "the peer acknowledges messages that were never sent");
   }
-  if (std::exchange(has_refused_, false)) {
-    endpoint_.events().drained(address_, lane_);
-  }
+  notify_drained();
 }
 
 void channel::reset_session(std::uint64_t run) {

@@ -68,6 +68,7 @@ class channel final {
   void called(std::unique_ptr<stream> made, std::string_view reason);
   void reset_session(std::uint64_t run);
   void failed(std::string_view reason);
+  void notify_drained();
 
   endpoint& endpoint_;
   std::string address_;

@@ -32,13 +32,16 @@ host_proof proof_of(const stream& stream) {
 }  // namespace
 
 connection::connection(endpoint& endpoint, std::unique_ptr<stream> call)
-    : endpoint_(endpoint), stream_(std::move(call)), source_(stream_->source()) {
+    : endpoint_(endpoint), stream_(std::move(call)), source_(stream_->source()), is_inbound_(true) {
   called_.emplace(endpoint.credentials(), endpoint.new_nonce(), proof_of(*stream_));
   open();
 }
 
 connection::connection(endpoint& endpoint, std::unique_ptr<stream> made, channel& carried)
-    : endpoint_(endpoint), stream_(std::move(made)), channel_(&carried) {
+    : endpoint_(endpoint),
+      stream_(std::move(made)),
+      source_(stream_->source()),
+      channel_(&carried) {
   calling_.emplace(endpoint.credentials(), carried.on(), carried.session(), endpoint.new_nonce(),
                    std::nullopt, proof_of(*stream_), carried.address());
   open();

@@ -39,6 +39,8 @@ class connection final : private stream_events {
   [[nodiscard]] bool is_silent() const;
   /// See `stream::source`.
   [[nodiscard]] const std::string& source() const noexcept { return source_; }
+  /// The peer has opened this connection.
+  [[nodiscard]] bool is_inbound() const noexcept { return is_inbound_; }
   /// The peer is authenticated, and no channel sends over this connection.
   [[nodiscard]] bool is_free() const noexcept { return is_known_ && channel_ == nullptr; }
   /// Empty until the peer is authenticated.
@@ -79,7 +81,8 @@ class connection final : private stream_events {
 
   endpoint& endpoint_;
   std::unique_ptr<stream> stream_;
-  std::string source_;  // of a connection that the peer has opened
+  std::string source_;
+  bool is_inbound_ = false;
   std::unique_ptr<operation> timer_;
   frame_reader reader_{handshake_bytes_max};
   wire::byte_buffer out_;

@@ -66,6 +66,9 @@ void endpoint::forget(const std::string& address) {
 }
 
 void endpoint::forget(const std::string& address, lane lane) {
+  if (lane == lane::user) {
+    chosen_.erase(address);
+  }
   const auto found = channels_.find({address, lane});
   if (found == channels_.end()) {
     return;
@@ -106,6 +109,20 @@ std::vector<node_identity> endpoint::connected_peers(std::optional<lane> lane) c
 bool endpoint::is_connected(const node_identity& peer) const noexcept {
   return std::ranges::any_of(
       connections_, [&](const auto& each) { return each->peer() && each->peer()->peer == peer; });
+}
+
+void endpoint::add_chosen(const std::string& address) {
+  const auto to = channels_.find({address, lane::user});
+  if (chosen_.insert(address).second && to != channels_.end() &&
+      attempts_.stop_waiting(*to->second)) {
+    to->second->call_soon();
+  }
+}
+
+std::string endpoint::source_of(const node_identity& peer) const {
+  const auto found = std::ranges::find_if(
+      connections_, [&](const auto& each) { return each->peer() && each->peer()->peer == peer; });
+  return found == connections_.end() ? std::string() : (*found)->source();
 }
 
 std::uint64_t endpoint::later_connected(const node_identity& peer) const noexcept {
@@ -161,7 +178,7 @@ const connection* endpoint::least_likely_peer(const std::vector<const connection
 
 bool endpoint::is_at_limit(const std::string& host) const noexcept {
   const auto count = std::ranges::count_if(connections_, [&](const auto& each) {
-    return each->peer().has_value() && each->source() == host;
+    return each->is_inbound() && each->peer().has_value() && each->source() == host;
   });
   return static_cast<std::size_t>(count) >= options_.connections_a_host_max;
 }

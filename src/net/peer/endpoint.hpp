@@ -17,6 +17,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -57,6 +58,9 @@ struct endpoint_options {
   /// The most peers that the endpoint remembers. Beyond it, the one that has been disconnected for
   /// the longest time is forgotten. Connected peers never are.
   std::size_t known_peers_max = 10'000;
+  /// The most unacknowledged bytes for all peers together. Beyond it, each peer still gets 64 KiB
+  /// at a time.
+  std::size_t unacknowledged_bytes_max = 1U << 30;
 };
 
 /// One session in which a peer sends messages on one lane. Number 0: it has not sent any.
@@ -160,6 +164,14 @@ class endpoint {
     return peers_.contains(address) || channels_.contains({address, lane::user});
   }
 
+  /// The host from which a connected peer has really connected: the peer chooses its address
+  /// itself. Empty if the peer is not connected.
+  [[nodiscard]] std::string source_of(const node_identity& peer) const;
+
+  /// The program, or its cluster, has chosen this address. So attempts to connect to it need not
+  /// wait for attempts to addresses that peers have sent.
+  void add_chosen(const std::string& address);
+
   /// The number of the session for messages to `address`; 0 if there is none.
   [[nodiscard]] std::uint64_t session_to(const std::string& address, lane lane) const noexcept;
 
@@ -174,6 +186,11 @@ class endpoint {
   [[nodiscard]] bool is_at_limit(const std::string& host) const noexcept;
   [[nodiscard]] connection& open(std::unique_ptr<stream> made, channel& carried);
   [[nodiscard]] attempt_limiter& attempts() noexcept { return attempts_; }
+  [[nodiscard]] bool is_chosen(const std::string& address) const noexcept {
+    return chosen_.contains(address);
+  }
+  // The unacknowledged bytes of all channels.
+  [[nodiscard]] std::size_t& unacknowledged_bytes() noexcept { return unacknowledged_bytes_; }
   // The connection that the peer has opened, if no channel uses it; otherwise null.
   [[nodiscard]] connection* idle_inbound(const std::string& address, lane lane) const noexcept;
   // The incarnation of this node that is connected, if it is later than `peer`; otherwise 0.
@@ -213,12 +230,14 @@ class endpoint {
   attempt_limiter attempts_{options_.attempts_max};
   std::map<std::pair<std::string, lane>, std::unique_ptr<channel>> channels_;
   std::map<std::string, known_peer> peers_;             // peers that have sent messages, by address
+  std::set<std::string> chosen_;                        // addresses, see `add_chosen`
   std::list<std::unique_ptr<connection>> connections_;  // the newest last
   std::list<std::unique_ptr<connection>> gone_;         // until their last event has returned
   std::list<std::unique_ptr<channel>> forgotten_;       // the same
   std::unique_ptr<operation> clearing_;
   std::unique_ptr<operation> listening_;
   std::uint64_t sessions_ = 0;
+  std::size_t unacknowledged_bytes_ = 0;
 };
 
 }  // namespace casty::net

@@ -1,6 +1,6 @@
 /// @file
 /// The handshake between two nodes. Both prove that they know the secret, and agree on the cluster
-/// and the version of the protocol. It does no I/O: it takes frames and appends frames.
+/// and the version of the protocol. The code does no I/O: it takes frames and appends frames.
 ///
 ///   dialer                                   acceptor
 ///     hello      ------------------------->    versions, cluster, identity, lane, its nonce
@@ -10,8 +10,9 @@
 ///
 /// Either side may send a refusal instead of its frame, and then the connection ends. A proof is
 /// the HMAC-SHA256 (RFC 2104) of both first frames, as they were sent, and the role of the prover.
-/// So it cannot be used again, nor by the other side. While the secret changes, the dialer sends a
-/// second proof with its previous secret, and the acceptor replies with the secret that both have.
+/// So a proof cannot be used again, and the other side cannot use it either. While the secret
+/// changes, the dialer sends a second proof with its previous secret, and the acceptor replies with
+/// the secret that both have.
 #pragma once
 
 #include <array>

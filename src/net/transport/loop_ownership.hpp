@@ -1,6 +1,6 @@
 /// @file
-/// Decides which thread runs the event loop, because only one may run it at a time: its owner, or
-/// guests that come often enough.
+/// Decides which thread runs the event loop, because only one may run it at a time: the loop's own
+/// thread (the owner), or other threads that use the loop often enough (guests).
 ///
 /// A guest takes the loop without a lock if it is free. The owner checks every two milliseconds
 /// whether guests still come, and sleeps while a guest waits in the loop. If no guest has come, the

@@ -1,7 +1,7 @@
 /// @file
-/// Sockets that child processes do not inherit. Asio's own `open` and `accept` leave a moment in
-/// which a child that starts on another thread does, and would keep the port when this process
-/// ends.
+/// Sockets that child processes do not inherit. With Asio's own `open` and `accept`, a child that
+/// another thread starts at the same moment could inherit the socket, and keep the port after the
+/// end of this process.
 #pragma once
 
 #include <cerrno>

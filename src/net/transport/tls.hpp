@@ -1,5 +1,5 @@
 /// @file
-/// TLS over another transport: both sides prove with certificates that they belong to the same CA.
+/// TLS over another transport: both sides present a certificate that the same CA has signed.
 ///
 /// A stream exists before its handshake, which `start` begins. If the handshake fails, the stream
 /// calls `closed` with the reason. Addresses, time and random numbers are those of the transport

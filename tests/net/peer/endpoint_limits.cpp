@@ -1,9 +1,11 @@
 // Limits of an endpoint for strangers and for the peers of one host.
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <doctest/doctest.h>
 
@@ -62,11 +64,11 @@ TEST_CASE("net/peer/endpoint: a stranger cannot fill the memory after a refusal"
   });
   simulation.run_for(duration::milliseconds(100));
   REQUIRE(caller.sent > 0);
-  [[maybe_unused]] const std::size_t before = support::resident_bytes();
+  [[maybe_unused]] const std::size_t bytes_before = support::resident_bytes();
   simulation.run_for(duration::milliseconds(700));
   CHECK(caller.sent > (20U << 20));
 #ifndef CASTY_SANITIZED  // a sanitizer keeps memory that has been freed
-  CHECK(support::resident_bytes() < before + (8U << 20));
+  CHECK(support::resident_bytes() < bytes_before + (8U << 20));
 #endif
 }
 
@@ -88,6 +90,69 @@ TEST_CASE("net/peer/endpoint: the connections of one host are limited") {
   REQUIRE(other.node.send("b:1", "hello"));
   simulation.run_for(duration::milliseconds(100));
   CHECK(b.node.got.size() == 4);
+}
+
+TEST_CASE("net/peer/endpoint: a chosen address need not wait for addresses of peers") {
+  world simulation(1);
+  fabric network(simulation);
+  listening_node a(network, "a:1", {.attempts_max = 1});
+  listening_node b(network, "b:1");
+  listening_node c(network, "c:1");
+  network.cut("a:1", "silent:1");
+  REQUIRE(a.node.send("silent:1", "to nobody"));
+
+  REQUIRE(a.node.send("b:1", "later"));
+  a.node.at.add_chosen("c:1");
+  REQUIRE(a.node.send("c:1", "at once"));
+  simulation.run_for(duration::seconds(1));
+
+  CHECK(b.node.got.empty());
+  CHECK(c.node.got["a:1"] == std::vector<std::string>{"at once"});
+}
+
+TEST_CASE("net/peer/endpoint: all peers share a limit of unacknowledged bytes") {
+  constexpr std::size_t kilobyte = 1024;
+  world simulation(1);
+  fabric network(simulation);
+  listening_node a(network, "a:1", {.unacknowledged_bytes_max = 1000 * kilobyte});
+  listening_node b(network, "b:1");
+  listening_node c(network, "c:1");
+  const std::string message(100 * kilobyte, 'x');
+  const auto send_all = [&](const std::string& address) {
+    std::size_t sent = 0;
+    while (a.node.send(address, message)) {
+      ++sent;
+    }
+    return sent;
+  };
+
+  CHECK(send_all("b:1") == 10);
+  CHECK(send_all("c:1") == 1);  // each peer can get one message
+  simulation.run_for(duration::seconds(1));
+
+  CHECK(b.node.got["a:1"].size() == 10);
+  CHECK(c.node.got["a:1"].size() == 1);
+  CHECK(a.node.rooms == 2);
+  CHECK(send_all("c:1") == 10);
+}
+
+// The peer may have received the messages before, and then acknowledges them only by its number.
+TEST_CASE("net/peer/endpoint: a refused sender can go on after a reset of the connection") {
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    CAPTURE(seed);
+    world simulation(seed);
+    fabric network(simulation);
+    listening_node a(network, "a:1", {.resend = {.messages = 1}});
+    listening_node b(network, "b:1");
+    REQUIRE(a.node.send("b:1", "one"));
+    REQUIRE_FALSE(a.node.send("b:1", "two"));
+
+    simulation.run_for(duration::microseconds(static_cast<std::int64_t>(simulation.below(10'000))));
+    network.reset("a:1", "b:1");
+    simulation.run_for(duration::seconds(5));
+
+    CHECK(a.node.rooms == 1);
+  }
 }
 
 }  // namespace
