@@ -40,18 +40,18 @@ casty::behavior<Get> child(std::uint64_t number) {
 
 using children = std::vector<casty::actor_ref<Get>>;
 
-casty::behavior<Parent> parent(children& all) {
+casty::behavior<Parent> parent(children& refs) {
   using context = casty::actor_context<Parent>;
   return behaviors::receive<Parent>(
-      [&all](context& ctx, Grow m) {
+      [&refs](context& ctx, Grow m) {
         for (std::uint64_t number = 0; number < m.count; ++number) {
-          all.push_back(ctx.spawn(child(number)));
+          refs.push_back(ctx.spawn(child(number)));
         }
         return behaviors::same;
       },
-      [&all](context& ctx, StopAll m) {
-        for (std::size_t each = 0; each < all.size(); ++each) {
-          ctx.stop(all[each * m.stride % all.size()]);
+      [&refs](context& ctx, StopAll m) {
+        for (std::size_t each = 0; each < refs.size(); ++each) {
+          ctx.stop(refs[each * m.stride % refs.size()]);
         }
         return behaviors::same;
       },
@@ -59,8 +59,8 @@ casty::behavior<Parent> parent(children& all) {
         support::release_all();
         return behaviors::same;
       },
-      [&all](TellAll) {
-        for (const auto& each : all) {
+      [&refs](TellAll) {
+        for (const auto& each : refs) {
           each.tell(Get{casty::ignored});
         }
         return behaviors::same;
@@ -71,28 +71,28 @@ constexpr std::uint64_t many = 200'000;
 
 TEST_CASE(
     "runtime/memory: memory returns to the operating system after a peak of actors and messages") {
-  children all;
-  all.reserve(many);
+  children refs;
+  refs.reserve(many);
   support::release_all();
-  const std::size_t before = support::resident_bytes();
+  const std::size_t bytes_before = support::resident_bytes();
   std::size_t peak = 0;
   {
     casty::actor_system system({.name = "memory", .workers = 1});
-    const auto of = system.spawn(parent(all));
-    of.tell(Grow{many});
+    const auto root = system.spawn(parent(refs));
+    root.tell(Grow{many});
     REQUIRE(system.drain(casty::duration::seconds(60)));
-    for (const auto& each : all) {
+    for (const auto& each : refs) {
       each.tell(Get{casty::ignored});
     }
     peak = support::resident_bytes();
-    of.tell(StopAll{});
+    root.tell(StopAll{});
     REQUIRE(system.drain(casty::duration::seconds(60)));
   }
   support::release_all();
-  REQUIRE(peak - before > many * 100);
+  REQUIRE(peak - bytes_before > many * 100);
 #ifndef CASTY_SANITIZED  // a sanitizer keeps memory of its own beside each byte
-  CHECK(support::resident_bytes() - before <
-        (peak - before) / 5 + 4 * casty::detail::reserve_bytes);
+  CHECK(support::resident_bytes() - bytes_before <
+        (peak - bytes_before) / 5 + 4 * casty::detail::reserve_bytes);
 #endif
 }
 
@@ -102,11 +102,11 @@ TEST_CASE("runtime/memory: a ref to an actor whose memory was released is stale"
   children alive;
   {
     // Cells of a thread that has ended lie where all can see them.
-    casty::actor_system before({.name = "before", .workers = 1});
-    const auto of = before.spawn(parent(gone));
-    of.tell(Grow{many});
-    of.tell(StopAll{});
-    REQUIRE(before.drain(casty::duration::seconds(60)));
+    casty::actor_system ended({.name = "before", .workers = 1});
+    const auto root = ended.spawn(parent(gone));
+    root.tell(Grow{many});
+    root.tell(StopAll{});
+    REQUIRE(ended.drain(casty::duration::seconds(60)));
   }
   support::release_all();
   for (std::size_t each = 0; each < gone.size(); each += 1000) {
@@ -115,8 +115,8 @@ TEST_CASE("runtime/memory: a ref to an actor whose memory was released is stale"
   }
 
   // Their cells live again, as others.
-  const auto of = system.spawn(parent(alive));
-  of.tell(Grow{many});
+  const auto root = system.spawn(parent(alive));
+  root.tell(Grow{many});
   REQUIRE(system.drain(casty::duration::seconds(60)));
   const std::uint64_t handled = system.counts().handled;
   for (const auto& each : gone) {
@@ -137,19 +137,19 @@ TEST_CASE("runtime/memory: threads that send while memory is released lose no me
   constexpr int passes_max = 100;
   for (int round = 0; round < 5; ++round) {
     casty::actor_system system({.name = "memory", .workers = 2});
-    children all;
-    const auto of = system.spawn(parent(all));
-    of.tell(Grow{20'000});
-    of.tell(StopAll{});
+    children refs;
+    const auto root = system.spawn(parent(refs));
+    root.tell(Grow{20'000});
+    root.tell(StopAll{});
     REQUIRE(system.drain(casty::duration::seconds(60)));
     std::atomic<bool> is_over{false};
     std::atomic<std::uint64_t> sent{2};
     std::thread sender([&] {
       do {
-        for (const auto& each : all) {
+        for (const auto& each : refs) {
           each.tell(Get{casty::ignored});
         }
-        sent += all.size();
+        sent += refs.size();
       } while (!is_over);
     });
     while (sent == 2) {
@@ -159,10 +159,10 @@ TEST_CASE("runtime/memory: threads that send while memory is released lose no me
     std::ptrdiff_t gone = 0;  // while it sends
     for (int pass = 0; pass < passes_max && gone == 0; ++pass) {
       (void)support::release_once();
-      gone = std::count_if(all.begin(), all.end(), std::not_fn(has_memory));
+      gone = std::count_if(refs.begin(), refs.end(), std::not_fn(has_memory));
     }
-    const std::uint64_t before = sent;
-    while (gone > 0 && sent < before + 2 * all.size()) {
+    const std::uint64_t sent_before = sent;
+    while (gone > 0 && sent < sent_before + 2 * refs.size()) {
       std::this_thread::yield();
     }
     is_over = true;
@@ -178,44 +178,44 @@ TEST_CASE("runtime/memory: threads that send while memory is released lose no me
 constexpr std::size_t stride = 7919;
 
 TEST_CASE("runtime/memory: an ask to an actor that is long dead ends with dead_target") {
-  children before;
-  children all;
+  children ended_refs;
+  children refs;
   casty::actor_system other({.name = "other", .workers = 1});
   casty::actor_system system({.name = "memory", .workers = 1});
-  const auto tells = other.spawn(parent(before));
-  const auto of = system.spawn(parent(all));
+  const auto tells = other.spawn(parent(ended_refs));
+  const auto root = system.spawn(parent(refs));
   {
     casty::actor_system ended({.name = "ended", .workers = 1});
-    const auto first = ended.spawn(parent(before));
+    const auto first = ended.spawn(parent(ended_refs));
     first.tell(Grow{60'000});
     first.tell(StopAll{stride});
     REQUIRE(ended.drain(casty::duration::seconds(60)));
   }
-  of.tell(Grow{30'000});
-  of.tell(StopAll{});
+  root.tell(Grow{30'000});
+  root.tell(StopAll{});
   REQUIRE(system.drain(casty::duration::seconds(60)));
   support::release_all();  // both threads keep some cells, of many chunks
-  of.tell(Release{});
+  root.tell(Release{});
   REQUIRE(system.drain(casty::duration::seconds(60)));
-  REQUIRE(std::count_if(all.begin(), all.end(), has_memory) < 20'000);
+  REQUIRE(std::count_if(refs.begin(), refs.end(), has_memory) < 20'000);
 
   SUBCASE("for a thread") {
-    for (std::size_t each = 0; each < all.size(); each += 10) {
-      const auto answer = system.ask<Get>(all[each]).wait();
+    for (std::size_t each = 0; each < refs.size(); each += 10) {
+      const auto answer = system.ask<Get>(refs[each]).wait();
       REQUIRE_FALSE(answer.has_value());
       REQUIRE(answer.error() == casty::errc::dead_target);
     }
-    CHECK(system.counts().dead_of(casty::dead_letter_reason::no_such_actor) == all.size() / 10);
+    CHECK(system.counts().dead_of(casty::dead_letter_reason::no_such_actor) == refs.size() / 10);
   }
   SUBCASE("for an actor") {
-    of.tell(TellAll{});
+    root.tell(TellAll{});
     REQUIRE(system.drain(casty::duration::seconds(60)));
-    CHECK(system.counts().dead_of(casty::dead_letter_reason::no_such_actor) == all.size());
+    CHECK(system.counts().dead_of(casty::dead_letter_reason::no_such_actor) == refs.size());
   }
   SUBCASE("for an actor of another system, which counts it") {
     tells.tell(TellAll{});
     REQUIRE(other.drain(casty::duration::seconds(60)));
-    CHECK(other.counts().dead_of(casty::dead_letter_reason::no_such_actor) == before.size());
+    CHECK(other.counts().dead_of(casty::dead_letter_reason::no_such_actor) == ended_refs.size());
   }
 }
 

@@ -43,7 +43,7 @@ void release_slab(slab& idle) noexcept;
 struct block_traits {
   using thing = idle_block;
   using group = slab;
-  static constexpr unsigned kept_max = blocks_kept_max;
+  static constexpr unsigned kept_max = things_kept_max;
   static thing*& next(thing* block) noexcept { return block->next; }
   static slab& group_of(thing* block) noexcept {
     return *reinterpret_cast<slab*>(reinterpret_cast<std::size_t>(block) / slab_bytes * slab_bytes);

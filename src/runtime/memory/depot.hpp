@@ -16,9 +16,10 @@ namespace casty::detail {
 
 // The number of things that move between a thread and the depot at a time: Bonwick's magazine.
 inline constexpr unsigned batch_size = 64;
-// The number of free blocks of a size that a thread keeps for itself. Actors often send a thousand
-// messages before the first is handled, and the depot is slower than the list of the thread.
-inline constexpr unsigned blocks_kept_max = 16 * batch_size;
+// The number of free blocks of a size, or free cells, that a thread keeps for itself. Actors often
+// send a thousand messages before the first is handled, or spawn a thousand children. The depot is
+// slower than the list of the thread.
+inline constexpr unsigned things_kept_max = 16 * batch_size;
 
 // A spin lock that is held while a batch is taken or put back: about a microsecond.
 class brief_lock {
@@ -107,9 +108,9 @@ class depot {
   using thing = typename Traits::thing;
   using group = typename Traits::group;
 
-  // Takes at least a batch, if there are so many things, linked by `Traits::next`. The depot takes
-  // whole words of bits, because taking each thing by itself costs twice as much. Null if there is
-  // none, or if other threads use the depot: then the caller uses fresh memory.
+  // Takes at least a batch, if the depot has that many things, linked by `Traits::next`. The depot
+  // takes whole words of bits, because taking each thing by itself costs twice as much. Null if
+  // there is none, or if other threads use the depot: then the caller uses fresh memory.
   [[nodiscard]] thing* try_take(unsigned& count) noexcept {
     if (held() == 0 || !lock_soon()) {
       return nullptr;
@@ -188,8 +189,8 @@ class depot {
 
   /// The number of things in the depot.
   [[nodiscard]] std::size_t held() const noexcept { return held_.load(std::memory_order_relaxed); }
-  /// The smallest number of things in the depot since the last `take_least`. So many things have
-  /// not been needed.
+  /// The smallest number of things in the depot since the last `take_least`. No thread has needed
+  /// these things.
   [[nodiscard]] std::size_t least() const noexcept {
     return least_.load(std::memory_order_relaxed);
   }

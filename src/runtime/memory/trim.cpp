@@ -41,7 +41,7 @@ trim_result trim_some(trim_state& state, std::int64_t now) noexcept {
     state = {};  // another thread works on the pass
     return trim_result::later;
   }
-  // An old pass is given up: its counts say nothing about the present.
+  // An old pass is given up, because its counts are outdated.
   shared.goes_on = shared.goes_on && is_recent(shared.worked_at, now);
   shared.worked_at = now;
   // The thread is new to the pass, or the pass is over.

@@ -10,12 +10,12 @@
 
 namespace casty::detail {
 
-// How long idle memory is kept for the next peak, at first. Also the shortest time between two
-// passes.
+// Idle memory is kept for this time at first, because the next peak may need it. Also the shortest
+// time between two passes.
 inline constexpr std::int64_t memory_is_kept_ns = 1'000'000'000;
 // Bytes that each depot keeps for the next peak.
 inline constexpr std::size_t reserve_bytes = 1024 * 1024;
-// A piece ends after so many things: 0.2 ms if they are scattered over memory.
+// A piece ends after this number of things. It takes 0.2 ms if they are scattered over memory.
 inline constexpr unsigned trim_piece_end = 1024;
 // The most things in a piece, including the whole group that ends it.
 inline constexpr unsigned trim_piece_max = 4096;

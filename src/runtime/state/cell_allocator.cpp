@@ -115,7 +115,7 @@ void release_chunk(chunk& idle) noexcept {
 struct cell_traits {
   using thing = cell;
   using group = cell_group;
-  static constexpr unsigned kept_max = 2 * batch_size;
+  static constexpr unsigned kept_max = things_kept_max;
   static cell*& next(cell* dead) noexcept { return dead->run_next; }
   static cell_group& group_of(cell* dead) noexcept { return chunk_of(dead).group; }
   static unsigned position_of(cell* dead) noexcept {

@@ -113,7 +113,7 @@ inline void free_envelope(envelope* message) noexcept {
                                                       envelope* message) noexcept {
   auto& chain = *reinterpret_cast<free_chain<idle_block>*>(
       reinterpret_cast<unsigned char*>(chains) + message->operations->chain);
-  if (chain.count >= blocks_kept_max - 1) [[unlikely]] {
+  if (chain.count >= things_kept_max - 1) [[unlikely]] {
     free_envelope(message);
     return;
   }

@@ -32,28 +32,28 @@ struct pieces {
 };
 
 pieces pass(std::int64_t now = support::after_a_while()) {
-  pieces all;
+  pieces total;
   trim_state mine;
   do {
-    all.outcome = trim_some(mine, now);
-    ++all.count;
-    all.largest = std::max(all.largest, mine.handled);
-  } while (all.outcome == trim_result::goes_on);
-  return all;
+    total.outcome = trim_some(mine, now);
+    ++total.count;
+    total.largest = std::max(total.largest, mine.handled);
+  } while (total.outcome == trim_result::goes_on);
+  return total;
 }
 
 TEST_CASE("runtime/memory/trim: memory is released in pieces, with one check if none can be") {
   support::release_all();
-  std::vector<void*> all = take_blocks(many);
-  const std::vector<void*> kept = keep_one_a_slab(all);
-  give_back(all);
+  std::vector<void*> blocks = take_blocks(many);
+  const std::vector<void*> pinned_blocks = keep_one_a_slab(blocks);
+  give_back(blocks);
   (void)pass();  // it was in use a moment ago
 
   const pieces in_vain = pass();
   CHECK(in_vain.outcome == trim_result::in_vain);
   CHECK(in_vain.count == 1);
 
-  give_back(kept);
+  give_back(pinned_blocks);
   const pieces in_full = pass();
   CHECK(in_full.outcome == trim_result::again);
   CHECK(in_full.count >= many / 2 / trim_piece_max);
@@ -61,37 +61,37 @@ TEST_CASE("runtime/memory/trim: memory is released in pieces, with one check if 
 }
 
 TEST_CASE("runtime/memory/trim: blocks can be allocated while a pass is in progress") {
-  std::vector<void*> all = take_blocks(many);
-  const std::vector<void*> kept = keep_one_a_slab(all);
-  give_back(all);
+  std::vector<void*> blocks = take_blocks(many);
+  const std::vector<void*> pinned_blocks = keep_one_a_slab(blocks);
+  give_back(blocks);
   (void)pass();
   const std::int64_t now = support::after_a_while();
   trim_state mine;
   (void)trim_some(mine, now);
 
-  const std::uint64_t before = fresh_slabs();
-  const std::vector<void*> again = take_blocks(many - kept.size());
-  CHECK(fresh_slabs() == before);
+  const std::uint64_t slabs_before = fresh_slabs();
+  const std::vector<void*> again = take_blocks(many - pinned_blocks.size());
+  CHECK(fresh_slabs() == slabs_before);
   while (trim_some(mine, now) == trim_result::goes_on) {
   }
   give_back(again);
-  give_back(kept);
+  give_back(pinned_blocks);
   support::release_all();
 }
 
 TEST_CASE(
     "runtime/memory/trim: another pass follows a peak, even if other memory cannot be released") {
   support::release_all();
-  std::vector<void*> all = take_blocks(many);
-  const std::vector<void*> kept = keep_one_a_slab(all);
-  give_back(all);
+  std::vector<void*> blocks = take_blocks(many);
+  const std::vector<void*> pinned_blocks = keep_one_a_slab(blocks);
+  give_back(blocks);
   (void)pass();
 
   give_back(take_blocks(many, other_bytes), other_bytes);
   CHECK(pass().outcome == trim_result::again);
   CHECK(pass().outcome == trim_result::again);
   CHECK(pass().outcome == trim_result::in_vain);
-  give_back(kept);
+  give_back(pinned_blocks);
   support::release_all();
 }
 
@@ -117,12 +117,12 @@ TEST_CASE("runtime/memory/trim: memory that was needed since a pass began is not
   trim_state mine;
   REQUIRE(trim_some(mine, now) == trim_result::goes_on);
 
-  const std::uint64_t before = fresh_slabs();
+  const std::uint64_t slabs_before = fresh_slabs();
   give_back(take_blocks(many - idle));
-  REQUIRE(fresh_slabs() == before);
+  REQUIRE(fresh_slabs() == slabs_before);
   CHECK(pass(now).outcome == trim_result::again);
   give_back(take_blocks(many - idle));
-  CHECK(fresh_slabs() == before);
+  CHECK(fresh_slabs() == slabs_before);
   support::release_all();
 }
 
@@ -152,14 +152,14 @@ TEST_CASE("runtime/memory/trim: a new pass does not begin right after the last o
 
   CHECK(pass(now + 1'000'000).outcome == trim_result::later);
   CHECK(pass(now - 1'000'000).outcome == trim_result::later);
-  const std::uint64_t before = fresh_slabs();
+  const std::uint64_t slabs_before = fresh_slabs();
   give_back(take_blocks(many));
-  CHECK(fresh_slabs() == before);
+  CHECK(fresh_slabs() == slabs_before);
 
   (void)pass(now + memory_is_kept_ns);  // the blocks were needed since
   CHECK(pass(now + 2 * memory_is_kept_ns).outcome == trim_result::again);
   give_back(take_blocks(many));
-  CHECK(fresh_slabs() > before);
+  CHECK(fresh_slabs() > slabs_before);
   support::release_all();
 }
 
@@ -169,9 +169,9 @@ struct late_taker {
     for (int each = 0; each < 2; ++each) {
       give_back(take_blocks(10));
     }
-    void* kept = allocate_block(other_bytes);
+    void* block = allocate_block(other_bytes);
     give_back(take_blocks(10));
-    free_block(kept, other_bytes);
+    free_block(block, other_bytes);
   }
 };
 
@@ -185,28 +185,28 @@ TEST_CASE(
       give_back(take_blocks(1, other_bytes), other_bytes);
     }).join();
   };
-  give_back(take_blocks(2 * blocks_kept_max));
+  give_back(take_blocks(2 * things_kept_max));
   run_thread();
 
-  const std::uint64_t before = fresh_slabs();
+  const std::uint64_t slabs_before = fresh_slabs();
   for (int each = 0; each < 300; ++each) {
     run_thread();
   }
-  CHECK(fresh_slabs() == before);
+  CHECK(fresh_slabs() == slabs_before);
 }
 
 TEST_CASE("runtime/memory/trim: blocks are taken in the order of their addresses") {
   support::release_all();
   give_back(take_blocks(many));  // in disorder
-  std::vector<void*> all = take_blocks(many);
+  std::vector<void*> blocks = take_blocks(many);
 
   std::size_t neighbours = 0;
-  for (std::size_t each = 1; each < all.size(); ++each) {
-    const auto* before = static_cast<unsigned char*>(all[each - 1]);
-    neighbours += all[each] == before + support::block_bytes ? 1 : 0;
+  for (std::size_t each = 1; each < blocks.size(); ++each) {
+    const auto* previous = static_cast<unsigned char*>(blocks[each - 1]);
+    neighbours += blocks[each] == previous + support::block_bytes ? 1 : 0;
   }
   CHECK(neighbours > many / 10 * 9);
-  give_back(all);
+  give_back(blocks);
   support::release_all();
 }
 
@@ -220,7 +220,7 @@ constexpr std::size_t numbers = 64;
 
 struct alignas(1024) number_group {
   mapped_group<numbers> head{{}, 0, nullptr, nullptr, 0, numbers};
-  number all[numbers];
+  number members[numbers];
 };
 
 struct number_traits {
@@ -234,10 +234,10 @@ struct number_traits {
   }
   static group& group_of(number* each) noexcept { return home_of(each).head; }
   static unsigned position_of(number* each) noexcept {
-    return static_cast<unsigned>(each - home_of(each).all);
+    return static_cast<unsigned>(each - home_of(each).members);
   }
   static number* at(group& within, unsigned position) noexcept {
-    return &reinterpret_cast<number_group&>(within).all[position];
+    return &reinterpret_cast<number_group&>(within).members[position];
   }
 };
 
@@ -247,8 +247,8 @@ TEST_CASE("runtime/memory/trim: free blocks of a thread that ends are available 
   constexpr std::size_t each_has = 2 * numbers;
   constexpr std::size_t rounds = 2000;
   depot<number_traits> shared;
-  constexpr std::size_t all = threads * each_has * rounds;
-  std::vector<number_group> things(all / numbers);
+  constexpr std::size_t total = threads * each_has * rounds;
+  std::vector<number_group> things(total / numbers);
   std::vector<std::thread> running;
   for (std::size_t mine = 0; mine < threads; ++mine) {
     running.emplace_back([&, mine] {
@@ -256,7 +256,7 @@ TEST_CASE("runtime/memory/trim: free blocks of a thread that ends are available 
         free_chain<number> chain;
         for (std::size_t each = 0; each < each_has; ++each) {
           number_group& home = things[(mine * rounds + round) * 2 + each / numbers];
-          give<number_traits>(&home.all[each % numbers], chain, shared);
+          give<number_traits>(&home.members[each % numbers], chain, shared);
         }
         give_all(chain, shared);
       }
@@ -266,7 +266,7 @@ TEST_CASE("runtime/memory/trim: free blocks of a thread that ends are available 
     each.join();
   }
 
-  CHECK(shared.held() == all);
+  CHECK(shared.held() == total);
   std::size_t found = 0;
   unsigned count = 0;
   for (number* first = shared.try_take(count); first != nullptr; first = shared.try_take(count)) {
@@ -274,7 +274,7 @@ TEST_CASE("runtime/memory/trim: free blocks of a thread that ends are available 
       ++found;
     }
   }
-  CHECK(found == all);
+  CHECK(found == total);
 }
 
 }  // namespace

@@ -80,7 +80,7 @@ TEST_CASE(
   struct Pass {
     casty::actor_ref<Item> to;
   };
-  constexpr int dead = 1000;
+  constexpr int dead = 3000;  // more than a worker keeps for itself
   std::atomic<int> handled{0};
   casty::actor_system one(quiet(1));
   casty::actor_system two(quiet(1));

@@ -31,15 +31,15 @@ void end(cell* actor) {
 }
 
 TEST_CASE("runtime/state/cell_allocator: a generation does not repeat after memory was released") {
-  std::vector<cell*> all;
+  std::vector<cell*> cells;
   std::set<std::uint32_t> seen;
   std::set<std::pair<cell*, std::uint32_t>> lives;
   for (std::size_t each = 0; each < many; ++each) {
-    all.push_back(allocate_cell());
-    lives.emplace(all.back(), load(all.back()->generation));
+    cells.push_back(allocate_cell());
+    lives.emplace(cells.back(), load(cells.back()->generation));
   }
   // One in each of a few chunks has a single life left.
-  for (cell* each : all) {
+  for (cell* each : cells) {
     if (seen.size() < few && seen.insert(cell_number(each) / numbers_of_a_chunk).second) {
       casty::detail::store(each->generation, UINT32_MAX - 2);
       lives.emplace(each, UINT32_MAX - 2);
@@ -47,19 +47,19 @@ TEST_CASE("runtime/state/cell_allocator: a generation does not repeat after memo
   }
 
   for (int round = 0; round < 3; ++round) {
-    for (cell* each : std::exchange(all, {})) {
+    for (cell* each : std::exchange(cells, {})) {
       end(each);
     }
     support::release_all();
     for (std::size_t each = 0; each < many; ++each) {
-      cell* made = all.emplace_back(allocate_cell());
+      cell* made = cells.emplace_back(allocate_cell());
       const std::uint32_t generation = load(made->generation);
       if (generation == 0 || generation == UINT32_MAX || !lives.emplace(made, generation).second) {
         FAIL("cell " << cell_number(made) << " lives again in generation " << generation);
       }
     }
   }
-  for (cell* each : all) {
+  for (cell* each : cells) {
     end(each);
   }
 }
@@ -85,25 +85,25 @@ TEST_CASE(
   };
   run_thread();
 
-  const std::uint64_t before = casty::detail::fresh_slabs();
+  const std::uint64_t slabs_before = casty::detail::fresh_slabs();
   for (std::size_t each = 0; each < 1000; ++each) {
     run_thread();
   }
-  CHECK(casty::detail::fresh_slabs() == before);
+  CHECK(casty::detail::fresh_slabs() == slabs_before);
 }
 
 bool has_memory(const cell* actor) { return load(actor->generation) != 0; }
 
 TEST_CASE(
     "runtime/state/cell_allocator: neighbours of a cell without generations left keep their own") {
-  std::vector<cell*> all;
+  std::vector<cell*> cells;
   for (std::size_t each = 0; each < many; ++each) {
-    all.push_back(allocate_cell());
+    cells.push_back(allocate_cell());
   }
-  cell* last = all[many / 2];
+  cell* last = cells[many / 2];
   casty::detail::store(last->generation, UINT32_MAX - 2);
   const std::uint32_t within = cell_number(last) / numbers_of_a_chunk;
-  for (cell* each : all) {
+  for (cell* each : cells) {
     end(each);
   }
   support::release_all();
@@ -111,8 +111,8 @@ TEST_CASE(
   const auto stands_with_it = [&](const cell* each) {
     return cell_number(each) / numbers_of_a_chunk == within;
   };
-  REQUIRE(std::count_if(all.begin(), all.end(), has_memory) < many / 2);
-  CHECK(std::all_of(all.begin(), all.end(),
+  REQUIRE(std::count_if(cells.begin(), cells.end(), has_memory) < many / 2);
+  CHECK(std::all_of(cells.begin(), cells.end(),
                     [&](const cell* each) { return !stands_with_it(each) || has_memory(each); }));
   std::vector<cell*> again;
   for (std::size_t each = 0; each < many; ++each) {
