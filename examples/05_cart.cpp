@@ -54,19 +54,19 @@ double total(const Items& items) {
 behavior<Cart> active_cart(Items items) {
   return behaviors::with_state<Cart>(
       std::move(items),
-      [](Items& all, const AddItem& m) {
-        all.insert_or_assign(m.item.name, m.item);
+      [](Items& cart, const AddItem& m) {
+        cart.insert_or_assign(m.item.name, m.item);
         return behaviors::same;
       },
-      [](const Items& all, const Checkout& m) {
-        Receipt receipt{{}, total(all)};
-        for (auto const& [name, item] : all)
+      [](const Items& cart, const Checkout& m) {
+        Receipt receipt{{}, total(cart)};
+        for (auto const& [name, item] : cart)
           receipt.items.push_back(item);
         m.reply_to.tell(std::move(receipt));
         return checked_out();
       },
-      [](const Items& all, const GetTotal& m) {
-        m.reply_to.tell(total(all));
+      [](const Items& cart, const GetTotal& m) {
+        m.reply_to.tell(total(cart));
         return behaviors::same;
       });
 }

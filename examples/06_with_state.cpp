@@ -23,12 +23,12 @@ using Entries = std::map<std::string, int>;
 casty::behavior<Store> store(Entries entries = {}) {
   return behaviors::with_state<Store>(
       std::move(entries),
-      [](Entries& all, const Put& m) {
-        all[m.key] = m.value;
+      [](Entries& state, const Put& m) {
+        state[m.key] = m.value;
         return behaviors::same;
       },  // 1. change it in place
-      [](const Entries& all, const Get& m) {
-        m.reply_to.tell(all.at(m.key));
+      [](const Entries& state, const Get& m) {
+        m.reply_to.tell(state.at(m.key));
         return behaviors::same;
       },
       [](Entries&, Clear) { return Entries{}; });  // 2. return the next state

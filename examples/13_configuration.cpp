@@ -74,8 +74,8 @@ void run(casty::actor_system& system) {
 
 // part: reading a configuration
 void show(const casty::configuration& config) {
-  const casty::actor_settings said = casty::settings_for(config, "sensor-17");
-  std::printf("sensor-17 has room for %u\n", *said.mailbox.capacity);
+  const casty::actor_settings settings = casty::settings_for(config, "sensor-17");
+  std::printf("sensor-17 has room for %u\n", *settings.mailbox.capacity);
   try {
     (void)casty::parse_config("[actors.orders]\nmailbox = { capcity = 2 }\n");
   } catch (const casty::config_error& wrong) {

@@ -51,8 +51,8 @@ const casty::service_key<Resizer> resizing("resizing");
 
 // Receives the actors that offer the service: immediately, and after each change.
 casty::behavior<casty::listing<Resizer>> observer() {
-  return behaviors::receive<casty::listing<Resizer>>([](const casty::listing<Resizer>& all) {
-    std::printf("%u for %s\n", all.size(), std::string(all.key().name()).c_str());
+  return behaviors::receive<casty::listing<Resizer>>([](const casty::listing<Resizer>& listing) {
+    std::printf("%u for %s\n", listing.size(), std::string(listing.key().name()).c_str());
     return behaviors::same;
   });
 }
@@ -68,13 +68,13 @@ void group(casty::actor_system& system) {
     desk.register_service(resizing, hired.back());
     system.drain();
   }
-  auto all = system.spawn(behaviors::group(resizing));
+  auto router = system.spawn(behaviors::group(resizing));
   for (const char* image : {"cat", "dog"}) {
-    std::printf("%s\n", system.ask<Resize>(all, image).get().c_str());
+    std::printf("%s\n", system.ask<Resize>(router, image).get().c_str());
   }
   system.stop(hired.front());
   system.drain();
-  std::printf("%s\n", system.ask<Resize>(all, "owl").get().c_str());
+  std::printf("%s\n", system.ask<Resize>(router, "owl").get().c_str());
   std::printf("left: %u\n", desk.find(resizing).get().size());
 }
 // end of part

@@ -12,11 +12,11 @@ class broken_journal final : public casty::event_journal {
                casty::reply_to<casty::journal_status> done) override {
     done.tell({casty::errc::full, "no space left on the disk"});
   }
-  void load(std::string_view, std::uint64_t after, std::size_t,
+  void load(std::string_view, std::uint64_t previous, std::size_t,
             casty::reply_to<casty::event_page> done) override {
     casty::event_page page;
     page.last = 1;
-    if (after == 0) {
+    if (previous == 0) {
       page.first = 1;
       page.events.push_back(casty::stored_value::of(Deposited{100}));
     }

@@ -99,8 +99,8 @@ void check(bool is_careful) {
     c.sometimes("money is there", [&books] { return books.cents > 0; });
     c.run();  // 30 s with random faults
 
-    const std::uint64_t before = books.deposits;
-    c.eventually("it goes on", [&] { return books.deposits > before + 5; }, 20s);
+    const std::uint64_t deposits_before = books.deposits;
+    c.eventually("it goes on", [&] { return books.deposits > deposits_before + 5; }, 20s);
     c[1].stop();
     const auto bank = c[0].system().lookup<Bank>("/user/bank", c[0].address()).get();
     const auto more = c[0].system().ask<GetBalance>(bank).get() - books.cents;
@@ -108,13 +108,13 @@ void check(bool is_careful) {
     c.check("each deposit counts once", more == 0 || more == next);
   };
   using enum simulation::fault_kind;
-  const simulation::options how{
+  const simulation::options options{
       .nodes = 2,
       .length = 30s,
       .faults = {.kinds = {partition, one_way_cut, reset, kill, power_cut, slow_disk}, .every = 2s},
       .twice = true};
-  const auto all = simulation::explore<Books>(100, how, program, scenario);
-  std::printf("%u runs, and each deposit was counted once\n", all.runs);
+  const auto report = simulation::explore<Books>(100, options, program, scenario);
+  std::printf("%u runs, and each deposit was counted once\n", report.runs);
 }
 // end of part
 

@@ -34,11 +34,11 @@ casty::behavior<Translate> translator(std::string word) {
 casty::behavior<casty::listing<Translate>> observer(
     const std::shared_ptr<std::promise<casty::listing<Translate>>>& complete) {
   return behaviors::receive<casty::listing<Translate>>(
-      [complete](const casty::listing<Translate>& all) {
-        if (all.size() < 3) {
+      [complete](const casty::listing<Translate>& listing) {
+        if (listing.size() < 3) {
           return behaviors::same;
         }
-        complete->set_value(all);
+        complete->set_value(listing);
         return behaviors::stopped;
       });
 }
@@ -74,11 +74,11 @@ void find_translators(casty::clustered_actor_system& node, const std::string& wo
 // part: broadcast
 void announce(casty::clustered_actor_system& node,
               const casty::broadcast_ref<Announcement>& everywhere) {
-  const auto all = node.ask<Announcement>(everywhere, "the shop is open").get();
-  for (const auto& [member, reply] : all.replies) {
+  const auto result = node.ask<Announcement>(everywhere, "the shop is open").get();
+  for (const auto& [member, reply] : result.replies) {
     std::printf("%s\n", reply.c_str());
   }
-  for (const auto& [member, reason] : all.missing) {
+  for (const auto& [member, reason] : result.missing) {
     std::printf("%s is missing: %s\n", member.c_str(), reason.c_str());
   }
 }

@@ -19,11 +19,11 @@ struct flood {
   bench::lap lap;
 };
 
-casty::behavior<Sink> sink(flood& of) {
-  return behaviors::receive<Sink>([&of](Item m) {
-    of.sum += m.value;
-    if (--of.left == 0) {
-      of.lap.end();
+casty::behavior<Sink> sink(flood& progress) {
+  return behaviors::receive<Sink>([&progress](Item m) {
+    progress.sum += m.value;
+    if (--progress.left == 0) {
+      progress.lap.end();
     }
     return behaviors::same;
   });
@@ -54,16 +54,16 @@ struct Start {
 struct Starter : casty::protocol<Start> {};
 
 // The senders are children of this actor, and therefore run on its worker.
-casty::behavior<Starter> starter(flood& of, casty::actor_ref<Sink> to, std::int64_t senders,
+casty::behavior<Starter> starter(flood& progress, casty::actor_ref<Sink> to, std::int64_t senders,
                                  std::int64_t burst) {
-  return behaviors::setup<Starter>([=, &of](casty::actor_context<Starter>& ctx) {
-    std::vector<casty::actor_ref<Send>> all;
+  return behaviors::setup<Starter>([=, &progress](casty::actor_context<Starter>& ctx) {
+    std::vector<casty::actor_ref<Send>> actors;
     for (std::int64_t each = 0; each < senders; ++each) {
-      all.push_back(ctx.spawn(sender(to, burst)));
+      actors.push_back(ctx.spawn(sender(to, burst)));
     }
-    return behaviors::receive<Starter>([&of, all](const Start& m) {
-      of.lap.begin(m.reply);
-      for (const auto& each : all) {
+    return behaviors::receive<Starter>([&progress, actors](const Start& m) {
+      progress.lap.begin(m.reply);
+      for (const auto& each : actors) {
         each.tell(Send{m.items});
       }
       return behaviors::same;
@@ -72,16 +72,16 @@ casty::behavior<Starter> starter(flood& of, casty::actor_ref<Sink> to, std::int6
 }
 
 void across(benchmark::State& state, std::int64_t senders, std::int64_t burst) {
-  flood of;
-  bench::two_workers on;
-  casty::actor_system& system = on.system;
-  const auto to = system.spawn(sink(of));
-  const auto from = system.spawn(starter(of, to, senders, burst));
+  flood progress;
+  bench::two_workers workers;
+  casty::actor_system& system = workers.system;
+  const auto to = system.spawn(sink(progress));
+  const auto from = system.spawn(starter(progress, to, senders, burst));
   bench::measure_in_lines(state, senders, 1'000'000, [&](std::int64_t items) {
-    of.left = items;
-    of.sum = 0;
+    progress.left = items;
+    progress.sum = 0;
     const auto spent = system.ask<Start>(from, items / senders).within(bench::patience).get();
-    bench::require(of.sum == items, "an item is missing");
+    bench::require(progress.sum == items, "an item is missing");
     return spent;
   });
 }

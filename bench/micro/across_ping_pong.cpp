@@ -41,19 +41,19 @@ casty::behavior<Player> player(casty::actor_ref<Referee> referee) {
   });
 }
 
-casty::behavior<Referee> referee(match& of) {
+casty::behavior<Referee> referee(match& game) {
   return behaviors::receive<Referee>(
-      [&of](Over) {
-        if (++of.over == of.near.size()) {
-          of.lap.end();
+      [&game](Over) {
+        if (++game.over == game.near.size()) {
+          game.lap.end();
         }
         return behaviors::same;
       },
-      [&of](const Serve& m) {
-        of.over = 0;
-        of.lap.begin(m.reply);
-        for (std::size_t each = 0; each < of.near.size(); ++each) {
-          of.far[each].tell(Ball{of.near[each], m.hits - 1});
+      [&game](const Serve& m) {
+        game.over = 0;
+        game.lap.begin(m.reply);
+        for (std::size_t each = 0; each < game.near.size(); ++each) {
+          game.far[each].tell(Ball{game.near[each], m.hits - 1});
         }
         return behaviors::same;
       });
@@ -61,23 +61,24 @@ casty::behavior<Referee> referee(match& of) {
 
 // The two players of each pair run on different workers.
 void across(benchmark::State& state) {
-  match of;
-  bench::two_workers on;
-  casty::actor_system& system = on.system;
-  const auto decides = system.spawn(referee(of));
+  match game;
+  bench::two_workers workers;
+  casty::actor_system& system = workers.system;
+  const auto decides = system.spawn(referee(game));
   for (std::int64_t pair = 0; pair < state.range(0); ++pair) {
-    of.far.push_back(system.spawn(player(decides)));
-    of.near.push_back(system.spawn(player(decides)));
+    game.far.push_back(system.spawn(player(decides)));
+    game.near.push_back(system.spawn(player(decides)));
   }
   bench::measure_in_lines(state, state.range(0), 1'000'000, [&](std::int64_t hits) {
     bench::require(system.drain(bench::patience), "the players do not come to rest");
-    const std::uint64_t before = system.counts().handled;
+    const std::uint64_t handled_before = system.counts().handled;
     const std::int64_t each = hits / state.range(0);
     const auto spent = system.ask<Serve>(decides, each).within(bench::patience).get();
     const auto pairs = static_cast<std::uint64_t>(state.range(0));
     const std::uint64_t handled = static_cast<std::uint64_t>(hits) + pairs + 1;
-    bench::require(system.drain(bench::patience) && system.counts().handled - before == handled,
-                   "a hit of a ball is missing");
+    bench::require(
+        system.drain(bench::patience) && system.counts().handled - handled_before == handled,
+        "a hit of a ball is missing");
     return spent;
   });
 }

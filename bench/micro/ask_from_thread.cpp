@@ -27,11 +27,11 @@ void ask(benchmark::State& state) {
   const auto from = system.spawn(server());
   bench::measure(state, 1, 10'000, [&](std::int64_t count) {
     std::int64_t sum = 0;
-    const bench::meter all;
+    const bench::meter measurement;
     for (std::int64_t number = 0; number < count; ++number) {
       sum += system.ask<Get>(from, number).get();
     }
-    const auto spent = all.read();
+    const auto spent = measurement.read();
     bench::require(sum == count * (count + 1) / 2, "an answer is wrong");
     return spent;
   });
@@ -40,29 +40,29 @@ BENCHMARK(ask)->Apply(bench::nanoseconds);
 
 // Two threads that alternate through a condition variable.
 struct turns {
-  void take(bool mine, std::int64_t count) {
+  void take(bool side, std::int64_t count) {
     for (std::int64_t each = 0; each < count; ++each) {
       std::unique_lock lock(guard);
-      changed.wait(lock, [&] { return now == mine; });
-      now = !mine;
+      changed.wait(lock, [&] { return current == side; });
+      current = !side;
       changed.notify_one();
     }
   }
 
   std::mutex guard;
   std::condition_variable changed;
-  bool now = false;
+  bool current = false;
 };
 
 void thread_wake_up(benchmark::State& state) {
   bench::measure(state, 2, 10'000, [](std::int64_t count) {
-    turns of;
-    const bench::meter all;
-    std::thread other([&] { of.take(true, count / 2); });
-    of.take(false, count / 2);
+    turns alternation;
+    const bench::meter measurement;
+    std::thread other([&] { alternation.take(true, count / 2); });
+    alternation.take(false, count / 2);
     other.join();
-    const auto spent = all.read();
-    bench::require(!of.now, "a turn is missing");
+    const auto spent = measurement.read();
+    bench::require(!alternation.current, "a turn is missing");
     return spent;
   });
 }

@@ -34,32 +34,33 @@ struct round_trips {
 };
 
 // A single handler sends all asks, one after the other.
-casty::behavior<Client> loop(round_trips& of, casty::actor_ref<Get> from) {
+casty::behavior<Client> loop(round_trips& progress, casty::actor_ref<Get> from) {
   return behaviors::receive<Client>(
-      behaviors::ignore<Next>, [&of, from](casty::actor_context<Client>& ctx, Start m) -> handling {
-        of.lap.begin(m.reply);
+      behaviors::ignore<Next>,
+      [&progress, from](casty::actor_context<Client>& ctx, Start m) -> handling {
+        progress.lap.begin(m.reply);
         for (std::int64_t number = 0; number < m.count; ++number) {
-          of.sum += co_await ctx.ask<Get>(from, number);
+          progress.sum += co_await ctx.ask<Get>(from, number);
         }
-        of.lap.end();
+        progress.lap.end();
         co_return behaviors::same;
       });
 }
 
 // Each round trip has its own handler, and so its own coroutine. Between them, the actor sends a
 // message to itself.
-casty::behavior<Client> step(round_trips& of, casty::actor_ref<Get> from) {
+casty::behavior<Client> step(round_trips& progress, casty::actor_ref<Get> from) {
   return behaviors::receive<Client>(
-      [&of](casty::actor_context<Client>& ctx, const Start& m) {
-        of.wanted = m.count;
-        of.lap.begin(m.reply);
+      [&progress](casty::actor_context<Client>& ctx, const Start& m) {
+        progress.wanted = m.count;
+        progress.lap.begin(m.reply);
         ctx.self().tell(Next{0});
         return behaviors::same;
       },
-      [&of, from](casty::actor_context<Client>& ctx, Next m) -> handling {
-        of.sum += co_await ctx.ask<Get>(from, m.number);
-        if (m.number + 1 == of.wanted) {
-          of.lap.end();
+      [&progress, from](casty::actor_context<Client>& ctx, Next m) -> handling {
+        progress.sum += co_await ctx.ask<Get>(from, m.number);
+        if (m.number + 1 == progress.wanted) {
+          progress.lap.end();
         } else {
           ctx.self().tell(Next{m.number + 1});
         }
@@ -68,18 +69,18 @@ casty::behavior<Client> step(round_trips& of, casty::actor_ref<Get> from) {
 }
 
 // Each reply becomes a message through `pipe_to_self`.
-casty::behavior<Client> piped(round_trips& of, casty::actor_ref<Get> from) {
+casty::behavior<Client> piped(round_trips& progress, casty::actor_ref<Get> from) {
   return behaviors::receive<Client>(
-      [&of](casty::actor_context<Client>& ctx, const Start& m) {
-        of.wanted = m.count;
-        of.lap.begin(m.reply);
+      [&progress](casty::actor_context<Client>& ctx, const Start& m) {
+        progress.wanted = m.count;
+        progress.lap.begin(m.reply);
         ctx.self().tell(Next{0});
         return behaviors::same;
       },
-      [&of, from](casty::actor_context<Client>& ctx, Next m) {
-        of.sum += m.number;
-        if (m.number == of.wanted) {
-          of.lap.end();
+      [&progress, from](casty::actor_context<Client>& ctx, Next m) {
+        progress.sum += m.number;
+        if (m.number == progress.wanted) {
+          progress.lap.end();
         } else {
           ctx.pipe_to_self(ctx.ask<Get>(from, m.number),
                            [](casty::result<std::int64_t> answer) { return Next{*answer}; });
@@ -90,13 +91,13 @@ casty::behavior<Client> piped(round_trips& of, casty::actor_ref<Get> from) {
 
 void measure(benchmark::State& state,
              casty::behavior<Client> (*client)(round_trips&, casty::actor_ref<Get>)) {
-  round_trips of;
+  round_trips progress;
   casty::actor_system system(bench::one_worker());
-  const auto asks = system.spawn(client(of, system.spawn(server())));
+  const auto asks = system.spawn(client(progress, system.spawn(server())));
   bench::measure(state, 1, 1'000'000, [&](std::int64_t count) {
-    of.sum = 0;
+    progress.sum = 0;
     const auto spent = system.ask<Start>(asks, count).within(bench::patience).get();
-    bench::require(of.sum == count * (count + 1) / 2, "an answer is wrong");
+    bench::require(progress.sum == count * (count + 1) / 2, "an answer is wrong");
     return spent;
   });
 }

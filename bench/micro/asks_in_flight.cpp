@@ -39,11 +39,11 @@ struct round_trips {
 };
 
 // A single handler awaits the oldest ask, and then sends another one.
-casty::behavior<Client> awaiting(round_trips& of, casty::actor_ref<Get> from) {
+casty::behavior<Client> awaiting(round_trips& progress, casty::actor_ref<Get> from) {
   using handling = casty::task<casty::behavior<Client>>;
   return behaviors::receive<Client>(
-      [&of, from](casty::actor_context<Client>& ctx, Start m) -> handling {
-        of.lap.begin(m.reply);
+      [&progress, from](casty::actor_context<Client>& ctx, Start m) -> handling {
+        progress.lap.begin(m.reply);
         std::vector<casty::pending<std::int64_t>> under_way;
         under_way.reserve(window);
         for (std::int64_t number = 0; number < std::min(window, m.count); ++number) {
@@ -51,43 +51,44 @@ casty::behavior<Client> awaiting(round_trips& of, casty::actor_ref<Get> from) {
         }
         for (std::int64_t number = window; number < m.count; ++number) {
           auto& oldest = under_way[static_cast<std::size_t>(number % window)];
-          of.sum += co_await std::move(oldest);
+          progress.sum += co_await std::move(oldest);
           oldest = ctx.ask<Get>(from, number);
         }
         for (auto& each : under_way) {
-          of.sum += co_await std::move(each);
+          progress.sum += co_await std::move(each);
         }
-        of.lap.end();
+        progress.lap.end();
         co_return behaviors::same;
       },
       behaviors::ignore<Answer>);
 }
 
-void ask_next(casty::actor_context<Client>& ctx, round_trips& of, casty::actor_ref<Get> from) {
-  ctx.pipe_to_self(ctx.ask<Get>(from, of.asked++),
+void ask_next(casty::actor_context<Client>& ctx, round_trips& progress,
+              casty::actor_ref<Get> from) {
+  ctx.pipe_to_self(ctx.ask<Get>(from, progress.asked++),
                    [](casty::result<std::int64_t> answer) { return Answer{*answer}; });
 }
 
 // Each reply is a message, whose handler sends the next ask.
-casty::behavior<Client> piping(round_trips& of, casty::actor_ref<Get> from) {
+casty::behavior<Client> piping(round_trips& progress, casty::actor_ref<Get> from) {
   return behaviors::receive<Client>(
-      [&of, from](casty::actor_context<Client>& ctx, const Start& m) {
-        of.asked = 0;
-        of.answered = 0;
-        of.wanted = m.count;
-        of.lap.begin(m.reply);
-        while (of.asked < std::min(window, m.count)) {
-          ask_next(ctx, of, from);
+      [&progress, from](casty::actor_context<Client>& ctx, const Start& m) {
+        progress.asked = 0;
+        progress.answered = 0;
+        progress.wanted = m.count;
+        progress.lap.begin(m.reply);
+        while (progress.asked < std::min(window, m.count)) {
+          ask_next(ctx, progress, from);
         }
         return behaviors::same;
       },
-      [&of, from](casty::actor_context<Client>& ctx, Answer m) {
-        of.sum += m.number;
-        if (of.asked < of.wanted) {
-          ask_next(ctx, of, from);
+      [&progress, from](casty::actor_context<Client>& ctx, Answer m) {
+        progress.sum += m.number;
+        if (progress.asked < progress.wanted) {
+          ask_next(ctx, progress, from);
         }
-        if (++of.answered == of.wanted) {
-          of.lap.end();
+        if (++progress.answered == progress.wanted) {
+          progress.lap.end();
         }
         return behaviors::same;
       });
@@ -95,13 +96,13 @@ casty::behavior<Client> piping(round_trips& of, casty::actor_ref<Get> from) {
 
 void measure(benchmark::State& state,
              casty::behavior<Client> (*client)(round_trips&, casty::actor_ref<Get>)) {
-  round_trips of;
+  round_trips progress;
   casty::actor_system system(bench::one_worker());
-  const auto asks = system.spawn(client(of, system.spawn(server())));
+  const auto asks = system.spawn(client(progress, system.spawn(server())));
   bench::measure(state, 1, 1'000'000, [&](std::int64_t count) {
-    of.sum = 0;
+    progress.sum = 0;
     const auto spent = system.ask<Start>(asks, count).within(bench::patience).get();
-    bench::require(of.sum == count * (count + 1) / 2, "an answer is wrong");
+    bench::require(progress.sum == count * (count + 1) / 2, "an answer is wrong");
     return spent;
   });
 }

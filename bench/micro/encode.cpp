@@ -15,12 +15,12 @@ struct Move {
   std::uint8_t direction = 0;
 
   template <class Archive>
-  friend void serialize(Archive& archive, Move& of)
+  friend void serialize(Archive& archive, Move& message)
     requires(!std::is_base_of_v<casty::wire::output_archive, Archive> &&
              !std::is_base_of_v<casty::wire::input_archive, Archive> &&
              !std::is_base_of_v<casty::wire::probing::output, Archive>)
   {
-    archive(of.entity, of.direction);
+    archive(message.entity, message.direction);
   }
 };
 
@@ -29,14 +29,14 @@ void encode(benchmark::State& state) {
   bench::measure(state, 1, 10'000'000, [](std::int64_t count) {
     casty::wire::byte_buffer buffer;
     std::size_t bytes = 0;
-    const bench::meter all;
+    const bench::meter measurement;
     for (std::int64_t each = 0; each < count; ++each) {
       buffer.clear();
       casty::wire::encode(buffer, Move{each, 3});
       bytes += buffer.size();
       benchmark::DoNotOptimize(buffer.view().data());
     }
-    const auto spent = all.read();
+    const auto spent = measurement.read();
     bench::require(bytes == static_cast<std::size_t>(count) * 10, "a message of another size");
     return spent;
   });
@@ -48,13 +48,13 @@ void decode(benchmark::State& state) {
     casty::wire::byte_buffer buffer;
     casty::wire::encode(buffer, Move{5, 3});
     std::int64_t sum = 0;
-    const bench::meter all;
+    const bench::meter measurement;
     for (std::int64_t each = 0; each < count; ++each) {
       casty::byte_view bytes = buffer.view();
       benchmark::DoNotOptimize(bytes);
       sum += casty::wire::decode<Move>(bytes).entity;
     }
-    const auto spent = all.read();
+    const auto spent = measurement.read();
     bench::require(sum == 5 * count, "another message");
     return spent;
   });
@@ -65,12 +65,12 @@ void cereal_encode(benchmark::State& state) {
   bench::measure(state, 1, 1'000'000, [](std::int64_t count) {
     std::ostringstream stream;
     cereal::BinaryOutputArchive archive(stream);
-    const bench::meter all;
+    const bench::meter measurement;
     for (std::int64_t each = 0; each < count; ++each) {
       stream.seekp(0);
       archive(Move{each, 3});
     }
-    const auto spent = all.read();
+    const auto spent = measurement.read();
     bench::require(stream.str().size() == 9, "a message of another size");
     return spent;
   });
@@ -84,14 +84,14 @@ void cereal_decode(benchmark::State& state) {
     written(Move{5, 3});
     cereal::BinaryInputArchive archive(stream);
     std::int64_t sum = 0;
-    const bench::meter all;
+    const bench::meter measurement;
     for (std::int64_t each = 0; each < count; ++each) {
       stream.seekg(0);
       Move read;
       archive(read);
       sum += read.entity;
     }
-    const auto spent = all.read();
+    const auto spent = measurement.read();
     bench::require(sum == 5 * count, "another message");
     return spent;
   });

@@ -139,10 +139,10 @@ void measure_remote(benchmark::State& state, const Find& find) {
     options.secret = "sesame";
     options.roles = {"host"};
     static flood items;
-    static casty::clustered_actor_system there(options);
-    there.spawn(sink(items), "other");
-    (void)open_entities(there, items);
-    say(there.address());
+    static casty::clustered_actor_system remote(options);
+    remote.spawn(sink(items), "other");
+    (void)open_entities(remote, items);
+    say(remote.address());
   });
   const std::string address = process.hear();
   bench::require(!address.empty(), "the other process does not say its address");
@@ -166,9 +166,9 @@ void ask_remote_actor(benchmark::State& state) {
 BENCHMARK(ask_remote_actor)->Apply(bench::nanoseconds);
 void ask_remote_entity(benchmark::State& state) {
   measure_remote(state, [](auto& node, flood& items, const std::string& /*address*/) {
-    const casty::entity_ref<Sink> one = open_entities(node, items)["one"];
-    (void)node.template ask<Get>(one, 1).within(bench::patience).get();
-    return one;
+    const casty::entity_ref<Sink> target = open_entities(node, items)["one"];
+    (void)node.template ask<Get>(target, 1).within(bench::patience).get();
+    return target;
   });
 }
 BENCHMARK(ask_remote_entity)->Apply(bench::nanoseconds);

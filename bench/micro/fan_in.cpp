@@ -18,11 +18,11 @@ struct flood {
   bench::lap lap;
 };
 
-casty::behavior<Sink> sink(flood& of) {
-  return behaviors::receive<Sink>([&of](Item m) {
-    of.sum += m.value;
-    if (--of.left == 0) {
-      of.lap.end();
+casty::behavior<Sink> sink(flood& progress) {
+  return behaviors::receive<Sink>([&progress](Item m) {
+    progress.sum += m.value;
+    if (--progress.left == 0) {
+      progress.lap.end();
     }
     return behaviors::same;
   });
@@ -48,9 +48,9 @@ struct Start {
   casty::reply_to<bench::cost> reply;
 };
 
-casty::behavior<Start> starter(flood& of, std::vector<casty::actor_ref<Send>> senders) {
-  return behaviors::receive<Start>([&of, senders](const Start& m) {
-    of.lap.begin(m.reply);
+casty::behavior<Start> starter(flood& progress, std::vector<casty::actor_ref<Send>> senders) {
+  return behaviors::receive<Start>([&progress, senders](const Start& m) {
+    progress.lap.begin(m.reply);
     for (const auto& each : senders) {
       each.tell(Send{m.items});
     }
@@ -59,22 +59,22 @@ casty::behavior<Start> starter(flood& of, std::vector<casty::actor_ref<Send>> se
 }
 
 void fan_in(benchmark::State& state) {
-  flood of;
+  flood progress;
   casty::actor_system system(bench::one_worker());
-  const auto to = system.spawn(sink(of));
+  const auto to = system.spawn(sink(progress));
   std::vector<casty::actor_ref<Send>> senders;
   for (std::int64_t each = 0; each < state.range(0); ++each) {
     senders.push_back(system.spawn(sender(to)));
   }
-  const auto start = system.spawn(starter(of, senders));
+  const auto start = system.spawn(starter(progress, senders));
   const std::int64_t messages_an_item = 2;
   bench::measure(state, messages_an_item * state.range(0), 1'000'000, [&](std::int64_t messages) {
     const std::int64_t items = messages / messages_an_item;
-    of.left = items;
-    of.sum = 0;
+    progress.left = items;
+    progress.sum = 0;
     const auto spent =
         system.ask<Start>(start, items / state.range(0)).within(bench::patience).get();
-    bench::require(of.sum == items, "an item is missing");
+    bench::require(progress.sum == items, "an item is missing");
     return spent;
   });
 }

@@ -37,11 +37,11 @@ void idle_system(benchmark::State& state) {
     bench::require(system.ask<Get>(first).get() + system.ask<Get>(second).get() == 2,
                    "a worker does not answer");
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
-    const std::int64_t before = processor_time();
-    const bench::meter all;
+    const std::int64_t time_before = processor_time();
+    const bench::meter measurement;
     std::this_thread::sleep_for(span);
-    const std::int64_t used = processor_time() - before;
-    share = 100 * static_cast<double>(used) / static_cast<double>(all.read().nanoseconds);
+    const std::int64_t used = processor_time() - time_before;
+    share = 100 * static_cast<double>(used) / static_cast<double>(measurement.read().nanoseconds);
     state.SetIterationTime(static_cast<double>(used) * 1e-9);
   }
   state.counters["percent"] = share;

@@ -28,9 +28,9 @@ casty::behavior<Work> child(unsigned seed, casty::actor_ref<Parent> to) {
     double sum = 0;
   };
   return behaviors::with_state<Work>(drawing{std::minstd_rand(seed)},
-                                     [to](casty::actor_context<Work>& ctx, drawing& of, Work m) {
-                                       of.sum += bench::work(units, of.random);
-                                       bench::require(of.sum > 0, "no work was done");
+                                     [to](casty::actor_context<Work>& ctx, drawing& state, Work m) {
+                                       state.sum += bench::work(units, state.random);
+                                       bench::require(state.sum > 0, "no work was done");
                                        if (m.left > 1) {
                                          ctx.self().tell(Work{m.left - 1});
                                        } else {
@@ -46,22 +46,22 @@ struct crowd {
   bench::lap lap = {};
 };
 
-casty::behavior<Parent> parent(crowd& of) {
-  return behaviors::setup<Parent>([&of](casty::actor_context<Parent>& ctx) {
+casty::behavior<Parent> parent(crowd& state) {
+  return behaviors::setup<Parent>([&state](casty::actor_context<Parent>& ctx) {
     std::vector<casty::actor_ref<Work>> children;
-    for (std::int64_t each = 0; each < of.size; ++each) {
+    for (std::int64_t each = 0; each < state.size; ++each) {
       children.push_back(ctx.spawn(child(static_cast<unsigned>(each + 1), ctx.self())));
     }
     return behaviors::receive<Parent>(
-        [&of](Done) {
-          if (--of.left == 0) {
-            of.lap.end();
+        [&state](Done) {
+          if (--state.left == 0) {
+            state.lap.end();
           }
           return behaviors::same;
         },
-        [&of, children](const Start& m) {
-          of.left = of.size;
-          of.lap.begin(m.reply);
+        [&state, children](const Start& m) {
+          state.left = state.size;
+          state.lap.begin(m.reply);
           for (const auto& each : children) {
             each.tell(Work{m.rounds});
           }
@@ -71,12 +71,12 @@ casty::behavior<Parent> parent(crowd& of) {
 }
 
 bench::cost run(unsigned workers, std::int64_t rounds) {
-  crowd of{64};
+  crowd state{64};
   casty::actor_system system(
       {.name = "bench", .workers = workers, .log = casty::log_level::warning});
-  const auto root = system.spawn(parent(of));
+  const auto root = system.spawn(parent(state));
   const auto spent = system.ask<Start>(root, rounds).within(bench::patience).get();
-  bench::require(of.left == 0, "a child has not ended");
+  bench::require(state.left == 0, "a child has not ended");
   return spent;
 }
 

@@ -17,15 +17,15 @@ constexpr std::chrono::seconds longest(5);
 constexpr double wanted = 80;
 
 memory spawn_and_stop(std::int64_t count) {
-  bench::families all(bench::idle<2>);
-  const std::int64_t before = bench::resident();
-  (void)all.spawn(count, false);
-  const std::int64_t grown = bench::resident() - before;
-  all.end();
+  bench::families actors(bench::idle<2>);
+  const std::int64_t bytes_before = bench::resident();
+  (void)actors.spawn(count, false);
+  const std::int64_t grown = bench::resident() - bytes_before;
+  actors.end();
   const bench::meter since;
   memory found{};
   do {
-    found.percent = 100 * (1 - static_cast<double>(bench::resident() - before) /
+    found.percent = 100 * (1 - static_cast<double>(bench::resident() - bytes_before) /
                                    static_cast<double>(std::max<std::int64_t>(grown, 1)));
     found.waited = since.read().nanoseconds;
     if (found.percent >= wanted || bench::is_tiny()) {

@@ -10,8 +10,8 @@
 namespace {
 
 support::postgres_server& server() {
-  static support::postgres_server one;
-  return one;
+  static support::postgres_server instance;
+  return instance;
 }
 
 constexpr std::int64_t events_max = 20'000;
@@ -49,8 +49,8 @@ class bare_table {
   void add(std::int64_t count, std::int64_t a_transaction) {
     for (std::int64_t each = 0; each < count;) {
       run("BEGIN");
-      for (std::int64_t one = 0; one < a_transaction && each < count; ++one, ++each) {
-        const std::string entity = std::to_string(one);
+      for (std::int64_t number = 0; number < a_transaction && each < count; ++number, ++each) {
+        const std::string entity = std::to_string(number);
         const std::string sequence = std::to_string(++sequence_);
         const char* values[] = {entity.c_str(), sequence.c_str()};
         end(::PQexecPrepared(open_, "insert", 2, values, nullptr, nullptr, 0));
@@ -74,9 +74,9 @@ void postgres_bare(benchmark::State& state) {
   bare_table table(server().conninfo());
   bench::measure(state, state.range(0), state.range(0) == 1 ? events_max / 10 : events_max,
                  [&](std::int64_t count) {
-                   const bench::meter all;
+                   const bench::meter measurement;
                    table.add(count, state.range(0));
-                   return all.read();
+                   return measurement.read();
                  });
 }
 BENCHMARK(postgres_bare)->ArgName("a_transaction")->Arg(1)->Arg(100)->Apply(bench::nanoseconds);

@@ -11,16 +11,16 @@ namespace {
 constexpr std::int64_t events_max = 20'000;
 
 void one_entity(benchmark::State& state) {
-  const support::folder in;
-  const auto journal = casty::sqlite_journal(in.file("journal.sqlite"));
+  const support::folder folder;
+  const auto journal = casty::sqlite_journal(folder.file("journal.sqlite"));
   bench::measure(state, 1, events_max / 10,
                  [&](std::int64_t count) { return bench::persist_all(journal, 1, count); });
 }
 BENCHMARK(one_entity)->Apply(bench::nanoseconds);
 
 void hundred_entities(benchmark::State& state) {
-  const support::folder in;
-  const auto journal = casty::sqlite_journal(in.file("journal.sqlite"));
+  const support::folder folder;
+  const auto journal = casty::sqlite_journal(folder.file("journal.sqlite"));
   bench::measure(state, 100, events_max,
                  [&](std::int64_t count) { return bench::persist_all(journal, 100, count); });
 }
@@ -51,9 +51,9 @@ class bare_table {
   void add(std::int64_t count, std::int64_t a_transaction) {
     for (std::int64_t each = 0; each < count;) {
       run("BEGIN");
-      for (std::int64_t one = 0; one < a_transaction && each < count; ++one, ++each) {
+      for (std::int64_t number = 0; number < a_transaction && each < count; ++number, ++each) {
         const unsigned char bytes[9] = {1, 1};
-        ::sqlite3_bind_int64(insert_, 1, one);
+        ::sqlite3_bind_int64(insert_, 1, number);
         ::sqlite3_bind_int64(insert_, 2, ++sequence_);
         ::sqlite3_bind_blob(insert_, 3, bytes, sizeof(bytes), SQLITE_STATIC);
         bench::require(::sqlite3_step(insert_) == SQLITE_DONE, "an event was refused");
@@ -74,13 +74,13 @@ class bare_table {
 };
 
 void bare(benchmark::State& state) {
-  const support::folder in;
-  bare_table table(in.file("journal.sqlite"));
+  const support::folder folder;
+  bare_table table(folder.file("journal.sqlite"));
   bench::measure(state, state.range(0), state.range(0) == 1 ? events_max / 10 : events_max,
                  [&](std::int64_t count) {
-                   const bench::meter all;
+                   const bench::meter measurement;
                    table.add(count, state.range(0));
-                   return all.read();
+                   return measurement.read();
                  });
 }
 BENCHMARK(bare)->ArgName("a_transaction")->Arg(1)->Arg(100)->Apply(bench::nanoseconds);

@@ -37,14 +37,14 @@ casty::behavior<Player> player(bench::lap& match) {
 void ping_pong(benchmark::State& state) {
   bench::lap match;
   casty::actor_system system(bench::one_worker());
-  const auto one = system.spawn(player(match));
+  const auto first = system.spawn(player(match));
   const auto other = system.spawn(player(match));
   bench::measure(state, 1, 1'000'000, [&](std::int64_t hits) {
     bench::require(system.drain(), "the players do not come to rest");
-    const std::uint64_t before = system.counts().handled;
-    const auto spent = system.ask<Serve>(one, other, hits).within(bench::patience).get();
+    const std::uint64_t handled_before = system.counts().handled;
+    const auto spent = system.ask<Serve>(first, other, hits).within(bench::patience).get();
     const auto handled = static_cast<std::uint64_t>(hits) + 1;  // plus the serve
-    bench::require(system.drain() && system.counts().handled - before == handled,
+    bench::require(system.drain() && system.counts().handled - handled_before == handled,
                    "a hit of the ball is missing");
     return spent;
   });

@@ -18,10 +18,10 @@ void fill(const casty::journal& journal, std::int64_t count) {
 
 bench::cost recover(const casty::journal& journal, std::int64_t count) {
   casty::actor_system system(bench::one_worker());
-  const bench::meter all;
+  const bench::meter measurement;
   const auto entity = system.spawn(bench::counter("entity 0", journal));
   const auto sum = system.ask<bench::Get>(entity).within(bench::patience).get();
-  const auto spent = all.read();
+  const auto spent = measurement.read();
   bench::require(sum == count, "an event is missing");
   return spent;
 }
@@ -32,19 +32,20 @@ constexpr std::int64_t grown_max = 16 * 1024 * 1024;
 void run(benchmark::State& state, const casty::journal& journal) {
   const std::int64_t events = bench::is_tiny() ? 100 : 1'000'000;
   fill(journal, events);
-  const std::int64_t before = bench::resident();
+  const std::int64_t bytes_before = bench::resident();
   while (state.KeepRunningBatch(events)) {
     state.SetIterationTime(static_cast<double>(recover(journal, events).nanoseconds) * 1e-9);
   }
-  bench::require(bench::resident() - before < grown_max, "recovery keeps the events in memory");
+  bench::require(bench::resident() - bytes_before < grown_max,
+                 "recovery keeps the events in memory");
 }
 
 void from_memory(benchmark::State& state) { run(state, casty::in_memory_journal()); }
 BENCHMARK(from_memory)->Apply(bench::nanoseconds);
 
 void from_sqlite(benchmark::State& state) {
-  const support::folder in;
-  run(state, casty::sqlite_journal(in.file("journal.sqlite"),
+  const support::folder folder;
+  run(state, casty::sqlite_journal(folder.file("journal.sqlite"),
                                    {.waits_for_disk = false, .group_max = 4096}));
 }
 BENCHMARK(from_sqlite)->Apply(bench::nanoseconds);

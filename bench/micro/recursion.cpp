@@ -23,11 +23,11 @@ BENCHMARK(same_closure_type)->Apply(bench::nanoseconds);
 struct owner {
   std::int64_t number[5] = {};
 };
-casty::behavior<Account> boxed(std::int64_t balance, const owner& of) {
+casty::behavior<Account> boxed(std::int64_t balance, const owner& customer) {
   return behaviors::receive<Account>(
-      [balance, of](Deposit m) { return boxed(balance + m.cents, of); },
-      [balance, of](const Total& m) {
-        m.reply.tell(balance + of.number[0]);
+      [balance, customer](Deposit m) { return boxed(balance + m.cents, customer); },
+      [balance, customer](const Total& m) {
+        m.reply.tell(balance + customer.number[0]);
         return behaviors::same;
       });
 }

@@ -66,9 +66,9 @@ casty::behavior<Server> server(bench::lap& match, casty::actor_ref<Player> other
 void remote_ping_pong(benchmark::State& state) {
   bench::two_nodes nodes(state, &wall);
   bench::lap match;
-  const auto one = nodes.here.spawn(server(match, nodes.other<Player>()));
+  const auto player = nodes.local.spawn(server(match, nodes.other<Player>()));
   bench::measure(state, 1, 100'000, [&](std::int64_t hits) {
-    return nodes.here.ask<Serve>(one, hits).within(bench::patience).get();
+    return nodes.local.ask<Serve>(player, hits).within(bench::patience).get();
   });
 }
 BENCHMARK(remote_ping_pong)->Apply(bench::nanoseconds)->ArgName("workers")->Arg(1)->Arg(2);
@@ -106,25 +106,25 @@ struct bare {
 void bare_tcp_ping_pong(benchmark::State& state) {
   const asio::ip::tcp::endpoint loopback(asio::ip::address_v4::loopback(), 0);
   const bench::other_process other([&](const auto& say) {
-    asio::io_context on{1};
-    asio::ip::tcp::acceptor calls(on, loopback);
+    asio::io_context context{1};
+    asio::ip::tcp::acceptor calls(context, loopback);
     say(std::to_string(calls.local_endpoint().port()));
-    bare there(calls.accept());
-    there.left = -1;
-    there.read();
-    on.run();
+    bare remote(calls.accept());
+    remote.left = -1;
+    remote.read();
+    context.run();
   });
-  asio::io_context on{1};
-  asio::ip::tcp::socket call(on);
+  asio::io_context context{1};
+  asio::ip::tcp::socket call(context);
   call.connect({loopback.address(), static_cast<std::uint16_t>(std::stoi(other.hear()))});
-  bare here(std::move(call));
+  bare local(std::move(call));
   bench::measure(state, 1, 100'000, [&](std::int64_t hits) {
-    const bench::meter all;
-    here.serve(hits);
-    on.restart();
-    on.run();
-    bench::require(here.left == 0, "a ball is missing");
-    return all.read();
+    const bench::meter measurement;
+    local.serve(hits);
+    context.restart();
+    context.run();
+    bench::require(local.left == 0, "a ball is missing");
+    return measurement.read();
   });
 }
 BENCHMARK(bare_tcp_ping_pong)->Apply(bench::nanoseconds);

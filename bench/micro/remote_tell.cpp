@@ -63,30 +63,30 @@ casty::behavior<Source> source(casty::actor_ref<Sink> to) {
   return behaviors::setup<Source>([to](casty::actor_context<Source>&) {
     return behaviors::with_state<Source>(
         std::make_shared<Sending>(Sending{to}),
-        [](std::shared_ptr<Sending>& by, const Arrived& m) {
-          bench::require(m.in_order == by->count, "a message is missing, or out of order");
-          by->lap.end();
+        [](std::shared_ptr<Sending>& state, const Arrived& m) {
+          bench::require(m.in_order == state->count, "a message is missing, or out of order");
+          state->lap.end();
           return behaviors::same;
         },
-        [](casty::actor_context<Source>& ctx, std::shared_ptr<Sending>& by,
+        [](casty::actor_context<Source>& ctx, std::shared_ptr<Sending>& state,
            Go) -> casty::task<casty::behavior<Source>> {
-          for (std::int64_t each = 0; each < items_a_turn && by->next < by->count; ++each) {
-            if (!by->to.try_tell(Item{by->next})) {
-              co_await by->to.send<Item>(by->next);
+          for (std::int64_t each = 0; each < items_a_turn && state->next < state->count; ++each) {
+            if (!state->to.try_tell(Item{state->next})) {
+              co_await state->to.send<Item>(state->next);
             }
-            ++by->next;
+            ++state->next;
           }
-          if (by->next < by->count) {
+          if (state->next < state->count) {
             ctx.self().tell(Go{});
           } else {
-            co_await by->to.send<Last>(ctx.self());
+            co_await state->to.send<Last>(ctx.self());
           }
           co_return behaviors::same;
         },
-        [](casty::actor_context<Source>& ctx, std::shared_ptr<Sending>& by, const Send& m) {
-          by->next = 0;
-          by->count = static_cast<std::uint64_t>(m.count);
-          by->lap.begin(m.reply);
+        [](casty::actor_context<Source>& ctx, std::shared_ptr<Sending>& state, const Send& m) {
+          state->next = 0;
+          state->count = static_cast<std::uint64_t>(m.count);
+          state->lap.begin(m.reply);
           ctx.self().tell(Go{});
           return behaviors::same;
         });
@@ -95,9 +95,9 @@ casty::behavior<Source> source(casty::actor_ref<Sink> to) {
 
 void remote_tell(benchmark::State& state) {
   bench::two_nodes nodes(state, &sink);
-  const auto from = nodes.here.spawn(source(nodes.other<Sink>()));
+  const auto from = nodes.local.spawn(source(nodes.other<Sink>()));
   bench::measure(state, 1, 1'000'000, [&](std::int64_t count) {
-    return nodes.here.ask<Send>(from, count).within(bench::patience).get();
+    return nodes.local.ask<Send>(from, count).within(bench::patience).get();
   });
 }
 BENCHMARK(remote_tell)->Apply(bench::nanoseconds)->ArgName("workers")->Arg(1)->Arg(2);
@@ -106,12 +106,12 @@ BENCHMARK(remote_tell)->Apply(bench::nanoseconds)->ArgName("workers")->Arg(1)->A
 constexpr std::size_t frames_a_piece = (64U << 10) / bench::frame_bytes;
 using piece = std::vector<std::array<char, bench::frame_bytes>>;
 
-void send_piece(asio::ip::tcp::socket& to, piece& of, std::uint64_t first) {
-  for (auto& each : of) {
+void send_piece(asio::ip::tcp::socket& to, piece& frames, std::uint64_t first) {
+  for (auto& each : frames) {
     std::memcpy(each.data(), &first, sizeof(first));
     ++first;
   }
-  asio::write(to, asio::buffer(of));
+  asio::write(to, asio::buffer(frames));
 }
 
 // Reads a count, and then this number of frames. Confirms their arrival, and repeats.
@@ -120,11 +120,11 @@ void take_pieces(asio::ip::tcp::socket from) {
   std::uint64_t count = 0;
   while (asio::read(from, asio::buffer(&count, sizeof(count)), closed) == sizeof(count)) {
     std::uint64_t next = 0;
-    piece of(frames_a_piece);
+    piece frames(frames_a_piece);
     while (next < count) {
-      of.resize(std::min<std::uint64_t>(frames_a_piece, count - next));
-      asio::read(from, asio::buffer(of));
-      for (const auto& each : of) {
+      frames.resize(std::min<std::uint64_t>(frames_a_piece, count - next));
+      asio::read(from, asio::buffer(frames));
+      for (const auto& each : frames) {
         bench::require(std::memcmp(each.data(), &next, sizeof(next)) == 0, "out of order");
         ++next;
       }
@@ -136,27 +136,27 @@ void take_pieces(asio::ip::tcp::socket from) {
 void bare_tcp_tell(benchmark::State& state) {
   const asio::ip::tcp::endpoint loopback(asio::ip::address_v4::loopback(), 0);
   const bench::other_process other([&](const auto& say) {
-    asio::io_context on{1};
-    asio::ip::tcp::acceptor calls(on, loopback);
+    asio::io_context context{1};
+    asio::ip::tcp::acceptor calls(context, loopback);
     say(std::to_string(calls.local_endpoint().port()));
     take_pieces(calls.accept());
   });
-  asio::io_context on{1};
-  asio::ip::tcp::socket to(on);
+  asio::io_context context{1};
+  asio::ip::tcp::socket to(context);
   to.connect({loopback.address(), static_cast<std::uint16_t>(std::stoi(other.hear()))});
   bench::measure(state, 1, 1'000'000, [&](std::int64_t given) {
     const auto count = static_cast<std::uint64_t>(given);
-    const bench::meter all;
+    const bench::meter measurement;
     asio::write(to, asio::buffer(&count, sizeof(count)));
-    piece of(frames_a_piece);
-    for (std::uint64_t next = 0; next < count; next += of.size()) {
-      of.resize(std::min<std::uint64_t>(frames_a_piece, count - next));
-      send_piece(to, of, next);
+    piece frames(frames_a_piece);
+    for (std::uint64_t next = 0; next < count; next += frames.size()) {
+      frames.resize(std::min<std::uint64_t>(frames_a_piece, count - next));
+      send_piece(to, frames, next);
     }
     std::uint64_t confirmed = 0;
     asio::read(to, asio::buffer(&confirmed, sizeof(confirmed)));
     bench::require(confirmed == count, "a frame is missing");
-    return all.read();
+    return measurement.read();
   });
 }
 BENCHMARK(bare_tcp_tell)->Apply(bench::nanoseconds);

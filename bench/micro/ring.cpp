@@ -25,49 +25,49 @@ struct race {
   bench::lap lap;
 };
 
-casty::behavior<Node> node(race& of, casty::actor_ref<Node> next) {
+casty::behavior<Node> node(race& progress, casty::actor_ref<Node> next) {
   return behaviors::receive<Node>(
-      [&of, next](Token m) {
+      [&progress, next](Token m) {
         if (m.left > 0) {
           next.tell(Token{m.left - 1});
-        } else if (--of.running == 0) {
-          of.lap.end();
+        } else if (--progress.running == 0) {
+          progress.lap.end();
         }
         return behaviors::same;
       },
-      [&of](const Join& m) { return node(of, m.next); },
-      [&of, next](const Go& m) {
-        of.lap.begin(m.reply);
-        for (std::int64_t token = 0; token < of.running; ++token) {
+      [&progress](const Join& m) { return node(progress, m.next); },
+      [&progress, next](const Go& m) {
+        progress.lap.begin(m.reply);
+        for (std::int64_t token = 0; token < progress.running; ++token) {
           next.tell(Token{m.hops - 1});
         }
         return behaviors::same;
       });
 }
 
-casty::behavior<Node> alone(race& of) {
+casty::behavior<Node> alone(race& progress) {
   return behaviors::receive<Node>(behaviors::ignore<Token, Go>,
-                                  [&of](const Join& m) { return node(of, m.next); });
+                                  [&progress](const Join& m) { return node(progress, m.next); });
 }
 
 // Arguments: number of actors in the ring, and number of tokens.
 void ring(benchmark::State& state) {
-  race of;
+  race progress;
   casty::actor_system system(bench::one_worker());
-  const auto first = system.spawn(alone(of));
+  const auto first = system.spawn(alone(progress));
   auto next = first;
   for (std::int64_t member = 1; member < state.range(0); ++member) {
-    next = system.spawn(node(of, next));
+    next = system.spawn(node(progress, next));
   }
   first.tell(Join{next});
   const std::int64_t tokens = state.range(1);
   bench::measure(state, tokens, 1'000'000, [&](std::int64_t hops) {
-    of.running = tokens;
+    progress.running = tokens;
     bench::require(system.drain(), "the ring does not come to rest");
-    const std::uint64_t before = system.counts().handled;
+    const std::uint64_t handled_before = system.counts().handled;
     const auto spent = system.ask<Go>(first, hops / tokens).within(bench::patience).get();
     const auto handled = static_cast<std::uint64_t>(hops) + 1;  // plus the start message
-    bench::require(system.drain() && system.counts().handled - before == handled,
+    bench::require(system.drain() && system.counts().handled - handled_before == handled,
                    "a hop is missing");
     return spent;
   });

@@ -34,18 +34,18 @@ casty::behavior<Parent> parent() {
   using context = casty::actor_context<Parent>;
   return behaviors::with_state<Parent>(
       living{},
-      [](context& ctx, living& of, Finished) -> casty::outcome {
-        ++of.ended;
-        if (--of.left > 0) {
+      [](context& ctx, living& state, Finished) -> casty::outcome {
+        ++state.ended;
+        if (--state.left > 0) {
           ctx.spawn(child()).tell(Work{ctx.self()});
           return behaviors::same;
         }
-        of.reply->tell(of.ended);
+        state.reply->tell(state.ended);
         return behaviors::stopped;
       },
-      [](context& ctx, living& of, const Start& m) {
-        of.left = m.lives;
-        of.reply = m.reply;
+      [](context& ctx, living& state, const Start& m) {
+        state.left = m.lives;
+        state.reply = m.reply;
         ctx.spawn(child()).tell(Work{ctx.self()});
         return behaviors::same;
       });

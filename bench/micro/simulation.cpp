@@ -32,35 +32,35 @@ struct Answered {
   std::uint64_t count = 0;
 };
 
-casty::behavior<Tick> asker(casty::actor_ref<Get> of, Answered& all) {
+casty::behavior<Tick> asker(casty::actor_ref<Get> target, Answered& answers) {
   return behaviors::receive<Tick>(
-      [=, &all](casty::actor_context<Tick>& ctx, Tick) -> casty::task<casty::behavior<Tick>> {
-        all.count += co_await ctx.ask<Get>(of, 1U);
+      [=, &answers](casty::actor_context<Tick>& ctx, Tick) -> casty::task<casty::behavior<Tick>> {
+        answers.count += co_await ctx.ask<Get>(target, 1U);
         co_return behaviors::same;
       });
 }
 
 void run(benchmark::State& state, std::int64_t asks_a_second) {
   const std::int64_t seconds = bench::is_tiny() ? 1 : 100;
-  const simulation::options how{.nodes = nodes, .length = duration::seconds(1)};
+  const simulation::options options{.nodes = nodes, .length = duration::seconds(1)};
   std::uint64_t answered = 0;
   while (state.KeepRunningBatch(seconds)) {
     (void)simulation::run<Answered>(
-        how, [](simulation::node& at, Answered&) { at.system().spawn(echo(), "echo"); },
-        [&](simulation::cluster& c, Answered& all) {
+        options, [](simulation::node& at, Answered&) { at.system().spawn(echo(), "echo"); },
+        [&](simulation::cluster& c, Answered& answers) {
           for (unsigned each = 0; each < nodes; ++each) {
-            casty::clustered_actor_system& here = c[each].system();
-            const auto far =
-                here.lookup<Get>("/user/echo", simulation::address_of((each + 1) % nodes)).get();
-            for (int of = 0; asks_a_second != 0 && of < askers; ++of) {
-              here.tick("tick " + std::to_string(of), here.spawn(asker(far, all)), Tick{},
-                        duration::nanoseconds(second * nodes * askers / asks_a_second));
+            casty::clustered_actor_system& system = c[each].system();
+            const auto target =
+                system.lookup<Get>("/user/echo", simulation::address_of((each + 1) % nodes)).get();
+            for (int number = 0; asks_a_second != 0 && number < askers; ++number) {
+              system.tick("tick " + std::to_string(number), system.spawn(asker(target, answers)),
+                          Tick{}, duration::nanoseconds(second * nodes * askers / asks_a_second));
             }
           }
           const bench::meter begun;
           c.run_for(duration::seconds(seconds));
           state.SetIterationTime(static_cast<double>(begun.read().nanoseconds) * 1e-9);
-          answered = all.count;
+          answered = answers.count;
         });
   }
   bench::require(static_cast<std::int64_t>(answered) >= asks_a_second * seconds * 9 / 10,

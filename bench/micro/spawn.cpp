@@ -6,10 +6,10 @@
 namespace {
 
 void warm(benchmark::State& state) {
-  bench::families all(bench::idle<2>);
+  bench::families actors(bench::idle<2>);
   bench::measure(state, 1, 1'000, [&](std::int64_t count) {
-    const auto spent = all.spawn(count, false);
-    all.end();
+    const auto spent = actors.spawn(count, false);
+    actors.end();
     return spent;
   });
 }
@@ -22,10 +22,10 @@ struct memory {
 
 template <unsigned Words>
 memory spawn_in_new_memory(std::int64_t count) {
-  bench::families all(bench::idle<Words>);
-  const std::int64_t before = bench::resident();
-  const auto spent = all.spawn(count, false);
-  return {spent, bench::resident() - before};
+  bench::families actors(bench::idle<Words>);
+  const std::int64_t bytes_before = bench::resident();
+  const auto spent = actors.spawn(count, false);
+  return {spent, bench::resident() - bytes_before};
 }
 
 template <unsigned Words>
@@ -34,10 +34,10 @@ void cold(benchmark::State& state) {
   while (state.KeepRunningBatch(count)) {
     const auto found =
         bench::in_a_new_process<memory>([=] { return spawn_in_new_memory<Words>(count); });
-    const auto all = static_cast<double>(count);
+    const auto actors = static_cast<double>(count);
     state.SetIterationTime(static_cast<double>(found.spent.nanoseconds) * 1e-9);
-    state.counters["allocations"] = static_cast<double>(found.spent.allocations) / all;
-    state.counters["bytes"] = static_cast<double>(found.bytes) / all;
+    state.counters["allocations"] = static_cast<double>(found.spent.allocations) / actors;
+    state.counters["bytes"] = static_cast<double>(found.bytes) / actors;
   }
 }
 BENCHMARK(cold<2>)->Name("cold/state:16")->Apply(bench::nanoseconds)->Iterations(1);

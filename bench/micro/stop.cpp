@@ -4,11 +4,11 @@
 namespace {
 
 void stop(benchmark::State& state) {
-  bench::families all(bench::idle<2>);
+  bench::families actors(bench::idle<2>);
   bench::measure(state, 1, 1'000, [&](std::int64_t count) {
-    (void)all.spawn(count, true);
-    const auto spent = all.stop(false);
-    all.end();
+    (void)actors.spawn(count, true);
+    const auto spent = actors.stop(false);
+    actors.end();
     return spent;
   });
 }

@@ -4,12 +4,12 @@
 namespace {
 
 void watch(benchmark::State& state) {
-  bench::families all(bench::idle<2>);
+  bench::families actors(bench::idle<2>);
   bench::measure(state, 1, 1'000, [&](std::int64_t count) {
-    (void)all.spawn(count, true);
-    const auto spent = all.watch();
-    (void)all.stop(true);
-    all.end();
+    (void)actors.spawn(count, true);
+    const auto spent = actors.watch();
+    (void)actors.stop(true);
+    actors.end();
     return spent;
   });
 }
@@ -17,12 +17,12 @@ BENCHMARK(watch)->Apply(bench::nanoseconds);
 
 // Includes the cost of stopping the actors.
 void stop_and_terminated(benchmark::State& state) {
-  bench::families all(bench::idle<2>);
+  bench::families actors(bench::idle<2>);
   bench::measure(state, 1, 1'000, [&](std::int64_t count) {
-    (void)all.spawn(count, true);
-    (void)all.watch();
-    const auto spent = all.stop(true);
-    all.end();
+    (void)actors.spawn(count, true);
+    (void)actors.watch();
+    const auto spent = actors.stop(true);
+    actors.end();
     return spent;
   });
 }

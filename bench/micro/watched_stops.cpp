@@ -25,8 +25,8 @@ struct Begin {
 struct Watcher : casty::protocol<Prepare, Begin, casty::terminated> {};
 
 struct watching {
-  std::vector<casty::actor_ref<Watched>> all = {};
-  std::int64_t told = 0;
+  std::vector<casty::actor_ref<Watched>> actors = {};
+  std::int64_t stopped = 0;
   std::optional<casty::reply_to<std::int64_t>> reply = {};
 };
 
@@ -34,26 +34,26 @@ casty::behavior<Watcher> watcher() {
   using context = casty::actor_context<Watcher>;
   return behaviors::with_state<Watcher>(
       watching{},
-      [](context& ctx, watching& of, const Prepare& m) {
+      [](context& ctx, watching& state, const Prepare& m) {
         for (std::int64_t each = 0; each < m.actors; ++each) {
-          of.all.push_back(ctx.system().spawn(watched()));
-          ctx.watch(of.all.back());
+          state.actors.push_back(ctx.system().spawn(watched()));
+          ctx.watch(state.actors.back());
         }
         m.reply.tell(m.actors);
         return behaviors::same;
       },
-      [](watching& of, const Begin& m) {
-        of.reply = m.reply;
-        for (const auto& each : of.all) {
+      [](watching& state, const Begin& m) {
+        state.reply = m.reply;
+        for (const auto& each : state.actors) {
           each.tell(Stop{});
         }
         return behaviors::same;
       },
-      [](watching& of, const casty::terminated&) -> casty::outcome {
-        if (++of.told < static_cast<std::int64_t>(of.all.size())) {
+      [](watching& state, const casty::terminated&) -> casty::outcome {
+        if (++state.stopped < static_cast<std::int64_t>(state.actors.size())) {
           return behaviors::same;
         }
-        of.reply->tell(of.told);
+        state.reply->tell(state.stopped);
         return behaviors::stopped;
       });
 }
@@ -67,10 +67,10 @@ void watched_stops(benchmark::State& state) {
     bench::require(system.ask<Prepare>(root, actors).within(bench::patience).get() == actors &&
                        system.drain(bench::patience),
                    "an actor is missing");
-    const bench::meter all;
-    const std::int64_t told = system.ask<Begin>(root).within(bench::patience).get();
-    const auto spent = all.read();
-    bench::require(told == actors && system.drain(bench::patience), "an end was not told");
+    const bench::meter measurement;
+    const std::int64_t stopped = system.ask<Begin>(root).within(bench::patience).get();
+    const auto spent = measurement.read();
+    bench::require(stopped == actors && system.drain(bench::patience), "an end was not told");
     state.SetIterationTime(static_cast<double>(spent.nanoseconds) * 1e-9);
   }
 }

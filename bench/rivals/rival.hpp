@@ -37,14 +37,14 @@ class outcome {
     // afterwards.
     const std::lock_guard lock(guard_);
     value_ = value;
-    there_ = true;
+    ready_ = true;
     changed_.notify_one();
   }
   [[nodiscard]] std::int64_t get() {
     std::unique_lock lock(guard_);
-    require(changed_.wait_for(lock, std::chrono::seconds(120), [&] { return there_; }),
+    require(changed_.wait_for(lock, std::chrono::seconds(120), [&] { return ready_; }),
             "no result in time");
-    there_ = false;
+    ready_ = false;
     return value_;
   }
 
@@ -52,7 +52,7 @@ class outcome {
   std::mutex guard_;
   std::condition_variable changed_;
   std::int64_t value_ = 0;
-  bool there_ = false;
+  bool ready_ = false;
 };
 
 class stopwatch {

@@ -64,43 +64,43 @@ struct bank {
 };
 
 // An account sends money only to later accounts, so that no two accounts wait for each other.
-void start(casty::actor_context<Teller>& ctx, bank& of, const Start& m) {
-  of.left = m.transactions;
-  of.reply = m.reply;
+void start(casty::actor_context<Teller>& ctx, bank& state, const Start& m) {
+  state.left = m.transactions;
+  state.reply = m.reply;
   for (std::int64_t each = 0; each < m.accounts; ++each) {
-    of.accounts.push_back(ctx.system().spawn(account(ctx.self())));
+    state.accounts.push_back(ctx.system().spawn(account(ctx.self())));
   }
   std::minstd_rand random(1);
-  const std::size_t sources = of.accounts.size() / 10 * 8;
+  const std::size_t sources = state.accounts.size() / 10 * 8;
   for (std::int64_t each = 0; each < m.transactions; ++each) {
     const std::size_t from = random() % sources;
-    const std::size_t to = from + 1 + random() % (of.accounts.size() - from - 1);
+    const std::size_t to = from + 1 + random() % (state.accounts.size() - from - 1);
     const auto cents = static_cast<std::int64_t>(random() % 1'000);
-    of.accounts[from].tell(Credit{cents, of.accounts[to]});
+    state.accounts[from].tell(Credit{cents, state.accounts[to]});
   }
 }
 
 casty::behavior<Teller> teller() {
   return behaviors::with_state<Teller>(
       bank{},
-      [](bank& of, Settled) {
-        if (--of.left == 0) {
-          for (const auto& each : of.accounts) {
+      [](bank& state, Settled) {
+        if (--state.left == 0) {
+          for (const auto& each : state.accounts) {
             each.tell(Close{});
           }
         }
         return behaviors::same;
       },
-      [](bank& of, Closed m) -> casty::outcome {
-        of.balance += m.balance;
-        if (++of.closed < of.accounts.size()) {
+      [](bank& state, Closed m) -> casty::outcome {
+        state.balance += m.balance;
+        if (++state.closed < state.accounts.size()) {
           return behaviors::same;
         }
-        of.reply->tell(of.balance);
+        state.reply->tell(state.balance);
         return behaviors::stopped;
       },
-      [](casty::actor_context<Teller>& ctx, bank& of, const Start& m) {
-        start(ctx, of, m);
+      [](casty::actor_context<Teller>& ctx, bank& state, const Start& m) {
+        start(ctx, state, m);
         return behaviors::same;
       });
 }

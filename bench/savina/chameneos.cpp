@@ -10,14 +10,15 @@ namespace behaviors = casty::behaviors;
 enum class color { blue, red, yellow };
 
 // Two creatures of the same color keep it; otherwise both change to the third color.
-color complement(color one, color other) {
-  return one == other ? one
-                      : static_cast<color>(3 - static_cast<int>(one) - static_cast<int>(other));
+color complement(color first, color second) {
+  return first == second
+             ? first
+             : static_cast<color>(3 - static_cast<int>(first) - static_cast<int>(second));
 }
 
 struct Creature;
 struct Meet {
-  color of;
+  color sender_color;
   casty::actor_ref<Creature> from;
 };
 struct Change {
@@ -45,21 +46,21 @@ casty::behavior<Creature> creature(color first, casty::actor_ref<Mall> mall) {
   using context = casty::actor_context<Creature>;
   return behaviors::with_state<Creature>(
       creature_state{first},
-      [mall](context& ctx, creature_state& of, const Meet& m) {
-        of.now = complement(of.now, m.of);
-        ++of.meetings;
-        m.from.tell(Change{of.now});
-        mall.tell(Meet{of.now, ctx.self()});
+      [mall](context& ctx, creature_state& state, const Meet& m) {
+        state.now = complement(state.now, m.sender_color);
+        ++state.meetings;
+        m.from.tell(Change{state.now});
+        mall.tell(Meet{state.now, ctx.self()});
         return behaviors::same;
       },
-      [mall](context& ctx, creature_state& of, Change m) {
-        of.now = m.to;
-        ++of.meetings;
-        mall.tell(Meet{of.now, ctx.self()});
+      [mall](context& ctx, creature_state& state, Change m) {
+        state.now = m.to;
+        ++state.meetings;
+        mall.tell(Meet{state.now, ctx.self()});
         return behaviors::same;
       },
-      [mall](creature_state& of, Exit) {
-        mall.tell(Faded{of.meetings});
+      [mall](creature_state& state, Exit) {
+        mall.tell(Faded{state.meetings});
         return behaviors::stopped;
       });
 }
@@ -72,10 +73,10 @@ struct mall_state {
   std::optional<casty::reply_to<std::int64_t>> reply = {};
 };
 
-void open(casty::actor_context<Mall>& ctx, mall_state& of, const Open& m) {
-  of.left = m.meetings;
-  of.living = m.creatures;
-  of.reply = m.reply;
+void open(casty::actor_context<Mall>& ctx, mall_state& state, const Open& m) {
+  state.left = m.meetings;
+  state.living = m.creatures;
+  state.reply = m.reply;
   for (std::int64_t each = 0; each < m.creatures; ++each) {
     const auto first = static_cast<color>(each % 3);
     const auto made = ctx.system().spawn(creature(first, ctx.self()));
@@ -86,28 +87,28 @@ void open(casty::actor_context<Mall>& ctx, mall_state& of, const Open& m) {
 casty::behavior<Mall> mall() {
   return behaviors::with_state<Mall>(
       mall_state{},
-      [](mall_state& of, const Meet& m) {
-        if (of.left == 0) {
+      [](mall_state& state, const Meet& m) {
+        if (state.left == 0) {
           m.from.tell(Exit{});
-        } else if (of.waiting) {
-          of.waiting->tell(m);
-          of.waiting.reset();
-          --of.left;
+        } else if (state.waiting) {
+          state.waiting->tell(m);
+          state.waiting.reset();
+          --state.left;
         } else {
-          of.waiting = m.from;
+          state.waiting = m.from;
         }
         return behaviors::same;
       },
-      [](mall_state& of, Faded m) -> casty::outcome {
-        of.met += m.meetings;
-        if (--of.living > 0) {
+      [](mall_state& state, Faded m) -> casty::outcome {
+        state.met += m.meetings;
+        if (--state.living > 0) {
           return behaviors::same;
         }
-        of.reply->tell(of.met);
+        state.reply->tell(state.met);
         return behaviors::stopped;
       },
-      [](casty::actor_context<Mall>& ctx, mall_state& of, const Open& m) {
-        open(ctx, of, m);
+      [](casty::actor_context<Mall>& ctx, mall_state& state, const Open& m) {
+        open(ctx, state, m);
         return behaviors::same;
       });
 }

@@ -35,15 +35,15 @@ struct smoker_state {
 casty::behavior<Smoker> smoker(unsigned number, casty::actor_ref<Arbiter> arbiter) {
   return behaviors::with_state<Smoker>(
       smoker_state{std::minstd_rand(number + 1)},
-      [arbiter](smoker_state& of, Smoke m) {
+      [arbiter](smoker_state& state, Smoke m) {
         arbiter.tell(Started{});
-        of.last += bench::work(m.units, of.random);
-        ++of.smoked;
+        state.last += bench::work(m.units, state.random);
+        ++state.smoked;
         return behaviors::same;
       },
-      [arbiter](smoker_state& of, Exit) {
-        bench::require(of.last >= 0, "a smoke is less than nothing");
-        arbiter.tell(Ended{of.smoked});
+      [arbiter](smoker_state& state, Exit) {
+        bench::require(state.last >= 0, "a smoke is less than nothing");
+        arbiter.tell(Ended{state.smoked});
         return behaviors::stopped;
       });
 }
@@ -57,42 +57,42 @@ struct arbiter_state {
   std::optional<casty::reply_to<std::int64_t>> reply = {};
 };
 
-void choose(arbiter_state& of) {
+void choose(arbiter_state& state) {
   constexpr unsigned units_most = 100;
-  --of.left;
-  const std::size_t chosen = of.random() % of.smokers.size();
-  of.smokers[chosen].tell(Smoke{static_cast<int>(of.random() % units_most)});
+  --state.left;
+  const std::size_t chosen = state.random() % state.smokers.size();
+  state.smokers[chosen].tell(Smoke{static_cast<int>(state.random() % units_most)});
 }
 
 casty::behavior<Arbiter> arbiter() {
   return behaviors::with_state<Arbiter>(
       arbiter_state{},
-      [](arbiter_state& of, Started) {
-        if (of.left > 0) {
-          choose(of);
+      [](arbiter_state& state, Started) {
+        if (state.left > 0) {
+          choose(state);
         } else {
-          for (const auto& each : of.smokers) {
+          for (const auto& each : state.smokers) {
             each.tell(Exit{});
           }
         }
         return behaviors::same;
       },
-      [](arbiter_state& of, Ended m) -> casty::outcome {
-        of.smoked += m.smoked;
-        if (++of.ended < of.smokers.size()) {
+      [](arbiter_state& state, Ended m) -> casty::outcome {
+        state.smoked += m.smoked;
+        if (++state.ended < state.smokers.size()) {
           return behaviors::same;
         }
-        of.reply->tell(of.smoked);
+        state.reply->tell(state.smoked);
         return behaviors::stopped;
       },
-      [](casty::actor_context<Arbiter>& ctx, arbiter_state& of, const Start& m) {
-        of.left = m.rounds;
-        of.reply = m.reply;
+      [](casty::actor_context<Arbiter>& ctx, arbiter_state& state, const Start& m) {
+        state.left = m.rounds;
+        state.reply = m.reply;
         for (std::int64_t each = 0; each < m.smokers; ++each) {
           const auto number = static_cast<unsigned>(each);
-          of.smokers.push_back(ctx.system().spawn(smoker(number, ctx.self())));
+          state.smokers.push_back(ctx.system().spawn(smoker(number, ctx.self())));
         }
-        choose(of);
+        choose(state);
         return behaviors::same;
       });
 }

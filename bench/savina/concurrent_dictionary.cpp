@@ -26,31 +26,31 @@ struct Dictionary : casty::protocol<Write, Read, End> {};
 constexpr std::int64_t keys = 512;
 
 struct dictionary_state {
-  std::unordered_map<std::int64_t, value> all = {};
+  std::unordered_map<std::int64_t, value> entries = {};
   std::int64_t served = 0;
 };
 
 casty::behavior<Dictionary> dictionary() {
   dictionary_state first;
   for (std::int64_t key = 0; key < keys; ++key) {
-    first.all.emplace(key, key);
+    first.entries.emplace(key, key);
   }
   return behaviors::with_state<Dictionary>(
       std::move(first),
-      [](dictionary_state& of, const Write& m) {
-        ++of.served;
-        of.all[m.key] = m.now;
+      [](dictionary_state& state, const Write& m) {
+        ++state.served;
+        state.entries[m.key] = m.now;
         m.reply.tell(m.now);
         return behaviors::same;
       },
-      [](dictionary_state& of, const Read& m) {
-        ++of.served;
-        const auto found = of.all.find(m.key);
-        m.reply.tell(found == of.all.end() ? 0 : found->second);
+      [](dictionary_state& state, const Read& m) {
+        ++state.served;
+        const auto found = state.entries.find(m.key);
+        m.reply.tell(found == state.entries.end() ? 0 : found->second);
         return behaviors::same;
       },
-      [](dictionary_state& of, const End& m) {
-        m.reply.tell(of.served);
+      [](dictionary_state& state, const End& m) {
+        m.reply.tell(state.served);
         return behaviors::stopped;
       });
 }
@@ -65,15 +65,15 @@ struct worker_state {
   std::int64_t key = 0;  // of the pending request
 };
 
-void request(casty::actor_context<Worker>& ctx, worker_state& of,
+void request(casty::actor_context<Worker>& ctx, worker_state& state,
              const casty::actor_ref<Dictionary>& from) {
   constexpr unsigned writes_in_a_hundred = 10;
-  --of.left;
-  of.key = static_cast<std::int64_t>(of.random() % keys);
-  if (of.random() % 100 < writes_in_a_hundred) {
-    from.tell(Write{of.key, of.key + keys * of.left, ctx.self()});
+  --state.left;
+  state.key = static_cast<std::int64_t>(state.random() % keys);
+  if (state.random() % 100 < writes_in_a_hundred) {
+    from.tell(Write{state.key, state.key + keys * state.left, ctx.self()});
   } else {
-    from.tell(Read{of.key, ctx.self()});
+    from.tell(Read{state.key, ctx.self()});
   }
 }
 
@@ -82,17 +82,17 @@ casty::behavior<Worker> worker(unsigned number, std::int64_t requests,
   using context = casty::actor_context<Worker>;
   return behaviors::with_state<Worker>(
       worker_state{std::minstd_rand(number + 1), requests},
-      [from, to](context& ctx, worker_state& of, value now) -> casty::outcome {
-        bench::require(now % keys == of.key, "a value is that of another key");
-        if (of.left > 0) {
-          request(ctx, of, from);
+      [from, to](context& ctx, worker_state& state, value now) -> casty::outcome {
+        bench::require(now % keys == state.key, "a value is that of another key");
+        if (state.left > 0) {
+          request(ctx, state, from);
           return behaviors::same;
         }
         to.tell(Finished{});
         return behaviors::stopped;
       },
-      [from](context& ctx, worker_state& of, Begin) {
-        request(ctx, of, from);
+      [from](context& ctx, worker_state& state, Begin) {
+        request(ctx, state, from);
         return behaviors::same;
       });
 }
@@ -112,16 +112,16 @@ struct master_state {
 casty::behavior<Master> master(casty::actor_ref<Dictionary> shared) {
   return behaviors::with_state<Master>(
       master_state{},
-      [shared](master_state& of, Finished) -> casty::outcome {
-        if (--of.running > 0) {
+      [shared](master_state& state, Finished) -> casty::outcome {
+        if (--state.running > 0) {
           return behaviors::same;
         }
-        shared.tell(End{*of.reply});
+        shared.tell(End{*state.reply});
         return behaviors::stopped;
       },
-      [shared](casty::actor_context<Master>& ctx, master_state& of, const Start& m) {
-        of.running = m.workers;
-        of.reply = m.reply;
+      [shared](casty::actor_context<Master>& ctx, master_state& state, const Start& m) {
+        state.running = m.workers;
+        state.reply = m.reply;
         for (std::int64_t each = 0; each < m.workers; ++each) {
           const auto number = static_cast<unsigned>(each);
           ctx.system().spawn(worker(number, m.requests, shared, ctx.self())).tell(Begin{});
@@ -134,9 +134,9 @@ void concurrent_dictionary(benchmark::State& state) {
   const std::int64_t workers = bench::size(20, 4);
   const std::int64_t requests = bench::size(10'000, 50);
   bench::measure_whole(state, [=](casty::actor_system& system) {
-    const auto all = system.spawn(master(system.spawn(dictionary())));
+    const auto root = system.spawn(master(system.spawn(dictionary())));
     const std::int64_t served =
-        system.ask<Start>(all, workers, requests).within(bench::patience).get();
+        system.ask<Start>(root, workers, requests).within(bench::patience).get();
     bench::require(served == workers * requests, "a request is missing");
   });
 }

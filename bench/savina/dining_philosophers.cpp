@@ -58,10 +58,10 @@ struct table_state {
   std::optional<casty::reply_to<std::int64_t>> reply = {};
 };
 
-void start(casty::actor_context<Arbitrator>& ctx, table_state& of, const Start& m) {
-  of.taken.assign(m.seats, false);
-  of.seated = m.seats;
-  of.reply = m.reply;
+void start(casty::actor_context<Arbitrator>& ctx, table_state& state, const Start& m) {
+  state.taken.assign(m.seats, false);
+  state.seated = m.seats;
+  state.reply = m.reply;
   for (std::size_t seat = 0; seat < m.seats; ++seat) {
     ctx.system().spawn(philosopher(seat, m.rounds, ctx.self())).tell(Begin{});
   }
@@ -70,33 +70,33 @@ void start(casty::actor_context<Arbitrator>& ctx, table_state& of, const Start& 
 casty::behavior<Arbitrator> arbitrator() {
   return behaviors::with_state<Arbitrator>(
       table_state{},
-      [](table_state& of, const Hungry& m) {
-        auto left = of.taken[m.seat];
-        auto right = of.taken[(m.seat + 1) % of.taken.size()];
+      [](table_state& state, const Hungry& m) {
+        auto left = state.taken[m.seat];
+        auto right = state.taken[(m.seat + 1) % state.taken.size()];
         if (left || right) {
           m.from.tell(Denied{});
         } else {
           left = true;
           right = true;
-          ++of.meals;
+          ++state.meals;
           m.from.tell(Eat{});
         }
         return behaviors::same;
       },
-      [](table_state& of, Done m) {
-        of.taken[m.seat] = false;
-        of.taken[(m.seat + 1) % of.taken.size()] = false;
+      [](table_state& state, Done m) {
+        state.taken[m.seat] = false;
+        state.taken[(m.seat + 1) % state.taken.size()] = false;
         return behaviors::same;
       },
-      [](table_state& of, Leave) -> casty::outcome {
-        if (--of.seated > 0) {
+      [](table_state& state, Leave) -> casty::outcome {
+        if (--state.seated > 0) {
           return behaviors::same;
         }
-        of.reply->tell(of.meals);
+        state.reply->tell(state.meals);
         return behaviors::stopped;
       },
-      [](casty::actor_context<Arbitrator>& ctx, table_state& of, const Start& m) {
-        start(ctx, of, m);
+      [](casty::actor_context<Arbitrator>& ctx, table_state& state, const Start& m) {
+        start(ctx, state, m);
         return behaviors::same;
       });
 }

@@ -78,9 +78,9 @@ struct part {
     return true;
   }
   [[nodiscard]] totals own() const {
-    totals of = now;
-    of.cost = std::llround(paid * 1'000);
-    return of;
+    totals result = now;
+    result.cost = std::llround(paid * 1'000);
+    return result;
   }
   [[nodiscard]] part quarter(std::size_t number) const {
     return {land.quarter(number), known, depth + 1};
@@ -91,37 +91,37 @@ const part whole_land{{{0, 0}, {1, 1}}, {{0.5, 0.5}}};
 
 std::vector<point> customers(std::int64_t count) {
   std::mt19937_64 random(1);
-  std::vector<point> all;
+  std::vector<point> points;
   for (std::int64_t each = 0; each < count; ++each) {
     const double x = static_cast<double>(random() >> 11) * 0x1p-53;
     const double y = static_cast<double>(random() >> 11) * 0x1p-53;
-    all.push_back({x * x, y});  // more customers in the west
+    points.push_back({x * x, y});  // more customers in the west
   }
-  return all;
+  return points;
 }
 
 // The same computation without actors, for comparison.
 struct sequential {
-  explicit sequential(const part& first) : of(first) {}
+  explicit sequential(const part& first) : area(first) {}
 
   void take(point customer) {
     if (!quarters.empty()) {
-      quarters[of.land.quarter_of(customer)].take(customer);
-    } else if (of.take(customer)) {
+      quarters[area.land.quarter_of(customer)].take(customer);
+    } else if (area.take(customer)) {
       for (std::size_t each = 0; each < 4; ++each) {
-        quarters.emplace_back(of.quarter(each));
+        quarters.emplace_back(area.quarter(each));
       }
     }
   }
-  [[nodiscard]] totals all() const {
-    totals sum = of.own();
+  [[nodiscard]] totals total() const {
+    totals sum = area.own();
     for (const sequential& each : quarters) {
-      sum += each.all();
+      sum += each.total();
     }
     return sum;
   }
 
-  part of;
+  part area;
   std::vector<sequential> quarters;
 };
 
@@ -129,7 +129,7 @@ struct Customer {
   point at;
 };
 struct Summed {
-  totals of;
+  totals sum;
 };
 struct Sum {
   casty::actor_ref<Summed> to;
@@ -137,7 +137,7 @@ struct Sum {
 struct Quadrant : casty::protocol<Customer, Sum, Summed> {};
 
 struct quadrant_state {
-  part of;
+  part area;
   std::vector<casty::actor_ref<Quadrant>> quarters = {};
   totals sum = {};
   std::size_t left = 0;
@@ -150,37 +150,37 @@ casty::behavior<Quadrant> quadrant(const part& first) {
   using context = casty::actor_context<Quadrant>;
   return behaviors::with_state<Quadrant>(
       quadrant_state{first},
-      [](context& ctx, quadrant_state& of, const Customer& m) {
-        if (!of.quarters.empty()) {
-          of.quarters[of.of.land.quarter_of(m.at)].tell(m);
-        } else if (of.of.take(m.at)) {
+      [](context& ctx, quadrant_state& state, const Customer& m) {
+        if (!state.quarters.empty()) {
+          state.quarters[state.area.land.quarter_of(m.at)].tell(m);
+        } else if (state.area.take(m.at)) {
           for (std::size_t each = 0; each < 4; ++each) {
-            auto made = quadrant(of.of.quarter(each));
-            of.quarters.push_back(of.of.depth == 0 ? ctx.system().spawn(std::move(made))
-                                                   : ctx.spawn(std::move(made)));
+            auto made = quadrant(state.area.quarter(each));
+            state.quarters.push_back(state.area.depth == 0 ? ctx.system().spawn(std::move(made))
+                                                           : ctx.spawn(std::move(made)));
           }
         }
         return behaviors::same;
       },
-      [](context& ctx, quadrant_state& of, const Sum& m) -> casty::outcome {
-        of.sum = of.of.own();
-        of.to = m.to;
-        of.left = of.quarters.size();
-        for (const auto& each : of.quarters) {
+      [](context& ctx, quadrant_state& state, const Sum& m) -> casty::outcome {
+        state.sum = state.area.own();
+        state.to = m.to;
+        state.left = state.quarters.size();
+        for (const auto& each : state.quarters) {
           each.tell(Sum{ctx.self()});
         }
-        if (of.left > 0) {
+        if (state.left > 0) {
           return behaviors::same;
         }
-        of.to->tell(Summed{of.sum});
+        state.to->tell(Summed{state.sum});
         return behaviors::stopped;
       },
-      [](quadrant_state& of, const Summed& m) -> casty::outcome {
-        of.sum += m.of;
-        if (--of.left > 0) {
+      [](quadrant_state& state, const Summed& m) -> casty::outcome {
+        state.sum += m.sum;
+        if (--state.left > 0) {
           return behaviors::same;
         }
-        of.to->tell(Summed{of.sum});
+        state.to->tell(Summed{state.sum});
         return behaviors::stopped;
       });
 }
@@ -195,7 +195,7 @@ casty::behavior<Producer> producer() {
   return behaviors::with_state<Producer>(
       std::optional<casty::reply_to<totals>>(),
       [](std::optional<casty::reply_to<totals>>& reply, const Summed& m) {
-        reply->tell(m.of);
+        reply->tell(m.sum);
         return behaviors::stopped;
       },
       [](casty::actor_context<Producer>& ctx, std::optional<casty::reply_to<totals>>& reply,
@@ -211,16 +211,16 @@ casty::behavior<Producer> producer() {
 }
 
 void facility_location(benchmark::State& state) {
-  const auto all =
+  const auto points =
       std::make_shared<const std::vector<point>>(customers(bench::size(100'000, 1'000)));
   sequential check(whole_land);
-  for (const point& each : *all) {
+  for (const point& each : *points) {
     check.take(each);
   }
-  const totals expected = check.all();
+  const totals expected = check.total();
   bench::measure_whole(state, [&](casty::actor_system& system) {
     const auto root = system.spawn(producer());
-    const totals found = system.ask<Start>(root, all).within(bench::patience).get();
+    const totals found = system.ask<Start>(root, points).within(bench::patience).get();
     bench::require(found == expected, "a customer or a facility is missing");
   });
 }

@@ -56,21 +56,21 @@ struct setting {
   std::size_t samples;
 };
 
-response delay(std::size_t by) {
-  std::vector<double> coefficients(by);
+response delay(std::size_t samples) {
+  std::vector<double> coefficients(samples);
   coefficients.back() = 1;
   return response(std::move(coefficients));
 }
-response analysis(const setting& of, std::size_t channel) {
+response analysis(const setting& options, std::size_t channel) {
   std::vector<double> coefficients;
-  for (std::size_t at = 0; at < of.columns; ++at) {
+  for (std::size_t at = 0; at < options.columns; ++at) {
     coefficients.push_back(static_cast<double>((at + channel) % 7) / 8);
   }
   return response(std::move(coefficients));
 }
-response synthesis(const setting& of, std::size_t channel) {
+response synthesis(const setting& options, std::size_t channel) {
   std::vector<double> coefficients;
-  for (std::size_t at = 0; at < of.columns; ++at) {
+  for (std::size_t at = 0; at < options.columns; ++at) {
     coefficients.push_back(static_cast<double>((at * channel + at) % 5) / 4);
   }
   return response(std::move(coefficients));
@@ -79,15 +79,15 @@ double source(std::size_t number) { return static_cast<double>(number % 1'000); 
 
 // The expected result, computed without actors. All values are multiples of 1/32, so the sums are
 // exact.
-double by_hand(const setting& of) {
+double by_hand(const setting& options) {
   double sum = 0;
-  for (std::size_t channel = 0; channel < of.channels; ++channel) {
-    response first = delay(of.channels - 1);
-    response second = analysis(of, channel);
-    sampler third(of.channels);
-    response fourth = delay(of.channels - 1);
-    response fifth = synthesis(of, channel);
-    for (std::size_t number = 0; number < of.samples; ++number) {
+  for (std::size_t channel = 0; channel < options.channels; ++channel) {
+    response first = delay(options.channels - 1);
+    response second = analysis(options, channel);
+    sampler third(options.channels);
+    response fourth = delay(options.channels - 1);
+    response fifth = synthesis(options, channel);
+    for (std::size_t number = 0; number < options.samples; ++number) {
       sum += fifth(fourth(third(second(first(source(number))))));
     }
   }
@@ -149,47 +149,48 @@ struct joiner_state {
   double sum = 0;
 };
 
-casty::behavior<Joiner> joiner(const setting& of, casty::reply_to<double> reply) {
+casty::behavior<Joiner> joiner(const setting& options, casty::reply_to<double> reply) {
   return behaviors::with_state<Joiner>(
-      joiner_state{of.channels, std::move(reply), std::vector<joiner_state::row>(of.samples)},
-      [](joiner_state& now, Tagged m) {
-        joiner_state::row& row = now.rows[now.next[m.channel]++];
+      joiner_state{options.channels, std::move(reply),
+                   std::vector<joiner_state::row>(options.samples)},
+      [](joiner_state& state, Tagged m) {
+        joiner_state::row& row = state.rows[state.next[m.channel]++];
         row.sum += m.value;
-        if (++row.channels == now.channels) {
-          ++now.complete;
-          now.sum += row.sum;
+        if (++row.channels == state.channels) {
+          ++state.complete;
+          state.sum += row.sum;
         }
         return behaviors::same;
       },
-      [](joiner_state& now, Ended) -> casty::outcome {
-        if (++now.ended < now.channels) {
+      [](joiner_state& state, Ended) -> casty::outcome {
+        if (++state.ended < state.channels) {
           return behaviors::same;
         }
-        bench::require(now.complete == now.rows.size(), "a sample is missing");
-        now.reply.tell(now.sum);
+        bench::require(state.complete == state.rows.size(), "a sample is missing");
+        state.reply.tell(state.sum);
         return behaviors::stopped;
       });
 }
 
 struct Start {
-  setting of;
+  setting options;
   casty::reply_to<double> reply;
 };
 
 casty::behavior<Start> producer() {
   return behaviors::receive<Start>([](casty::actor_context<Start>& ctx, const Start& m) {
     auto& system = ctx.system();
-    const auto join = system.spawn(joiner(m.of, m.reply));
+    const auto join = system.spawn(joiner(m.options, m.reply));
     std::vector<casty::actor_ref<Stage>> channels;
-    for (std::size_t channel = 0; channel < m.of.channels; ++channel) {
+    for (std::size_t channel = 0; channel < m.options.channels; ++channel) {
       const auto last = system.spawn(tagged(channel, join));
-      const auto fifth = system.spawn(stage(synthesis(m.of, channel), last));
-      const auto fourth = system.spawn(stage(delay(m.of.channels - 1), fifth));
-      const auto third = system.spawn(stage(sampler(m.of.channels), fourth));
-      const auto second = system.spawn(stage(analysis(m.of, channel), third));
-      channels.push_back(system.spawn(stage(delay(m.of.channels - 1), second)));
+      const auto fifth = system.spawn(stage(synthesis(m.options, channel), last));
+      const auto fourth = system.spawn(stage(delay(m.options.channels - 1), fifth));
+      const auto third = system.spawn(stage(sampler(m.options.channels), fourth));
+      const auto second = system.spawn(stage(analysis(m.options, channel), third));
+      channels.push_back(system.spawn(stage(delay(m.options.channels - 1), second)));
     }
-    for (std::size_t number = 0; number < m.of.samples; ++number) {
+    for (std::size_t number = 0; number < m.options.samples; ++number) {
       for (const auto& to : channels) {
         to.tell(Sample{source(number)});
       }
@@ -202,12 +203,12 @@ casty::behavior<Start> producer() {
 }
 
 void filter_bank(benchmark::State& state) {
-  const setting of{8, static_cast<std::size_t>(bench::size(128, 16)),
-                   static_cast<std::size_t>(bench::size(16'384, 100))};
-  const double expected = by_hand(of);
+  const setting options{8, static_cast<std::size_t>(bench::size(128, 16)),
+                        static_cast<std::size_t>(bench::size(16'384, 100))};
+  const double expected = by_hand(options);
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto from = system.spawn(producer());
-    const double sum = system.ask<Start>(from, of).within(bench::patience).get();
+    const double sum = system.ask<Start>(from, options).within(bench::patience).get();
     bench::require(sum == expected, "the sum of the samples is wrong");
   });
 }

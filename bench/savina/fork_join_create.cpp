@@ -38,17 +38,17 @@ struct joining {
 casty::behavior<Forker> forker() {
   return behaviors::with_state<Forker>(
       joining{},
-      [](joining& of, Done m) -> casty::outcome {
-        of.sum += m.result;
-        if (--of.left > 0) {
+      [](joining& state, Done m) -> casty::outcome {
+        state.sum += m.result;
+        if (--state.left > 0) {
           return behaviors::same;
         }
-        of.reply->tell(of.sum);
+        state.reply->tell(state.sum);
         return behaviors::stopped;
       },
-      [](casty::actor_context<Forker>& ctx, joining& of, const Fork& m) {
-        of.left = m.actors;
-        of.reply = m.reply;
+      [](casty::actor_context<Forker>& ctx, joining& state, const Fork& m) {
+        state.left = m.actors;
+        state.reply = m.reply;
         for (std::int64_t each = 0; each < m.actors; ++each) {
           ctx.system().spawn(worker()).tell(Work{37.2, ctx.self()});
         }

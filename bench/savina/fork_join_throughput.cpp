@@ -21,15 +21,16 @@ casty::behavior<Work> worker(std::int64_t left, casty::actor_ref<Done> to) {
     std::int64_t left;
     double sum = 0;
   };
-  return behaviors::with_state<Work>(progress{left}, [to](progress& of, Work m) -> casty::outcome {
-    const double sine = std::sin(m.angle);
-    of.sum += sine * sine;
-    if (--of.left > 0) {
-      return behaviors::same;
-    }
-    to.tell(Done{of.sum});
-    return behaviors::stopped;
-  });
+  return behaviors::with_state<Work>(progress{left},
+                                     [to](progress& state, Work m) -> casty::outcome {
+                                       const double sine = std::sin(m.angle);
+                                       state.sum += sine * sine;
+                                       if (--state.left > 0) {
+                                         return behaviors::same;
+                                       }
+                                       to.tell(Done{state.sum});
+                                       return behaviors::stopped;
+                                     });
 }
 
 struct Fork {
@@ -48,17 +49,17 @@ struct joining {
 casty::behavior<Forker> forker() {
   return behaviors::with_state<Forker>(
       joining{},
-      [](joining& of, Done m) -> casty::outcome {
-        of.sum += m.sum;
-        if (--of.left > 0) {
+      [](joining& state, Done m) -> casty::outcome {
+        state.sum += m.sum;
+        if (--state.left > 0) {
           return behaviors::same;
         }
-        of.reply->tell(of.sum);
+        state.reply->tell(state.sum);
         return behaviors::stopped;
       },
-      [](casty::actor_context<Forker>& ctx, joining& of, const Fork& m) {
-        of.left = m.actors;
-        of.reply = m.reply;
+      [](casty::actor_context<Forker>& ctx, joining& state, const Fork& m) {
+        state.left = m.actors;
+        state.reply = m.reply;
         std::vector<casty::actor_ref<Work>> workers;
         for (std::int64_t each = 0; each < m.actors; ++each) {
           workers.push_back(ctx.system().spawn(worker(m.messages, ctx.self())));

@@ -16,7 +16,7 @@ using node = std::int32_t;
 using length = std::int64_t;
 constexpr length unreached = INT64_MAX;
 
-struct way {
+struct path {
   node to;
   length so_far;
 };
@@ -33,9 +33,9 @@ struct land {
     return 3 * (side - 1) - x - y - z;
   }
   // From 1 to 8, equal in both directions.
-  [[nodiscard]] static length edge(node one, node other) noexcept {
-    auto mixed = static_cast<std::uint64_t>(std::min(one, other)) * 0x9E3779B97F4A7C15U +
-                 static_cast<std::uint64_t>(std::max(one, other)) * 0xBF58476D1CE4E5B9U;
+  [[nodiscard]] static length edge(node first, node second) noexcept {
+    auto mixed = static_cast<std::uint64_t>(std::min(first, second)) * 0x9E3779B97F4A7C15U +
+                 static_cast<std::uint64_t>(std::max(first, second)) * 0xBF58476D1CE4E5B9U;
     mixed ^= mixed >> 31;
     return static_cast<length>(mixed * 0x94D049BB133111EBU >> 61) + 1;
   }
@@ -58,24 +58,24 @@ struct land {
 // The nodes that a search has reached, ordered by the estimated total length of the path.
 class frontier {
  public:
-  explicit frontier(const land& in) : in_(in) {}
+  explicit frontier(const land& grid) : grid_(grid) {}
 
-  void reach(const way& by) {
-    length& best = best_.try_emplace(by.to, unreached).first->second;
-    if (by.so_far < best) {
-      best = by.so_far;
-      open_.push({by.so_far + in_.at_least(by.to), by});
+  void reach(const path& reached) {
+    length& best = best_.try_emplace(reached.to, unreached).first->second;
+    if (reached.so_far < best) {
+      best = reached.so_far;
+      open_.push({reached.so_far + grid_.at_least(reached.to), reached});
     }
   }
   [[nodiscard]] length least() {
-    while (!open_.empty() && best_[open_.top().of.to] < open_.top().of.so_far) {
+    while (!open_.empty() && best_[open_.top().reached.to] < open_.top().reached.so_far) {
       open_.pop();  // a shorter path to this node was found later
     }
     return open_.empty() ? unreached : open_.top().whole;
   }
   // Call it only after `least`.
-  [[nodiscard]] way take() {
-    const way first = open_.top().of;
+  [[nodiscard]] path take() {
+    const path first = open_.top().reached;
     open_.pop();
     return first;
   }
@@ -83,25 +83,25 @@ class frontier {
  private:
   struct candidate {
     length whole;
-    way of;
+    path reached;
     bool operator<(const candidate& other) const noexcept { return whole > other.whole; }
   };
 
-  land in_;
+  land grid_;
   std::unordered_map<node, length> best_;
   std::priority_queue<candidate> open_;
 };
 
-length sequential(const land& in) {
-  frontier all(in);
-  all.reach({0, 0});
-  while (all.least() != unreached) {
-    const way now = all.take();
-    if (now.to == in.target()) {
+length sequential(const land& grid) {
+  frontier open(grid);
+  open.reach({0, 0});
+  while (open.least() != unreached) {
+    const path now = open.take();
+    if (now.to == grid.target()) {
       return now.so_far;
     }
-    in.neighbours(now.to,
-                  [&](node next) { all.reach({next, now.so_far + land::edge(now.to, next)}); });
+    grid.neighbours(now.to,
+                    [&](node next) { open.reach({next, now.so_far + land::edge(now.to, next)}); });
   }
   return unreached;
 }
@@ -111,7 +111,7 @@ length sequential(const land& in) {
 constexpr int nodes_a_round = 64;
 
 struct Reached {
-  std::vector<way> all;
+  std::vector<path> paths;
 };
 struct Searcher;
 using searchers = std::shared_ptr<const std::vector<casty::actor_ref<Searcher>>>;
@@ -123,126 +123,127 @@ struct Round {
   length found;  // by any searcher
 };
 struct Begin {
-  searchers all;
+  searchers workers;
   casty::actor_ref<Rested> to;
 };
 struct Exit {};
 struct Searcher : casty::protocol<Reached, Round, Begin, Exit> {};
 
 struct searching {
-  explicit searching(const land& of) : in(of), open(of) {}
+  explicit searching(const land& searched) : grid(searched), open(searched) {}
 
-  land in;
+  land grid;
   frontier open;
-  std::size_t told = 0;  // number of searchers that have reported in this round
+  std::size_t reports = 0;  // number of searchers that have reported in this round
   length found = unreached;
-  searchers all = {};
+  searchers workers = {};
   std::optional<casty::actor_ref<Rested>> to = {};
 };
 
-void search(searching& of, length found) {
-  std::vector<Reached> reached(of.all->size());
-  for (int each = 0; each < nodes_a_round && of.open.least() < found; ++each) {
-    const way now = of.open.take();
-    if (now.to == of.in.target()) {
-      of.found = std::min(of.found, now.so_far);
+void search(searching& state, length found) {
+  std::vector<Reached> reached(state.workers->size());
+  for (int each = 0; each < nodes_a_round && state.open.least() < found; ++each) {
+    const path now = state.open.take();
+    if (now.to == state.grid.target()) {
+      state.found = std::min(state.found, now.so_far);
       break;
     }
-    of.in.neighbours(now.to, [&](node next) {
+    state.grid.neighbours(now.to, [&](node next) {
       const auto owner = static_cast<std::size_t>(next) % reached.size();
-      reached[owner].all.push_back({next, now.so_far + land::edge(now.to, next)});
+      reached[owner].paths.push_back({next, now.so_far + land::edge(now.to, next)});
     });
   }
   for (std::size_t each = 0; each < reached.size(); ++each) {
-    (*of.all)[each].tell(std::move(reached[each]));
+    (*state.workers)[each].tell(std::move(reached[each]));
   }
 }
 
-casty::behavior<Searcher> searcher(const land& in) {
+casty::behavior<Searcher> searcher(const land& grid) {
   using held = std::shared_ptr<searching>;
   return behaviors::with_state<Searcher>(
-      std::make_shared<searching>(in),
-      [](const held& of, const Reached& m) {
-        for (const way& each : m.all) {
-          of->open.reach(each);
+      std::make_shared<searching>(grid),
+      [](const held& state, const Reached& m) {
+        for (const path& each : m.paths) {
+          state->open.reach(each);
         }
-        if (++of->told == of->all->size()) {
-          of->told = 0;
-          of->to->tell(Rested{of->open.least(), of->found});
+        if (++state->reports == state->workers->size()) {
+          state->reports = 0;
+          state->to->tell(Rested{state->open.least(), state->found});
         }
         return behaviors::same;
       },
-      [](const held& of, Round m) {
-        search(*of, m.found);
+      [](const held& state, Round m) {
+        search(*state, m.found);
         return behaviors::same;
       },
-      [](const held& of, const Begin& m) {
-        of->all = m.all;
-        of->to = m.to;
+      [](const held& state, const Begin& m) {
+        state->workers = m.workers;
+        state->to = m.to;
         return behaviors::same;
       },
       [](const held&, Exit) { return behaviors::stopped; });
 }
 
 struct Start {
-  land in;
+  land grid;
   int searchers;
   casty::reply_to<length> reply;
 };
 struct Master : casty::protocol<Rested, Start> {};
 
 struct master_state {
-  searchers all = {};
+  searchers workers = {};
   std::size_t left = 0;  // searchers that are still working in this round
   length least = unreached;
   length found = unreached;
   std::optional<casty::reply_to<length>> reply = {};
 };
 
-void next_round(master_state& of) {
-  of.left = of.all->size();
-  of.least = unreached;
-  for (const auto& each : *of.all) {
-    each.tell(Round{of.found});
+void next_round(master_state& state) {
+  state.left = state.workers->size();
+  state.least = unreached;
+  for (const auto& each : *state.workers) {
+    each.tell(Round{state.found});
   }
 }
 
 casty::behavior<Master> master() {
   return behaviors::with_state<Master>(
       master_state{},
-      [](master_state& of, Rested m) -> casty::outcome {
-        of.least = std::min(of.least, m.least);
-        of.found = std::min(of.found, m.found);
-        if (--of.left > 0) {
+      [](master_state& state, Rested m) -> casty::outcome {
+        state.least = std::min(state.least, m.least);
+        state.found = std::min(state.found, m.found);
+        if (--state.left > 0) {
           return behaviors::same;
         }
-        if (of.least < of.found) {
-          next_round(of);
+        if (state.least < state.found) {
+          next_round(state);
           return behaviors::same;
         }
-        for (const auto& each : *of.all) {
+        for (const auto& each : *state.workers) {
           each.tell(Exit{});
         }
-        of.reply->tell(of.found);
+        state.reply->tell(state.found);
         return behaviors::stopped;
       },
-      [](casty::actor_context<Master>& ctx, master_state& of, const Start& m) {
-        of.reply = m.reply;
-        std::vector<casty::actor_ref<Searcher>> all;
+      [](casty::actor_context<Master>& ctx, master_state& state, const Start& m) {
+        state.reply = m.reply;
+        std::vector<casty::actor_ref<Searcher>> actors;
         for (int each = 0; each < m.searchers; ++each) {
-          all.push_back(ctx.system().spawn(searcher(m.in)));
+          actors.push_back(ctx.system().spawn(searcher(m.grid)));
         }
-        of.all = std::make_shared<const std::vector<casty::actor_ref<Searcher>>>(std::move(all));
-        for (const auto& each : *of.all) {
-          each.tell(Begin{of.all, ctx.self()});
+        state.workers =
+            std::make_shared<const std::vector<casty::actor_ref<Searcher>>>(std::move(actors));
+        for (const auto& each : *state.workers) {
+          each.tell(Begin{state.workers, ctx.self()});
         }
         // The search begins with an empty path to the first node. All other searchers receive empty
         // lists.
-        of.left = of.all->size();
-        for (const auto& each : *of.all) {
-          for (std::size_t teller = 0; teller < of.all->size(); ++teller) {
-            const bool first = &each == &of.all->front() && teller == 0;
-            each.tell(Reached{first ? std::vector<way>{{0, 0}} : std::vector<way>{}});
+        state.left = state.workers->size();
+        for (const auto& each : *state.workers) {
+          for (std::size_t teller = 0; teller < state.workers->size(); ++teller) {
+            const bool first = &each == &state.workers->front() && teller == 0;
+            each.tell(Reached{first ? std::vector<path>{{0, 0}} : std::vector<path>{}});
           }
         }
         return behaviors::same;
@@ -250,11 +251,11 @@ casty::behavior<Master> master() {
 }
 
 void guided_search(benchmark::State& state) {
-  const land in{static_cast<int>(bench::size(30, 8))};
-  const length expected = sequential(in);
+  const land grid{static_cast<int>(bench::size(30, 8))};
+  const length expected = sequential(grid);
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto root = system.spawn(master());
-    const length found = system.ask<Start>(root, in, 8).within(bench::patience).get();
+    const length found = system.ask<Start>(root, grid, 8).within(bench::patience).get();
     bench::require(found == expected, "the way is not the shortest");
   });
 }

@@ -55,7 +55,7 @@ struct setting {
   int terms;
 };
 struct Start {
-  setting of;
+  setting options;
   casty::reply_to<double> reply;
 };
 struct Master : casty::protocol<Term, Start> {};
@@ -64,11 +64,11 @@ double rate_of(int number) { return 3.46 + 0.0025 * number; }
 double first_of(int number) { return (number + 1) * 0.0025; }
 
 // The expected result, computed without actors.
-double by_hand(const setting& of) {
+double by_hand(const setting& options) {
   double sum = 0;
-  for (int number = 0; number < of.series; ++number) {
+  for (int number = 0; number < options.series; ++number) {
     double term = first_of(number);
-    for (int each = 0; each < of.terms; ++each) {
+    for (int each = 0; each < options.terms; ++each) {
       term = next(rate_of(number), term);
     }
     sum += term;
@@ -82,24 +82,24 @@ struct master_state {
   std::optional<casty::reply_to<double>> reply = {};
 };
 
-void start(casty::actor_context<Master>& ctx, master_state& now, const Start& m) {
-  now.left = m.of.series;
-  now.reply = m.reply;
+void start(casty::actor_context<Master>& ctx, master_state& state, const Start& m) {
+  state.left = m.options.series;
+  state.reply = m.reply;
   std::vector<casty::actor_ref<Computer>> computers;
-  for (int number = 0; number < m.of.series; ++number) {
+  for (int number = 0; number < m.options.series; ++number) {
     computers.push_back(ctx.system().spawn(computer(rate_of(number))));
   }
-  std::vector<casty::actor_ref<Series>> all;
-  for (int number = 0; number < m.of.series; ++number) {
+  std::vector<casty::actor_ref<Series>> actors;
+  for (int number = 0; number < m.options.series; ++number) {
     const auto& from = computers[static_cast<std::size_t>(number)];
-    all.push_back(ctx.system().spawn(series(first_of(number), from)));
+    actors.push_back(ctx.system().spawn(series(first_of(number), from)));
   }
-  for (int each = 0; each < m.of.terms; ++each) {
-    for (const auto& to : all) {
+  for (int each = 0; each < m.options.terms; ++each) {
+    for (const auto& to : actors) {
       to.tell(Advance{});
     }
   }
-  for (const auto& to : all) {
+  for (const auto& to : actors) {
     to.tell(GetTerm{ctx.self()});
   }
 }
@@ -107,26 +107,27 @@ void start(casty::actor_context<Master>& ctx, master_state& now, const Start& m)
 casty::behavior<Master> master() {
   return behaviors::with_state<Master>(
       master_state{},
-      [](master_state& now, Term m) -> casty::outcome {
-        now.sum += m.value;
-        if (--now.left > 0) {
+      [](master_state& state, Term m) -> casty::outcome {
+        state.sum += m.value;
+        if (--state.left > 0) {
           return behaviors::same;
         }
-        now.reply->tell(now.sum);
+        state.reply->tell(state.sum);
         return behaviors::stopped;
       },
-      [](casty::actor_context<Master>& ctx, master_state& now, const Start& m) {
-        start(ctx, now, m);
+      [](casty::actor_context<Master>& ctx, master_state& state, const Start& m) {
+        start(ctx, state, m);
         return behaviors::same;
       });
 }
 
 void logistic_map(benchmark::State& state) {
-  const setting of{static_cast<int>(bench::size(10, 4)), static_cast<int>(bench::size(25'000, 50))};
-  const double expected = by_hand(of);
+  const setting options{static_cast<int>(bench::size(10, 4)),
+                        static_cast<int>(bench::size(25'000, 50))};
+  const double expected = by_hand(options);
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto root = system.spawn(master());
-    const double sum = system.ask<Start>(root, of).within(bench::patience).get();
+    const double sum = system.ask<Start>(root, options).within(bench::patience).get();
     bench::require(sum > expected - 1e-9 && sum < expected + 1e-9, "a term is wrong");
   });
 }

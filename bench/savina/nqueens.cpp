@@ -13,10 +13,10 @@ struct board {
   std::int8_t rows = 0;                     // number of rows with a queen
 };
 
-bool fits(const board& of, int column) {
-  for (int row = 0; row < of.rows; ++row) {
-    const int other = of.column[static_cast<std::size_t>(row)];
-    const int distance = of.rows - row;
+bool fits(const board& position, int column) {
+  for (int row = 0; row < position.rows; ++row) {
+    const int other = position.column[static_cast<std::size_t>(row)];
+    const int distance = position.rows - row;
     if (other == column || other == column - distance || other == column + distance) {
       return false;
     }
@@ -24,27 +24,27 @@ bool fits(const board& of, int column) {
   return true;
 }
 
-board with(board of, int column) {
-  of.column[static_cast<std::size_t>(of.rows)] = static_cast<std::int8_t>(column);
-  ++of.rows;
-  return of;
+board with_queen(board position, int column) {
+  position.column[static_cast<std::size_t>(position.rows)] = static_cast<std::int8_t>(column);
+  ++position.rows;
+  return position;
 }
 
-std::int64_t solutions(const board& of, int size) {
-  if (of.rows == size) {
+std::int64_t solutions(const board& position, int size) {
+  if (position.rows == size) {
     return 1;
   }
   std::int64_t found = 0;
   for (int column = 0; column < size; ++column) {
-    if (fits(of, column)) {
-      found += solutions(with(of, column), size);
+    if (fits(position, column)) {
+      found += solutions(with_queen(position, column), size);
     }
   }
   return found;
 }
 
 struct Work {
-  board of;
+  board position;
 };
 struct Exit {};
 struct Worker : casty::protocol<Work, Exit> {};
@@ -66,13 +66,13 @@ struct problem {
 casty::behavior<Worker> worker(problem task, casty::actor_ref<Master> master) {
   return behaviors::receive<Worker>(
       [=](const Work& m) {
-        if (m.of.rows >= task.threshold) {
-          master.tell(Done{solutions(m.of, task.size)});
+        if (m.position.rows >= task.threshold) {
+          master.tell(Done{solutions(m.position, task.size)});
           return behaviors::same;
         }
         for (int column = 0; column < task.size; ++column) {
-          if (fits(m.of, column)) {
-            master.tell(Work{with(m.of, column)});
+          if (fits(m.position, column)) {
+            master.tell(Work{with_queen(m.position, column)});
           }
         }
         master.tell(Done{0});
@@ -89,36 +89,36 @@ struct master_state {
   std::optional<casty::reply_to<std::int64_t>> reply = {};
 };
 
-void give(master_state& of, const Work& m) {
-  ++of.under_way;
-  of.workers[of.next].tell(m);
-  of.next = (of.next + 1) % of.workers.size();
+void give(master_state& state, const Work& m) {
+  ++state.under_way;
+  state.workers[state.next].tell(m);
+  state.next = (state.next + 1) % state.workers.size();
 }
 
 casty::behavior<Master> master(problem task) {
   return behaviors::with_state<Master>(
       master_state{},
-      [](master_state& of, const Work& m) {
-        give(of, m);
+      [](master_state& state, const Work& m) {
+        give(state, m);
         return behaviors::same;
       },
-      [](master_state& of, Done m) -> casty::outcome {
-        of.found += m.solutions;
-        if (--of.under_way > 0) {
+      [](master_state& state, Done m) -> casty::outcome {
+        state.found += m.solutions;
+        if (--state.under_way > 0) {
           return behaviors::same;
         }
-        for (const auto& each : of.workers) {
+        for (const auto& each : state.workers) {
           each.tell(Exit{});
         }
-        of.reply->tell(of.found);
+        state.reply->tell(state.found);
         return behaviors::stopped;
       },
-      [task](casty::actor_context<Master>& ctx, master_state& of, const Start& m) {
-        of.reply = m.reply;
+      [task](casty::actor_context<Master>& ctx, master_state& state, const Start& m) {
+        state.reply = m.reply;
         for (std::int64_t each = 0; each < task.workers; ++each) {
-          of.workers.push_back(ctx.system().spawn(worker(task, ctx.self())));
+          state.workers.push_back(ctx.system().spawn(worker(task, ctx.self())));
         }
-        give(of, Work{});
+        give(state, Work{});
         return behaviors::same;
       });
 }

@@ -37,15 +37,15 @@ constexpr unsigned opposite(unsigned step) { return step ^ 1U; }
 bool is_red(int row, int column) { return (row + column) % 2 == 0; }
 
 // Red cells first, then black ones. Each color reads only the other.
-std::vector<double> sequential(const setting& of) {
-  std::vector<double> all;
-  for (int each = 0; each < of.size * of.size; ++each) {
-    all.push_back(first_value(each / of.size, each % of.size));
+std::vector<double> sequential(const setting& options) {
+  std::vector<double> values;
+  for (int each = 0; each < options.size * options.size; ++each) {
+    values.push_back(first_value(each / options.size, each % options.size));
   }
-  for (int turn = 0; turn < 2 * of.rounds; ++turn) {
-    for (int each = 0; each < of.size * of.size; ++each) {
-      const int row = each / of.size;
-      const int column = each % of.size;
+  for (int turn = 0; turn < 2 * options.rounds; ++turn) {
+    for (int each = 0; each < options.size * options.size; ++each) {
+      const int row = each / options.size;
+      const int column = each % options.size;
       if (is_red(row, column) != (turn % 2 == 0)) {
         continue;
       }
@@ -53,14 +53,15 @@ std::vector<double> sequential(const setting& of) {
       for (std::size_t step = 0; step < 4; ++step) {
         const int other_row = row + steps[step][0];
         const int other_column = column + steps[step][1];
-        around[step] =
-            of.holds(other_row, other_column) ? all[of.index(other_row, other_column)] : border;
+        around[step] = options.holds(other_row, other_column)
+                           ? values[options.index(other_row, other_column)]
+                           : border;
       }
-      double& value = all[of.index(row, column)];
+      double& value = values[options.index(row, column)];
       value = relaxed(value, around);
     }
   }
-  return all;
+  return values;
 }
 
 struct Value {
@@ -74,13 +75,13 @@ struct Found {
   double value;
 };
 struct Begin {
-  cells all;
+  cells actors;
   casty::actor_ref<Found> to;
 };
 struct Cell : casty::protocol<Value, Begin> {};
 
 struct cell_state {
-  setting of;
+  setting options;
   int row;
   int column;
   double value;
@@ -92,51 +93,51 @@ struct cell_state {
   std::optional<casty::actor_ref<Found>> to = {};
 };
 
-void give(const cell_state& of) {
+void give(const cell_state& state) {
   for (unsigned step = 0; step < 4; ++step) {
-    if (of.next[step]) {
-      of.next[step]->tell(Value{opposite(step), of.value});
+    if (state.next[step]) {
+      state.next[step]->tell(Value{opposite(step), state.value});
     }
   }
 }
 
-void begin(cell_state& of, const Begin& m) {
+void begin(cell_state& state, const Begin& m) {
   for (std::size_t step = 0; step < 4; ++step) {
-    const int row = of.row + steps[step][0];
-    const int column = of.column + steps[step][1];
-    if (of.of.holds(row, column)) {
-      of.next[step] = (*m.all)[of.of.index(row, column)];
-      ++of.neighbours;
+    const int row = state.row + steps[step][0];
+    const int column = state.column + steps[step][1];
+    if (state.options.holds(row, column)) {
+      state.next[step] = (*m.actors)[state.options.index(row, column)];
+      ++state.neighbours;
     }
   }
-  of.to = m.to;
-  of.waits_for += of.neighbours;  // some may have arrived already
-  if (!is_red(of.row, of.column)) {
-    give(of);
+  state.to = m.to;
+  state.waits_for += state.neighbours;  // some may have arrived already
+  if (!is_red(state.row, state.column)) {
+    give(state);
   }
 }
 
-casty::outcome advance(cell_state& of) {
-  if (of.waits_for != 0 || of.neighbours == 0) {
+casty::outcome advance(cell_state& state) {
+  if (state.waits_for != 0 || state.neighbours == 0) {
     return behaviors::same;
   }
-  of.waits_for = of.neighbours;
-  of.value = relaxed(of.value, of.around);
-  ++of.rounds;
+  state.waits_for = state.neighbours;
+  state.value = relaxed(state.value, state.around);
+  ++state.rounds;
   // Nothing needs the last values of the black cells.
-  if (is_red(of.row, of.column) || of.rounds < of.of.rounds) {
-    give(of);
+  if (is_red(state.row, state.column) || state.rounds < state.options.rounds) {
+    give(state);
   }
-  if (of.rounds < of.of.rounds) {
+  if (state.rounds < state.options.rounds) {
     return behaviors::same;
   }
-  of.to->tell(Found{of.of.index(of.row, of.column), of.value});
+  state.to->tell(Found{state.options.index(state.row, state.column), state.value});
   return behaviors::stopped;
 }
 
-casty::behavior<Cell> cell(const setting& of, int row, int column) {
+casty::behavior<Cell> cell(const setting& options, int row, int column) {
   return behaviors::with_state<Cell>(
-      cell_state{of, row, column, first_value(row, column)},
+      cell_state{options, row, column, first_value(row, column)},
       [](cell_state& state, const Value& m) {
         state.around[m.step] = m.value;
         --state.waits_for;
@@ -150,7 +151,7 @@ casty::behavior<Cell> cell(const setting& of, int row, int column) {
 
 using grid = std::shared_ptr<const std::vector<double>>;
 struct Start {
-  setting of;
+  setting options;
   casty::reply_to<grid> reply;
 };
 struct Master : casty::protocol<Found, Start> {};
@@ -164,24 +165,25 @@ struct master_state {
 casty::behavior<Master> master() {
   return behaviors::with_state<Master>(
       master_state{},
-      [](master_state& of, const Found& m) -> casty::outcome {
-        of.found[m.index] = m.value;
-        if (--of.left > 0) {
+      [](master_state& state, const Found& m) -> casty::outcome {
+        state.found[m.index] = m.value;
+        if (--state.left > 0) {
           return behaviors::same;
         }
-        of.reply->tell(std::make_shared<const std::vector<double>>(std::move(of.found)));
+        state.reply->tell(std::make_shared<const std::vector<double>>(std::move(state.found)));
         return behaviors::stopped;
       },
-      [](casty::actor_context<Master>& ctx, master_state& of, const Start& m) {
-        of.left = static_cast<std::size_t>(m.of.size * m.of.size);
-        of.found.resize(of.left);
-        of.reply = m.reply;
-        std::vector<casty::actor_ref<Cell>> all;
-        for (int each = 0; each < m.of.size * m.of.size; ++each) {
-          all.push_back(ctx.system().spawn(cell(m.of, each / m.of.size, each % m.of.size)));
+      [](casty::actor_context<Master>& ctx, master_state& state, const Start& m) {
+        state.left = static_cast<std::size_t>(m.options.size * m.options.size);
+        state.found.resize(state.left);
+        state.reply = m.reply;
+        std::vector<casty::actor_ref<Cell>> actors;
+        for (int each = 0; each < m.options.size * m.options.size; ++each) {
+          actors.push_back(
+              ctx.system().spawn(cell(m.options, each / m.options.size, each % m.options.size)));
         }
         const auto shared =
-            std::make_shared<const std::vector<casty::actor_ref<Cell>>>(std::move(all));
+            std::make_shared<const std::vector<casty::actor_ref<Cell>>>(std::move(actors));
         for (const auto& each : *shared) {
           each.tell(Begin{shared, ctx.self()});
         }
@@ -190,11 +192,12 @@ casty::behavior<Master> master() {
 }
 
 void over_relaxation(benchmark::State& state) {
-  const setting of{static_cast<int>(bench::size(100, 8)), static_cast<int>(bench::size(20, 4))};
-  const std::vector<double> expected = sequential(of);
+  const setting options{static_cast<int>(bench::size(100, 8)),
+                        static_cast<int>(bench::size(20, 4))};
+  const std::vector<double> expected = sequential(options);
   bench::measure_whole(state, [&](casty::actor_system& system) {
     const auto root = system.spawn(master());
-    const grid found = system.ask<Start>(root, of).within(bench::patience).get();
+    const grid found = system.ask<Start>(root, options).within(bench::patience).get();
     bench::require(*found == expected, "a cell has another value");
   });
 }

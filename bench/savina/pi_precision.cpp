@@ -28,12 +28,12 @@ void subtract(digits& from, const digits& other) {
     borrow = difference >> 63;
   }
 }
-void divide(digits& number, std::uint32_t by) {
+void divide(digits& number, std::uint32_t divisor) {
   std::uint64_t rest = 0;
   for (std::uint32_t& digit : number) {
     rest = rest << 32 | digit;
-    digit = static_cast<std::uint32_t>(rest / by);
-    rest %= by;
+    digit = static_cast<std::uint32_t>(rest / divisor);
+    rest %= divisor;
   }
 }
 
@@ -62,15 +62,15 @@ digits term(std::size_t length, std::uint32_t number) {
   return made;
 }
 
-// `by` times the arc tangent of 1 / `of`.
-digits arc_tangent(std::size_t length, std::uint32_t by, std::uint32_t of) {
+// `factor` times the arc tangent of 1 / `divisor`.
+digits arc_tangent(std::size_t length, std::uint32_t factor, std::uint32_t divisor) {
   digits power(length);
-  power[0] = by;
-  divide(power, of);
+  power[0] = factor;
+  divide(power, divisor);
   digits sum = power;
   for (std::uint32_t odd = 3;
        std::any_of(power.begin(), power.end(), [](auto d) { return d != 0; }); odd += 2) {
-    divide(power, of * of);
+    divide(power, divisor * divisor);
     digits part = power;
     divide(part, odd);
     odd % 4 == 3 ? subtract(sum, part) : add(sum, part);
@@ -100,7 +100,7 @@ struct setting {
   std::uint32_t workers;
 };
 struct Start {
-  setting of;
+  setting options;
   casty::reply_to<digits> reply;
 };
 struct Master : casty::protocol<Result, Start> {};
@@ -115,16 +115,16 @@ casty::behavior<Worker> worker(std::size_t length, casty::actor_ref<Master> to) 
 }
 
 struct master_state {
-  setting of = {};
+  setting options = {};
   std::uint32_t given = 0;  // terms
   std::uint32_t taken = 0;
   digits sum = {};
   std::optional<casty::reply_to<digits>> reply = {};
 };
 
-void give(master_state& now, const casty::actor_ref<Worker>& to) {
-  if (now.given < now.of.terms) {
-    to.tell(Work{now.given++});
+void give(master_state& state, const casty::actor_ref<Worker>& to) {
+  if (state.given < state.options.terms) {
+    to.tell(Work{state.given++});
   } else {
     to.tell(Exit{});
   }
@@ -133,21 +133,21 @@ void give(master_state& now, const casty::actor_ref<Worker>& to) {
 casty::behavior<Master> master() {
   return behaviors::with_state<Master>(
       master_state{},
-      [](master_state& now, const Result& m) -> casty::outcome {
-        add(now.sum, m.term);
-        give(now, m.from);
-        if (++now.taken < now.of.terms) {
+      [](master_state& state, const Result& m) -> casty::outcome {
+        add(state.sum, m.term);
+        give(state, m.from);
+        if (++state.taken < state.options.terms) {
           return behaviors::same;
         }
-        now.reply->tell(std::move(now.sum));
+        state.reply->tell(std::move(state.sum));
         return behaviors::stopped;
       },
-      [](casty::actor_context<Master>& ctx, master_state& now, const Start& m) {
-        now.of = m.of;
-        now.sum.resize(m.of.length);
-        now.reply = m.reply;
-        for (std::uint32_t each = 0; each < m.of.workers; ++each) {
-          give(now, ctx.system().spawn(worker(m.of.length, ctx.self())));
+      [](casty::actor_context<Master>& ctx, master_state& state, const Start& m) {
+        state.options = m.options;
+        state.sum.resize(m.options.length);
+        state.reply = m.reply;
+        for (std::uint32_t each = 0; each < m.options.workers; ++each) {
+          give(state, ctx.system().spawn(worker(m.options.length, ctx.self())));
         }
         return behaviors::same;
       });
@@ -156,11 +156,11 @@ casty::behavior<Master> master() {
 void pi_precision(benchmark::State& state) {
   // 16,000 bits are 4,816 decimal digits. Each term gives four bits.
   const auto length = static_cast<std::size_t>(bench::size(501, 17));
-  const setting of{length, static_cast<std::uint32_t>((length - 1) * 8), 20};
+  const setting options{length, static_cast<std::uint32_t>((length - 1) * 8), 20};
   const digits expected = by_hand(length);
   bench::measure_whole(state, [&](casty::actor_system& system) {
     const auto root = system.spawn(master());
-    const digits found = system.ask<Start>(root, of).within(bench::patience).get();
+    const digits found = system.ask<Start>(root, options).within(bench::patience).get();
     // The last word contains the sum of the rounding errors.
     bench::require(std::equal(found.begin(), found.end() - 1, expected.begin()),
                    "a digit of pi is wrong");

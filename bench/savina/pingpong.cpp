@@ -38,19 +38,19 @@ casty::behavior<Pinger> pinger(casty::actor_ref<Ponger> to) {
   using context = casty::actor_context<Pinger>;
   return behaviors::with_state<Pinger>(
       game{},
-      [to](context& ctx, game& of, Pong) -> casty::outcome {
-        ++of.back;
-        if (--of.left > 0) {
+      [to](context& ctx, game& state, Pong) -> casty::outcome {
+        ++state.back;
+        if (--state.left > 0) {
           to.tell(Ping{ctx.self()});
           return behaviors::same;
         }
         to.tell(Exit{});
-        of.reply->tell(of.back);
+        state.reply->tell(state.back);
         return behaviors::stopped;
       },
-      [to](context& ctx, game& of, const Start& m) {
-        of.left = m.pings;
-        of.reply = m.reply;
+      [to](context& ctx, game& state, const Start& m) {
+        state.left = m.pings;
+        state.reply = m.reply;
         to.tell(Ping{ctx.self()});
         return behaviors::same;
       });

@@ -31,7 +31,7 @@ struct setting {
   std::int64_t items;  // per producer
 };
 struct Start {
-  setting of;
+  setting options;
   casty::reply_to<std::int64_t> reply;
 };
 struct Manager : casty::protocol<Item, Available, Finished, Consumed, Start> {};
@@ -48,13 +48,13 @@ casty::behavior<Produce> producer(unsigned number, std::int64_t items,
                                   casty::actor_ref<Manager> to) {
   return behaviors::with_state<Produce>(
       worker_state{std::minstd_rand(number + 1)},
-      [=](casty::actor_context<Produce>& ctx, worker_state& of, Produce) -> casty::outcome {
-        if (of.items++ == items) {
+      [=](casty::actor_context<Produce>& ctx, worker_state& state, Produce) -> casty::outcome {
+        if (state.items++ == items) {
           to.tell(Finished{});
           return behaviors::stopped;
         }
-        of.last += bench::work(units_an_item, of.random);
-        to.tell(Item{of.last, ctx.self()});
+        state.last += bench::work(units_an_item, state.random);
+        to.tell(Item{state.last, ctx.self()});
         return behaviors::same;
       });
 }
@@ -62,21 +62,21 @@ casty::behavior<Produce> producer(unsigned number, std::int64_t items,
 casty::behavior<Consumer> consumer(unsigned number, casty::actor_ref<Manager> to) {
   return behaviors::with_state<Consumer>(
       worker_state{std::minstd_rand(number + 1)},
-      [to](casty::actor_context<Consumer>& ctx, worker_state& of, const Item& m) {
-        of.last += m.value + bench::work(units_an_item, of.random);
-        ++of.items;
+      [to](casty::actor_context<Consumer>& ctx, worker_state& state, const Item& m) {
+        state.last += m.value + bench::work(units_an_item, state.random);
+        ++state.items;
         to.tell(Available{ctx.self()});
         return behaviors::same;
       },
-      [to](worker_state& of, Exit) {
-        bench::require(of.items == 0 || of.last > 0, "an item is empty");
-        to.tell(Consumed{of.items});
+      [to](worker_state& state, Exit) {
+        bench::require(state.items == 0 || state.last > 0, "an item is empty");
+        to.tell(Consumed{state.items});
         return behaviors::stopped;
       });
 }
 
 struct manager_state {
-  setting of = {};
+  setting options = {};
   std::deque<Item> buffer = {};
   std::vector<casty::actor_ref<Produce>> waiting = {};  // producers that wait for space
   std::vector<casty::actor_ref<Consumer>> idle = {};
@@ -86,90 +86,90 @@ struct manager_state {
   std::optional<casty::reply_to<std::int64_t>> reply = {};
 };
 
-void take(manager_state& now, const Item& m) {
-  if (now.idle.empty()) {
-    now.buffer.push_back(m);
+void take(manager_state& state, const Item& m) {
+  if (state.idle.empty()) {
+    state.buffer.push_back(m);
   } else {
-    now.idle.back().tell(m);
-    now.idle.pop_back();
+    state.idle.back().tell(m);
+    state.idle.pop_back();
   }
-  if (now.buffer.size() >= now.of.room) {
-    now.waiting.push_back(m.from);
+  if (state.buffer.size() >= state.options.room) {
+    state.waiting.push_back(m.from);
   } else {
     m.from.tell(Produce{});
   }
 }
 
-void serve(manager_state& now, const Available& m) {
-  if (now.buffer.empty()) {
-    now.idle.push_back(m.from);
+void serve(manager_state& state, const Available& m) {
+  if (state.buffer.empty()) {
+    state.idle.push_back(m.from);
     return;
   }
-  m.from.tell(now.buffer.front());
-  now.buffer.pop_front();
-  if (!now.waiting.empty()) {
-    now.waiting.back().tell(Produce{});
-    now.waiting.pop_back();
+  m.from.tell(state.buffer.front());
+  state.buffer.pop_front();
+  if (!state.waiting.empty()) {
+    state.waiting.back().tell(Produce{});
+    state.waiting.pop_back();
   }
 }
 
-void end_when_all_is_done(const manager_state& now) {
-  if (now.finished == now.of.producers && now.idle.size() == now.of.consumers) {
-    for (const auto& each : now.idle) {
+void end_when_all_is_done(const manager_state& state) {
+  if (state.finished == state.options.producers && state.idle.size() == state.options.consumers) {
+    for (const auto& each : state.idle) {
       each.tell(Exit{});
     }
   }
 }
 
-void start(casty::actor_context<Manager>& ctx, manager_state& now, const Start& m) {
-  now.of = m.of;
-  now.reply = m.reply;
-  for (std::size_t each = 0; each < m.of.consumers; ++each) {
-    now.idle.push_back(ctx.system().spawn(consumer(static_cast<unsigned>(each), ctx.self())));
+void start(casty::actor_context<Manager>& ctx, manager_state& state, const Start& m) {
+  state.options = m.options;
+  state.reply = m.reply;
+  for (std::size_t each = 0; each < m.options.consumers; ++each) {
+    state.idle.push_back(ctx.system().spawn(consumer(static_cast<unsigned>(each), ctx.self())));
   }
-  for (std::size_t each = 0; each < m.of.producers; ++each) {
+  for (std::size_t each = 0; each < m.options.producers; ++each) {
     const auto number = static_cast<unsigned>(each);
-    ctx.system().spawn(producer(number, m.of.items, ctx.self())).tell(Produce{});
+    ctx.system().spawn(producer(number, m.options.items, ctx.self())).tell(Produce{});
   }
 }
 
 casty::behavior<Manager> manager() {
   return behaviors::with_state<Manager>(
       manager_state{},
-      [](manager_state& now, const Item& m) {
-        take(now, m);
+      [](manager_state& state, const Item& m) {
+        take(state, m);
         return behaviors::same;
       },
-      [](manager_state& now, const Available& m) {
-        serve(now, m);
-        end_when_all_is_done(now);
+      [](manager_state& state, const Available& m) {
+        serve(state, m);
+        end_when_all_is_done(state);
         return behaviors::same;
       },
-      [](manager_state& now, Finished) {
-        ++now.finished;
-        end_when_all_is_done(now);
+      [](manager_state& state, Finished) {
+        ++state.finished;
+        end_when_all_is_done(state);
         return behaviors::same;
       },
-      [](manager_state& now, Consumed m) -> casty::outcome {
-        now.consumed += m.items;
-        if (++now.ended < now.of.consumers) {
+      [](manager_state& state, Consumed m) -> casty::outcome {
+        state.consumed += m.items;
+        if (++state.ended < state.options.consumers) {
           return behaviors::same;
         }
-        now.reply->tell(now.consumed);
+        state.reply->tell(state.consumed);
         return behaviors::stopped;
       },
-      [](casty::actor_context<Manager>& ctx, manager_state& now, const Start& m) {
-        start(ctx, now, m);
+      [](casty::actor_context<Manager>& ctx, manager_state& state, const Start& m) {
+        start(ctx, state, m);
         return behaviors::same;
       });
 }
 
 void producer_consumer(benchmark::State& state) {
-  const setting of = bench::is_tiny() ? setting{4, 4, 2, 20} : setting{40, 40, 10, 1'000};
+  const setting options = bench::is_tiny() ? setting{4, 4, 2, 20} : setting{40, 40, 10, 1'000};
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto root = system.spawn(manager());
-    const std::int64_t consumed = system.ask<Start>(root, of).within(bench::patience).get();
-    bench::require(consumed == static_cast<std::int64_t>(of.producers) * of.items,
+    const std::int64_t consumed = system.ask<Start>(root, options).within(bench::patience).get();
+    bench::require(consumed == static_cast<std::int64_t>(options.producers) * options.items,
                    "an item is missing");
   });
 }

@@ -9,7 +9,7 @@ namespace {
 namespace behaviors = casty::behaviors;
 
 struct Value {
-  std::int64_t of;
+  std::int64_t number;
 };
 
 struct stage_state {
@@ -20,16 +20,16 @@ struct stage_state {
 // Passes values on whose `bit` is 0. Keeps the others until all values have arrived.
 casty::behavior<Value> stage(int bit, std::int64_t count, casty::actor_ref<Value> next) {
   return behaviors::with_state<Value>(stage_state{count},
-                                      [=](stage_state& of, Value m) -> casty::outcome {
-                                        if ((m.of >> bit & 1) == 0) {
+                                      [=](stage_state& state, Value m) -> casty::outcome {
+                                        if ((m.number >> bit & 1) == 0) {
                                           next.tell(m);
                                         } else {
-                                          of.ones.push_back(m.of);
+                                          state.ones.push_back(m.number);
                                         }
-                                        if (--of.left > 0) {
+                                        if (--state.left > 0) {
                                           return behaviors::same;
                                         }
-                                        for (const std::int64_t value : of.ones) {
+                                        for (const std::int64_t value : state.ones) {
                                           next.tell(Value{value});
                                         }
                                         return behaviors::stopped;
@@ -49,27 +49,27 @@ struct sink_state {
 };
 
 // `Start` and the values come from different actors, so any of them may arrive last.
-casty::outcome end_when_all_is_there(const sink_state& of) {
-  if (of.left > 0 || !of.reply) {
+casty::outcome end_when_all_is_there(const sink_state& state) {
+  if (state.left > 0 || !state.reply) {
     return behaviors::same;
   }
-  of.reply->tell(of.sum);
+  state.reply->tell(state.sum);
   return behaviors::stopped;
 }
 
 casty::behavior<Sink> sink(std::int64_t count) {
   return behaviors::with_state<Sink>(
       sink_state{count},
-      [](sink_state& of, Value m) {
-        bench::require(of.last <= m.of, "the values are not sorted");
-        of.last = m.of;
-        of.sum += static_cast<std::uint64_t>(m.of);
-        --of.left;
-        return end_when_all_is_there(of);
+      [](sink_state& state, Value m) {
+        bench::require(state.last <= m.number, "the values are not sorted");
+        state.last = m.number;
+        state.sum += static_cast<std::uint64_t>(m.number);
+        --state.left;
+        return end_when_all_is_there(state);
       },
-      [](sink_state& of, const Start& m) {
-        of.reply = m.reply;
-        return end_when_all_is_there(of);
+      [](sink_state& state, const Start& m) {
+        state.reply = m.reply;
+        return end_when_all_is_there(state);
       });
 }
 

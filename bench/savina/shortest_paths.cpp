@@ -16,19 +16,19 @@ using matrix = std::vector<distance>;  // row by row
 
 matrix graph(int size) {
   std::minstd_rand random(1);
-  matrix all(static_cast<std::size_t>(size * size));
+  matrix distances(static_cast<std::size_t>(size * size));
   for (int from = 0; from < size; ++from) {
     for (int to = 0; to < size; ++to) {
-      const auto way = static_cast<distance>(random() % 1'000 + 1);
-      all[static_cast<std::size_t>(from * size + to)] = from == to ? 0 : way;
+      const auto edge = static_cast<distance>(random() % 1'000 + 1);
+      distances[static_cast<std::size_t>(from * size + to)] = from == to ? 0 : edge;
     }
   }
-  return all;
+  return distances;
 }
 
-matrix sequential(matrix all, int size) {
+matrix sequential(matrix distances, int size) {
   const auto at = [&](int from, int to) -> distance& {
-    return all[static_cast<std::size_t>(from * size + to)];
+    return distances[static_cast<std::size_t>(from * size + to)];
   };
   for (int over = 0; over < size; ++over) {
     for (int from = 0; from < size; ++from) {
@@ -37,7 +37,7 @@ matrix sequential(matrix all, int size) {
       }
     }
   }
-  return all;
+  return distances;
 }
 
 struct setting {
@@ -65,13 +65,13 @@ struct Found {
   segment part;
 };
 struct Begin {
-  blocks all;
+  blocks actors;
   casty::actor_ref<Found> to;
 };
 struct Block : casty::protocol<Row, Column, Begin> {};
 
 struct block_state {
-  setting of;
+  setting options;
   int row;
   int column;
   matrix part;
@@ -79,62 +79,63 @@ struct block_state {
   // Received segments of this step and of later ones, because other blocks may be ahead.
   std::map<int, segment> rows = {};
   std::map<int, segment> columns = {};
-  blocks all = {};
+  blocks actors = {};
   std::optional<casty::actor_ref<Found>> to = {};
 
   [[nodiscard]] distance& at(int from, int to_node) {
-    return part[static_cast<std::size_t>(from * of.block + to_node)];
+    return part[static_cast<std::size_t>(from * options.block + to_node)];
   }
   [[nodiscard]] const casty::actor_ref<Block>& neighbour(int in_row, int in_column) const {
-    return (*all)[static_cast<std::size_t>(in_row * of.across() + in_column)];
+    return (*actors)[static_cast<std::size_t>(in_row * options.across() + in_column)];
   }
 };
 
 // A block that holds the row or column of this step sends it to the blocks that need it.
-void give(block_state& of) {
-  const int holder = of.step / of.of.block;
-  const int within = of.step % of.of.block;
-  if (of.row == holder) {
+void give(block_state& state) {
+  const int holder = state.step / state.options.block;
+  const int within = state.step % state.options.block;
+  if (state.row == holder) {
     matrix part;
-    for (int to = 0; to < of.of.block; ++to) {
-      part.push_back(of.at(within, to));
+    for (int to = 0; to < state.options.block; ++to) {
+      part.push_back(state.at(within, to));
     }
     const auto shared = std::make_shared<const matrix>(std::move(part));
-    for (int each = 0; each < of.of.across(); ++each) {
-      of.neighbour(each, of.column).tell(Row{of.step, shared});
+    for (int each = 0; each < state.options.across(); ++each) {
+      state.neighbour(each, state.column).tell(Row{state.step, shared});
     }
   }
-  if (of.column == holder) {
+  if (state.column == holder) {
     matrix part;
-    for (int from = 0; from < of.of.block; ++from) {
-      part.push_back(of.at(from, within));
+    for (int from = 0; from < state.options.block; ++from) {
+      part.push_back(state.at(from, within));
     }
     const auto shared = std::make_shared<const matrix>(std::move(part));
-    for (int each = 0; each < of.of.across(); ++each) {
-      of.neighbour(of.row, each).tell(Column{of.step, shared});
+    for (int each = 0; each < state.options.across(); ++each) {
+      state.neighbour(state.row, each).tell(Column{state.step, shared});
     }
   }
 }
 
-casty::outcome advance(block_state& of) {
-  while (!of.rows.empty() && !of.columns.empty() && of.rows.begin()->first == of.step &&
-         of.columns.begin()->first == of.step) {
-    const matrix& row = *of.rows.begin()->second;
-    const matrix& column = *of.columns.begin()->second;
-    for (int from = 0; from < of.of.block; ++from) {
+casty::outcome advance(block_state& state) {
+  while (!state.rows.empty() && !state.columns.empty() && state.rows.begin()->first == state.step &&
+         state.columns.begin()->first == state.step) {
+    const matrix& row = *state.rows.begin()->second;
+    const matrix& column = *state.columns.begin()->second;
+    for (int from = 0; from < state.options.block; ++from) {
       const distance first = column[static_cast<std::size_t>(from)];
-      for (int to = 0; to < of.of.block; ++to) {
-        distance& way = of.at(from, to);
-        way = std::min(way, first + row[static_cast<std::size_t>(to)]);
+      for (int to = 0; to < state.options.block; ++to) {
+        distance& shortest = state.at(from, to);
+        shortest = std::min(shortest, first + row[static_cast<std::size_t>(to)]);
       }
     }
-    of.rows.erase(of.rows.begin());
-    of.columns.erase(of.columns.begin());
-    if (++of.step == of.of.size) {
-      of.to->tell(Found{of.row, of.column, std::make_shared<const matrix>(std::move(of.part))});
+    state.rows.erase(state.rows.begin());
+    state.columns.erase(state.columns.begin());
+    if (++state.step == state.options.size) {
+      state.to->tell(
+          Found{state.row, state.column, std::make_shared<const matrix>(std::move(state.part))});
       return behaviors::stopped;
     }
-    give(of);
+    give(state);
   }
   return behaviors::same;
 }
@@ -142,56 +143,57 @@ casty::outcome advance(block_state& of) {
 casty::behavior<Block> block(block_state first) {
   return behaviors::with_state<Block>(
       std::make_shared<block_state>(std::move(first)),
-      [](const std::shared_ptr<block_state>& of, const Row& m) {
-        of->rows.emplace(m.step, m.part);
-        return advance(*of);
+      [](const std::shared_ptr<block_state>& state, const Row& m) {
+        state->rows.emplace(m.step, m.part);
+        return advance(*state);
       },
-      [](const std::shared_ptr<block_state>& of, const Column& m) {
-        of->columns.emplace(m.step, m.part);
-        return advance(*of);
+      [](const std::shared_ptr<block_state>& state, const Column& m) {
+        state->columns.emplace(m.step, m.part);
+        return advance(*state);
       },
-      [](const std::shared_ptr<block_state>& of, const Begin& m) {
-        of->all = m.all;
-        of->to = m.to;
-        give(*of);
-        return advance(*of);
+      [](const std::shared_ptr<block_state>& state, const Begin& m) {
+        state->actors = m.actors;
+        state->to = m.to;
+        give(*state);
+        return advance(*state);
       });
 }
 
 struct Start {
-  setting of;
+  setting options;
   std::shared_ptr<const matrix> graph;
   casty::reply_to<segment> reply;
 };
 struct Master : casty::protocol<Found, Start> {};
 
 struct master_state {
-  setting of = {};
+  setting options = {};
   matrix whole = {};
   int left = 0;  // blocks
   std::optional<casty::reply_to<segment>> reply = {};
 };
 
-block_state cut(const setting& of, const matrix& all, int row, int column) {
-  block_state made{of, row, column, {}};
-  for (int from = row * of.block; from < (row + 1) * of.block; ++from) {
-    const auto first = all.begin() + from * of.size + column * of.block;
-    made.part.insert(made.part.end(), first, first + of.block);
+block_state cut(const setting& options, const matrix& distances, int row, int column) {
+  block_state made{options, row, column, {}};
+  for (int from = row * options.block; from < (row + 1) * options.block; ++from) {
+    const auto first = distances.begin() + from * options.size + column * options.block;
+    made.part.insert(made.part.end(), first, first + options.block);
   }
   return made;
 }
 
 void start(casty::actor_context<Master>& ctx, master_state& state, const Start& m) {
-  state.of = m.of;
+  state.options = m.options;
   state.whole.resize(m.graph->size());
-  state.left = m.of.across() * m.of.across();
+  state.left = m.options.across() * m.options.across();
   state.reply = m.reply;
-  std::vector<casty::actor_ref<Block>> all;
+  std::vector<casty::actor_ref<Block>> actors;
   for (int each = 0; each < state.left; ++each) {
-    all.push_back(
-        ctx.system().spawn(block(cut(m.of, *m.graph, each / m.of.across(), each % m.of.across()))));
+    actors.push_back(ctx.system().spawn(
+        block(cut(m.options, *m.graph, each / m.options.across(), each % m.options.across()))));
   }
-  const auto shared = std::make_shared<const std::vector<casty::actor_ref<Block>>>(std::move(all));
+  const auto shared =
+      std::make_shared<const std::vector<casty::actor_ref<Block>>>(std::move(actors));
   for (const auto& each : *shared) {
     each.tell(Begin{shared, ctx.self()});
   }
@@ -200,32 +202,34 @@ void start(casty::actor_context<Master>& ctx, master_state& state, const Start& 
 casty::behavior<Master> master() {
   return behaviors::with_state<Master>(
       master_state{},
-      [](master_state& of, const Found& m) -> casty::outcome {
-        const int size = of.of.block;
+      [](master_state& state, const Found& m) -> casty::outcome {
+        const int size = state.options.block;
         for (int each = 0; each < size; ++each) {
           const auto from = m.part->begin() + each * size;
-          const auto to = of.whole.begin() + (m.row * size + each) * of.of.size + m.column * size;
+          const auto to =
+              state.whole.begin() + (m.row * size + each) * state.options.size + m.column * size;
           std::copy(from, from + size, to);
         }
-        if (--of.left > 0) {
+        if (--state.left > 0) {
           return behaviors::same;
         }
-        of.reply->tell(std::make_shared<const matrix>(std::move(of.whole)));
+        state.reply->tell(std::make_shared<const matrix>(std::move(state.whole)));
         return behaviors::stopped;
       },
-      [](casty::actor_context<Master>& ctx, master_state& of, const Start& m) {
-        start(ctx, of, m);
+      [](casty::actor_context<Master>& ctx, master_state& state, const Start& m) {
+        start(ctx, state, m);
         return behaviors::same;
       });
 }
 
 void shortest_paths(benchmark::State& state) {
-  const setting of{static_cast<int>(bench::size(240, 24)), static_cast<int>(bench::size(60, 8))};
-  const auto all = std::make_shared<const matrix>(graph(of.size));
-  const matrix expected = sequential(*all, of.size);
+  const setting options{static_cast<int>(bench::size(240, 24)),
+                        static_cast<int>(bench::size(60, 8))};
+  const auto distances = std::make_shared<const matrix>(graph(options.size));
+  const matrix expected = sequential(*distances, options.size);
   bench::measure_whole(state, [&](casty::actor_system& system) {
     const auto root = system.spawn(master());
-    const segment found = system.ask<Start>(root, of, all).within(bench::patience).get();
+    const segment found = system.ask<Start>(root, options, distances).within(bench::patience).get();
     bench::require(*found == expected, "a path is not the shortest");
   });
 }

@@ -9,7 +9,7 @@ namespace {
 namespace behaviors = casty::behaviors;
 
 struct Number {
-  std::int64_t of;
+  std::int64_t value;
 };
 struct Exit {
   std::int64_t primes;  // number of primes in the previous filters
@@ -33,24 +33,24 @@ casty::behavior<Filter> filter(std::size_t most) {
   first.primes.reserve(most);
   return behaviors::with_state<Filter>(
       std::move(first),
-      [](casty::actor_context<Filter>& ctx, filter_state& of, Number m) {
-        if (!divides_none(of.primes, m.of)) {
+      [](casty::actor_context<Filter>& ctx, filter_state& state, Number m) {
+        if (!divides_none(state.primes, m.value)) {
           return behaviors::same;
         }
-        if (of.primes.size() < of.most) {
-          of.primes.push_back(m.of);
+        if (state.primes.size() < state.most) {
+          state.primes.push_back(m.value);
           return behaviors::same;
         }
-        if (!of.next) {
-          of.next = ctx.system().spawn(filter(of.most));
+        if (!state.next) {
+          state.next = ctx.system().spawn(filter(state.most));
         }
-        of.next->tell(m);
+        state.next->tell(m);
         return behaviors::same;
       },
-      [](filter_state& of, Exit&& m) {
-        m.primes += static_cast<std::int64_t>(of.primes.size());
-        if (of.next) {
-          of.next->tell(std::move(m));
+      [](filter_state& state, Exit&& m) {
+        m.primes += static_cast<std::int64_t>(state.primes.size());
+        if (state.next) {
+          state.next->tell(std::move(m));
         } else {
           m.reply.tell(m.primes);
         }

@@ -26,21 +26,21 @@ struct summing {
 casty::behavior<Node> node(bool root) {
   return behaviors::with_state<Node>(
       summing{},
-      [](summing& of, Sum m) -> casty::outcome {
-        of.sum += m;
-        if (--of.left > 0) {
+      [](summing& state, Sum m) -> casty::outcome {
+        state.sum += m;
+        if (--state.left > 0) {
           return behaviors::same;
         }
-        of.reply->tell(of.sum);
+        state.reply->tell(state.sum);
         return behaviors::stopped;
       },
-      [root](casty::actor_context<Node>& ctx, summing& of, const Begin& m) -> casty::outcome {
+      [root](casty::actor_context<Node>& ctx, summing& state, const Begin& m) -> casty::outcome {
         if (m.leaves == 1) {
           m.reply.tell(m.first);
           return behaviors::stopped;
         }
-        of.left = fan;
-        of.reply = m.reply;
+        state.left = fan;
+        state.reply = m.reply;
         const std::int64_t each = m.leaves / fan;
         for (std::int64_t number = 0; number < fan; ++number) {
           const auto child = root ? ctx.system().spawn(node(false)) : ctx.spawn(node(false));

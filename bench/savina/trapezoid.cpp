@@ -55,17 +55,17 @@ struct master_state {
 casty::behavior<Master> master() {
   return behaviors::with_state<Master>(
       master_state{},
-      [](master_state& of, Result m) -> casty::outcome {
-        of.area += m.area;
-        if (--of.left > 0) {
+      [](master_state& state, Result m) -> casty::outcome {
+        state.area += m.area;
+        if (--state.left > 0) {
           return behaviors::same;
         }
-        of.reply->tell(of.area);
+        state.reply->tell(state.area);
         return behaviors::stopped;
       },
-      [](casty::actor_context<Master>& ctx, master_state& of, const Start& m) {
-        of.left = m.workers;
-        of.reply = m.reply;
+      [](casty::actor_context<Master>& ctx, master_state& state, const Start& m) {
+        state.left = m.workers;
+        state.reply = m.reply;
         const std::int64_t pieces = m.pieces / m.workers;
         const double part = (m.until - m.from) / static_cast<double>(m.workers);
         for (std::int64_t each = 0; each < m.workers; ++each) {

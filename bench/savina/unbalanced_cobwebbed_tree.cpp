@@ -11,11 +11,11 @@ namespace behaviors = casty::behaviors;
 using seed = std::uint64_t;
 
 // The number of a node determines its subtree, so the tree is the same in any order of creation.
-seed mix(seed of) {
-  of += 0x9E3779B97F4A7C15U;
-  of = (of ^ (of >> 30)) * 0xBF58476D1CE4E5B9U;
-  of = (of ^ (of >> 27)) * 0x94D049BB133111EBU;
-  return of ^ (of >> 31);
+seed mix(seed number) {
+  number += 0x9E3779B97F4A7C15U;
+  number = (number ^ (number >> 30)) * 0xBF58476D1CE4E5B9U;
+  number = (number ^ (number >> 27)) * 0x94D049BB133111EBU;
+  return number ^ (number >> 31);
 }
 seed child_of(seed parent, std::int64_t number) {
   return mix(parent + static_cast<seed>(number) + 1);
@@ -44,12 +44,12 @@ struct totals {
   friend bool operator==(const totals&, const totals&) = default;
 };
 
-void count(totals& into, seed node, std::int64_t children) {
-  ++into.nodes;
-  into.work += work_of(node);
+void count(totals& sum, seed node, std::int64_t children) {
+  ++sum.nodes;
+  sum.work += work_of(node);
   for (std::int64_t each = 0; each < children; ++each) {
     const seed child = child_of(node, each);
-    count(into, child, children_of(child));
+    count(sum, child, children_of(child));
   }
 }
 
@@ -62,7 +62,7 @@ struct Worked {
 struct Node;
 struct Above : casty::protocol<Grown, Worked> {};
 struct Grow {
-  seed of;
+  seed number;
   std::int64_t children;
   casty::actor_ref<Above> parent;
 };
@@ -70,7 +70,7 @@ struct Work {};
 struct Node : casty::protocol<Grown, Worked, Grow, Work> {};
 
 struct growing {
-  seed of = 0;
+  seed number = 0;
   std::int64_t left = 0;  // children that have not replied
   std::int64_t nodes = 1;
   std::int64_t work = 0;
@@ -80,17 +80,17 @@ struct growing {
 
 casty::behavior<Node> node(bool root);
 
-void grow(casty::actor_context<Node>& ctx, growing& of, const Grow& m, bool root) {
-  of.of = m.of;
-  of.parent = m.parent;
-  of.left = m.children;
+void grow(casty::actor_context<Node>& ctx, growing& state, const Grow& m, bool root) {
+  state.number = m.number;
+  state.parent = m.parent;
+  state.left = m.children;
   for (std::int64_t each = 0; each < m.children; ++each) {
     // The children of the root are distributed over the workers. All others run on the worker of
     // their parent.
     const auto child = root ? ctx.system().spawn(node(false)) : ctx.spawn(node(false));
-    const seed number = child_of(m.of, each);
+    const seed number = child_of(m.number, each);
     child.tell(Grow{number, children_of(number), ctx.self()});
-    of.children.push_back(child);
+    state.children.push_back(child);
   }
   if (m.children == 0) {
     m.parent.tell(Grown{1});
@@ -100,35 +100,35 @@ void grow(casty::actor_context<Node>& ctx, growing& of, const Grow& m, bool root
 casty::behavior<Node> node(bool root) {
   return behaviors::with_state<Node>(
       growing{},
-      [](growing& of, Grown m) {
-        of.nodes += m.nodes;
-        if (--of.left == 0) {
-          of.parent->tell(Grown{of.nodes});
+      [](growing& state, Grown m) {
+        state.nodes += m.nodes;
+        if (--state.left == 0) {
+          state.parent->tell(Grown{state.nodes});
         }
         return behaviors::same;
       },
-      [](growing& of, Worked m) -> casty::outcome {
-        of.work += m.work;
-        if (--of.left > 0) {
+      [](growing& state, Worked m) -> casty::outcome {
+        state.work += m.work;
+        if (--state.left > 0) {
           return behaviors::same;
         }
-        of.parent->tell(Worked{of.work});
+        state.parent->tell(Worked{state.work});
         return behaviors::stopped;
       },
-      [root](casty::actor_context<Node>& ctx, growing& of, const Grow& m) {
-        grow(ctx, of, m, root);
+      [root](casty::actor_context<Node>& ctx, growing& state, const Grow& m) {
+        grow(ctx, state, m, root);
         return behaviors::same;
       },
-      [](growing& of, Work) -> casty::outcome {
-        for (const auto& each : of.children) {
+      [](growing& state, Work) -> casty::outcome {
+        for (const auto& each : state.children) {
           each.tell(Work{});
         }
-        of.left = static_cast<std::int64_t>(of.children.size());
-        of.work = work_of(of.of);
-        if (of.left > 0) {
+        state.left = static_cast<std::int64_t>(state.children.size());
+        state.work = work_of(state.number);
+        if (state.left > 0) {
           return behaviors::same;
         }
-        of.parent->tell(Worked{of.work});
+        state.parent->tell(Worked{state.work});
         return behaviors::stopped;
       });
 }
@@ -148,20 +148,20 @@ struct owning {
 casty::behavior<Owner> owner() {
   return behaviors::with_state<Owner>(
       owning{},
-      [](owning& of, Grown m) {
-        of.found.nodes = m.nodes;
-        of.root->tell(Work{});
+      [](owning& state, Grown m) {
+        state.found.nodes = m.nodes;
+        state.root->tell(Work{});
         return behaviors::same;
       },
-      [](owning& of, Worked m) {
-        of.found.work = m.work;
-        of.reply->tell(of.found);
+      [](owning& state, Worked m) {
+        state.found.work = m.work;
+        state.reply->tell(state.found);
         return behaviors::stopped;
       },
-      [](casty::actor_context<Owner>& ctx, owning& of, const Start& m) {
-        of.reply = m.reply;
-        of.root = ctx.system().spawn(node(true));
-        of.root->tell(Grow{1, m.children, ctx.self()});
+      [](casty::actor_context<Owner>& ctx, owning& state, const Start& m) {
+        state.reply = m.reply;
+        state.root = ctx.system().spawn(node(true));
+        state.root->tell(Grow{1, m.children, ctx.self()});
         return behaviors::same;
       });
 }

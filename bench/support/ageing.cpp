@@ -30,10 +30,10 @@ using players = std::vector<casty::actor_ref<Player>>;
 
 // Passes each message on to a random player, on this worker or on the other one. Most blocks are
 // therefore freed by another thread than the one that allocated them.
-casty::behavior<Player> player(const players& all) {
-  const auto next = [&all](std::uint64_t& random) {
+casty::behavior<Player> player(const players& actors) {
+  const auto next = [&actors](std::uint64_t& random) {
     random = random * 6364136223846793005U + 1442695040888963407U;
-    return all[(random >> 33) % all.size()];
+    return actors[(random >> 33) % actors.size()];
   };
   return behaviors::receive<Player>(
       [next](Hop hop) {
@@ -61,16 +61,16 @@ void age_memory() {
   std::minstd_rand random(1);
   casty::actor_system system({.name = "ageing", .workers = 2, .log = casty::log_level::warning});
   for (int round = 0; round < rounds; ++round) {
-    players all;
+    players actors;
     for (std::size_t each = 0; each < count; ++each) {
-      all.push_back(system.spawn(player(all)));
+      actors.push_back(system.spawn(player(actors)));
     }
-    for (const auto& each : all) {
+    for (const auto& each : actors) {
       each.tell(Hop{random(), hops});
       each.tell(Heavy{random(), hops, {}});
     }
     require(system.drain(patience), "the players do not come to rest");
-    players ending = all;
+    players ending = actors;
     std::shuffle(ending.begin(), ending.end(), random);
     for (const auto& each : ending) {
       system.stop(each);

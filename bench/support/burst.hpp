@@ -23,16 +23,16 @@ struct Go {
 };
 struct Payer : casty::protocol<Begin, Go> {};
 
-inline casty::behavior<Payer> payer(lap& of, casty::actor_ref<Account> to) {
+inline casty::behavior<Payer> payer(lap& measurement, casty::actor_ref<Account> to) {
   return casty::behaviors::receive<Payer>(
-      [&of](casty::actor_context<Payer>& ctx, const Begin& m) {
-        of.begin(m.reply);
+      [&measurement](casty::actor_context<Payer>& ctx, const Begin& m) {
+        measurement.begin(m.reply);
         ctx.self().tell(Go{m.deposits});
         return casty::behaviors::same;
       },
-      [&of, to](casty::actor_context<Payer>& ctx, Go m) {
+      [&measurement, to](casty::actor_context<Payer>& ctx, Go m) {
         if (m.left == 0) {
-          of.end();
+          measurement.end();
           return casty::behaviors::same;
         }
         const std::int64_t now = std::min<std::int64_t>(m.left, 64);
@@ -46,10 +46,10 @@ inline casty::behavior<Payer> payer(lap& of, casty::actor_ref<Account> to) {
 
 /// Measures one deposit: sending, dispatching, and handling by `account`.
 inline void deposits(benchmark::State& state, casty::behavior<Account> account) {
-  lap of;
+  lap measurement;
   casty::actor_system system(one_worker());
   const auto to = system.spawn(std::move(account));
-  const auto from = system.spawn(payer(of, to));
+  const auto from = system.spawn(payer(measurement, to));
   std::int64_t total = 0;
   measure(state, 1, 1'000'000, [&](std::int64_t count) {
     const cost spent = system.ask<Begin>(from, count).within(patience).get();

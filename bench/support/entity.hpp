@@ -47,21 +47,21 @@ struct Counter : casty::protocol<Add, Get, Fill> {};
 [[nodiscard]] inline cost persist_all(const casty::journal& journal, std::int64_t entities,
                                       std::int64_t count) {
   casty::actor_system system(one_worker());
-  std::vector<casty::actor_ref<Counter>> all;
-  std::vector<std::int64_t> before;
+  std::vector<casty::actor_ref<Counter>> counters;
+  std::vector<std::int64_t> sums_before;
   for (std::int64_t each = 0; each < entities; ++each) {
-    all.push_back(system.spawn(counter("entity " + std::to_string(each), journal)));
-    before.push_back(system.ask<Get>(all.back()).get());
+    counters.push_back(system.spawn(counter("entity " + std::to_string(each), journal)));
+    sums_before.push_back(system.ask<Get>(counters.back()).get());
   }
-  const meter whole;
+  const meter measurement;
   for (std::int64_t each = 0; each < count; ++each) {
-    all[static_cast<std::size_t>(each % entities)].tell(Add{1});
+    counters[static_cast<std::size_t>(each % entities)].tell(Add{1});
   }
   std::int64_t added = 0;
-  for (std::size_t each = 0; each < all.size(); ++each) {
-    added += system.ask<Get>(all[each]).within(patience).get() - before[each];
+  for (std::size_t each = 0; each < counters.size(); ++each) {
+    added += system.ask<Get>(counters[each]).within(patience).get() - sums_before[each];
   }
-  const cost spent = whole.read();
+  const cost spent = measurement.read();
   require(added == count, "an event is missing");
   return spent;
 }

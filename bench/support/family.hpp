@@ -16,13 +16,13 @@ struct Get {
 /// An actor that stores `Words` words, and is idle unless asked for the first one.
 template <unsigned Words>
 struct words {
-  std::int64_t of[Words];
+  std::int64_t values[Words];
 };
 template <unsigned Words>
 casty::behavior<Get> idle(std::int64_t number) {
   return casty::behaviors::with_state<Get>(words<Words>{{number}},
                                            [](const words<Words>& state, const Get& m) {
-                                             m.reply.tell(state.of[0]);
+                                             m.reply.tell(state.values[0]);
                                              return casty::behaviors::same;
                                            });
 }
@@ -36,7 +36,7 @@ struct Watch {
   casty::reply_to<cost> reply;
 };
 struct Stop {
-  bool told;  // the measurement ends with the last `terminated`
+  bool watched;  // if true, the measurement ends with the last `terminated`
   casty::reply_to<cost> reply;
 };
 struct Stopped {};
@@ -47,55 +47,55 @@ struct Parent : casty::protocol<Spawn, Watch, Stop, Stopped, Last, casty::termin
 
 struct family {
   std::vector<casty::actor_ref<Get>> children;
-  std::int64_t told = 0;
+  std::int64_t awaited = 0;  // `terminated` messages that have not arrived
   lap ending;
 };
 
-inline casty::behavior<Parent> parent(family& of, casty::behavior<Get> (*child)(std::int64_t)) {
+inline casty::behavior<Parent> parent(family& state, casty::behavior<Get> (*child)(std::int64_t)) {
   using context = casty::actor_context<Parent>;
   return casty::behaviors::receive<Parent>(
-      [&of, child](context& ctx, const Spawn& m) {
-        of.children.reserve(m.keep ? static_cast<std::size_t>(m.count) : 1);
-        const meter all;
+      [&state, child](context& ctx, const Spawn& m) {
+        state.children.reserve(m.keep ? static_cast<std::size_t>(m.count) : 1);
+        const meter measurement;
         for (std::int64_t number = 0; number < m.count; ++number) {
           const auto made = ctx.spawn(child(number));
           if (m.keep || number + 1 == m.count) {
-            of.children.push_back(made);
+            state.children.push_back(made);
           }
         }
-        m.reply.tell(all.read());
+        m.reply.tell(measurement.read());
         return casty::behaviors::same;
       },
-      [&of](context& ctx, const Watch& m) {
-        const meter all;
-        for (const auto& each : of.children) {
+      [&state](context& ctx, const Watch& m) {
+        const meter measurement;
+        for (const auto& each : state.children) {
           ctx.watch(each);
         }
-        m.reply.tell(all.read());
+        m.reply.tell(measurement.read());
         return casty::behaviors::same;
       },
-      [&of](context& ctx, const Stop& m) {
-        of.told = m.told ? static_cast<std::int64_t>(of.children.size()) : 0;
-        of.ending.begin(m.reply);
-        for (const auto& each : of.children) {
+      [&state](context& ctx, const Stop& m) {
+        state.awaited = m.watched ? static_cast<std::int64_t>(state.children.size()) : 0;
+        state.ending.begin(m.reply);
+        for (const auto& each : state.children) {
           ctx.stop(each);
         }
-        if (!m.told) {
+        if (!m.watched) {
           ctx.self().tell(Stopped{});  // arrives after the turns of the stopped actors
         }
         return casty::behaviors::same;
       },
-      [&of](Stopped) {
-        of.ending.end();
+      [&state](Stopped) {
+        state.ending.end();
         return casty::behaviors::same;
       },
-      [&of](const Last& m) {
-        m.reply.tell(of.children.back());
+      [&state](const Last& m) {
+        m.reply.tell(state.children.back());
         return casty::behaviors::same;
       },
-      [&of](const casty::terminated&) {
-        if (--of.told == 0) {
-          of.ending.end();
+      [&state](const casty::terminated&) {
+        if (--state.awaited == 0) {
+          state.ending.end();
         }
         return casty::behaviors::same;
       });
@@ -113,17 +113,17 @@ class families {
     return spent;
   }
   cost watch() { return system_.ask<Watch>(*parent_).within(patience).get(); }
-  cost stop(bool told) { return system_.ask<Stop>(*parent_, told).within(patience).get(); }
+  cost stop(bool watched) { return system_.ask<Stop>(*parent_, watched).within(patience).get(); }
 
   /// Stops the parent, and with it all remaining children. Checks that none is left.
   void end() {
     system_.stop(*parent_);
     require(system_.drain(patience), "the family does not end");
-    const std::uint64_t before = system_.counts().dead;
+    const std::uint64_t dead_before = system_.counts().dead;
     for (const auto& each : now_.children) {
       each.tell(Get{casty::ignored});
     }
-    require(system_.drain(patience) && system_.counts().dead - before == now_.children.size(),
+    require(system_.drain(patience) && system_.counts().dead - dead_before == now_.children.size(),
             "a child lives on");
     now_.children.clear();
   }

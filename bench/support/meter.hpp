@@ -95,8 +95,8 @@ void measure(benchmark::State& state, std::int64_t step, std::int64_t most, Run 
 /// load.
 inline void nanoseconds(benchmark::internal::Benchmark* bench) {
   bench->UseManualTime()->Unit(benchmark::kNanosecond);
-  bench->ComputeStatistics("min", [](const std::vector<double>& all) {
-    return *std::min_element(all.begin(), all.end());
+  bench->ComputeStatistics("min", [](const std::vector<double>& results) {
+    return *std::min_element(results.begin(), results.end());
   });
 }
 

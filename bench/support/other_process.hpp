@@ -67,8 +67,8 @@ class other_process {
       std::_Exit(1);
     }
     try {
-      play([says](const std::string& what) {
-        const std::string line = what + '\n';
+      play([says](const std::string& text) {
+        const std::string line = text + '\n';
         if (::write(says, line.data(), line.size()) != static_cast<ssize_t>(line.size())) {
           std::_Exit(1);
         }
@@ -82,8 +82,8 @@ class other_process {
     }
     std::_Exit(1);
   }
-  [[noreturn]] static void fail(const char* why) {
-    std::perror(why);
+  [[noreturn]] static void fail(const char* message) {
+    std::perror(message);
     std::_Exit(1);
   }
   static void has_ended(int) {

@@ -19,15 +19,15 @@ void relax() noexcept {}
 
 // Alone in its cache line, and in the adjacent one, which the CPU fetches together with it.
 struct alignas(128) turn {
-  std::atomic<std::int64_t> of{0};
+  std::atomic<std::int64_t> number{0};
 };
 
-void hand_over(turn& whose, std::int64_t first, std::int64_t last) noexcept {
-  for (std::int64_t mine = first; mine <= last; mine += 2) {
-    while (whose.of.load(std::memory_order_acquire) != mine) {
+void hand_over(turn& current, std::int64_t first, std::int64_t last) noexcept {
+  for (std::int64_t number = first; number <= last; number += 2) {
+    while (current.number.load(std::memory_order_acquire) != number) {
       relax();
     }
-    whose.of.store(mine + 1, std::memory_order_release);
+    current.number.store(number + 1, std::memory_order_release);
   }
 }
 
@@ -63,26 +63,26 @@ double line_transfer() {
   using clock = std::chrono::steady_clock;
   constexpr std::int64_t stretches = 101;
   constexpr std::int64_t handovers = 500;  // per measurement; short, to avoid preemption
-  turn whose;
+  turn current;
   std::thread other([&] {
     keep_to(two_cores()[1]);
-    hand_over(whose, 1, (stretches + 1) * handovers);
+    hand_over(current, 1, (stretches + 1) * handovers);
   });
-  std::vector<double> all;
-  std::thread here([&] {
+  std::vector<double> samples;
+  std::thread timer([&] {
     keep_to(two_cores()[0]);
-    hand_over(whose, 0, handovers - 1);  // waits until the other thread has started
+    hand_over(current, 0, handovers - 1);  // waits until the other thread has started
     for (std::int64_t each = 1; each <= stretches; ++each) {
       const auto begin = clock::now();
-      hand_over(whose, each * handovers, (each + 1) * handovers - 1);
+      hand_over(current, each * handovers, (each + 1) * handovers - 1);
       const std::chrono::duration<double, std::nano> passed = clock::now() - begin;
-      all.push_back(passed.count() / handovers);
+      samples.push_back(passed.count() / handovers);
     }
   });
-  here.join();
+  timer.join();
   other.join();
-  std::nth_element(all.begin(), all.begin() + stretches / 2, all.end());
-  return all[stretches / 2];
+  std::nth_element(samples.begin(), samples.begin() + stretches / 2, samples.end());
+  return samples[stretches / 2];
 }
 
 casty::behavior<Settle> settler() {

@@ -49,9 +49,9 @@ void measure_in_lines(benchmark::State& state, std::int64_t step, std::int64_t m
   double nanoseconds = 0;
   std::int64_t runs = 0;
   while (state.KeepRunningBatch(count)) {
-    const double before = line_transfer();
+    const double line_before = line_transfer();
     const cost spent = run(count);
-    lines += (before + line_transfer()) / 2;
+    lines += (line_before + line_transfer()) / 2;
     nanoseconds += static_cast<double>(spent.nanoseconds);
     ++runs;
     state.SetIterationTime(static_cast<double>(spent.nanoseconds) * 1e-9);

@@ -31,18 +31,18 @@ class two_nodes {
   template <class First>
   two_nodes(const benchmark::State& state, First first)
       : process_([&](const auto& say) {
-          static casty::clustered_actor_system there(node_options(state));
-          there.spawn(first(), "other");
-          say(there.address());
+          static casty::clustered_actor_system remote(node_options(state));
+          remote.spawn(first(), "other");
+          say(remote.address());
         }),
         address_(process_.hear()),
-        here(node_options(state)) {
+        local(node_options(state)) {
     require(!address_.empty(), "the other process does not say its address");
   }
 
   template <class Protocol>
   [[nodiscard]] casty::actor_ref<Protocol> other() {
-    return here.lookup<Protocol>("/user/other", address_).within(patience).get();
+    return local.lookup<Protocol>("/user/other", address_).within(patience).get();
   }
 
  private:
@@ -50,7 +50,7 @@ class two_nodes {
   std::string address_;
 
  public:
-  casty::clustered_actor_system here;
+  casty::clustered_actor_system local;
 };
 
 }  // namespace bench

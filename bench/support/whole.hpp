@@ -26,14 +26,14 @@ template <class Run>
 void measure_whole(benchmark::State& state, Run run) {
   casty::actor_system system(with_workers(state));
   const auto run_once = [&] {
-    const meter all;
+    const meter measurement;
     run(system);
-    const cost spent = all.read();
+    const cost spent = measurement.read();
     require(system.drain(patience), "the program does not come to rest");
     return spent;
   };
   (void)run_once();  // lets the pools grow to the required size
-  const std::uint64_t before = system.counts().handled;
+  const std::uint64_t handled_before = system.counts().handled;
   std::uint64_t allocated = 0;
   while (state.KeepRunning()) {
     const cost spent = run_once();
@@ -41,7 +41,7 @@ void measure_whole(benchmark::State& state, Run run) {
     state.SetIterationTime(static_cast<double>(spent.nanoseconds) * 1e-9);
   }
   require(system.counts().dead == 0, "a message has not found its actor");
-  state.SetItemsProcessed(static_cast<std::int64_t>(system.counts().handled - before));
+  state.SetItemsProcessed(static_cast<std::int64_t>(system.counts().handled - handled_before));
   state.counters["allocations"] =
       static_cast<double>(allocated) / static_cast<double>(state.iterations());
 }

@@ -291,13 +291,13 @@ class account_logic {
     return true;
   }
 
-  void decide(bool settled, events::Settled as) {
+  void decide(bool settled, events::Settled decision) {
     if (settled) {
-      book_.decided.emplace_back(std::move(as));
+      book_.decided.emplace_back(std::move(decision));
       ++book_.settled;
     } else {
-      book_.decided.emplace_back(
-          events::Refused{as.batch, as.id, as.as, as.cents, std::move(as.other)});
+      book_.decided.emplace_back(events::Refused{decision.batch, decision.id, decision.as,
+                                                 decision.cents, std::move(decision.other)});
       ++book_.refused;
     }
   }

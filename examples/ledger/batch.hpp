@@ -17,14 +17,16 @@ class batch {
   void add(transaction next) {
     next.account = kept(next.account);
     next.other_account = kept(next.other_account);
-    all_.push_back(next);
+    transactions_.push_back(next);
   }
   [[nodiscard]] bool is_full() const noexcept {
-    return all_.size() >= transactions_max || text_bytes_ >= text_bytes_max;
+    return transactions_.size() >= transactions_max || text_bytes_ >= text_bytes_max;
   }
-  [[nodiscard]] const std::vector<transaction>& all() const noexcept { return all_; }
+  [[nodiscard]] const std::vector<transaction>& transactions() const noexcept {
+    return transactions_;
+  }
   void clear() noexcept {
-    all_.clear();
+    transactions_.clear();
     text_bytes_ = 0;
     texts_.release();
   }
@@ -41,7 +43,7 @@ class batch {
     return {at, text.size()};
   }
 
-  std::vector<transaction> all_;
+  std::vector<transaction> transactions_;
   std::size_t text_bytes_ = 0;
   std::pmr::monotonic_buffer_resource texts_;
 };

@@ -20,7 +20,7 @@ class byte_source {
   /// Waits for at least one byte.
   /// @returns  The number of bytes read; 0 at the end.
   /// @throws   file_error; interrupted.
-  [[nodiscard]] virtual std::size_t read(std::span<char> into) = 0;
+  [[nodiscard]] virtual std::size_t read(std::span<char> buffer) = 0;
 };
 
 class byte_sink {

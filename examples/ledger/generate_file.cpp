@@ -35,14 +35,14 @@ void write_lines(byte_sink& to, const generated_file& wanted, signals& stopped) 
 
 void generate_file(const generate_options& options, signals& stopped) {
   if (options.output == "-") {
-    standard_output out(stopped);
-    write_lines(out, options.wanted, stopped);
-    out.flush();
+    standard_output output(stopped);
+    write_lines(output, options.wanted, stopped);
+    output.flush();
   } else {
-    output_file out(options.output);
-    write_lines(out, options.wanted, stopped);
-    out.complete();
-    out.publish();
+    output_file output(options.output);
+    write_lines(output, options.wanted, stopped);
+    output.complete();
+    output.publish();
   }
 }
 

@@ -41,11 +41,11 @@ input_digest::input_digest() : state_(EVP_MD_CTX_new()) {
 
 void input_digest::add(std::string_view bytes) {
   if (place_ && added_ + bytes.size() >= *place_) {
-    const auto before = static_cast<std::size_t>(*place_ - added_);
+    const auto bytes_to_place = static_cast<std::size_t>(*place_ - added_);
     place_.reset();
-    add_all(bytes.substr(0, before));
+    add_all(bytes.substr(0, bytes_to_place));
     watched_ = value();
-    bytes.remove_prefix(before);
+    bytes.remove_prefix(bytes_to_place);
   }
   add_all(bytes);
 }

@@ -60,14 +60,14 @@ void input_file::look() {
   }
 }
 
-std::size_t input_file::read(std::span<char> into) {
+std::size_t input_file::read(std::span<char> buffer) {
   while (true) {
     if (may_block_) {
       stopped_.wait_readable(descriptor_);
     } else {
       stopped_.check();
     }
-    const ssize_t bytes = ::read(descriptor_, into.data(), into.size());
+    const ssize_t bytes = ::read(descriptor_, buffer.data(), buffer.size());
     if (bytes >= 0) {
       return static_cast<std::size_t>(bytes);
     }
@@ -78,10 +78,10 @@ std::size_t input_file::read(std::span<char> into) {
 }
 
 bool input_file::is_at(const std::string& path) const noexcept {
-  struct stat here = {};
-  struct stat there = {};
-  return ::fstat(descriptor_, &here) == 0 && ::stat(path.c_str(), &there) == 0 &&
-         here.st_dev == there.st_dev && here.st_ino == there.st_ino;
+  struct stat file_status = {};
+  struct stat path_status = {};
+  return ::fstat(descriptor_, &file_status) == 0 && ::stat(path.c_str(), &path_status) == 0 &&
+         file_status.st_dev == path_status.st_dev && file_status.st_ino == path_status.st_ino;
 }
 
 }  // namespace ledger

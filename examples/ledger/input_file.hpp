@@ -25,7 +25,7 @@ class input_file : public byte_source {
   input_file(const input_file&) = delete;
   input_file& operator=(const input_file&) = delete;
 
-  [[nodiscard]] std::size_t read(std::span<char> into) override;
+  [[nodiscard]] std::size_t read(std::span<char> buffer) override;
 
   /// The size of the remaining input, if it is a regular file.
   [[nodiscard]] std::optional<std::uint64_t> bytes() const noexcept { return bytes_; }

@@ -62,16 +62,16 @@ int look_up(const account_options& options, signals& stopped) {
     say("the journal " + options.journal.name() + " has no account " + options.account);
     return exit_unknown_account;
   }
-  standard_output out(stopped);
+  standard_output output(stopped);
   if (options.history) {
-    out.write("id,kind,amount_cents,other_account,outcome,balance_cents\n");
+    output.write("id,kind,amount_cents,other_account,outcome,balance_cents\n");
     for (const statement_row& each : rows) {
-      out.write(row_text(each) + "\n");
+      output.write(row_text(each) + "\n");
     }
   } else {
-    out.write(std::to_string(rows.back().balance_cents) + "\n");
+    output.write(std::to_string(rows.back().balance_cents) + "\n");
   }
-  out.flush();
+  output.flush();
   return exit_done;
 }
 

@@ -43,9 +43,9 @@ int main(int argument_count, char** arguments) {
   try {
     ledger::signals stopped;
     return execute(ledger::parse_command_line(argument_count, arguments), stopped);
-  } catch (const ledger::interrupted& by) {
-    ledger::say(by.signal == SIGINT ? "interrupted" : "terminated");
-    return 128 + by.signal;
+  } catch (const ledger::interrupted& interruption) {
+    ledger::say(interruption.signal == SIGINT ? "interrupted" : "terminated");
+    return 128 + interruption.signal;
   } catch (const std::exception& failure) {
     ledger::say(failure.what());
     return ledger::exit_bad_use;

@@ -21,8 +21,8 @@ constexpr std::size_t buffer_bytes = 65'536;
 constexpr int open_attempts_max = 100;
 constexpr std::string_view unfinished = ".unfinished-";
 
-[[noreturn]] void fail_to_write(const std::string& name, const std::string& why) {
-  throw file_error("cannot write " + name + ": " + why);
+[[noreturn]] void fail_to_write(const std::string& name, const std::string& reason) {
+  throw file_error("cannot write " + name + ": " + reason);
 }
 
 // Returns false on an error; its code is in errno.
@@ -54,10 +54,10 @@ bool is_unfinished(std::string_view name, std::string_view front) {
 // Removes temporary files of killed runs. Nothing holds their lock.
 void remove_left_behind(const std::string& place) {
   namespace fs = std::filesystem;
-  const fs::path of(place);
-  const std::string front = of.filename().string() + std::string(unfinished);
+  const fs::path target(place);
+  const std::string front = target.filename().string() + std::string(unfinished);
   std::error_code failed;
-  for (fs::directory_iterator each(of.parent_path(), failed), end; !failed && each != end;
+  for (fs::directory_iterator each(target.parent_path(), failed), end; !failed && each != end;
        each.increment(failed)) {
     if (!is_unfinished(each->path().filename().string(), front) || !each->is_regular_file(failed)) {
       continue;
@@ -82,9 +82,9 @@ bool hold(int descriptor) {
 }  // namespace
 
 output_file::output_file(const std::string& path) : path_(path), place_(place_of(path)) {
-  struct stat there = {};
-  if (::stat(place_.c_str(), &there) == 0 && !S_ISREG(there.st_mode)) {
-    fail_to_write(path_, S_ISDIR(there.st_mode) ? "it is a directory" : "it is no regular file");
+  struct stat status = {};
+  if (::stat(place_.c_str(), &status) == 0 && !S_ISREG(status.st_mode)) {
+    fail_to_write(path_, S_ISDIR(status.st_mode) ? "it is a directory" : "it is no regular file");
   }
   remove_left_behind(place_);
   for (int attempt = 0; descriptor_ < 0 && attempt < open_attempts_max; ++attempt) {
@@ -189,14 +189,14 @@ std::string place_of(const std::string& path) {
 }
 
 void remove_file(const std::string& path) {
-  struct stat there = {};
-  if (::stat(path.c_str(), &there) != 0) {
+  struct stat status = {};
+  if (::stat(path.c_str(), &status) != 0) {
     return;
   }
-  if (!S_ISREG(there.st_mode) || ::unlink(path.c_str()) != 0) {
+  if (!S_ISREG(status.st_mode) || ::unlink(path.c_str()) != 0) {
     throw file_error("cannot remove the old " + path +
-                     (S_ISREG(there.st_mode) ? ": " + std::generic_category().message(errno)
-                                             : std::string(": it is no regular file")));
+                     (S_ISREG(status.st_mode) ? ": " + std::generic_category().message(errno)
+                                              : std::string(": it is no regular file")));
   }
 }
 

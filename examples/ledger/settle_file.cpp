@@ -36,16 +36,16 @@ void check_places(const run_options& options, const journal_place& journal,
                   const input_file& input) {
   struct output {
     std::string path;
-    std::string what;
+    std::string reason;
   };
-  std::vector<output> all = {{options.rejects, "rejected lines go there"}};
+  std::vector<output> outputs = {{options.rejects, "rejected lines go there"}};
   if (options.balances) {
-    all.push_back({*options.balances, "the balances go there"});
+    outputs.push_back({*options.balances, "the balances go there"});
   }
-  const auto add_sqlite = [&all](const std::string& path, const std::string& what) {
-    all.push_back({path, what});
+  const auto add_sqlite = [&outputs](const std::string& path, const std::string& reason) {
+    outputs.push_back({path, reason});
     for (const std::string& beside : files_beside(path)) {
-      all.push_back({beside, what});
+      outputs.push_back({beside, reason});
     }
   };
   if (journal.lasts()) {
@@ -54,13 +54,13 @@ void check_places(const run_options& options, const journal_place& journal,
   if (journal.kind == journal_kind::sqlite) {
     add_sqlite(journal.where, "the journal is there");
   }
-  for (std::size_t at = 0; at < all.size(); ++at) {
-    if (input.is_at(all[at].path)) {
-      throw file_error("cannot write " + all[at].path + ": it is the input");
+  for (std::size_t at = 0; at < outputs.size(); ++at) {
+    if (input.is_at(outputs[at].path)) {
+      throw file_error("cannot write " + outputs[at].path + ": it is the input");
     }
     for (std::size_t other = 0; other < at; ++other) {
-      if (place_of(all[at].path) == place_of(all[other].path)) {
-        throw file_error("cannot write " + all[at].path + ": " + all[other].what);
+      if (place_of(outputs[at].path) == place_of(outputs[other].path)) {
+        throw file_error("cannot write " + outputs[at].path + ": " + outputs[other].reason);
       }
     }
   }
@@ -195,11 +195,11 @@ class settling {
     }
     do {
       books_->begin_batch(*mark_);
-      for (const transaction& each : batch_.all()) {
+      for (const transaction& each : batch_.transactions()) {
         books_->settle(each);
       }
     } while (!books_->end_batch());
-    summary_.decided += batch_.all().size();
+    summary_.decided += batch_.transactions().size();
     if (options_.in_cluster) {
       say(std::string(batch_settled) + std::to_string(mark_->line));
     }
@@ -254,9 +254,9 @@ class settling {
   }
 
   void print_summary() {
-    standard_output out(stopped_);
-    out.write(summary_text(summary_));
-    out.flush();
+    standard_output output(stopped_);
+    output.write(summary_text(summary_));
+    output.flush();
   }
 
   const run_options& options_;

@@ -20,9 +20,9 @@ signals::signals() {
   sigemptyset(&ending);
   sigaddset(&ending, SIGINT);
   sigaddset(&ending, SIGTERM);
-  pthread_sigmask(SIG_BLOCK, &ending, &before_);
-  sigdelset(&before_, SIGINT);
-  sigdelset(&before_, SIGTERM);
+  pthread_sigmask(SIG_BLOCK, &ending, &previous_mask_);
+  sigdelset(&previous_mask_, SIGINT);
+  sigdelset(&previous_mask_, SIGTERM);
   arrivals_ = ::signalfd(-1, &ending, SFD_CLOEXEC | SFD_NONBLOCK);
   if (arrivals_ < 0) {
     throw std::system_error(errno, std::generic_category(), "signalfd");
@@ -30,14 +30,14 @@ signals::signals() {
 }
 
 signals::~signals() {
-  pthread_sigmask(SIG_SETMASK, &before_, nullptr);
+  pthread_sigmask(SIG_SETMASK, &previous_mask_, nullptr);
   ::close(arrivals_);
 }
 
 void signals::check() {
   signalfd_siginfo arrived = {};
   if (::read(arrivals_, &arrived, sizeof arrived) == static_cast<ssize_t>(sizeof arrived)) {
-    pthread_sigmask(SIG_SETMASK, &before_, nullptr);
+    pthread_sigmask(SIG_SETMASK, &previous_mask_, nullptr);
     throw interrupted{static_cast<int>(arrived.ssi_signo)};
   }
 }
@@ -66,7 +66,7 @@ void signals::wait(int descriptor, short events) {
 // block it from their start, so that later signals reach `arrivals_`.
 signals::not_caught::not_caught(const signals& caught)
     : thread_([this, &caught] {
-        pthread_sigmask(SIG_SETMASK, &caught.before_, nullptr);
+        pthread_sigmask(SIG_SETMASK, &caught.previous_mask_, nullptr);
         is_over_.acquire();
       }) {}
 

@@ -55,7 +55,7 @@ class signals {
  private:
   void wait(int descriptor, short events);
 
-  sigset_t before_ = {};
+  sigset_t previous_mask_ = {};
   int arrivals_ = -1;  // readable when a signal has arrived
 };
 

@@ -47,9 +47,9 @@ bool transaction_reader::next(rejects* rejected) {
 
 input_mark transaction_reader::mark(std::uint64_t batch) const {
   if (before_long_line_) {
-    input_mark before = *before_long_line_;
-    before.batch = batch;
-    return before;
+    input_mark result = *before_long_line_;
+    result.batch = batch;
+    return result;
   }
   return {batch, last_.number, lines_.bytes_taken(), digest_.value(), last_.end_bytes != 0};
 }

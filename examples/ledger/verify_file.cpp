@@ -141,13 +141,13 @@ class verifying {
   }
 
   void print(const input_mark& done, bool verified) {
-    standard_output out(stopped_);
-    out.write("lines: " + std::to_string(done.line) + "\n");
-    out.write("settled: " + std::to_string(journal_->counts().settled) + "\n");
-    out.write("refused: " + std::to_string(journal_->counts().refused) + "\n");
-    out.write("accounts: " + std::to_string(journal_->balances().size()) + "\n");
-    out.write(verified ? "verified: yes\n" : "verified: no\n");
-    out.flush();
+    standard_output output(stopped_);
+    output.write("lines: " + std::to_string(done.line) + "\n");
+    output.write("settled: " + std::to_string(journal_->counts().settled) + "\n");
+    output.write("refused: " + std::to_string(journal_->counts().refused) + "\n");
+    output.write("accounts: " + std::to_string(journal_->balances().size()) + "\n");
+    output.write(verified ? "verified: yes\n" : "verified: no\n");
+    output.flush();
   }
 
   const verify_options& options_;

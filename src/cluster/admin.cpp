@@ -14,7 +14,8 @@ namespace {
 
 constexpr std::string_view version = "1";
 constexpr std::string_view lost_majority = "lost_majority";
-// Without a leader, members send heartbeats to all others, every 0.5 s at most.
+// Without a leader, a voter counts as missing after this time without a message. Members then send
+// a heartbeat to all others at least every 0.5 s.
 constexpr duration silent_after = duration::seconds(2);
 
 std::string_view text_of(member_status status) noexcept {

@@ -46,14 +46,15 @@ class admin {
   [[nodiscard]] std::string reply(duration now, std::string_view request);
 
  private:
-  // Since when this node knows it: the agreed state contains no times.
+  // The status of a member, and the time at which this node learned of it. The agreed state
+  // contains no times.
   struct observation {
     member_status status = {};
     duration status_since = {};
     bool is_reachable = true;
     duration reachable_since = {};
   };
-  // Why this node, or its cluster, waits.
+  // A reason for which this node, or its cluster, waits.
   struct obstacle {
     std::string_view reason;
     std::string text;

@@ -56,7 +56,8 @@ struct member {
 
 // Changes. A command holds one or more, which are applied together.
 
-/// Adds a joining member, and removes an earlier incarnation of its address. By the leader.
+/// Adds a joining member, and removes an earlier incarnation of its address. Proposed by the
+/// leader.
 struct admit {
   node_description node = {};
 };
@@ -64,16 +65,16 @@ struct admit {
 struct set_up {};
 /// The proposer begins to leave.
 struct leave {};
-/// By the leader, for its term only.
+/// Proposed by the leader, for its term only.
 struct set_reachable {
   member_id member = 0;
   bool is_reachable = false;
 };
-/// By the leader, for its term only: the member leases have ended.
+/// Proposed by the leader, for its term only, after the member leases have ended.
 struct remove_members {
   std::vector<member_id> members = {};
 };
-/// After a journal has reported a greater epoch.
+/// Proposed after a journal has reported a greater epoch.
 struct raise_epoch_base {
   std::uint64_t epoch_base = 0;
 };
@@ -97,7 +98,7 @@ struct command {
 };
 
 [[nodiscard]] std::vector<std::byte> encode(const command& proposed);
-/// @throws  `casty::error` of corrupt.
+/// @throws  `casty::error` with corrupt.
 [[nodiscard]] command decode_command(byte_view bytes);
 
 // Events.
@@ -133,11 +134,12 @@ enum class change_result : std::uint8_t {
   type_differs,    // others use the type of these shards with another definition
 };
 
-/// The result of a command: of its first change, which the others only accompany.
+/// The result of a command. It is the result of its first change; the other changes have none of
+/// their own.
 struct command_result {
   member_id proposer = 0;
   std::uint64_t request = 0;
-  change_result result = change_result::none;  // none: the proposer is no member, or it is outdated
+  change_result result = change_result::none;  // none: not from a member, or outdated
   std::vector<cluster_event> events = {};      // none if the command was repeated
 };
 
@@ -186,7 +188,7 @@ class cluster_state {
   explicit cluster_state(const first_state& first);
   /// From a snapshot.
   ///
-  /// @throws  `casty::error` of corrupt.
+  /// @throws  `casty::error` with corrupt.
   explicit cluster_state(byte_view snapshot);
 
   /// @param index  Greater than all before it.

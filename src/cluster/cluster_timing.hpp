@@ -52,7 +52,7 @@ struct cluster_timing {
   return fast;
 }
 
-/// False for values with which no cluster works, such as those of a damaged message.
+/// False for values with which no cluster works, for example from a damaged message.
 [[nodiscard]] inline bool is_valid(const cluster_timing& timing) noexcept {
   const auto is_in_range = [](std::chrono::milliseconds time) {
     return time > std::chrono::milliseconds(0) && time <= std::chrono::hours(1);
@@ -66,7 +66,7 @@ struct cluster_timing {
          timing.phi_threshold > 0 && timing.phi_threshold <= 100 && timing.samples_max <= 10'000;
 }
 
-/// Members renew their leases this often.
+/// The interval at which members renew their leases.
 [[nodiscard]] inline duration renewal_interval(const cluster_timing& timing) noexcept {
   return timing.member_lease / 4;
 }

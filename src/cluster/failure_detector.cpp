@@ -28,7 +28,7 @@ double deviations_until(double phi) noexcept {
   return high;
 }
 
-// The first two samples are a quarter around the estimate, as in Akka.
+// The first two samples are 25 % below and above the estimate, as in Akka.
 failure_detector::failure_detector(const cluster_timing& timing)
     : acceptable_pause_(timing.acceptable_pause),
       deviation_min_(seconds(timing.deviation_min)),

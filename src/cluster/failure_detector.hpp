@@ -1,5 +1,5 @@
 /// @file
-/// The φ-accrual failure detector: how long a member must be silent before it counts as failed.
+/// The φ-accrual failure detector: computes the silence after which a member counts as failed.
 ///
 /// @source  Hayashibara et al. 2004, "The φ accrual failure detector", with the logistic
 ///          approximation of the normal distribution that Akka uses, too.

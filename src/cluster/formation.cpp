@@ -73,7 +73,7 @@ std::vector<std::string> formation::founders() const {
     std::ranges::for_each(from.excluded, [&](const std::string& each) { found.erase(each); });
   };
   exclude(own_);
-  // Only founders can exclude others, so they are looked for among all that are listed.
+  // Only founders can exclude others. So the exclusions of nodes that are on no list are ignored.
   for (const std::string& each : listed()) {
     if (const auto from = received_.find(each); from != received_.end()) {
       exclude(from->second.message);
@@ -114,8 +114,9 @@ std::vector<std::string> formation::missing(duration now) const {
   return result;
 }
 
-// Once a set is confirmed, another founder may have started with it. So it is replaced only when
-// one of its founders has restarted, and cannot start any more.
+// Another founder may have started the cluster with a confirmed set of founders. So this node
+// replaces the set only when one of its founders has restarted: then no cluster can start with it
+// any more.
 void formation::confirm(duration now) {
   const std::vector<std::string> addresses = founders();
   const bool has_met_cluster = cluster_met_at_ && now - *cluster_met_at_ < current_for;

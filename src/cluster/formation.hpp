@@ -32,29 +32,31 @@ struct formation_message {
   formation_settings settings = {};
   bool has_stored_log = false;
   std::vector<node_incarnation> confirmed = {};  // by address
-  // Founders without which an operator forms the cluster. All others do without them, too.
+  // Founders without which an operator forms the cluster. All other founders leave them out, too.
   std::vector<std::string> excluded = {};
 };
 
-/// All times are those of one clock.
+/// All times are from one clock.
 class formation {
  public:
-  /// @param own           What this node tells the others. It has confirmed nothing yet.
+  /// @param own           The message of this node to the others. It has confirmed nothing yet.
   /// @param founders_min  No cluster forms with fewer. For a DNS name, which may resolve to only
   ///                      some of the nodes.
   formation(formation_message own, std::uint32_t founders_min, duration now);
 
-  /// The addresses on the list of this node, on their lists, and so on. An empty list stands for
-  /// the node itself. Founders that any of them excludes are left out.
+  /// The addresses in `seed_nodes` of this node, in `seed_nodes` of the nodes at these addresses,
+  /// and so on. An empty list stands for the node itself. Founders that one of these nodes excludes
+  /// are left out.
   [[nodiscard]] std::vector<std::string> founders() const;
   [[nodiscard]] const formation_message& own() const noexcept { return own_; }
 
-  /// @returns  True if the sender needs a reply, because it is on no list that this node knows:
-  ///           the node sends its own message only to founders.
+  /// @returns  True if the sender needs a reply, because no list that this node knows contains it.
+  ///           Without a reply, only founders get the message of this node.
   bool receive(duration now, const formation_message& received);
-  /// A later incarnation of a founder makes what was received before worthless.
+  /// A later incarnation of a founder invalidates the messages of its earlier ones.
   void incarnation_met(const node_incarnation& met);
-  /// A node with a cluster has replied. Then there is nothing to form, only to join.
+  /// A node with a cluster has replied. This node then joins that cluster, and does not form
+  /// another one.
   void cluster_met(duration now) noexcept { cluster_met_at_ = now; }
 
   /// Confirms the founders, if the conditions hold.
@@ -63,7 +65,7 @@ class formation {
   [[nodiscard]] std::optional<first_state> update(duration now);
   /// The state on which this founder has agreed. Another founder may have started it already.
   [[nodiscard]] const std::optional<first_state>& confirmed() const noexcept { return confirmed_; }
-  /// Founders that have not been heard from, for the log.
+  /// Founders without a recent message, for the log.
   [[nodiscard]] std::vector<std::string> missing(duration now) const;
   /// Nodes that it remembers, for tests.
   [[nodiscard]] std::size_t known_nodes() const noexcept { return met_.size(); }

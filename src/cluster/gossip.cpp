@@ -129,7 +129,8 @@ const std::string* gossip::find(member_id writer, const std::string& key) const 
                                                                         : &*record->second.value;
 }
 
-// Those at the distances 1, 2, 4 and so on in the order of ids, which limits the connections.
+// Members at the distances 1, 2, 4 and so on in the order of ids. This limits the number of
+// connections.
 std::vector<member_id> gossip::next_partners() {
   const auto own = std::ranges::lower_bound(members_, self_);
   if (own == members_.end() || *own != self_) {

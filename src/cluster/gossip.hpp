@@ -1,5 +1,5 @@
 /// @file
-/// Gossip: shares what members say about themselves, such as their services, with all members.
+/// Gossip: shares the records that each member publishes, such as its services, with all members.
 ///
 /// A record has one writer, and the writer numbers its changes. So a version shows which records a
 /// member lacks, and there is nothing to merge. Two members compare a hash of all versions, then
@@ -31,7 +31,8 @@ struct gossip_record {
 
   friend bool operator==(const gossip_record&, const gossip_record&) = default;
 };
-/// What a member with version `base` lacks. May be large: it must not delay heartbeats.
+/// The records that a member with version `base` lacks. The message may be large, and must not
+/// delay heartbeats.
 struct gossip_records {
   member_id writer = 0;
   std::uint64_t base = 0;
@@ -52,7 +53,7 @@ class gossip {
 
   /// Replaces the value of this member's own record; none deletes it.
   ///
-  /// @throws  `casty::error` of full, if all records of this member would exceed `bytes_max`. The
+  /// @throws  `casty::error` with full, if all records of this member would exceed `bytes_max`. The
   ///          value is written later, when others have become smaller.
   void write(const std::string& key, std::optional<std::string> value);
   /// Null if the member has no such record.

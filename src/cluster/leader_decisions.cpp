@@ -9,7 +9,8 @@ namespace casty::cluster {
 
 namespace {
 
-// A member that cannot renew its lease is useless, even if its neighbours still reach it.
+// After this time without a renewal, a member counts as unreachable, even if its neighbours still
+// reach it: without a lease it cannot act.
 constexpr duration without_renewal_max = duration::seconds(10);
 constexpr duration removal_delay_max = duration::seconds(3);
 
@@ -61,7 +62,7 @@ std::uint64_t leader_decisions::applied_by_all(const cluster_state& state) const
 }
 
 // All watchers that the leader can reach must have reported the member, since single links break.
-// A watcher that has not spoken to this leader yet leaves the question open.
+// The opinion is undecided while a watcher has not reported to this leader yet.
 leader_decisions::opinion leader_decisions::judge(duration now, member_id id,
                                                   const std::vector<member_id>& members) const {
   const duration silence = now - last_renewal(id);

@@ -1,5 +1,5 @@
 /// @file
-/// Decides on the leader which members are unreachable, and which of them are removed.
+/// The decisions of the leader about members: which are unreachable, and which are removed.
 #pragma once
 
 #include <cstdint>
@@ -20,14 +20,14 @@ struct lease_renewal {
   bool has_stopped = false;            // it leaves, and its shards have moved
 };
 
-/// Belongs to one term. All times are those of one clock, which also counts while the machine is
-/// suspended. The caller asks only while the leader lease is valid.
+/// Belongs to one term. All times are from one clock, which also counts while the machine is
+/// suspended. The caller uses the decisions only while the leader lease is valid.
 class leader_decisions {
  public:
   leader_decisions(const cluster_timing& timing, member_id self, duration elected_at)
       : timing_(timing), self_(self), elected_at_(elected_at) {}
 
-  /// @returns  Whether to confirm the renewal. Not once the removal of the member is proposed.
+  /// @returns  Whether to confirm the renewal. False once the removal of the member is proposed.
   [[nodiscard]] bool renew(duration now, member_id from, const lease_renewal& renewal);
 
   /// The changes to propose now, in one command and for this term only. Nothing else is decided

@@ -1,9 +1,9 @@
 /// @file
-/// The member lease: until when this member may serve its shards.
+/// The member lease: the time during which this member may serve its shards.
 ///
-/// It is safe because of two rules. Here, the lease counts from the moment when the renewal was
-/// sent. In `leader_decisions`, the leader waits from the moment when it arrived, and 4.1 % longer,
-/// for clocks that are up to 2 % wrong.
+/// Two rules make the lease safe. Here, it counts from the moment when the renewal was sent. In
+/// `leader_decisions`, it counts from the moment when the renewal arrived, and is 4.1 % longer, for
+/// clocks that are up to 2 % wrong.
 #pragma once
 
 #include <algorithm>
@@ -13,7 +13,7 @@
 
 namespace casty::cluster {
 
-/// All times are those of one clock, which also counts while the machine is suspended.
+/// All times are from one clock, which also counts while the machine is suspended.
 class member_lease {
  public:
   enum class change : std::uint8_t { lapsed, renewed };

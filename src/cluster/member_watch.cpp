@@ -71,7 +71,7 @@ void member_watch::heartbeat_received(duration now, member_id from) {
   if (sender == nullptr) {
     return;
   }
-  // The interval after a failure says nothing about usual ones.
+  // An interval that contains a failure does not show the usual interval.
   if (sender->heartbeat_at && !sender->silent_since &&
       now - *sender->heartbeat_at <= sender->detector.silence_max()) {
     sender->detector.add_interval(now - *sender->heartbeat_at);
@@ -91,7 +91,7 @@ void member_watch::message_received(duration now, member_id from) {
   }
 }
 
-// A process that has died refuses connections: two refusals are as good as silence.
+// A process that has died refuses connections: after two refusals, it counts as silent.
 void member_watch::connection_refused(duration now, member_id to) {
   neighbour* const refusing = find(to);
   if (refusing == nullptr) {

@@ -22,7 +22,7 @@ namespace casty::cluster {
 [[nodiscard]] std::vector<member_id> watched_by(member_id id,
                                                 const std::vector<member_id>& members);
 
-/// All times are those of one clock, which also counts while the machine is suspended.
+/// All times are from one clock, which also counts while the machine is suspended.
 class member_watch {
  public:
   /// Asks `helper` to contact `silent`.

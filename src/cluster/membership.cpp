@@ -129,7 +129,7 @@ void membership::handle(const membership_message& event) {
   }
   handle(incarnation_met{event.from});
   const member* const sender = find(event.from);
-  // A removed member may not know the one that notifies it, but then it has lost its leader.
+  // A removed member may not know the member that notifies it. But then it has lost its leader.
   const bool is_early_notice =
       std::holds_alternative<removal_notice>(event.content) && has_leader();
   if (sender == nullptr && (is_for_members_only(event.content) || is_early_notice)) {
@@ -246,7 +246,7 @@ void membership::publish(std::vector<cluster_event> events) {
     const auto* const changed = std::get_if<member_event>(&each);
     const bool is_removed = changed != nullptr && changed->kind == member_event_kind::removed;
     if (is_removed && acts() && changed->subject.id != self_) {
-      // It no longer gets the log.
+      // The removed member does not receive the log any more.
       send(changed->subject.node.address, removal_notice{cluster_id_},
            changed->subject.node.incarnation);
     }

@@ -60,7 +60,7 @@ struct incarnation_met {
 struct log_contacted {
   std::uint64_t cluster_id;
 };
-/// The view that the agreed log has of itself has changed.
+/// The status of the agreed log has changed, such as its leader or its voters.
 struct log_changed {
   std::uint64_t term = 0;
   std::uint64_t leader = 0;     // log id; 0: none
@@ -82,7 +82,7 @@ struct restored {
   std::uint64_t index;
   byte_view state;
 };
-/// A proposal was refused, or it is unknown whether it will appear.
+/// A proposal was refused, or it is unknown whether it will appear in the log.
 struct proposal_failed {
   std::uint64_t request;
   bool may_appear;
@@ -137,7 +137,8 @@ struct ending {
   std::optional<duration> restart_after = {};  // as a new member
   std::string detail = {};
 };
-/// Its node waits longer before it joins again, if this happens repeatedly.
+/// True if this end counts as a failure. After several failures in a row, the node waits longer
+/// before it joins again.
 [[nodiscard]] inline bool has_failed(const ending& ended) noexcept {
   return ended.reason == end_reason::removed || ended.reason == end_reason::corrupt;
 }
@@ -192,7 +193,7 @@ class membership {
   [[nodiscard]] std::vector<std::uint64_t> lost_voters() const {
     return quorum_.lost_among(log_.voters);
   }
-  /// The last sign of a leader, or the start of the agreed log.
+  /// The time of the last message from a leader, or of the start of the agreed log.
   [[nodiscard]] duration leader_seen_at() const noexcept {
     return std::max(confirmed_at_, started_at_);
   }
@@ -288,7 +289,7 @@ class membership {
   std::string contact_;  // a member that has replied
   duration form_at_ = {};
 
-  // With one.
+  // With a cluster.
   std::uint64_t cluster_id_ = 0;
   duration started_at_ = {};  // the log
   log_changed log_;
@@ -302,7 +303,7 @@ class membership {
   std::map<std::uint64_t, std::uint64_t> tokens_;  // of users' changes, by request
   std::optional<member_watch> watch_;
   std::optional<member_lease> lease_;
-  duration confirmed_at_ = {};         // the last renewal
+  duration confirmed_at_ = {};          // the last renewal
   node_incarnation asked_leader_ = {};  // to renew the lease
   std::uint64_t applied_by_all_ = 0;
   duration heartbeat_at_ = {};
@@ -312,7 +313,7 @@ class membership {
   std::optional<duration> leaving_since_;
   std::uint64_t handed_off_at_ = 0;  // log index: this leaving member owns no shards any more
   std::optional<duration> known_to_all_at_;
-  bool has_stopped_ = false;  // and nobody sends to them any more
+  bool has_stopped_ = false;  // it serves no shards, and no member sends to them
 
   // On the leader.
   std::optional<leader_decisions> decisions_;

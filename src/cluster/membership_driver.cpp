@@ -132,7 +132,8 @@ void membership_driver::handle(membership_output& output) {
   if (output.has_new_members) {
     update_log_members();
   }
-  // A greater state stays in the log, which costs memory. An error would end all members at once.
+  // A state above the limit is not saved, so the log keeps growing, which costs memory. An error
+  // instead would end all members at once.
   if (output.saved &&
       output.saved->state->size() <= consensus::raft_settings().snapshot_bytes_max) {
     call_log([&] { log_->save_snapshot(output.saved->index, output.saved->state); });
@@ -305,7 +306,8 @@ void membership_driver::form_without(std::vector<std::string> founders) {
   end({end_reason::changed, duration()});
 }
 
-// Its own log id must be in the state, or it could not propose to admit itself.
+// The state must contain the log id of this node. Otherwise the node could not propose to admit
+// itself.
 bool membership_driver::can_take_over() const noexcept {
   return core_ && !has_ended_ && core_->state() != nullptr && !core_->has_leader() &&
          core_->state()->find_log(log_id_) != nullptr;
@@ -461,7 +463,8 @@ void membership_driver::failed(const error& reason) {
   }
 }
 
-// The leadership is complete when the log has returned, not within its events.
+// Reads the status of the log after the call, because a change of leadership is not complete during
+// the events of the log.
 template <class Call>
 void membership_driver::call_log(const Call& call) {
   if (log_ == nullptr || has_ended_) {

@@ -19,7 +19,7 @@
 
 namespace casty::cluster {
 
-/// To the watchers of a member, and to founders that are no members.
+/// Sent to the watchers of a member, and to founders that are not members.
 struct heartbeat {
   std::uint64_t cluster_id = 0;
   member_id sender = 0;         // 0: it has not applied its admission
@@ -42,7 +42,7 @@ struct removal_notice {
   std::uint64_t cluster_id = 0;
 };
 
-/// To any member, which forwards it to the leader.
+/// Sent to any member, which forwards it to the leader.
 struct join_request {
   node_incarnation node = {};
 };
@@ -60,7 +60,8 @@ struct leave_request {
   std::uint64_t cluster_id = 0;
 };
 
-/// From the leader: the receiver hands off these shards. It is repeated until that has happened.
+/// The leader requests that the receiver hands off these shards. The leader repeats the message
+/// until the shards have moved.
 struct move_request {
   std::uint64_t cluster_id = 0;
   std::vector<shard_move> moves = {};
@@ -71,7 +72,7 @@ struct lease_confirmation {
   std::uint64_t applied_by_all = 0;
 };
 
-/// A watcher asks a helper to contact a silent member. The reply takes the same way back.
+/// A watcher asks a helper to contact a silent member. The reply takes the same path back.
 struct probe {
   enum class step : std::uint8_t { ask_helper, ask_silent, reply_to_helper, reply_to_watcher };
   step next = step::ask_helper;
@@ -92,7 +93,7 @@ struct membership_message {
 };
 
 [[nodiscard]] std::vector<std::byte> encode(const membership_message& message);
-/// @throws  `casty::error` of corrupt.
+/// @throws  `casty::error` with corrupt.
 [[nodiscard]] membership_message decode_message(byte_view bytes);
 
 }  // namespace casty::cluster

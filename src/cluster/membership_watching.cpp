@@ -70,7 +70,8 @@ void membership::receive(const node_incarnation& from, const lease_renewal& rece
   }
 }
 
-// Other members must not extend the lease of one that is cut off: its shards may have new owners.
+// Only the leader that was asked can extend the lease. If this member is cut off, its shards may
+// have new owners.
 void membership::receive(const node_incarnation& from, const lease_confirmation& received) {
   if (lease_ && from == asked_leader_ && received.sent_at <= now_.count()) {
     lease_->renewal_confirmed(duration::nanoseconds(received.sent_at));
@@ -86,7 +87,8 @@ void membership::lead() {
   }
   const cluster_timing& timing = state_->get().timing;
   if (!decisions_) {
-    // It has applied the commands of all earlier leaders. After a restart, some may be its own.
+    // A new leader has applied the commands of all earlier leaders. After a restart, it may have
+    // proposed some of them itself.
     commands_.continue_after(state_->get().requests.newest(commands_.proposer()));
     decisions_.emplace(timing, commands_.proposer(), now_);
     decision_ = 0;
@@ -134,10 +136,10 @@ void membership::receive(const node_incarnation& /*from*/, const move_request& r
   }
 }
 
-// A member that has lost its leader contacts all others: perhaps none of them will ever have one
-// again. So does a node that has returned with a stored log, which is not a member yet. A new
-// member waits for its first leader, because contacting all would open a connection to each of
-// them.
+// A member that has lost its leader sends heartbeats to all others, because the cluster may never
+// have a leader again: see `quorum_loss`. A node that has returned with a stored log, and is not a
+// member yet, does the same. A new member waits for its first leader, because it would open a
+// connection to each member.
 void membership::send_heartbeats() {
   if (now_ < heartbeat_at_ || (!lease_ && log_.leader != 0)) {
     return;
@@ -234,8 +236,8 @@ void membership::receive(const node_incarnation& /*from*/, const leave_request& 
   }
 }
 
-// True when other members have the shards of this one, and all members know that: then nobody sends
-// to them any more. Shards that nobody can take end with this member.
+// True when this member owns no shards any more, and all members know that: then no member sends to
+// its former shards. Shards that no other member can take end with this member.
 bool membership::has_handed_off() {
   const member* const own = state_ ? state_->find(self_) : nullptr;
   if (own == nullptr || own->status != member_status::leaving ||

@@ -56,7 +56,8 @@ void node_barriers::refuse(const std::string& name, const caller& refused, std::
   detail::reply_access::fail(refused.asker, errc::bad_argument);
 }
 
-// Proposing a change may end another one at once, so it comes last.
+// Changes are proposed last, because a proposal can end another change at once, and so modify
+// `barriers_`.
 void node_barriers::update(duration now, const membership* core) {
   std::vector<std::pair<std::uint64_t, change>> wanted;
   for (auto each = barriers_.begin(); each != barriers_.end();) {

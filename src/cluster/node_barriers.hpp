@@ -1,8 +1,8 @@
 /// @file
 /// The barriers at which threads and actors of this node wait.
 ///
-/// The node is one party, however many of them wait. Arrivals and withdrawals are commands in the
-/// agreed log, and the cluster state shows whether the node has been released:
+/// The node is one party, however many threads and actors wait. Arrivals and withdrawals are
+/// commands in the agreed log, and the cluster state shows whether the node has been released:
 ///
 ///     idle --(a member)--> arriving --applied--> waiting --not in the state any more--> released
 ///     waiting --(all callers have given up)--> withdrawing --applied--> withdrawn

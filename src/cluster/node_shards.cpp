@@ -142,8 +142,8 @@ void node_shards::update(const membership& core) {
   }
 }
 
-// Before new owners: a shard must drop old messages of a removed member, and not give them to its
-// entities after those of the member's next incarnation.
+// Called before new owners are reported. Otherwise a shard could give old messages of a removed
+// member to its entities, after messages of the member's next incarnation.
 void node_shards::report_removed(const cluster_state& state) {
   for (const member_id each : members_) {
     if (state.find(each) != nullptr) {

@@ -23,7 +23,8 @@ struct proposal {
 
 class open_commands {
  public:
-  /// This node has become a member, or another one. Commands of the former one are dropped.
+  /// This node has become a member, or another member than before. Commands of the former member
+  /// are dropped.
   ///
   /// @param first  The number of the next command.
   void set_proposer(member_id proposer, std::uint64_t first);

@@ -1,8 +1,9 @@
 /// @file
-/// Detects that the agreed log can never elect a leader again, because most voters have lost it.
+/// Detects that the agreed log can never have a leader again, because most voters have lost their
+/// copies.
 ///
-/// Without a stored log, a voter that restarts is a new one. When this has happened to a majority,
-/// the remaining members give up their cluster, and form or join another one.
+/// Without a stored log, a voter that restarts cannot vote any more. When this has happened to a
+/// majority, the remaining members give up their cluster, and form or join another one.
 #pragma once
 
 #include <algorithm>
@@ -17,7 +18,7 @@
 
 namespace casty::cluster {
 
-/// All times are those of one clock.
+/// All times are from one clock.
 class quorum_loss {
  public:
   void add_members(const cluster_state& state);
@@ -30,8 +31,8 @@ class quorum_loss {
   [[nodiscard]] std::size_t known_nodes() const noexcept {
     return std::max({logs_.size(), lost_.size(), newest_.size(), heard_.size()});
   }
-  /// This node has become a member, and so has applied the admission of all voters that still are.
-  /// From now on, an unknown voter is a former member, which can never lead again.
+  /// This node has become a member, and so has applied the admission of all voters that are still
+  /// members. From now on, an unknown voter is a former member, which can never lead again.
   void joined() noexcept { has_joined_ = true; }
   /// A handshake or a message has shown this incarnation. The log id is 0 if it is unknown.
   ///
@@ -39,23 +40,23 @@ class quorum_loss {
   bool node_met(const node_incarnation& node);
   /// A member of the same cluster has sent a heartbeat, or a node that has no cluster yet.
   ///
-  /// @param is_giving_up   It is ready to.
-  /// @param has_newer_log  So it would never vote for this member.
+  /// @param is_giving_up   The other member is ready to give up the cluster.
+  /// @param has_newer_log  The other member would never vote for this one.
   void node_heard(duration now, const node_incarnation& node, bool is_giving_up,
                   bool has_newer_log);
 
   /// Another member knows that this log no longer exists.
   void log_lost(std::uint64_t log) { lost_.insert(log); }
-  /// Those of these logs that have been replaced by others.
+  /// The logs in `voters` that have been replaced by other logs.
   [[nodiscard]] std::vector<std::uint64_t> lost_among(
       const std::vector<std::uint64_t>& voters) const;
   /// The last known addresses of voters, given by their log ids.
   [[nodiscard]] std::set<std::string> addresses_of(const std::vector<std::uint64_t>& voters) const;
-  /// So many voters have been replaced that the others are not a majority.
+  /// True if so many voters have been replaced that the others are not a majority.
   ///
   /// @param voters  Their log ids.
   [[nodiscard]] bool is_ready(duration now, const std::vector<std::uint64_t>& voters) const;
-  /// Also all other members have been replaced, or are ready, too.
+  /// True if this member is ready, and all other members are ready or have been replaced.
   [[nodiscard]] bool may_give_up(duration now, const std::vector<std::uint64_t>& voters,
                                  const cluster_state& state, const std::string& own_address) const;
 

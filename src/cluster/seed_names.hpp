@@ -39,7 +39,8 @@ class seed_names {
   [[nodiscard]] founder_list founders() const;
   /// The names that need `required_quorum`, which is missing. Empty: there is none.
   [[nodiscard]] std::string missing_quorum() const;
-  /// Why no cluster can form with these names, or may form twice. Empty: nothing is wrong.
+  /// The reason why no cluster can form with these names, or two clusters can. Empty: there is no
+  /// problem.
   [[nodiscard]] std::string problem() const;
 
  private:

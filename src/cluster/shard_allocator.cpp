@@ -30,8 +30,9 @@ const std::string& version_of(const cluster_state& state, member_id id) {
   return state.find(id)->node.version;
 }
 
-// During a rolling update, only those with the version of the youngest one. Other shards would soon
-// have to move again.
+// The members that can receive shards of a type. During a rolling update, these are only the
+// members with the version of the youngest member. From other members, the shards would soon have
+// to move again.
 std::vector<member_id> receivers_of(const cluster_state& state, const shard_type& type) {
   std::vector<member_id> receivers;
   std::ranges::copy_if(type.hosts, std::back_inserter(receivers),
@@ -71,8 +72,8 @@ counts count_all(const cluster_state& state) {
   return total;
 }
 
-// The owners that the strategy of the type wants. Empty without one; 0 where it leaves the decision
-// to casty.
+// The owners that the strategy of the type requests. Empty if the type has no strategy; 0 for a
+// shard for which the strategy names no member that can receive it.
 std::vector<member_id> wanted_owners(const shard_strategies* strategies, const std::string& name,
                                      const cluster_state& state, const shard_type& type,
                                      const std::vector<member_id>& receivers) {

@@ -1,6 +1,6 @@
 /// @file
-/// Decides on the leader which members own the shards: gives shards without an owner to the members
-/// with the fewest, and plans moves until all members have the same number.
+/// The decisions of the leader about the owners of shards: gives shards without an owner to the
+/// members with the fewest, and plans moves until all members have the same number.
 #pragma once
 
 #include <functional>

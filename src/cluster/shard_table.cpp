@@ -10,7 +10,7 @@ bool contains(const std::vector<member_id>& members, member_id id) noexcept {
   return std::ranges::find(members, id) != members.end();
 }
 
-// Keeps the order of the ids, which is that of the ages.
+// Keeps the ids in ascending order, so the oldest member is the first.
 void insert(std::vector<member_id>& members, member_id id) {
   const auto place = std::ranges::lower_bound(members, id);
   if (place == members.end() || *place != id) {

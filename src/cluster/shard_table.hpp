@@ -62,7 +62,7 @@ struct owner_change {
 
   friend bool operator==(const owner_change&, const owner_change&) = default;
 };
-/// Names the owners of shards that have none. By the leader, for its term only.
+/// Names the owners of shards that have none. Proposed by the leader, for its term only.
 struct assign_shards {
   std::string type = {};
   std::vector<owner_change> changes = {};

@@ -86,7 +86,7 @@ bool is_member(const cluster_options& options) {
          !options.data_dir.empty();
 }
 
-// `config` alone sets nothing in [cluster], which is easily missed.
+// Throws if `config` has a section [cluster] that these options ignore.
 void check_config(const cluster_options& options) {
   if (options.config.get() == nullptr) {
     return;
@@ -141,8 +141,9 @@ system_options system_options_of(const cluster_options& options) {
           .config = options.config};
 }
 
-// Epochs of shards must grow from one cluster to the next. That is the only use of the wall clock,
-// from which incarnations are made: microseconds since 1970. The base counts seconds since 2020.
+// Epochs of shards must grow from one cluster to the next. So the base is computed from the
+// incarnation of the node, which is the wall clock in microseconds since 1970. The base counts
+// seconds since 2020.
 std::uint64_t epoch_base(std::uint64_t incarnation) {
   constexpr std::uint64_t year_2020 = 1'577'836'800;
   constexpr std::uint64_t epochs_per_second = 1024;

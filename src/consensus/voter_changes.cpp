@@ -46,8 +46,7 @@ std::optional<voter_change> next_voter_change(const log_ids& voters,
   }
   if (staying.empty()) {  // the leader leaves as the last one
     const auto other = std::ranges::find_if(voters, [&](log_id voter) { return voter != leader; });
-    return other == voters.end() ? std::nullopt
-                                 : std::optional(without(voters, *other, leader));
+    return other == voters.end() ? std::nullopt : std::optional(without(voters, *other, leader));
   }
   const std::size_t wanted = wanted_voters(staying.size());
   const auto counted = static_cast<std::size_t>(

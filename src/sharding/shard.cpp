@@ -17,7 +17,7 @@ constexpr duration newer_table_timeout = duration::seconds(2);
 constexpr duration stop_timeout = duration::seconds(5);
 constexpr unsigned started_at_once = 100;  // listed entities
 
-// A message of shard actors to each other, which takes the same way as those to entities.
+// A message between shard actors, which takes the same path as the messages to entities.
 template <class Message>
 class control_parcel final : public shard_parcel {
  public:
@@ -179,8 +179,9 @@ void shard::route(parcel_ptr parcel, bool was_kept) {
   }
 }
 
-// To the next owner, not to the current one: messages of one sender stay on one path. The next one
-// is unknown if the message was for an earlier process at this address.
+// Forwards a message to the owner that followed its epoch, not to the current owner, so that the
+// messages of one sender stay on one path. That owner is unknown if the message was for an earlier
+// process at this address.
 void shard::forward(parcel_ptr parcel) {
   auto next = owners_.find(parcel->header.epoch);
   if (next == owners_.end() || (++next)->second == 0) {
@@ -458,7 +459,8 @@ void shard::entity_ended(const std::string& id, std::uint64_t run) {
   continue_closing();
 }
 
-// Others may run the listed entities from now on. The others do nothing without messages.
+// Without a lease, other members may run the listed entities from now on. Entities that are not
+// listed do nothing without messages.
 void shard::lease_changed(bool is_valid) {
   if (!is_valid && !entities_.listed().empty() && is_owner() && !is_closing_) {
     entities_.abandon();

@@ -180,7 +180,8 @@ void shard_entities::idle(const std::string& id, std::uint64_t run) {
   }
 }
 
-// While the shard closes, the entity also gets its messages: others may follow them at once.
+// The entity gets the messages that have waited, also while the shard closes. Otherwise later
+// messages could overtake them.
 void shard_entities::busy(const std::string& id, std::uint64_t run) {
   const auto found = entities_.find(id);
   if (found != entities_.end() && found->second.run == run) {

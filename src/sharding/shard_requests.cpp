@@ -13,7 +13,7 @@ constexpr std::size_t open_max = 1024;
 constexpr duration tick_time = duration::milliseconds(100);
 constexpr std::uint32_t ticks_to_wait_max = 10;
 // An attempt can be lost without notice, for example with a former owner that has forwarded it.
-// Each one has twice the time of the last, because the entity may need longer.
+// Each attempt has twice the time of the previous one, because the entity may need longer.
 constexpr duration first_timeout = duration::seconds(5);
 constexpr std::uint32_t doublings_max = 8;
 // The handler fails, or does not reply. More attempts would only keep the entity from working.
@@ -36,8 +36,9 @@ void shard_requests::start(std::unique_ptr<repeated_request> request, std::uint6
   }
 }
 
-// Epochs also grow when the cluster is founded anew, where members get the same ids again. So their
-// numbers are greater than those in journals.
+// The first number is computed from the epoch of the shard, which also grows when the cluster is
+// founded anew. So new numbers are greater than the numbers in journals, although members get the
+// same ids again.
 void shard_requests::begin_waiting(std::uint64_t epoch) {
   while (!waiting_.empty() && epoch != 0 && open_.size() < open_max) {
     ++last_number_;

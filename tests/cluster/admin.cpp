@@ -36,17 +36,17 @@ void under_seeds(unsigned nodes, const Scenario& scenario) {
 TEST_CASE("cluster/admin: a cluster forms without founders that an operator excludes") {
   under_seeds(3, [](simulation::cluster& c) {
     const auto missing = static_cast<unsigned>(c.below(3));
-    const unsigned one = (missing + 1) % 3;
+    const unsigned founder = (missing + 1) % 3;
     const unsigned other = (missing + 2) % 3;
     c[missing].cut_power();
     c.run_for(duration::seconds(5));
-    CHECK(
-        contains(admin_request(c, one, "form " + c[other].address()), "is not a missing founder"));
-    CHECK(contains(admin_request(c, one, "status"), "missing_founders"));
+    CHECK(contains(admin_request(c, founder, "form " + c[other].address()),
+                   "is not a missing founder"));
+    CHECK(contains(admin_request(c, founder, "status"), "missing_founders"));
 
-    CHECK_FALSE(contains(admin_request(c, one, "form " + c[missing].address()), "error"));
-    wait_until_whole(c, {one, other});
-    CHECK(contains(admin_request(c, one, "form " + c[missing].address()), "no cluster yet"));
+    CHECK_FALSE(contains(admin_request(c, founder, "form " + c[missing].address()), "error"));
+    wait_until_whole(c, {founder, other});
+    CHECK(contains(admin_request(c, founder, "form " + c[missing].address()), "no cluster yet"));
 
     c[missing].start();
     wait_until_whole(c, {0, 1, 2});
@@ -56,11 +56,11 @@ TEST_CASE("cluster/admin: a cluster forms without founders that an operator excl
 TEST_CASE("cluster/admin: a founder that was excluded by mistake joins") {
   under_seeds(3, [](simulation::cluster& c) {
     const auto alone = static_cast<unsigned>(c.below(3));
-    const unsigned one = (alone + 1) % 3;
+    const unsigned founder = (alone + 1) % 3;
     c.partition({alone});
     c.run_for(duration::seconds(5));
-    CHECK_FALSE(contains(admin_request(c, one, "form " + c[alone].address()), "error"));
-    wait_until_whole(c, {one, (alone + 2) % 3});
+    CHECK_FALSE(contains(admin_request(c, founder, "form " + c[alone].address()), "error"));
+    wait_until_whole(c, {founder, (alone + 2) % 3});
 
     c.heal();
     wait_until_whole(c, {0, 1, 2});
@@ -127,16 +127,17 @@ TEST_CASE("cluster/admin: a member removes another one, which does not return") 
     wait_until_whole(c, {0, 1, 2});
     c.run_for(duration::seconds(2));
     const auto removed = static_cast<unsigned>(c.below(3));
-    const unsigned one = (removed + 1) % 3;
+    const unsigned member = (removed + 1) % 3;
     const unsigned other = (removed + 2) % 3;
-    for (const cluster_member& each : c[one].system().members()) {
+    for (const cluster_member& each : c[member].system().members()) {
       if (each.address == c[removed].address()) {
-        CHECK_FALSE(contains(admin_request(c, one, "remove " + std::to_string(each.id)), "error"));
+        CHECK_FALSE(
+            contains(admin_request(c, member, "remove " + std::to_string(each.id)), "error"));
       }
     }
-    wait_until_whole(c, {one, other});
+    wait_until_whole(c, {member, other});
     c.run_for(duration::seconds(20));
-    CHECK(is_whole(c, {one, other}));
+    CHECK(is_whole(c, {member, other}));
     CHECK(contains(admin_request(c, removed, "status"), "\"left\""));
   });
 }

@@ -36,9 +36,9 @@ struct State {
 casty::behavior<Listener> listener(unsigned node, std::vector<std::uint64_t>& notes) {
   return behaviors::with_state<Listener>(
       std::vector<casty::reply_to<std::string>>(),
-      [node](std::vector<casty::reply_to<std::string>>& kept, const Announcement& m) {
+      [node](std::vector<casty::reply_to<std::string>>& replies, const Announcement& m) {
         if (node == 3) {
-          kept.push_back(m.reply_to);
+          replies.push_back(m.reply_to);
         } else {
           m.reply_to.tell(m.text + " " + std::to_string(node));
         }
@@ -63,12 +63,12 @@ casty::broadcast_replies<std::string> ask(simulation::cluster& c, State& state, 
 
 TEST_CASE("cluster/broadcast: an ask collects the replies of all members") {
   on_formed_clusters<State>(3, spawn, [](simulation::cluster& c, State& state) {
-    const auto all = ask(c, state, duration::seconds(5));
+    const auto result = ask(c, state, duration::seconds(5));
 
-    CHECK(all.replies == std::map<std::string, std::string>{{"node0:1", "hello 0"},
-                                                            {"node1:1", "hello 1"},
-                                                            {"node2:1", "hello 2"}});
-    CHECK(all.missing.empty());
+    CHECK(result.replies == std::map<std::string, std::string>{{"node0:1", "hello 0"},
+                                                               {"node1:1", "hello 1"},
+                                                               {"node2:1", "hello 2"}});
+    CHECK(result.missing.empty());
   });
 }
 
@@ -93,11 +93,11 @@ TEST_CASE("cluster/broadcast: `tell` reaches all members, in order") {
 TEST_CASE("cluster/broadcast: at the timeout, an ask names the members that have not replied") {
   on_formed_clusters<State>(4, spawn, [](simulation::cluster& c, State& state) {
     const duration begin = c.now();
-    const auto all = ask(c, state, duration::seconds(2));
+    const auto result = ask(c, state, duration::seconds(2));
 
     CHECK(c.now() - begin < duration::milliseconds(2100));
-    CHECK(all.replies.size() == 3);
-    CHECK(all.missing ==
+    CHECK(result.replies.size() == 3);
+    CHECK(result.missing ==
           std::map<std::string, std::string>{{"node3:1", "it has not replied in time"}});
   });
 }
@@ -110,11 +110,11 @@ TEST_CASE("cluster/broadcast: an ask ends when the members that have not replied
                        .within(duration::seconds(60));
     c.run_for(duration::seconds(1));
     c[3].kill();
-    const auto all = pending.get();
+    const auto result = pending.get();
 
     CHECK(c.now() - begin < duration::seconds(10));
-    CHECK(all.replies.size() == 3);
-    CHECK(all.missing.at("node3:1").find("unavailable") != std::string::npos);
+    CHECK(result.replies.size() == 3);
+    CHECK(result.missing.at("node3:1").find("unavailable") != std::string::npos);
   });
 }
 

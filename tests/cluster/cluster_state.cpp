@@ -210,12 +210,12 @@ change random_change(std::mt19937_64& random, const cluster_state& state) {
   }
 }
 
-void check_progress(const cluster_state::content& before, const cluster_state::content& after,
-                    std::uint64_t index) {
-  for (const auto& [id, each] : after.members) {
-    const auto known = before.members.find(id);
-    REQUIRE((known != before.members.end() || id == index));
-    if (known != before.members.end()) {
+void check_progress(const cluster_state::content& old_state,
+                    const cluster_state::content& new_state, std::uint64_t index) {
+  for (const auto& [id, each] : new_state.members) {
+    const auto known = old_state.members.find(id);
+    REQUIRE((known != old_state.members.end() || id == index));
+    if (known != old_state.members.end()) {
       REQUIRE(known->second.status <= each.status);
       REQUIRE(known->second.node == each.node);
     }
@@ -238,14 +238,14 @@ TEST_CASE("cluster/cluster_state: members only move forward, and removed ones ne
       const command& next =
           random() % 4 == 0 ? proposed[random() % proposed.size()] : proposed.back();
 
-      const cluster_state::content before = state.get();
+      const cluster_state::content old_state = state.get();
       const command_result result = state.apply(index, next);
       const command_result other = restarting.apply(index, decode_command(encode(next)));
       if (random() % 10 == 0) {
         restarting = cluster_state(restarting.snapshot());
       }
 
-      check_progress(before, state.get(), index);
+      check_progress(old_state, state.get(), index);
       REQUIRE(result.events == other.events);
       REQUIRE(state.get() == restarting.get());
     }

@@ -117,16 +117,17 @@ TEST_CASE("cluster/formation: a founder with a stored log stops the forming of a
 }
 
 TEST_CASE("cluster/formation: forgets nodes that are on no list when they are silent") {
-  founding all;
-  all.start("a", {"a", "b"});
+  founding founders;
+  founders.start("a", {"a", "b"});
   for (std::uint64_t each = 1; each <= 100; ++each) {
     const std::string address = "c" + std::to_string(each);
-    all.nodes.at("a").forming.receive(all.now, {.node = {address, 1, each}, .seed_nodes = {"a"}});
-    all.nodes.at("a").forming.incarnation_met({"d" + std::to_string(each), 1});
+    founders.nodes.at("a").forming.receive(founders.now,
+                                           {.node = {address, 1, each}, .seed_nodes = {"a"}});
+    founders.nodes.at("a").forming.incarnation_met({"d" + std::to_string(each), 1});
   }
-  all.run(duration::seconds(2));
+  founders.run(duration::seconds(2));
 
-  CHECK(all.nodes.at("a").forming.known_nodes() == 0);
+  CHECK(founders.nodes.at("a").forming.known_nodes() == 0);
 }
 
 TEST_CASE("cluster/formation: a name that resolves to too few nodes forms no cluster") {
@@ -160,16 +161,16 @@ TEST_CASE("cluster/formation: founders confirm again only after one of them has 
 }
 
 TEST_CASE("cluster/formation: a node that has met a cluster does not form another one") {
-  founding one;
-  one.start("a", {});
+  founding founders;
+  founders.start("a", {});
   for (int step = 0; step < 30; ++step) {
-    one.nodes.at("a").forming.cluster_met(one.now);
-    one.run(duration::milliseconds(100));
+    founders.nodes.at("a").forming.cluster_met(founders.now);
+    founders.run(duration::milliseconds(100));
   }
-  CHECK_FALSE(one.has_formed("a"));
+  CHECK_FALSE(founders.has_formed("a"));
 
-  one.run(duration::seconds(2));
-  CHECK(one.has_formed("a"));
+  founders.run(duration::seconds(2));
+  CHECK(founders.has_formed("a"));
 }
 
 TEST_CASE("cluster/formation: founders do without those that one of them excludes") {

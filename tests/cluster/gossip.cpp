@@ -22,10 +22,10 @@ struct talking {
   std::map<member_id, gossip> members;
 
   explicit talking(std::size_t count) {
-    ids all(count);
-    std::iota(all.begin(), all.end(), member_id{1});
-    for (const member_id id : all) {
-      members[id].set_members(id, all);
+    ids member_ids(count);
+    std::iota(member_ids.begin(), member_ids.end(), member_id{1});
+    for (const member_id id : member_ids) {
+      members[id].set_members(id, member_ids);
     }
   }
 

@@ -47,75 +47,75 @@ TEST_CASE("cluster/member_watch: the next five members watch, or all others in s
 }
 
 TEST_CASE("cluster/member_watch: reports a silent member after 3.9 s") {
-  watching one;
-  one.run(duration::seconds(60));
-  one.silent = {3};
+  watching watcher;
+  watcher.run(duration::seconds(60));
+  watcher.silent = {3};
 
-  one.run(ms(3900));
-  CHECK(one.watch.reports().empty());
-  one.run(ms(100));
-  CHECK(one.watch.reports() == reports{3});
+  watcher.run(ms(3900));
+  CHECK(watcher.watch.reports().empty());
+  watcher.run(ms(100));
+  CHECK(watcher.watch.reports() == reports{3});
 }
 
 TEST_CASE("cluster/member_watch: withdraws a report after 3 s of regular heartbeats") {
-  watching one;
-  one.silent = {3};
-  one.run(duration::seconds(10));
-  one.silent = {};
+  watching watcher;
+  watcher.silent = {3};
+  watcher.run(duration::seconds(10));
+  watcher.silent = {};
 
-  one.run(ms(2900));
-  CHECK(one.watch.reports() == reports{3});
-  one.run(ms(700));
-  CHECK(one.watch.reports().empty());
+  watcher.run(ms(2900));
+  CHECK(watcher.watch.reports() == reports{3});
+  watcher.run(ms(700));
+  CHECK(watcher.watch.reports().empty());
 }
 
 TEST_CASE("cluster/member_watch: two refused connections are as good as silence") {
-  watching one;
-  one.run(duration::seconds(1));
-  one.silent = {3, 4};
-  one.watch.connection_refused(one.now, 3);
-  one.watch.connection_refused(one.now, 4);
-  one.run(ms(250));
-  one.watch.connection_refused(one.now, 3);
-  one.run(ms(250));
-  one.watch.connection_refused(one.now, 4);  // too late
+  watching watcher;
+  watcher.run(duration::seconds(1));
+  watcher.silent = {3, 4};
+  watcher.watch.connection_refused(watcher.now, 3);
+  watcher.watch.connection_refused(watcher.now, 4);
+  watcher.run(ms(250));
+  watcher.watch.connection_refused(watcher.now, 3);
+  watcher.run(ms(250));
+  watcher.watch.connection_refused(watcher.now, 4);  // too late
 
-  one.run(ms(10));
-  CHECK(one.watch.reports() == reports{3});
+  watcher.run(ms(10));
+  CHECK(watcher.watch.reports() == reports{3});
 
-  one.silent = {};
-  one.run(ms(3600));
-  CHECK(one.watch.reports().empty());
+  watcher.silent = {};
+  watcher.run(ms(3600));
+  CHECK(watcher.watch.reports().empty());
 }
 
 TEST_CASE("cluster/member_watch: asks others for a member that has missed three heartbeats") {
-  watching one;
-  one.silent = {3};
-  one.run(ms(1400));
-  CHECK(one.watch.take_probes(one.now).empty());
+  watching watcher;
+  watcher.silent = {3};
+  watcher.run(ms(1400));
+  CHECK(watcher.watch.take_probes(watcher.now).empty());
 
-  one.run(ms(200));
-  const std::vector<member_watch::probe> probes = one.watch.take_probes(one.now);
+  watcher.run(ms(200));
+  const std::vector<member_watch::probe> probes = watcher.watch.take_probes(watcher.now);
   CHECK(probes.size() == 3);
   for (const member_watch::probe& each : probes) {
     CHECK(each.silent == 3);
     CHECK(each.helper != 3);
     CHECK(each.helper != 1);
   }
-  CHECK(one.watch.take_probes(one.now).empty());
+  CHECK(watcher.watch.take_probes(watcher.now).empty());
 }
 
 TEST_CASE("cluster/member_watch: does not report a member that others still reach") {
-  watching one;
-  one.silent = {3};
+  watching watcher;
+  watcher.silent = {3};
   for (int second = 0; second < 10; ++second) {
-    one.run(duration::seconds(1));
-    one.watch.reached_by_helper(one.now, 3);
+    watcher.run(duration::seconds(1));
+    watcher.watch.reached_by_helper(watcher.now, 3);
   }
-  CHECK(one.watch.reports().empty());
+  CHECK(watcher.watch.reports().empty());
 
-  one.run(ms(2100));
-  CHECK(one.watch.reports() == reports{3});
+  watcher.run(ms(2100));
+  CHECK(watcher.watch.reports() == reports{3});
 }
 
 TEST_CASE("cluster/member_watch: doubts itself if many fall silent while its own lease ends") {
@@ -133,26 +133,26 @@ TEST_CASE("cluster/member_watch: doubts itself if many fall silent while its own
 }
 
 TEST_CASE("cluster/member_watch: reports nothing for 5 s after a pause of its own") {
-  watching one;
-  one.silent = {2, 3, 4, 5};
-  one.run(ms(3500));
-  one.watch.doubt(one.now);
+  watching watcher;
+  watcher.silent = {2, 3, 4, 5};
+  watcher.run(ms(3500));
+  watcher.watch.doubt(watcher.now);
 
-  one.run(ms(4900));
-  CHECK(one.watch.reports().empty());
-  one.run(ms(200));
-  CHECK(one.watch.reports() == reports{2, 3, 4, 5});
+  watcher.run(ms(4900));
+  CHECK(watcher.watch.reports().empty());
+  watcher.run(ms(200));
+  CHECK(watcher.watch.reports() == reports{2, 3, 4, 5});
 }
 
 TEST_CASE("cluster/member_watch: forgets members that are removed") {
-  watching one;
-  one.silent = {3};
-  one.run(duration::seconds(5));
+  watching watcher;
+  watcher.silent = {3};
+  watcher.run(duration::seconds(5));
 
-  one.watch.set_members(one.now, {1, 2, 4, 5});
+  watcher.watch.set_members(watcher.now, {1, 2, 4, 5});
 
-  CHECK(one.watch.reports().empty());
-  CHECK(one.watch.take_probes(one.now).empty());
+  CHECK(watcher.watch.reports().empty());
+  CHECK(watcher.watch.take_probes(watcher.now).empty());
 }
 
 }  // namespace

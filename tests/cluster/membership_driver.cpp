@@ -244,7 +244,7 @@ TEST_CASE("cluster/membership_driver: epochs continue if a node forms another cl
     const auto& state = leader.driver.core()->state()->get();
     return state.epoch_base + state.index;
   };
-  const std::uint64_t before = epoch();
+  const std::uint64_t epoch_before = epoch();
   const std::uint64_t cluster_id = leader.driver.core()->cluster_id();
   leader.driver.set_founders({{"two:1"}, 1});
 
@@ -253,7 +253,7 @@ TEST_CASE("cluster/membership_driver: epochs continue if a node forms another cl
 
   REQUIRE(leader.driver.core()->state() != nullptr);
   CHECK(leader.driver.core()->cluster_id() != cluster_id);
-  CHECK(epoch() > before);
+  CHECK(epoch() > epoch_before);
 }
 
 TEST_CASE("cluster/membership_driver: a node can only join with its own address") {
@@ -277,12 +277,12 @@ TEST_CASE("cluster/membership_driver: invented logs do not fill the memory") {
   membership_driver node({.address = "two:1", .process_incarnation = 2}, host);
   node.start();
   constexpr std::size_t logs = 300'000;
-  [[maybe_unused]] const std::size_t before = support::resident_bytes();
+  [[maybe_unused]] const std::size_t bytes_before = support::resident_bytes();
   for (consensus::log_id log = 10; log < 10 + logs; ++log) {
     node.receive("caller:1", log_message(log, 0, encode(command{2, 1, {}})));
   }
 #ifndef CASTY_SANITIZED  // a sanitizer keeps memory that has been freed
-  CHECK(support::resident_bytes() < before + logs * 30);
+  CHECK(support::resident_bytes() < bytes_before + logs * 30);
 #endif
 }
 

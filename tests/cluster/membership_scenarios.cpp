@@ -74,29 +74,29 @@ void kill_leader(membership_world& world) {
 }
 
 void divide_three_two(membership_world& world) {
-  const std::size_t one = world.pick(5);
-  const std::size_t other = other_than(world, {one});
-  const std::size_t third = other_than(world, {one, other});
-  const auto ids = std::pair(world.core(one).self(), world.core(other).self());
-  world.divide({one, other});
+  const std::size_t member = world.pick(5);
+  const std::size_t other = other_than(world, {member});
+  const std::size_t third = other_than(world, {member, other});
+  const auto ids = std::pair(world.core(member).self(), world.core(other).self());
+  world.divide({member, other});
   world.run(lease_max);
-  require(!world.may_act(one) && !world.may_act(other), "the minority goes on");
+  require(!world.may_act(member) && !world.may_act(other), "the minority goes on");
   require(world.runs_until([&] { return world.core(third).state()->members().size() == 3; },
                            failover_max),
           "the majority does not remove the minority");
-  require(world.core(one).state()->members().size() == 5, "a minority removes members");
+  require(world.core(member).state()->members().size() == 5, "a minority removes members");
 
   world.heal();
   require_whole(world, duration::seconds(10), "the minority does not return");
-  require(world.core(one).self() > ids.first && world.core(other).self() > ids.second,
+  require(world.core(member).self() > ids.first && world.core(other).self() > ids.second,
           "a removed member returns without a new id");
 }
 
 void divide_two_two_one(membership_world& world) {
   const std::size_t single = world.pick(5);
-  const std::size_t one = other_than(world, {single});
+  const std::size_t member = other_than(world, {single});
   world.divide({single});
-  world.divide({one, other_than(world, {single, one})});
+  world.divide({member, other_than(world, {single, member})});
   world.run(lease_max);
   world.run(support::up_to(world, 20'000));
   for (std::size_t at = 0; at < world.size(); ++at) {
@@ -106,8 +106,8 @@ void divide_two_two_one(membership_world& world) {
 }
 
 void divide_two_two(membership_world& world) {
-  const std::size_t one = world.pick(4);
-  const std::set<std::size_t> side{one, other_than(world, {one})};
+  const std::size_t member = world.pick(4);
+  const std::set<std::size_t> side{member, other_than(world, {member})};
   world.divide(side);
   world.run(failover_max);
   bool acts = false;
@@ -132,17 +132,17 @@ void cut_one_way(membership_world& world) {
 }
 
 void cut_link(membership_world& world) {
-  const std::size_t one = world.pick(5);
-  world.cut(one, other_than(world, {one}));
+  const std::size_t member = world.pick(5);
+  world.cut(member, other_than(world, {member}));
   world.run(duration::seconds(60));
   require(world.endings().size() <= 1, "one broken link removes several members");
 }
 
 void flap_link(membership_world& world) {
-  const std::size_t one = world.pick(5);
-  const std::size_t other = other_than(world, {one});
+  const std::size_t member = world.pick(5);
+  const std::size_t other = other_than(world, {member});
   for (const duration end = world.now() + duration::seconds(300); world.now() < end;) {
-    world.cut(one, other);
+    world.cut(member, other);
     world.run(duration::seconds(1) + support::up_to(world, 1000));
     world.heal();
     world.run(duration::seconds(1) + support::up_to(world, 1000));
@@ -211,16 +211,17 @@ void slow_down(membership_world& world) {
   world.slow_down(slow, {.bytes_per_second = 12'500, .write_time = duration::seconds(1)});
   world.run(duration::seconds(10));
   for (const std::string barrier : {"first", "second", "third"}) {
-    const std::size_t one = other_than(world, {slow});
-    const std::size_t other = other_than(world, {slow, one});
-    world.send_event(one, casty::cluster::change_requested{1, casty::cluster::arrive{barrier, 2}});
+    const std::size_t member = other_than(world, {slow});
+    const std::size_t other = other_than(world, {slow, member});
+    world.send_event(member,
+                     casty::cluster::change_requested{1, casty::cluster::arrive{barrier, 2}});
     world.run(duration::seconds(5));
-    require(world.core(other).state()->is_waiting(world.core(one).self(), barrier),
+    require(world.core(other).state()->is_waiting(world.core(member).self(), barrier),
             "a slow member keeps the others from working");
     world.send_event(other,
                      casty::cluster::change_requested{1, casty::cluster::arrive{barrier, 2}});
     world.run(duration::seconds(5));
-    require(!world.core(one).state()->is_waiting(world.core(one).self(), barrier),
+    require(!world.core(member).state()->is_waiting(world.core(member).self(), barrier),
             "a slow member keeps the others from working");
   }
   world.slow_down(slow, {});

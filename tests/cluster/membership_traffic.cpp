@@ -30,8 +30,8 @@ struct rate {
   double kilobytes;
 };
 
-rate operator-(const rate& one, const rate& other) {
-  return {one.messages - other.messages, one.kilobytes - other.kilobytes};
+rate operator-(const rate& left, const rate& right) {
+  return {left.messages - right.messages, left.kilobytes - right.kilobytes};
 }
 
 rate rate_of(const membership_world::traffic& now, const membership_world::traffic& earlier,

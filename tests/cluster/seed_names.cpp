@@ -61,10 +61,10 @@ TEST_CASE("cluster/seed_names: no cluster forms before all names have been looke
 
 TEST_CASE("cluster/seed_names: the addresses of a name stay when a name server fails") {
   seed_names seeds = seeds_of("10.0.0.1:25520", 2, {"10.0.0.1:25520", "10.0.0.2:25520"});
-  const founder_list before = seeds.founders();
+  const founder_list founders_before = seeds.founders();
   seeds.resolved(service, {}, "no name server replies");
 
-  CHECK(seeds.founders() == before);
+  CHECK(seeds.founders() == founders_before);
   CHECK(seeds.problem().empty());
 }
 
@@ -100,10 +100,10 @@ class named_nodes {
  public:
   class node : public casty::clustered_actor_system {
    public:
-    node(const casty::cluster_options& options, const named_nodes& all)
+    node(const casty::cluster_options& options, const named_nodes& nodes)
         : clustered_actor_system(options, casty::platform{},
                                  std::make_unique<casty::cluster::socket_platform>(
-                                     all.outer_.log(), options, all.look_up_)) {}
+                                     nodes.outer_.log(), options, nodes.look_up_)) {}
   };
 
   /// The name resolves to the nodes with these numbers.
@@ -134,28 +134,28 @@ class named_nodes {
 };
 
 TEST_CASE("cluster/seed_names: the nodes behind one name form a cluster, and later ones join it") {
-  named_nodes all;
-  all.set({1, 2});
-  const auto first = all.start(1);
-  const auto second = all.start(2);
+  named_nodes nodes;
+  nodes.set({1, 2});
+  const auto first = nodes.start(1);
+  const auto second = nodes.start(2);
   auto both = first->barrier("two", 2);
   second->barrier("two", 2).get();
   both.get();
 
-  all.set({1, 2, 3});
-  const auto third = all.start(3);
+  nodes.set({1, 2, 3});
+  const auto third = nodes.start(3);
   third->barrier("one", 1).get();
   CHECK(third->members().size() == 3);
 }
 
 TEST_CASE("cluster/seed_names: a cluster forms when its name resolves to enough running nodes") {
-  named_nodes all;
-  all.set({1, 3});  // 3 does not run any more
-  const auto first = all.start(1);
-  const auto second = all.start(2);
+  named_nodes nodes;
+  nodes.set({1, 3});  // 3 does not run any more
+  const auto first = nodes.start(1);
+  const auto second = nodes.start(2);
   CHECK(first->barrier("one", 1, duration::seconds(2)).wait().error() == casty::errc::timeout);
 
-  all.set({1, 2});
+  nodes.set({1, 2});
   auto again = first->barrier("both", 2);
   second->barrier("both", 2).get();
   again.get();
@@ -163,11 +163,11 @@ TEST_CASE("cluster/seed_names: a cluster forms when its name resolves to enough 
 }
 
 TEST_CASE("cluster/seed_names: a name with several addresses requires `required_quorum`") {
-  named_nodes all;
-  all.set({1, 2});
+  named_nodes nodes;
+  nodes.set({1, 2});
 
   CHECK_THROWS_WITH_AS(
-      (void)all.start(1, 0),
+      (void)nodes.start(1, 0),
       doctest::Contains("in seed_nodes has 2 addresses. If it stands for several nodes, set "
                         "required_quorum to more than half of them"),
       casty::error);

@@ -41,7 +41,7 @@ TEST_CASE("cluster/shard_table: an owner hands off its shard to another host") {
 
 TEST_CASE("cluster/shard_table: commands for another epoch, owner or host have no effect") {
   shard_table table = one_shard_owned();
-  const shard_table before = table;
+  const shard_table table_before = table;
 
   CHECK(!apply(table, 8, 101, 1, release_shards{"accounts", {{0, 99, 2}}}));
   CHECK(!apply(table, 8, 101, 2, release_shards{"accounts", {{0, 100, 2}}}));
@@ -49,7 +49,7 @@ TEST_CASE("cluster/shard_table: commands for another epoch, owner or host have n
   CHECK(!apply(table, 8, 101, assign_shards{"accounts", {{0, 100, 2}}}));
   CHECK(!apply(table, 8, 101, assign_shards{"accounts", {{9, 0, 2}}}));
   CHECK(!apply(table, 8, 101, assign_shards{"other", {{0, 0, 2}}}));
-  CHECK(table == before);
+  CHECK(table == table_before);
 }
 
 TEST_CASE("cluster/shard_table: the shards of a removed member remember it") {

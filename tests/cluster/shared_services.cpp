@@ -57,10 +57,11 @@ void start(simulation::node& node, State& state) {
   desk.register_service(key, own);
   state.printers.insert_or_assign(number, own);
   std::vector<std::uint32_t>& listed = state.listed[number];
-  desk.subscribe(key, node.system().spawn(behaviors::receive<Printers>([&](const Printers& all) {
-    listed.push_back(all.size());
-    return behaviors::same;
-  })));
+  desk.subscribe(key,
+                 node.system().spawn(behaviors::receive<Printers>([&](const Printers& printers) {
+                   listed.push_back(printers.size());
+                   return behaviors::same;
+                 })));
 }
 
 Printers find(simulation::cluster& c, unsigned node) {

@@ -318,8 +318,8 @@ TEST_CASE("cluster/system: the host is also the advertised host, unless it means
   CHECK(casty::clustered_actor_system(named).address().starts_with("127.1:"));
   const casty::clustered_actor_system by_number(options());
   CHECK(by_number.address().starts_with("127.0.0.1:"));
-  for (const char* all : {"0.0.0.0", "::"}) {
-    CHECK_THROWS_WITH_AS(casty::clustered_actor_system({.host = all, .insecure = true}),
+  for (const char* host : {"0.0.0.0", "::"}) {
+    CHECK_THROWS_WITH_AS(casty::clustered_actor_system({.host = host, .insecure = true}),
                          doctest::Contains("is every address of the machine"), casty::error);
   }
 }

@@ -119,7 +119,7 @@ class counted_tcp final : public net::transport {
   std::unique_ptr<net::operation> after(duration span, std::function<void()> then) override {
     return tcp.after(span, std::move(then));
   }
-  void post(std::function<void()> what) override { tcp.post(std::move(what)); }
+  void post(std::function<void()> task) override { tcp.post(std::move(task)); }
   [[nodiscard]] duration now() const override { return tcp.now(); }
   [[nodiscard]] std::uint64_t random() override { return tcp.random(); }
 
@@ -143,12 +143,12 @@ struct counted_node {
   counted_node()
       : system(casty::system_options{.name = "test", .workers = 1}),
         node(std::make_unique<casty::remote::node>(
-            system, on,
+            system, transport,
             casty::remote::node_settings{
                 .credentials = {{address(), net::new_incarnation()}, "test", "sesame"}})) {
-    node->listen(on.tcp.listens_at());
+    node->listen(transport.tcp.listens_at());
     system.spawn(listener(), "listener");
-    running = std::make_unique<net::network_thread>(on.tcp);
+    running = std::make_unique<net::network_thread>(transport.tcp);
   }
   ~counted_node() {
     (void)system.terminate();
@@ -161,11 +161,11 @@ struct counted_node {
     node.reset();
   }
   std::string address() {
-    const auto probe = on.tcp.listen("127.0.0.1:0", [](auto) {});
-    return on.tcp.listens_at();
+    const auto probe = transport.tcp.listen("127.0.0.1:0", [](auto) {});
+    return transport.tcp.listens_at();
   }
 
-  counted_tcp on;
+  counted_tcp transport;
   casty::actor_system system;
   std::unique_ptr<casty::remote::node> node;
   std::unique_ptr<net::network_thread> running;
@@ -188,20 +188,20 @@ void check_grown(std::int64_t from, std::int64_t to, std::int64_t mib_max) {
 }
 
 TEST_CASE("cluster/system: 64 actors can send to a new node at once, over one connection") {
-  counted_node there;
-  const std::string address = there.on.tcp.listens_at();
-  casty::clustered_actor_system here(options());
+  counted_node remote;
+  const std::string address = remote.transport.tcp.listens_at();
+  casty::clustered_actor_system local(options());
   casty::clustered_actor_system third(options());
   std::promise<actor_ref<Listener>> handed;
-  here.spawn(behaviors::receive<Hand>([&](const Hand& m) {
-               handed.set_value(m.whom);
-               return behaviors::same;
-             }),
-             "taker");
+  local.spawn(behaviors::receive<Hand>([&](const Hand& m) {
+                handed.set_value(m.whom);
+                return behaviors::same;
+              }),
+              "taker");
   const auto known = third.lookup<Listener>("/user/listener", address).get();
-  const auto taker = third.lookup<Hand>("/user/taker", here.address()).get();
-  there.on.open(false);
-  const std::size_t accepted_before = there.on.accepted;
+  const auto taker = third.lookup<Hand>("/user/taker", local.address()).get();
+  remote.transport.open(false);
+  const std::size_t accepted_before = remote.transport.accepted;
   const std::int64_t resident = resident_bytes();
 
   // All lines are sent before the connection is accepted.
@@ -209,15 +209,16 @@ TEST_CASE("cluster/system: 64 actors can send to a new node at once, over one co
   const actor_ref<Listener> far = handed.get_future().get();
   std::vector<casty::future<std::uint32_t>> sent;
   for (std::uint32_t number = 0; number < senders; ++number) {
-    sent.push_back(here.ask<Begin>(here.spawn(sender(number)), far).within(duration::seconds(60)));
+    sent.push_back(
+        local.ask<Begin>(local.spawn(sender(number)), far).within(duration::seconds(60)));
   }
   for (auto& each : sent) {
     REQUIRE(each.get() == lines_each);
   }
   check_grown(resident, resident_bytes(), 32);
-  there.on.open(true);
-  CHECK(here.ask<GetHeard>(far).within(duration::seconds(60)).get() == senders * lines_each);
-  CHECK(there.on.accepted - accepted_before == 1);  // all messages to actors use one lane
+  remote.transport.open(true);
+  CHECK(local.ask<GetHeard>(far).within(duration::seconds(60)).get() == senders * lines_each);
+  CHECK(remote.transport.accepted - accepted_before == 1);  // all messages to actors use one lane
   check_grown(resident, resident_bytes(), 32);
 }
 
@@ -225,14 +226,15 @@ TEST_CASE(
     "cluster/system: messages to a lost node are bounded, and all of them are accounted for") {
   auto impatient = options();
   impatient.unreachable_timeout = duration::seconds(5);
-  casty::clustered_actor_system here(impatient);
-  counted_node there;
-  const auto far = here.lookup<Listener>("/user/listener", there.on.tcp.listens_at()).get();
+  casty::clustered_actor_system local(impatient);
+  counted_node remote;
+  const auto far =
+      local.lookup<Listener>("/user/listener", remote.transport.tcp.listens_at()).get();
   std::promise<casty::node_lost> lost;
-  here.event_stream().subscribe([&](const casty::node_lost& event) { lost.set_value(event); });
+  local.event_stream().subscribe([&](const casty::node_lost& event) { lost.set_value(event); });
   std::future<casty::node_lost> is_lost = lost.get_future();
-  const auto before = here.counts();
-  there.crash();
+  const auto counts_before = local.counts();
+  remote.crash();
   const std::int64_t resident = resident_bytes();
   std::int64_t most = resident;
   std::uint64_t accepted = 0;
@@ -257,11 +259,11 @@ TEST_CASE(
       has_lost);  // lines that are accepted while the node is declared lost become dead letters
   check_grown(resident, most, 160);
   const casty::node_lost event = is_lost.get();
-  REQUIRE(here.drain(duration::seconds(30)));
+  REQUIRE(local.drain(duration::seconds(30)));
   // `late_reply` counts notices about capacity to the stopped proxy, not messages of actors.
-  const auto after = here.counts();
-  const std::uint64_t dead =
-      after.dead - before.dead - after.dead_of(casty::dead_letter_reason::late_reply);
+  const auto counts_after = local.counts();
+  const std::uint64_t dead = counts_after.dead - counts_before.dead -
+                             counts_after.dead_of(casty::dead_letter_reason::late_reply);
   CHECK(event.unsent + event.unknown + dead == accepted);
 }
 

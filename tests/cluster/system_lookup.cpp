@@ -97,7 +97,7 @@ TEST_CASE("cluster/system: the error of a lookup names the protocol, the path an
         "casty: dead_target: lookup of " + protocol + " at /user/nobody on node1:1");
   CHECK(lookup_error<Seek>(world, "/user/numbered", address_of(1)) ==
         "casty: schema_mismatch: lookup of " + other + " at /user/numbered on node1:1");
-  world.all[1].cut_power();
+  world.cluster[1].cut_power();
   CHECK(lookup_error<GetNumber>(world, "/user/numbered", address_of(1)) ==
         "casty: unavailable: lookup of " + protocol + " at /user/numbered on node1:1");
 }
@@ -105,7 +105,7 @@ TEST_CASE("cluster/system: the error of a lookup names the protocol, the path an
 TEST_CASE("cluster/system: the error of a lookup outlives the lookup") {
   cluster_world world(1);
   const std::string protocol(casty::meta::type_name<GetNumber>);
-  world.all[1].cut_power();
+  world.cluster[1].cut_power();
 
   const auto found = world[0]
                          .lookup<GetNumber>("/user/numbered", address_of(1))

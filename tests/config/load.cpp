@@ -66,19 +66,19 @@ TEST_CASE("config/load: an empty file gives the defaults") {
 // default follow a '#'.
 struct key_names {
   std::string path;
-  std::set<std::string>& all;
+  std::set<std::string>& names;
 
   void value(std::string_view key, const auto&, const casty::detail::limits&) {
-    all.insert(path + std::string(key));
+    names.insert(path + std::string(key));
   }
   void section(std::string_view key, const auto& settings) {
-    key_names inner{path + std::string(key) + ".", all};
+    key_names inner{path + std::string(key) + ".", names};
     casty::detail::visit_keys(inner, settings);
   }
 };
 
 std::set<std::string> keys_in(const std::string& file) {
-  std::set<std::string> all;
+  std::set<std::string> names;
   std::string section;
   std::ifstream lines(file);
   for (std::string line; std::getline(lines, line);) {
@@ -88,10 +88,10 @@ std::set<std::string> keys_in(const std::string& file) {
     if (line.starts_with('[')) {
       section = line.substr(1, line.find(']') - 1);
     } else if (const auto equals = line.find(" = "); line.front() != '#' && equals < line.size()) {
-      all.insert(section + "." + line.substr(0, equals));
+      names.insert(section + "." + line.substr(0, equals));
     }
   }
-  return all;
+  return names;
 }
 
 TEST_CASE("config/load: the reference has every key, each with its default") {
@@ -149,31 +149,33 @@ std::string with_fast_values(const std::string& reference) {
 }
 
 TEST_CASE("config/load: the reference has the defaults of the fast profile") {
-  const folder here;
+  const folder directory;
   const configuration made =
-      parse_config(with_fast_values(here.text_of(source_file("docs/reference.toml"))));
+      parse_config(with_fast_values(directory.text_of(source_file("docs/reference.toml"))));
   casty::cluster_settings fast = casty::cluster_defaults(casty::cluster_profile::fast);
   fast.profile = casty::cluster_profile::standard;
   CHECK(made.cluster == fast);
 }
 
 TEST_CASE("config/load: an unreadable path is an error with its name") {
-  const folder here;
-  const std::string none = here.file("none.toml");
+  const folder directory;
+  const std::string none = directory.file("none.toml");
   CHECK_THROWS_WITH_AS((void)load_config(none),
                        named(none, "cannot be read: No such file or directory").c_str(),
                        config_error);
-  const std::string folder = here.file("");
+  const std::string folder = directory.file("");
   CHECK_THROWS_WITH_AS((void)load_config(folder),
                        named(folder, "cannot be read: Is a directory").c_str(), config_error);
 }
 
 TEST_CASE("config/load: a file over 1 MiB is refused, with its size and the limit") {
-  const folder here;
-  const std::string file = here.file("casty.toml");
-  here.put(here.file("casty.toml"), "# " + std::string(casty::config_bytes_max - 3, 'x') + "\n");
+  const folder directory;
+  const std::string file = directory.file("casty.toml");
+  directory.put(directory.file("casty.toml"),
+                "# " + std::string(casty::config_bytes_max - 3, 'x') + "\n");
   CHECK(load_config(file) == configuration{});
-  here.put(here.file("casty.toml"), "# " + std::string(casty::config_bytes_max - 2, 'x') + "\n");
+  directory.put(directory.file("casty.toml"),
+                "# " + std::string(casty::config_bytes_max - 2, 'x') + "\n");
   CHECK_THROWS_WITH_AS((void)load_config(file),
                        named(file, "is 1048577 bytes large; the limit is 1048576").c_str(),
                        config_error);
@@ -181,49 +183,50 @@ TEST_CASE("config/load: a file over 1 MiB is refused, with its size and the limi
 
 // Restores the working directory at its end.
 struct working_directory {
-  explicit working_directory(const std::string& path) : before(std::filesystem::current_path()) {
+  explicit working_directory(const std::string& path)
+      : original_path(std::filesystem::current_path()) {
     std::filesystem::current_path(path);
   }
-  ~working_directory() { std::filesystem::current_path(before); }
-  std::filesystem::path before;
+  ~working_directory() { std::filesystem::current_path(original_path); }
+  std::filesystem::path original_path;
 };
 
 TEST_CASE("config/load: without a path, the nearest file above the working directory is used") {
-  const folder here;
-  std::filesystem::create_directories(here.file("a/b/c"));
-  here.put(here.file("casty.toml"), "system.name = 'outer'\n");
-  here.put(here.file("a/casty.toml"), "system.name = 'inner'\n");
+  const folder directory;
+  std::filesystem::create_directories(directory.file("a/b/c"));
+  directory.put(directory.file("casty.toml"), "system.name = 'outer'\n");
+  directory.put(directory.file("a/casty.toml"), "system.name = 'inner'\n");
   {
-    const working_directory at(here.file("a/b/c"));
+    const working_directory at(directory.file("a/b/c"));
     CHECK(load_config().system.name == "inner");
   }
   {
-    const working_directory at(here.file("a"));
+    const working_directory at(directory.file("a"));
     CHECK(load_config().system.name == "inner");
   }
-  std::filesystem::remove(here.file("a/casty.toml"));
-  const working_directory at(here.file("a/b/c"));
+  std::filesystem::remove(directory.file("a/casty.toml"));
+  const working_directory at(directory.file("a/b/c"));
   CHECK(load_config().system.name == "outer");
-  std::filesystem::remove(here.file("casty.toml"));
+  std::filesystem::remove(directory.file("casty.toml"));
   CHECK(load_config() == configuration{});
 }
 
 TEST_CASE("config/load: an error in a discovered file names the file") {
-  const folder here;
-  here.put(here.file("casty.toml"), "[system]\nnam = 'x'\n");
-  const working_directory at(here.file(""));
+  const folder directory;
+  directory.put(directory.file("casty.toml"), "[system]\nnam = 'x'\n");
+  const working_directory at(directory.file(""));
   try {
     (void)load_config();
     FAIL("it loads");
   } catch (const config_error& wrong) {
-    CHECK(std::filesystem::equivalent(wrong.file(), here.file("casty.toml")));
+    CHECK(std::filesystem::equivalent(wrong.file(), directory.file("casty.toml")));
     CHECK(wrong.line() == 2);
     CHECK(wrong.column() == 1);
   }
 }
 
 std::string changed(std::string text, casty::testkit::seeded_random& random) {
-  const std::string before = text;
+  const std::string original = text;
   for (int change = 0; change < 3 && !text.empty(); ++change) {
     const std::size_t at = random.next() % text.size();
     const std::size_t length = 1 + random.next() % 16;
@@ -235,7 +238,7 @@ std::string changed(std::string text, casty::testkit::seeded_random& random) {
         text.erase(at, length);
         break;
       case 2:
-        text.insert(at, before.substr(random.next() % before.size(), length));
+        text.insert(at, original.substr(random.next() % original.size(), length));
         break;
       default:
         text.resize(at);
@@ -246,8 +249,8 @@ std::string changed(std::string text, casty::testkit::seeded_random& random) {
 }
 
 TEST_CASE("config/load: a randomly changed file loads, or gives an error with its place") {
-  const folder here;
-  const std::string seed = here.text_of(source_file("tests/config/data/seed.toml"));
+  const folder directory;
+  const std::string seed = directory.text_of(source_file("tests/config/data/seed.toml"));
   int loaded = 0;
   for (std::uint64_t number = 1; number <= 3000; ++number) {
     casty::testkit::seeded_random random(number);

@@ -44,16 +44,16 @@ std::vector<std::byte> encoded(const raft_message& message) {
 }
 
 TEST_CASE("consensus/raft_codec: a message of each kind returns from its bytes") {
-  const std::vector<raft_message> all = messages_of_all_kinds();
-  REQUIRE(all.size() == std::variant_size_v<decltype(raft_message::content)>);
-  for (const raft_message& each : all) {
+  const std::vector<raft_message> messages = messages_of_all_kinds();
+  REQUIRE(messages.size() == std::variant_size_v<decltype(raft_message::content)>);
+  for (const raft_message& each : messages) {
     const std::vector<std::byte> bytes = encoded(each);
     const received_message read = read_message(bytes);
     CHECK(read.cluster_id == 42);
     CHECK(read.message.content.index() == each.content.index());
     CHECK(encoded(read.message) == bytes);
   }
-  const received_message read = read_message(encoded(all[2]));
+  const received_message read = read_message(encoded(messages[2]));
   const auto& append = std::get<append_request>(read.message.content);
   CHECK(append.sent_at == duration::milliseconds(-5));
   CHECK(*append.entries[0].data == *bytes_of("set"));

@@ -13,23 +13,24 @@ namespace {
 TEST_CASE("consensus/raft_core: no seed breaks a rule of Raft") {
   const char* const wanted = std::getenv("CASTY_SEEDS");
   const std::uint64_t seeds = wanted == nullptr ? 100 : std::stoull(wanted);
-  support::raft_checks::sightings all;
+  support::raft_checks::sightings total;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     CAPTURE(seed);
     try {
+      support::run_with_replaced_entries(seed);
       const support::raft_checks::sightings seen = support::run_with_faults(seed);
-      all.leaders_lost_in_change += seen.leaders_lost_in_change;
-      all.snapshots_in_change += seen.snapshots_in_change;
-      all.rival_candidates += seen.rival_candidates;
-      all.failed_resignations += seen.failed_resignations;
+      total.leaders_lost_in_change += seen.leaders_lost_in_change;
+      total.snapshots_in_change += seen.snapshots_in_change;
+      total.rival_candidates += seen.rival_candidates;
+      total.failed_resignations += seen.failed_resignations;
     } catch (const std::exception& broken) {
       FAIL_CHECK(std::string(broken.what()));
     }
   }
-  CHECK(all.leaders_lost_in_change > 0);
-  CHECK(all.snapshots_in_change > 0);
-  CHECK(all.rival_candidates > 0);
-  CHECK(all.failed_resignations > 0);
+  CHECK(total.leaders_lost_in_change > 0);
+  CHECK(total.snapshots_in_change > 0);
+  CHECK(total.rival_candidates > 0);
+  CHECK(total.failed_resignations > 0);
 }
 
 }  // namespace

@@ -22,6 +22,7 @@ std::string find_broken_rule() {
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
     try {
       support::run_with_faults(seed);
+      support::run_with_replaced_entries(seed);
     } catch (const std::exception& broken) {
       return broken.what();
     }

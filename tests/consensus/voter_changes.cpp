@@ -12,9 +12,9 @@ using namespace casty::consensus;
 using members = std::vector<log_member>;
 
 // The list after the next step; empty if the leader must resign, {0} if there is no step.
-log_ids after(const log_ids& voters, const members& all, const std::set<log_id>& ready,
+log_ids after(const log_ids& voters, const members& log_members, const std::set<log_id>& ready,
               log_id leader = 1) {
-  const auto change = next_voter_change(voters, all, ready, leader);
+  const auto change = next_voter_change(voters, log_members, ready, leader);
   return change ? change->voters : log_ids{0};
 }
 

@@ -21,20 +21,20 @@ casty::behavior<Stop> stopping() {
 }
 
 TEST_CASE("core/address: a path names its actor; a copy of it outlives the system") {
-  std::optional<casty::actor_path> kept;
+  std::optional<casty::actor_path> path;
   {
     casty::testkit::test_system system;
     const auto to = system.spawn(stopping(), "named");
-    kept = to.path();
-    const casty::actor_path copy = *kept;
-    kept = copy;
-    const casty::actor_path& alias = *kept;
-    *kept = alias;
+    path = to.path();
+    const casty::actor_path copy = *path;
+    path = copy;
+    const casty::actor_path& alias = *path;
+    *path = alias;
     CHECK(copy == to.path());
   }
-  CHECK(kept->view() == "/user/named");
-  CHECK(kept->name() == "named");
-  CHECK(std::string(kept->c_str()) == "/user/named");
+  CHECK(path->view() == "/user/named");
+  CHECK(path->name() == "named");
+  CHECK(std::string(path->c_str()) == "/user/named");
 }
 
 TEST_CASE(

@@ -49,14 +49,14 @@ struct Small {
   [[nodiscard]] int sum() const { return total; }
 };
 struct Large {
-  std::array<int, 100> all{};
-  void add(int number) { all[99] += number; }
-  [[nodiscard]] int sum() const { return all[99]; }
+  std::array<int, 100> values{};
+  void add(int number) { values[99] += number; }
+  [[nodiscard]] int sum() const { return values[99]; }
 };
 struct Text {
-  std::string all;
-  void add(int number) { all.append(static_cast<std::size_t>(number), 'x'); }
-  [[nodiscard]] int sum() const { return static_cast<int>(all.size()); }
+  std::string text;
+  void add(int number) { text.append(static_cast<std::size_t>(number), 'x'); }
+  [[nodiscard]] int sum() const { return static_cast<int>(text.size()); }
 };
 struct Owned {
   std::unique_ptr<int> total = std::make_unique<int>(0);
@@ -84,12 +84,12 @@ TEST_CASE("core/behavior: a state may be small, large, owning or move-only") {
 TEST_CASE("core/behavior: a copied behavior has its own state") {
   casty::testkit::test_system system;
   const behavior<Sum> original = sum_in(Text{});
-  const auto one = system.spawn(original);
-  const auto two = system.spawn(behavior<Sum>(original));
-  one.tell(Add{40});
-  two.tell(Add{2});
-  CHECK(system.ask<Get>(one).get() == 40);
-  CHECK(system.ask<Get>(two).get() == 2);
+  const auto first = system.spawn(original);
+  const auto second = system.spawn(behavior<Sum>(original));
+  first.tell(Add{40});
+  second.tell(Add{2});
+  CHECK(system.ask<Get>(first).get() == 40);
+  CHECK(system.ask<Get>(second).get() == 2);
 }
 
 TEST_CASE("core/behavior: copying a behavior that cannot be copied throws, and changes nothing") {

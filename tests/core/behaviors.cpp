@@ -72,8 +72,8 @@ static_assert(!takes<no_state, decltype(next_state)> && !takes<no_state, decltyp
 static_assert(!takes<no_state, decltype(any_message)>);
 static_assert(!fits<Store, no_state, decltype(by_value)>);
 
-constexpr auto with_auto_state = [](auto& ctx, auto& all, const Put& m) {
-  all[m.key] = m.value;
+constexpr auto with_auto_state = [](auto& ctx, auto& table, const Put& m) {
+  table[m.key] = m.value;
   ctx.unstash_all();
   return outcome::same;
 };
@@ -102,12 +102,12 @@ static_assert(!rests<decltype(rest), decltype(rest_with_context)>);
 behavior<Store> store(Entries entries) {
   return behaviors::with_state<Store>(
       std::move(entries),
-      [](Entries& all, const Put& m) {
-        all[m.key] = m.value;
+      [](Entries& table, const Put& m) {
+        table[m.key] = m.value;
         return behaviors::same;
       },
-      [](const Entries& all, const Get& m) {
-        m.reply_to.tell(all.at(m.key));
+      [](const Entries& table, const Get& m) {
+        m.reply_to.tell(table.at(m.key));
         return behaviors::same;
       },
       [](Entries&, Clear) { return Entries{{"cleared", 1}}; });

@@ -9,16 +9,16 @@ namespace {
 TEST_CASE("core/error: what() names the code and the detail") {
   const casty::error plain(casty::errc::timeout);
   CHECK(std::string(plain.what()) == "casty: timeout");
-  const casty::error said(casty::errc::name_taken, "account");
-  CHECK(std::string(said.what()) == "casty: name_taken: account");
-  CHECK(said.code() == casty::errc::name_taken);
+  const casty::error detailed(casty::errc::name_taken, "account");
+  CHECK(std::string(detailed.what()) == "casty: name_taken: account");
+  CHECK(detailed.code() == casty::errc::name_taken);
 }
 
 TEST_CASE("core/error: a long detail is truncated") {
   const casty::error long_one(casty::errc::bad_name, std::string(1000, 'x'));
-  const std::string what = long_one.what();
-  CHECK(what.size() < 500);
-  CHECK(what.substr(0, 17) == "casty: bad_name: ");
+  const std::string text = long_one.what();
+  CHECK(text.size() < 500);
+  CHECK(text.substr(0, 17) == "casty: bad_name: ");
 }
 
 TEST_CASE("core/error: every code has a name") {

@@ -54,8 +54,8 @@ TEST_CASE("core/lifecycle: a hook can take no argument, the context, or the fail
         {.pre_start = [&log] { log.push_back("pre_start"); },
          .post_stop = [&log](Context&) { log.push_back("post_stop"); },
          .pre_restart =
-             [&log](auto&, const std::exception_ptr& why) {
-               log.push_back(why ? "pre_restart after a failure" : "pre_restart");
+             [&log](auto&, const std::exception_ptr& failure) {
+               log.push_back(failure ? "pre_restart after a failure" : "pre_restart");
              },
          .post_restart =
              [&log](auto& ctx) {

@@ -163,26 +163,26 @@ behavior<Gate> gate(World& world, casty::actor_ref<Ask> keeper) {
       [](Fail) -> casty::outcome { throw std::runtime_error("as asked"); });
 }
 
-behavior<Ask> keeper(Asks& kept) {
-  return behaviors::receive<Ask>([&kept](const Ask& m) {
-    kept.push_back(m.reply_to);
+behavior<Ask> keeper(Asks& asks) {
+  return behaviors::receive<Ask>([&asks](const Ask& m) {
+    asks.push_back(m.reply_to);
     return behaviors::same;
   });
 }
 
 struct Gated {
   World world;
-  Asks kept;
+  Asks asks;
 };
 
 // A gate that is shut, full, and three senders that wait for it.
 template <class System>
 std::pair<casty::actor_ref<Gate>, std::vector<casty::actor_ref<Sender>>> shut_gate(
-    System& system, Gated& all, std::uint32_t capacity) {
-  const auto keeps = system.spawn(keeper(all.kept));
+    System& system, Gated& gated, std::uint32_t capacity) {
+  const auto keeps = system.spawn(keeper(gated.asks));
   const auto to =
-      system.spawn(behaviors::supervise(gate(all.world, keeps), casty::one_for_one_strategy{}), {},
-                   waits(capacity));
+      system.spawn(behaviors::supervise(gate(gated.world, keeps), casty::one_for_one_strategy{}),
+                   {}, waits(capacity));
   to.tell(Ask{casty::ignored});
   system.run();
   for (std::uint32_t each = 0; each < capacity; ++each) {
@@ -190,7 +190,7 @@ std::pair<casty::actor_ref<Gate>, std::vector<casty::actor_ref<Sender>>> shut_ga
   }
   std::vector<casty::actor_ref<Sender>> senders;
   for (int each = 0; each < 3; ++each) {
-    senders.push_back(system.spawn(sender(all.world, each, to)));
+    senders.push_back(system.spawn(sender(gated.world, each, to)));
     senders.back().tell(Send{each, each});
     system.run();
   }
@@ -198,54 +198,54 @@ std::pair<casty::actor_ref<Gate>, std::vector<casty::actor_ref<Sender>>> shut_ga
 }
 
 TEST_CASE("core/pending_send: the receiver stops: blocked messages become dead letters") {
-  under_seeds<Gated>([](auto& system, Gated& all) {
-    const auto [to, senders] = shut_gate(system, all, 2);
-    CHECK(all.world.notes.empty());
+  under_seeds<Gated>([](auto& system, Gated& gated) {
+    const auto [to, senders] = shut_gate(system, gated, 2);
+    CHECK(gated.world.notes.empty());
     CHECK(system.counts().waiting == 2 + 1 + 3);
 
     system.stop(to);
     system.run();
 
-    CHECK(all.world.notes == std::vector<std::string>(3, "sent"));
+    CHECK(gated.world.notes == std::vector<std::string>(3, "sent"));
     // Two in the mailbox, three offered, one in its handler.
     CHECK(system.counts().dead_of(reason::stopped) == 2 + 3 + 1);
     CHECK(system.counts().waiting == 0);
-    all.kept.clear();
+    gated.asks.clear();
   });
 }
 
 TEST_CASE("core/pending_send: the receiver restarts: blocked senders continue to wait") {
-  under_seeds<Gated>([](auto& system, Gated& all) {
-    const auto [to, senders] = shut_gate(system, all, 1);
-    all.kept.front().tell(0);
+  under_seeds<Gated>([](auto& system, Gated& gated) {
+    const auto [to, senders] = shut_gate(system, gated, 1);
+    gated.asks.front().tell(0);
     system.run();
 
-    CHECK(all.world.seen == Items{{9, 0}, {0, 0}, {1, 1}, {2, 2}});
-    CHECK(all.world.notes == std::vector<std::string>(3, "sent"));
+    CHECK(gated.world.seen == Items{{9, 0}, {0, 0}, {1, 1}, {2, 2}});
+    CHECK(gated.world.notes == std::vector<std::string>(3, "sent"));
     CHECK(system.counts().dead == system.counts().dead_of(reason::failed));
     CHECK(to.try_tell(Item{9, 1}));
     CHECK_FALSE(to.try_tell(Item{9, 2}));
-    all.kept.clear();
+    gated.asks.clear();
   });
 }
 
 TEST_CASE("core/pending_send: a blocked sender stops: its message is still delivered") {
-  under_seeds<Gated>([](auto& system, Gated& all) {
+  under_seeds<Gated>([](auto& system, Gated& gated) {
     std::vector<std::string> letters;
     system.event_stream().subscribe(
         [&](const casty::dead_letter& letter) { letters.emplace_back(letter.message); });
-    const auto [to, senders] = shut_gate(system, all, 1);
+    const auto [to, senders] = shut_gate(system, gated, 1);
     system.stop(senders[1]);
     system.run();
     CHECK(letters == std::vector<std::string>{"Send"});
-    all.kept.front().tell(1);
+    gated.asks.front().tell(1);
     system.run();
 
-    CHECK(all.world.seen == Items{{9, 0}, {0, 0}, {1, 1}, {2, 2}});
-    CHECK(all.world.notes == std::vector<std::string>(2, "sent"));
+    CHECK(gated.world.seen == Items{{9, 0}, {0, 0}, {1, 1}, {2, 2}});
+    CHECK(gated.world.notes == std::vector<std::string>(2, "sent"));
     CHECK(letters == std::vector<std::string>{"Send"});
     CHECK(system.counts().dead == 1);
-    all.kept.clear();
+    gated.asks.clear();
   });
 }
 
@@ -345,25 +345,25 @@ TEST_CASE("core/pending_send: a permit that is not used goes to a blocked sender
 
 TEST_CASE(
     "core/pending_send: a blocked send works between two systems, and ends when one terminates") {
-  under_seeds<World>([](auto& here, World& world) {
+  under_seeds<World>([](auto& system, World& world) {
     {
-      casty::testkit::test_system there(7, {.name = "there", .log = casty::log_level::off});
-      const auto to = there.spawn(sink(world.seen), {}, waits(1));
-      const auto from = here.spawn(sender(world, 0, to));
+      casty::testkit::test_system other_system(7, {.name = "there", .log = casty::log_level::off});
+      const auto to = other_system.spawn(sink(world.seen), {}, waits(1));
+      const auto from = system.spawn(sender(world, 0, to));
       from.tell(Send{1, 4});
       for (int round = 0; round < 10; ++round) {
-        here.run();
-        there.run();
+        system.run();
+        other_system.run();
       }
       CHECK(world.seen == Items{{0, 1}, {0, 2}, {0, 3}, {0, 4}});
       from.tell(Send{5, 7});
-      here.run();
+      system.run();
       CHECK(world.notes == std::vector<std::string>(5, "sent"));
     }
-    here.run();
+    system.run();
     // The one that waited was let in by the drain of that system; then nobody is there.
     CHECK(world.notes == std::vector<std::string>(7, "sent"));
-    CHECK(here.counts().waiting == 0);
+    CHECK(system.counts().waiting == 0);
   });
 }
 

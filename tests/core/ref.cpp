@@ -50,12 +50,12 @@ casty::behavior<All> recorder(Seen& seen) {
 
 TEST_CASE("core/ref: a ref that was narrowed several times still delivers the right message") {
   under_seeds<Seen>([](auto& system, Seen& seen) {
-    const casty::actor_ref<All> all = system.spawn(recorder(seen));
-    const casty::actor_ref<First> first = all;
-    const casty::actor_ref<Turned> turned = all;
+    const casty::actor_ref<All> actor = system.spawn(recorder(seen));
+    const casty::actor_ref<First> first = actor;
+    const casty::actor_ref<Turned> turned = actor;
     const casty::actor_ref<C> only = turned;
     const casty::actor_ref<A> also = casty::actor_ref<casty::protocol<A, C>>(turned);
-    all.tell(A{1});
+    actor.tell(A{1});
     first.tell(B{2});
     turned.tell(C{3});
     turned.tell(A{4});
@@ -64,9 +64,9 @@ TEST_CASE("core/ref: a ref that was narrowed several times still delivers the ri
     system.drain();
 
     CHECK(seen == Seen{"A1", "B2", "C3", "A4", "C5", "A6"});
-    CHECK(all == only);
+    CHECK(actor == only);
     CHECK(turned == also);
-    CHECK_FALSE(all == system.spawn(recorder(seen)));
+    CHECK_FALSE(actor == system.spawn(recorder(seen)));
   });
 }
 

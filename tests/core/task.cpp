@@ -20,8 +20,8 @@ static_assert(!std::is_default_constructible_v<task<int>>);
 
 task<int> number(int value) { co_return value; }
 task<std::unique_ptr<int>> owned(int value) { co_return std::make_unique<int>(value); }
-task<void> note(std::string& all, std::string text) {
-  all += text;
+task<void> note(std::string& notes, std::string text) {
+  notes += text;
   co_return;
 }
 task<int> fails() {
@@ -59,11 +59,11 @@ TEST_CASE("core/task: a task starts at once, and returns its value when it is do
 }
 
 TEST_CASE("core/task: a task can return void") {
-  std::string all;
-  task<void> made = note(all, std::string(100, 'x'));
+  std::string notes;
+  task<void> made = note(notes, std::string(100, 'x'));
   CHECK(made.done());
   made.take();
-  CHECK(all.size() == 100);
+  CHECK(notes.size() == 100);
 }
 
 TEST_CASE("core/task: an exception of a task is thrown where its value is taken") {
@@ -82,8 +82,8 @@ TEST_CASE("core/task: a task that ends without co_return fails") {
 TEST_CASE("core/task: a task can await other tasks") { CHECK(sum().take() == 10); }
 
 TEST_CASE("core/task: a task can be moved, assigned, and dropped with its value") {
-  task<std::unique_ptr<int>> one = owned(1);
-  task<std::unique_ptr<int>> moved = std::move(one);
+  task<std::unique_ptr<int>> original = owned(1);
+  task<std::unique_ptr<int>> moved = std::move(original);
   moved = owned(2);
   CHECK(*moved.take() == 2);
   const task<std::unique_ptr<int>> dropped = owned(3);

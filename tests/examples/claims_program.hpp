@@ -21,7 +21,7 @@ struct Never {
 };
 struct Account : casty::protocol<Get, Never> {};
 struct Silent {
-  std::vector<casty::reply_to<int>> kept = {};
+  std::vector<casty::reply_to<int>> replies = {};
 };
 behavior<Account> account() {
   return behaviors::setup<Account>([](casty::actor_context<Account>& ctx) {
@@ -33,7 +33,7 @@ behavior<Account> account() {
           return behaviors::same;
         },
         [](Silent& s, const Never& m) {
-          s.kept.push_back(m.reply_to);
+          s.replies.push_back(m.reply_to);
           return behaviors::same;
         });
   });

@@ -85,15 +85,15 @@ std::string printed_by(void (*run)(casty::actor_system&), std::uint64_t seed) {
   std::fflush(stdout);
   std::FILE* const file = std::tmpfile();
   REQUIRE(file != nullptr);
-  const int before = ::dup(::fileno(stdout));
+  const int original_stdout = ::dup(::fileno(stdout));
   ::dup2(::fileno(file), ::fileno(stdout));
   {
     casty::testkit::test_system system(seed, {.name = "test", .log = casty::log_level::off});
     run(system);
   }
   std::fflush(stdout);
-  ::dup2(before, ::fileno(stdout));
-  ::close(before);
+  ::dup2(original_stdout, ::fileno(stdout));
+  ::close(original_stdout);
   std::rewind(file);
   std::string text;
   for (int letter = std::fgetc(file); letter != EOF; letter = std::fgetc(file)) {
@@ -121,7 +121,7 @@ TEST_CASE("examples: those whose output timing does not decide print it under ev
     void (*run)(casty::actor_system&);
     const char* prints;
   };
-  const Example all[] = {
+  const Example examples[] = {
       {&hello::run, "Hello, Alice!\nHello, Bob!\n"},
       {&bank_account_example::run, "Balance: 150\n"},
       {&ask_example::run,
@@ -154,7 +154,7 @@ TEST_CASE("examples: those whose output timing does not decide print it under ev
        "Started: /user/polite\ntry_tell: 1\nStarted: /user/ticking\nreports: 3\n"
        "Started: /user/sleeper\nwoken\ntimeout\n"},
   };
-  for (const Example& example : all) {
+  for (const Example& example : examples) {
     for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
       CAPTURE(seed);
       CHECK(printed_by(example.run, seed) == example.prints);

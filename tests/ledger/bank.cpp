@@ -32,30 +32,30 @@ constexpr std::int64_t largest = std::numeric_limits<std::int64_t>::max();
 constexpr std::uint64_t seeds = 100;
 
 // The last batch contains the rest.
-void settle_in_batches(ledger::bank& bank, const std::vector<transaction>& all,
+void settle_in_batches(ledger::bank& bank, const std::vector<transaction>& transactions,
                        std::uint32_t batches) {
   std::size_t next = 0;
   for (std::uint32_t batch = 1; batch <= batches; ++batch) {
     bank.begin_batch(batch, batch);
-    const std::size_t end = all.size() * batch / batches;
+    const std::size_t end = transactions.size() * batch / batches;
     for (; next < end; ++next) {
-      bank.settle(all[next]);
+      bank.settle(transactions[next]);
     }
     REQUIRE(bank.commit());
   }
 }
 
-// Settles `all` in many interleavings. Each result must equal the fold.
-void check_all_orders(const std::vector<transaction>& all) {
+// Settles `transactions` in many interleavings. Each result must equal the fold.
+void check_all_orders(const std::vector<transaction>& transactions) {
   ledger::sequential_fold fold;
-  for (const transaction& next : all) {
+  for (const transaction& next : transactions) {
     fold.settle(next);
   }
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     CAPTURE(seed);
     casty::testkit::test_system system(seed);
     const auto bank = ledger::local_bank(system, casty::in_memory_journal());
-    settle_in_batches(*bank, all, 3);
+    settle_in_batches(*bank, transactions, 3);
     REQUIRE(bank->counts() == fold.counts());
     REQUIRE(bank->balances() == fold.balances());
     REQUIRE(system.drain());
@@ -83,12 +83,12 @@ TEST_CASE("ledger/bank: both accounts settle a transfer in file order") {
 }
 
 TEST_CASE("ledger/bank: rings of transfers do not block each other") {
-  std::vector<transaction> all = {{1, deposit, "a", 5, ""}};
+  std::vector<transaction> transactions = {{1, deposit, "a", 5, ""}};
   constexpr std::string_view ring[] = {"a", "b", "c", "d"};
   for (std::uint64_t id = 2; id < 80; ++id) {
-    all.push_back({id, transfer, ring[id % 4], 5, ring[(id + 1) % 4]});
+    transactions.push_back({id, transfer, ring[id % 4], 5, ring[(id + 1) % 4]});
   }
-  check_all_orders(all);
+  check_all_orders(transactions);
 }
 
 TEST_CASE("ledger/bank: a transfer that would overflow the receiver is refused") {
@@ -133,17 +133,17 @@ struct generated {
     for (std::uint64_t count = 0; count < wanted.transactions; ++count) {
       std::string& text = texts.emplace_back(lines.next());
       text.pop_back();
-      all.push_back(std::get<transaction>(parser.parse({count + 2, text, false})));
+      transactions.push_back(std::get<transaction>(parser.parse({count + 2, text, false})));
     }
   }
   std::vector<std::string> texts;
-  std::vector<transaction> all;
+  std::vector<transaction> transactions;
 };
 
 TEST_CASE("ledger/bank: a few busy accounts have the balances of the fold, in any interleaving") {
   for (const std::uint64_t accounts : {2U, 5U, 40U}) {
     const generated file({.transactions = 600, .accounts = accounts, .seed = accounts});
-    check_all_orders(file.all);
+    check_all_orders(file.transactions);
   }
 }
 
@@ -152,7 +152,7 @@ TEST_CASE("ledger/bank: different seeds give different interleavings") {
   const auto trace_of = [&file](std::uint64_t seed) {
     casty::testkit::test_system system(seed);
     const auto bank = ledger::local_bank(system, casty::in_memory_journal());
-    settle_in_batches(*bank, file.all, 1);
+    settle_in_batches(*bank, file.transactions, 1);
     return system.trace_hash();
   };
 
@@ -167,7 +167,7 @@ TEST_CASE("ledger/bank: different seeds give different interleavings") {
 TEST_CASE("ledger/bank: any number of worker threads gives the same balances") {
   const generated file({.transactions = 50'000, .accounts = 500, .seed = 4});
   ledger::sequential_fold fold;
-  for (const transaction& next : file.all) {
+  for (const transaction& next : file.transactions) {
     fold.settle(next);
   }
   for (const unsigned workers : {1U, 2U, 3U}) {
@@ -175,15 +175,15 @@ TEST_CASE("ledger/bank: any number of worker threads gives the same balances") {
         {.name = "test", .workers = workers, .log = casty::log_level::warning});
     const auto bank =
         ledger::local_bank(system, casty::in_memory_journal(), {.keeps_history = workers != 2});
-    settle_in_batches(*bank, file.all, 7);
+    settle_in_batches(*bank, file.transactions, 7);
     CHECK(bank->counts() == fold.counts());
     CHECK(bank->balances() == fold.balances());
   }
 }
 
 void settle(ledger::bank& bank, ledger::sequential_fold& fold,
-            const std::vector<transaction>& all) {
-  for (const transaction& next : all) {
+            const std::vector<transaction>& transactions) {
+  for (const transaction& next : transactions) {
     bank.settle(next);
     fold.settle(next);
   }
@@ -203,20 +203,20 @@ std::vector<account_balance> audited(casty::testkit::test_system& system,
 
 // The process dies when the journal has only a part of a batch. Then the batch is settled again.
 void check_second_try(const generated& file, std::size_t persists, std::uint64_t seed) {
-  const casty::journal kept = casty::in_memory_journal();
-  const std::size_t half = file.all.size() / 2;
-  const std::vector<transaction> first(file.all.begin(), file.all.begin() + half);
-  const std::vector<transaction> second(file.all.begin() + half, file.all.end());
+  const casty::journal journal = casty::in_memory_journal();
+  const std::size_t half = file.transactions.size() / 2;
+  const std::vector<transaction> first(file.transactions.begin(), file.transactions.begin() + half);
+  const std::vector<transaction> second(file.transactions.begin() + half, file.transactions.end());
   ledger::sequential_fold fold;
   {
     casty::testkit::test_system system(seed);
-    const auto bank = ledger::local_bank(system, kept);
+    const auto bank = ledger::local_bank(system, journal);
     bank->begin_batch(1, 1);
     settle(*bank, fold, first);
     REQUIRE(bank->commit());
   }
   {
-    const auto dying = std::make_shared<faulty_journal>(kept);
+    const auto dying = std::make_shared<faulty_journal>(journal);
     dying->fail_after(persists);
     casty::testkit::test_system system(seed, {.log = casty::log_level::off});
     const auto bank = ledger::local_bank(system, casty::journal(dying));
@@ -226,13 +226,13 @@ void check_second_try(const generated& file, std::size_t persists, std::uint64_t
     CHECK_THROWS_AS((void)bank->commit(), std::runtime_error);
   }
   casty::testkit::test_system system(seed + 1);
-  const auto bank = ledger::local_bank(system, kept);
+  const auto bank = ledger::local_bank(system, journal);
   bank->begin_batch(2, 3);
   settle(*bank, fold, second);
   REQUIRE(bank->commit());
   CHECK(bank->counts().settled + bank->counts().refused == second.size());
   ledger::audit events;
-  CHECK(audited(system, kept, events) == fold.balances());
+  CHECK(audited(system, journal, events) == fold.balances());
   CHECK(events.counts() == fold.counts());
 }
 

@@ -16,11 +16,11 @@ namespace {
 
 std::string lines_of(const ledger::generated_file& wanted) {
   ledger::line_generator lines(wanted);
-  std::string all;
+  std::string text;
   for (std::uint64_t count = 0; count < wanted.transactions; ++count) {
-    all += lines.next();
+    text += lines.next();
   }
-  return all;
+  return text;
 }
 
 // FNV-1a.

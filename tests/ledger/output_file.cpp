@@ -14,11 +14,11 @@ TEST_CASE("ledger/output_file: publish replaces the old file") {
   const std::string path = folder.file("out.csv");
   folder.put(path, "old");
 
-  ledger::output_file out(path);
-  out.write("new");
-  out.complete();
+  ledger::output_file file(path);
+  file.write("new");
+  file.complete();
   CHECK(folder.text_of(path) == "old");
-  out.publish();
+  file.publish();
 
   CHECK(folder.text_of(path) == "new");
   CHECK(folder.file_count() == 1);
@@ -61,14 +61,14 @@ TEST_CASE("ledger/output_file: output that is larger than the buffer is complete
   const std::string path = folder.file("out.csv");
   std::string expected;
 
-  ledger::output_file out(path);
+  ledger::output_file file(path);
   for (int row = 0; row < 50'000; ++row) {
-    out.write(std::to_string(row) + "\n");
+    file.write(std::to_string(row) + "\n");
     expected += std::to_string(row) + "\n";
   }
-  out.write(std::string(1'000'000, 'x'));
-  out.complete();
-  out.publish();
+  file.write(std::string(1'000'000, 'x'));
+  file.complete();
+  file.publish();
 
   CHECK(folder.text_of(path) == expected + std::string(1'000'000, 'x'));
 }
@@ -80,10 +80,10 @@ TEST_CASE("ledger/output_file: publish keeps a symbolic link") {
   folder.put(path, "old");
   std::filesystem::create_symlink("real.csv", link);
 
-  ledger::output_file out(link);
-  out.write("new");
-  out.complete();
-  out.publish();
+  ledger::output_file file(link);
+  file.write("new");
+  file.complete();
+  file.publish();
 
   CHECK(std::filesystem::is_symlink(link));
   CHECK(folder.text_of(path) == "new");

@@ -70,14 +70,14 @@ TEST_CASE("ledger/report: balances are written in their order") {
 }
 
 TEST_CASE("ledger/report: first_difference describes the first account that differs") {
-  const std::vector<account_balance> all = {{"a", 1}, {"b", 2}};
+  const std::vector<account_balance> balances = {{"a", 1}, {"b", 2}};
   const std::vector<account_balance> fewer = {{"a", 1}};
   const std::vector<account_balance> other = {{"a", 1}, {"b", 3}};
 
-  CHECK(ledger::first_difference(all, all).empty());
-  CHECK(ledger::first_difference(all, other) == "expected b,2, got b,3");
-  CHECK(ledger::first_difference(all, fewer) == "expected b,2, got no further account");
-  CHECK(ledger::first_difference(fewer, all) == "expected no further account, got b,2");
+  CHECK(ledger::first_difference(balances, balances).empty());
+  CHECK(ledger::first_difference(balances, other) == "expected b,2, got b,3");
+  CHECK(ledger::first_difference(balances, fewer) == "expected b,2, got no further account");
+  CHECK(ledger::first_difference(fewer, balances) == "expected no further account, got b,2");
 }
 
 }  // namespace

@@ -18,10 +18,10 @@ class text_source : public ledger::byte_source {
   explicit text_source(std::string text, std::size_t bytes_max = SIZE_MAX)
       : text_(std::move(text)), bytes_max_(bytes_max) {}
 
-  [[nodiscard]] std::size_t read(std::span<char> into) override {
-    largest_read_ = std::max(largest_read_, into.size());
-    const std::size_t bytes = std::min({into.size(), bytes_max_, text_.size() - at_});
-    std::copy_n(text_.data() + at_, bytes, into.data());
+  [[nodiscard]] std::size_t read(std::span<char> buffer) override {
+    largest_read_ = std::max(largest_read_, buffer.size());
+    const std::size_t bytes = std::min({buffer.size(), bytes_max_, text_.size() - at_});
+    std::copy_n(text_.data() + at_, bytes, buffer.data());
     at_ += bytes;
     return bytes;
   }

@@ -19,11 +19,11 @@ std::vector<ledger::input_mark> marks_of(const std::string& text) {
   ledger::signals stopped;
   ledger::transaction_reader reader(folder.file("in.csv"), stopped);
   reader.read_header();
-  std::vector<ledger::input_mark> all;
+  std::vector<ledger::input_mark> marks;
   while (reader.next(nullptr)) {
-    all.push_back(reader.mark(all.size() + 1));
+    marks.push_back(reader.mark(marks.size() + 1));
   }
-  return all;
+  return marks;
 }
 
 // Returns whether a file with this text matches the mark.

@@ -25,9 +25,9 @@ struct NoDefault {
   explicit NoDefault(int number);
 };
 struct DefaultsAround {
-  int before = 1;
+  int first = 1;
   NoDefault inner;
-  int after = 3;
+  int last = 3;
 };
 struct FromAnything {
   std::any any;

@@ -103,9 +103,9 @@ behavior<Account> supervised(const std::string& id, const casty::journal& journa
 }
 
 template <class Message, class... Fields>
-auto ask(casty::testkit::test_system& system, const casty::actor_ref<Account>& of,
+auto ask(casty::testkit::test_system& system, const casty::actor_ref<Account>& ref,
          Fields... fields) {
-  auto asked = system.ask<Message>(of, fields...);
+  auto asked = system.ask<Message>(ref, fields...);
   system.run();
   return asked.wait();
 }
@@ -115,12 +115,12 @@ TEST_CASE(
   const auto journal = casty::in_memory_journal();
   for (int phase = 1; phase <= 2; ++phase) {
     casty::testkit::test_system system(1);
-    auto of = system.spawn(account("acc-001", journal), "account");
+    auto ref = system.spawn(account("acc-001", journal), "account");
     if (phase == 1) {
-      of.tell(Deposit{1000});
-      of.tell(Deposit{500});
+      ref.tell(Deposit{1000});
+      ref.tell(Deposit{500});
     }
-    const auto seen = ask<Get>(system, of);
+    const auto seen = ask<Get>(system, ref);
     REQUIRE(seen.has_value());
     CHECK(seen->balance == 1500);
     CHECK(seen->transactions == 2);
@@ -138,8 +138,8 @@ TEST_CASE(
   }
   casty::testkit::test_system system(1);
   faulty->hold();
-  auto of = system.spawn(account("a", faulty));
-  auto asked = system.ask<Get>(of).within(duration::seconds(1000));
+  auto ref = system.spawn(account("a", faulty));
+  auto asked = system.ask<Get>(ref).within(duration::seconds(1000));
   system.run();
   CHECK(faulty->held() == 1);  // the snapshot is being looked for
   while (faulty->held() != 0) {
@@ -153,14 +153,14 @@ TEST_CASE(
     "persistence/event_sourcing: a reply is sent when the events of its command are durable") {
   const auto faulty = std::make_shared<faulty_journal>(casty::in_memory_journal());
   casty::testkit::test_system system(1);
-  auto of = system.spawn(account("a", faulty));
-  of.tell(Deposit{100});
+  auto ref = system.spawn(account("a", faulty));
+  ref.tell(Deposit{100});
   system.run();
 
   faulty->hold();
   std::optional<std::string> answer;
-  system.ask<Withdraw>(of, 30).then([&](casty::result<std::string> got) { answer = *got; });
-  auto later = system.ask<Get>(of);
+  system.ask<Withdraw>(ref, 30).then([&](casty::result<std::string> got) { answer = *got; });
+  auto later = system.ask<Get>(ref);
   system.run();
   CHECK_FALSE(answer.has_value());
   CHECK(faulty->held() == 1);
@@ -175,18 +175,18 @@ TEST_CASE("persistence/event_sourcing: a failed append is reported, and changes 
   const auto inner = casty::in_memory_journal();
   const auto faulty = std::make_shared<faulty_journal>(inner);
   casty::testkit::test_system system(1);
-  auto of = system.spawn(supervised("a", faulty));
-  of.tell(Deposit{100});
+  auto ref = system.spawn(supervised("a", faulty));
+  ref.tell(Deposit{100});
   system.run();
 
   SUBCASE("by a verdict") { faulty->fail_with({errc::full, "no space left"}); }
   SUBCASE("by an exception") { faulty->throw_next(); }
   SUBCASE("by silence") { faulty->drop_next(); }
-  CHECK(ask<Withdraw>(system, of, 30).error() == errc::persist_failed);
+  CHECK(ask<Withdraw>(system, ref, 30).error() == errc::persist_failed);
   system.advance(duration::seconds(10));
-  CHECK(ask<Get>(system, of)->balance == 100);
-  CHECK(*ask<Withdraw>(system, of, 40) == "ok");
-  CHECK(ask<Get>(system, of)->balance == 60);
+  CHECK(ask<Get>(system, ref)->balance == 100);
+  CHECK(*ask<Withdraw>(system, ref, 40) == "ok");
+  CHECK(ask<Get>(system, ref)->balance == 60);
 }
 
 TEST_CASE(
@@ -194,47 +194,47 @@ TEST_CASE(
     "persisted") {
   const auto faulty = std::make_shared<faulty_journal>(casty::in_memory_journal());
   casty::testkit::test_system system(1);
-  auto of = system.spawn(behaviors::supervise(
+  auto ref = system.spawn(behaviors::supervise(
       account("a", faulty), casty::one_for_one_strategy{.decider = [](const std::exception_ptr&) {
         return casty::directive::resume;
       }}));
-  of.tell(Deposit{100});
+  ref.tell(Deposit{100});
   system.run();
   faulty->fail_with({errc::unavailable, "locked"});
-  CHECK(ask<Withdraw>(system, of, 30).error() == errc::persist_failed);
-  CHECK(ask<Get>(system, of)->balance == 100);
-  of.tell(Deposit{666});  // its event throws
-  CHECK(ask<Get>(system, of)->balance == 100);
+  CHECK(ask<Withdraw>(system, ref, 30).error() == errc::persist_failed);
+  CHECK(ask<Get>(system, ref)->balance == 100);
+  ref.tell(Deposit{666});  // its event throws
+  CHECK(ask<Get>(system, ref)->balance == 100);
 }
 
 TEST_CASE("persistence/event_sourcing: an event whose handler throws is never persisted") {
   const auto journal = casty::in_memory_journal();
   casty::testkit::test_system system(1);
-  auto of = system.spawn(supervised("a", journal));
-  of.tell(Deposit{5});
-  of.tell(Deposit{666});
-  of.tell(Deposit{6});
+  auto ref = system.spawn(supervised("a", journal));
+  ref.tell(Deposit{5});
+  ref.tell(Deposit{666});
+  ref.tell(Deposit{6});
   system.advance(duration::seconds(10));
-  CHECK(ask<Get>(system, of)->balance == 11);
+  CHECK(ask<Get>(system, ref)->balance == 11);
 }
 
 TEST_CASE(
     "persistence/event_sourcing: a command that throws persists no events and sends no replies") {
   const auto journal = casty::in_memory_journal();
   casty::testkit::test_system system(1);
-  auto of = system.spawn(supervised("a", journal));
-  of.tell(Deposit{5});
-  CHECK(ask<Fail>(system, of).error() == errc::no_reply);
+  auto ref = system.spawn(supervised("a", journal));
+  ref.tell(Deposit{5});
+  CHECK(ask<Fail>(system, ref).error() == errc::no_reply);
   system.advance(duration::seconds(10));
-  CHECK(ask<Get>(system, of)->balance == 5);
+  CHECK(ask<Get>(system, ref)->balance == 5);
 }
 
 TEST_CASE("persistence/event_sourcing: events of one command are persisted together") {
   const auto journal = casty::in_memory_journal();
   casty::testkit::test_system system(1);
-  auto of = system.spawn(account("a", journal));
-  CHECK(*ask<Both>(system, of) == 2);
-  const auto seen = ask<Get>(system, of);
+  auto ref = system.spawn(account("a", journal));
+  CHECK(*ask<Both>(system, ref) == 2);
+  const auto seen = ask<Get>(system, ref);
   CHECK(seen->balance == 0);
   CHECK(seen->transactions == 2);
 }
@@ -242,9 +242,9 @@ TEST_CASE("persistence/event_sourcing: events of one command are persisted toget
 TEST_CASE("persistence/event_sourcing: then runs after the events are persisted") {
   const auto journal = casty::in_memory_journal();
   casty::testkit::test_system system(1);
-  auto of = system.spawn(account("a", journal));
-  CHECK(*ask<Close>(system, of) == 3);
-  CHECK(ask<Get>(system, of).error() == errc::dead_target);
+  auto ref = system.spawn(account("a", journal));
+  CHECK(*ask<Close>(system, ref) == 3);
+  CHECK(ask<Get>(system, ref).error() == errc::dead_target);
 }
 
 TEST_CASE("persistence/event_sourcing: the second of two actors of one entity is refused") {
@@ -268,31 +268,31 @@ TEST_CASE(
     "persistence/event_sourcing: an event that cannot be read stops the actor, and the log names "
     "it") {
   const auto journal = casty::in_memory_journal();
-  std::string said;
+  std::string message;
   const auto stops = [&](const std::exception_ptr& failure) {
     try {
       std::rethrow_exception(failure);
     } catch (const std::exception& failed) {
-      said = failed.what();
+      message = failed.what();
     }
     return casty::directive::stop;
   };
-  const casty::one_for_one_strategy told{.decider = stops};
+  const casty::one_for_one_strategy strategy{.decider = stops};
   casty::testkit::test_system system(1);
   SUBCASE("an event of another type") {
     store(*journal, "a", 0, {casty::stored_value::of(Deposited{1})});
     store(*journal, "a", 1, {casty::stored_value::of(Strange{2})});
-    auto of = system.spawn(behaviors::supervise(account("a", journal), told));
-    CHECK(ask<Get>(system, of).error() == errc::dead_target);
-    CHECK(said.find("'a', 2: Strange is not an event type of this actor") != std::string::npos);
+    auto ref = system.spawn(behaviors::supervise(account("a", journal), strategy));
+    CHECK(ask<Get>(system, ref).error() == errc::dead_target);
+    CHECK(message.find("'a', 2: Strange is not an event type of this actor") != std::string::npos);
   }
   SUBCASE("bytes that are none of that type") {
     auto broken = casty::stored_value::of(Deposited{1});
     broken.bytes.pop_back();
     store(*journal, "a", 0, {broken});
-    auto of = system.spawn(behaviors::supervise(account("a", journal), told));
-    CHECK(ask<Get>(system, of).error() == errc::dead_target);
-    CHECK(said.find("'a', 1, Deposited: casty: corrupt: it ends too soon") != std::string::npos);
+    auto ref = system.spawn(behaviors::supervise(account("a", journal), strategy));
+    CHECK(ask<Get>(system, ref).error() == errc::dead_target);
+    CHECK(message.find("'a', 1, Deposited: casty: corrupt: it ends too soon") != std::string::npos);
   }
 }
 

@@ -155,133 +155,132 @@ struct world {
 TEST_CASE(
     "persistence/event_sourcing: replies to asks and actors are sent in order, once events are "
     "durable") {
-  world all;
-  all.journal->hold();
-  all.buyer.tell(Start{all.entity, 5});
-  all.system.run();
-  REQUIRE(all.journal->held() == 1);
-  CHECK(all.seen.empty());
+  world fixture;
+  fixture.journal->hold();
+  fixture.buyer.tell(Start{fixture.entity, 5});
+  fixture.system.run();
+  REQUIRE(fixture.journal->held() == 1);
+  CHECK(fixture.seen.empty());
 
-  all.journal->go_on();
-  all.check_all_accounted_for();
-  CHECK(all.seen == std::vector<int>{1, 2, 3});
-  CHECK(all.withdrawn() == 0);
+  fixture.journal->go_on();
+  fixture.check_all_accounted_for();
+  CHECK(fixture.seen == std::vector<int>{1, 2, 3});
+  CHECK(fixture.withdrawn() == 0);
 }
 
 TEST_CASE("persistence/event_sourcing: replies of a command without events are sent in order") {
-  world all;
-  all.buyer.tell(Start{all.entity, 0});
-  all.check_all_accounted_for();
-  CHECK(all.seen == std::vector<int>{1, 2, 3});
+  world fixture;
+  fixture.buyer.tell(Start{fixture.entity, 0});
+  fixture.check_all_accounted_for();
+  CHECK(fixture.seen == std::vector<int>{1, 2, 3});
 }
 
 TEST_CASE("persistence/event_sourcing: replies to actors are dead letters if persisting fails") {
-  world all;
+  world fixture;
   std::vector<std::string> letters;
-  all.system.event_stream().subscribe([&](const casty::dead_letter& letter) {
+  fixture.system.event_stream().subscribe([&](const casty::dead_letter& letter) {
     letters.push_back(std::string(letter.message) + ": " +
                       std::string(casty::to_string(letter.reason)));
   });
-  all.journal->fail_with({errc::full, "no room"});
-  all.buyer.tell(Start{all.entity, 5});
-  all.check_all_accounted_for();
-  CHECK(all.seen == std::vector<int>{failed});
-  CHECK(all.withdrawn() == 2);
+  fixture.journal->fail_with({errc::full, "no room"});
+  fixture.buyer.tell(Start{fixture.entity, 5});
+  fixture.check_all_accounted_for();
+  CHECK(fixture.seen == std::vector<int>{failed});
+  CHECK(fixture.withdrawn() == 2);
   CHECK(std::count(letters.begin(), letters.end(), "int: withdrawn") == 2);
 
-  all.buyer.tell(Start{all.entity, 5});  // it has restarted
-  all.check_all_accounted_for();
-  CHECK(all.seen == std::vector<int>{failed, 1, 2, 3});
+  fixture.buyer.tell(Start{fixture.entity, 5});  // it has restarted
+  fixture.check_all_accounted_for();
+  CHECK(fixture.seen == std::vector<int>{failed, 1, 2, 3});
 }
 
 TEST_CASE("persistence/event_sourcing: replies to actors are not sent if the command throws") {
-  world all;
-  const casty::actor_ref<int> buyer = all.buyer;
-  all.entity.tell(Throw{buyer});
-  all.check_all_accounted_for();
-  CHECK(all.seen.empty());
-  CHECK(all.withdrawn() == 1);
+  world fixture;
+  const casty::actor_ref<int> buyer = fixture.buyer;
+  fixture.entity.tell(Throw{buyer});
+  fixture.check_all_accounted_for();
+  CHECK(fixture.seen.empty());
+  CHECK(fixture.withdrawn() == 1);
 }
 
 TEST_CASE(
     "persistence/event_sourcing: replies to actors are not sent if the actor stops meanwhile") {
-  world all;
-  all.journal->hold();
-  all.buyer.tell(Start{all.entity, 5});
-  all.system.run();
-  all.system.stop(all.entity);
-  all.system.run();
-  all.journal->go_on();
-  all.check_all_accounted_for();
-  CHECK(all.seen == std::vector<int>{failed});
-  CHECK(all.withdrawn() == 2);
+  world fixture;
+  fixture.journal->hold();
+  fixture.buyer.tell(Start{fixture.entity, 5});
+  fixture.system.run();
+  fixture.system.stop(fixture.entity);
+  fixture.system.run();
+  fixture.journal->go_on();
+  fixture.check_all_accounted_for();
+  CHECK(fixture.seen == std::vector<int>{failed});
+  CHECK(fixture.withdrawn() == 2);
 }
 
 TEST_CASE("persistence/event_sourcing: a reply to an actor after an await waits, too") {
-  world all;
-  const casty::actor_ref<int> buyer = all.buyer;
-  const auto delays = all.system.spawn(delay(4));
-  all.journal->hold();
-  all.entity.tell(BookLater{delays, buyer});
-  all.system.run();
-  REQUIRE(all.journal->held() == 1);
-  CHECK(all.seen.empty());
-  all.journal->go_on();
-  all.check_all_accounted_for();
-  CHECK(all.seen == std::vector<int>{4});
+  world fixture;
+  const casty::actor_ref<int> buyer = fixture.buyer;
+  const auto delays = fixture.system.spawn(delay(4));
+  fixture.journal->hold();
+  fixture.entity.tell(BookLater{delays, buyer});
+  fixture.system.run();
+  REQUIRE(fixture.journal->held() == 1);
+  CHECK(fixture.seen.empty());
+  fixture.journal->go_on();
+  fixture.check_all_accounted_for();
+  CHECK(fixture.seen == std::vector<int>{4});
 }
 
 // It would wait for the end of the command, and the command for it.
 TEST_CASE("persistence/event_sourcing: a reply to the actor's own ask does not wait") {
-  world all;
-  const casty::actor_ref<int> buyer = all.buyer;
-  const auto delays = all.system.spawn(behaviors::receive<Delay>(behaviors::ignore<Delay>));
-  all.entity.tell(BookOwn{delays, buyer});
-  all.check_all_accounted_for();
-  CHECK(all.seen == std::vector<int>{5});
+  world fixture;
+  const casty::actor_ref<int> buyer = fixture.buyer;
+  const auto delays = fixture.system.spawn(behaviors::receive<Delay>(behaviors::ignore<Delay>));
+  fixture.entity.tell(BookOwn{delays, buyer});
+  fixture.check_all_accounted_for();
+  CHECK(fixture.seen == std::vector<int>{5});
 }
 
 // The callback of each reply sends the next request, within the turn of the entity.
-void book_five_times(world& all, std::vector<errc>& seen) {
-  all.system.ask<Book>(all.entity, 5, casty::actor_ref<int>(all.buyer))
+void book_five_times(world& fixture, std::vector<errc>& seen) {
+  fixture.system.ask<Book>(fixture.entity, 5, casty::actor_ref<int>(fixture.buyer))
       .then([&](const casty::result<std::string>& reply) {
         seen.push_back(reply.error());
         if (seen.size() < 5) {
-          book_five_times(all, seen);
+          book_five_times(fixture, seen);
         }
       });
 }
 
 TEST_CASE("persistence/event_sourcing: a reply to a request sent by a callback waits, too") {
-  world all;
+  world fixture;
   std::vector<errc> seen;
-  all.journal->hold();
-  book_five_times(all, seen);
+  fixture.journal->hold();
+  book_five_times(fixture, seen);
   for (std::size_t durable = 0; durable < 3; ++durable) {
-    all.system.run();
+    fixture.system.run();
     CHECK(seen.size() == durable);
-    REQUIRE(all.journal->held() == 1);
-    all.journal->go_on_with_one();
+    REQUIRE(fixture.journal->held() == 1);
+    fixture.journal->go_on_with_one();
   }
-  all.journal->fail_with({errc::full, "no room"});
-  all.system.run();
-  all.journal->go_on();
-  all.check_all_accounted_for();
+  fixture.journal->fail_with({errc::full, "no room"});
+  fixture.system.run();
+  fixture.journal->go_on();
+  fixture.check_all_accounted_for();
   CHECK(seen == std::vector<errc>{errc{}, errc{}, errc{}, errc::persist_failed, errc{}});
 }
 
 TEST_CASE("persistence/event_sourcing: a callback within a command replies at once") {
-  world all;
+  world fixture;
   std::vector<int> seen;
-  const casty::reply_to<int> observer = casty::actor_ref<int>(all.system.spawn(customer(seen)));
-  const auto stopped = all.system.spawn(delay(1));
-  all.system.stop(stopped);
-  all.system.run();
+  const casty::reply_to<int> observer = casty::actor_ref<int>(fixture.system.spawn(customer(seen)));
+  const auto stopped = fixture.system.spawn(delay(1));
+  fixture.system.stop(stopped);
+  fixture.system.run();
 
-  all.system.ask<ForwardAndThrow>(all.entity, stopped).then([&](const casty::result<int>& reply) {
-    observer.tell(reply ? *reply : failed);
-  });
-  all.check_all_accounted_for();
+  fixture.system.ask<ForwardAndThrow>(fixture.entity, stopped)
+      .then([&](const casty::result<int>& reply) { observer.tell(reply ? *reply : failed); });
+  fixture.check_all_accounted_for();
 
   CHECK(seen == std::vector<int>{failed});
 }
@@ -289,23 +288,23 @@ TEST_CASE("persistence/event_sourcing: a callback within a command replies at on
 TEST_CASE(
     "persistence/event_sourcing: a reply to an actor needs capacity in its mailbox only when it is "
     "sent") {
-  world all;
+  world fixture;
   std::vector<int> seen;
   casty::overflow when_full = casty::overflow::backpressure;
   SUBCASE("with backpressure") {}
   SUBCASE("which drops new messages") { when_full = casty::overflow::drop_new; }
   const casty::actor_ref<int> small =
-      all.system.spawn(customer(seen), {}, {.mailbox = {.capacity = 2, .overflow = when_full}});
-  all.journal->hold();
-  all.entity.tell(Book{5, small, casty::ignored});
-  all.system.run();
-  REQUIRE(all.journal->held() == 1);
+      fixture.system.spawn(customer(seen), {}, {.mailbox = {.capacity = 2, .overflow = when_full}});
+  fixture.journal->hold();
+  fixture.entity.tell(Book{5, small, casty::ignored});
+  fixture.system.run();
+  REQUIRE(fixture.journal->held() == 1);
   small.tell(7);
-  all.journal->go_on();
-  all.check_all_accounted_for();
-  CHECK(seen.size() + all.system.counts().dead_of(dead_letter_reason::overflow) == 3);
+  fixture.journal->go_on();
+  fixture.check_all_accounted_for();
+  CHECK(seen.size() + fixture.system.counts().dead_of(dead_letter_reason::overflow) == 3);
   CHECK(seen.front() == 7);
-  CHECK(all.withdrawn() == 0);
+  CHECK(fixture.withdrawn() == 0);
 }
 
 }  // namespace

@@ -56,33 +56,33 @@ behavior<Adder> adder(casty::journal journal, casty::snapshot_policy snapshots =
 // The sum that another actor of the entity finds, or why it does not begin.
 struct found {
   casty::result<std::int64_t> sum;
-  std::string why;
+  std::string message;
 };
 found find(casty::journal journal, casty::snapshot_policy snapshots = {}) {
-  std::string why;
+  std::string message;
   casty::testkit::test_system system(1);
-  const auto of = system.spawn(behaviors::supervise(
+  const auto ref = system.spawn(behaviors::supervise(
       adder(std::move(journal), snapshots),
       casty::one_for_one_strategy{.decider = [&](const std::exception_ptr& failure) {
         try {
           std::rethrow_exception(failure);
         } catch (const std::exception& failed) {
-          why = failed.what();
+          message = failed.what();
         }
         return casty::directive::stop;
       }}));
-  auto asked = system.ask<Get>(of);
+  auto asked = system.ask<Get>(ref);
   system.run();
-  return {asked.wait(), why};
+  return {asked.wait(), message};
 }
 
 // Tells all, one after the other.
 void add(const casty::journal& journal, casty::snapshot_policy snapshots,
-         const std::vector<Add>& all) {
+         const std::vector<Add>& commands) {
   casty::testkit::test_system system(1);
-  const auto of = system.spawn(adder(journal, snapshots));
-  for (const Add& each : all) {
-    of.tell(each);
+  const auto ref = system.spawn(adder(journal, snapshots));
+  for (const Add& each : commands) {
+    ref.tell(each);
   }
   system.run();
 }
@@ -132,21 +132,22 @@ TEST_CASE(
   add(journal, {}, {{1}, {2}, {3}});
   SUBCASE("all are deleted") {
     journal->delete_to("a", 3, casty::ignored);
-    const found here = find(journal);
-    CHECK(here.sum.error() == errc::dead_target);
-    CHECK(here.why.find("'a': the newest event was 3, but events after 0 are gone, and there is "
-                        "no snapshot") != std::string::npos);
+    const found result = find(journal);
+    CHECK(result.sum.error() == errc::dead_target);
+    CHECK(result.message.find(
+              "'a': the newest event was 3, but events after 0 are gone, and there is "
+              "no snapshot") != std::string::npos);
   }
   SUBCASE("some are deleted") {
     journal->delete_to("a", 2, casty::ignored);
-    const found here = find(journal);
-    CHECK(here.sum.error() == errc::dead_target);
-    CHECK(here.why.find("'a': event 1 is missing, the next is 3") != std::string::npos);
+    const found result = find(journal);
+    CHECK(result.sum.error() == errc::dead_target);
+    CHECK(result.message.find("'a': event 1 is missing, the next is 3") != std::string::npos);
   }
   SUBCASE("the snapshot is older") {
     journal->save_snapshot("a", {1, casty::stored_value::of(Sum{1})}, 1, casty::ignored);
     journal->delete_to("a", 3, casty::ignored);
-    CHECK(find(journal).why.find("the newest snapshot was taken after event 1") !=
+    CHECK(find(journal).message.find("the newest snapshot was taken after event 1") !=
           std::string::npos);
   }
   SUBCASE("the snapshot is newer than any event") {
@@ -157,7 +158,7 @@ TEST_CASE(
 
 // Not to be written by anybody.
 struct Opaque {
-  explicit Opaque(int of) : number(of) {}
+  explicit Opaque(int value) : number(value) {}
   int number;
 };
 

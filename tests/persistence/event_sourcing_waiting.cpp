@@ -68,9 +68,9 @@ behavior<Price> shop(std::int64_t price) {
 behavior<Price> closed_shop() {
   return behaviors::with_state<Price>(
       std::vector<casty::reply_to<std::int64_t>>{},
-      [](auto& ctx, std::vector<casty::reply_to<std::int64_t>>& all, const Price& m) {
+      [](auto& ctx, std::vector<casty::reply_to<std::int64_t>>& replies, const Price& m) {
         (void)ctx;
-        all.push_back(m.reply_to);
+        replies.push_back(m.reply_to);
         return behaviors::same;
       });
 }
@@ -78,19 +78,19 @@ behavior<Price> closed_shop() {
 TEST_CASE("persistence/event_sourcing: a command handler can await before it returns events") {
   const auto faulty = std::make_shared<faulty_journal>(casty::in_memory_journal());
   casty::testkit::test_system system(1);
-  auto of = system.spawn(buyer("a", faulty));
+  auto ref = system.spawn(buyer("a", faulty));
   auto seven = system.spawn(shop(7));
   auto free = system.spawn(shop(0));
-  auto first = system.ask<Buy>(of, seven);
-  auto second = system.ask<Buy>(of, free);
-  auto sum = system.ask<Sum>(of);
+  auto first = system.ask<Buy>(ref, seven);
+  auto second = system.ask<Buy>(ref, free);
+  auto sum = system.ask<Sum>(ref);
   system.run();
   CHECK(first.get() == 0);
   CHECK(second.get() == 7);
   CHECK(sum.get() == 7);
 
   faulty->hold();
-  auto third = system.ask<Buy>(of, seven);
+  auto third = system.ask<Buy>(ref, seven);
   system.run();
   CHECK(faulty->held() == 1);
   faulty->fail_with({errc::full, "no room"});
@@ -101,22 +101,22 @@ TEST_CASE("persistence/event_sourcing: a command handler can await before it ret
 
 TEST_CASE("persistence/event_sourcing: an ask that a command awaits in vain ends with no_reply") {
   casty::testkit::test_system system(1);
-  auto of = system.spawn(
+  auto ref = system.spawn(
       behaviors::supervise(buyer("a", casty::in_memory_journal()), casty::one_for_one_strategy{}));
   auto closed = system.spawn(closed_shop());
   SUBCASE("by a timeout") {
-    auto asked = system.ask<Buy>(of, closed).within(duration::seconds(100));
+    auto asked = system.ask<Buy>(ref, closed).within(duration::seconds(100));
     system.advance(duration::seconds(3));
     CHECK(asked.wait().error() == errc::no_reply);
     system.advance(duration::seconds(10));
-    auto sum = system.ask<Sum>(of);
+    auto sum = system.ask<Sum>(ref);
     system.run();
     CHECK(sum.get() == 0);
   }
   SUBCASE("by its end") {
-    auto asked = system.ask<Buy>(of, closed).within(duration::seconds(100));
+    auto asked = system.ask<Buy>(ref, closed).within(duration::seconds(100));
     system.run();
-    system.stop(of);
+    system.stop(ref);
     system.run();
     CHECK(asked.wait().error() == errc::no_reply);
   }
@@ -128,13 +128,13 @@ TEST_CASE("persistence/event_sourcing: an actor that stops while it persists rep
   casty::testkit::test_system system(1);
   auto seven = system.spawn(shop(7));
   {
-    auto of = system.spawn(buyer("a", faulty));
+    auto ref = system.spawn(buyer("a", faulty));
     system.run();
     faulty->hold();
-    auto asked = system.ask<Buy>(of, seven).within(duration::seconds(100));
+    auto asked = system.ask<Buy>(ref, seven).within(duration::seconds(100));
     system.run();
     CHECK(faulty->held() == 1);
-    system.stop(of);
+    system.stop(ref);
     system.run();
     CHECK(asked.wait().error() == errc::no_reply);
     faulty->go_on();  // it is persisted all the same, as after a crash
@@ -153,7 +153,7 @@ struct Numbers : casty::protocol<Many, Sum> {};
 
 TEST_CASE("persistence/event_sourcing: a command can lead to any number of events") {
   casty::testkit::test_system system(1);
-  auto of = system.spawn(behaviors::event_sourced(casty::event_sourcing{
+  auto ref = system.spawn(behaviors::event_sourced(casty::event_sourcing{
       .entity_id = "a",
       .journal = casty::in_memory_journal(),
       .initial_state = std::int64_t{0},
@@ -171,9 +171,9 @@ TEST_CASE("persistence/event_sourcing: a command can lead to any number of event
             return behaviors::same;
           }),
   }));
-  of.tell(Many{0});
-  of.tell(Many{4});
-  auto sum = system.ask<Sum>(of);
+  ref.tell(Many{0});
+  ref.tell(Many{4});
+  auto sum = system.ask<Sum>(ref);
   system.run();
   CHECK(sum.get() == 10);
 }
@@ -207,13 +207,13 @@ TEST_CASE("persistence/event_sourcing: many entities on several threads share on
   for (std::uint64_t phase = 0; phase < 2; ++phase) {
     casty::actor_system system({.name = "many", .workers = 2, .log = casty::log_level::warning});
     const auto journal = casty::sqlite_journal(folder.file("journal.sqlite"));
-    std::vector<casty::actor_ref<Next>> all;
+    std::vector<casty::actor_ref<Next>> counters;
     for (int each = 0; each < entities; ++each) {
-      all.push_back(system.spawn(counter("entity " + std::to_string(each), journal)));
+      counters.push_back(system.spawn(counter("entity " + std::to_string(each), journal)));
     }
     for (std::uint64_t round = 1; round <= rounds; ++round) {
       std::vector<casty::future<std::uint64_t>> answers;
-      for (const auto& each : all) {
+      for (const auto& each : counters) {
         answers.push_back(system.ask<Next>(each).within(duration::seconds(60)));
       }
       for (auto& each : answers) {

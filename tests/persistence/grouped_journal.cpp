@@ -20,8 +20,9 @@ struct shared_state {
 
 // Has its journal let go of by its own writer, at the first request.
 struct letting_go {
-  explicit letting_go(shared_state* with) : of(with), held(with->last_holder.get_future()) {}
-  ~letting_go() { of->closed.set_value(); }
+  explicit letting_go(shared_state* shared)
+      : state(shared), held(shared->last_holder.get_future()) {}
+  ~letting_go() { state->closed.set_value(); }
 
   template <class Request>
   [[nodiscard]] auto run(const Request&) {
@@ -42,10 +43,10 @@ struct letting_go {
     }
   }
   void begin() {}
-  void commit() { ++of->commits; }
+  void commit() { ++state->commits; }
   bool roll_back() { return true; }
 
-  shared_state* of;
+  shared_state* state;
   std::future<casty::journal> held;
 };
 

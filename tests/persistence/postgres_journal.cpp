@@ -42,8 +42,8 @@ auto in_time(Asks ask) {
   }
   return answer;
 }
-casty::journal_status persist_in_time(blocking_journal& journal, std::uint64_t after) {
-  return in_time([&] { return journal.persist("a", after, noted(1)); });
+casty::journal_status persist_in_time(blocking_journal& journal, std::uint64_t previous) {
+  return in_time([&] { return journal.persist("a", previous, noted(1)); });
 }
 casty::event_page load_in_time(blocking_journal& journal) {
   return in_time([&] { return journal.load("a", 0); });

@@ -41,27 +41,27 @@ struct Totals {
   bool is_locked = false;
 };
 
-casty::behavior<casty::projection_step> totals(const casty::journal& journal, Totals& of) {
+casty::behavior<casty::projection_step> totals(const casty::journal& journal, Totals& state) {
   return behaviors::project(
       casty::projection{.journal = journal,
-                        .offset = [&of] { return of.position; },
+                        .offset = [&state] { return state.position; },
                         .on_event = casty::on_placed_event<Events>(
-                            [&of](const casty::event_position& place, const Deposited& e) {
-                              if (e.cents == of.poison) {
+                            [&state](const casty::event_position& place, const Deposited& e) {
+                              if (e.cents == state.poison) {
                                 throw std::runtime_error("not today");
                               }
-                              of.balance[place.entity] += e.cents;
+                              state.balance[place.entity] += e.cents;
                             },
-                            [&of](const casty::event_position& place, Withdrawn e) {
-                              of.balance[place.entity] -= e.cents;
+                            [&state](const casty::event_position& place, Withdrawn e) {
+                              state.balance[place.entity] -= e.cents;
                             }),
                         .on_page =
-                            [&of](std::uint64_t position) {
-                              if (of.is_locked) {
+                            [&state](std::uint64_t position) {
+                              if (state.is_locked) {
                                 throw std::runtime_error("locked");
                               }
-                              of.position = position;
-                              ++of.pages;
+                              state.position = position;
+                              ++state.pages;
                             },
                         .every = duration::seconds(1)});
 }
@@ -71,14 +71,14 @@ class journal_away final : public casty::event_journal {
  public:
   journal_away(casty::journal around, int times) : inner_(std::move(around)), left_(times) {}
 
-  void read(std::uint64_t after, std::size_t most,
+  void read(std::uint64_t previous, std::size_t most,
             casty::reply_to<casty::event_stream_page> done) override {
     ++reads;
     if (left_ > 0) {
       --left_;
       done.tell({{errc::unavailable, "it is away"}, {}});
     } else {
-      inner_->read(after, most, std::move(done));
+      inner_->read(previous, most, std::move(done));
     }
   }
 
@@ -106,18 +106,18 @@ TEST_CASE("persistence/projection: it handles the events of its protocol, old an
   store(*journal, "b", 0, {casty::stored_value::of(Deposited{5})});
   store(*journal, "other", 0, {casty::stored_value::of(Unrelated{1})});
   store(*journal, "a", 1, {casty::stored_value::of(Withdrawn{3})});
-  Totals of;
+  Totals state;
   casty::testkit::test_system system(1);
-  system.spawn(totals(journal, of));
+  system.spawn(totals(journal, state));
   system.run();
-  CHECK(of.balance == std::map<std::string, std::int64_t>{{"a", 7}, {"b", 5}});
-  CHECK(of.position == 4);
+  CHECK(state.balance == std::map<std::string, std::int64_t>{{"a", 7}, {"b", 5}});
+  CHECK(state.position == 4);
 
   store(*journal, "b", 1, {casty::stored_value::of(Deposited{1})});
   system.advance(duration::seconds(2));
-  CHECK(of.balance["b"] == 6);
-  CHECK(of.position == 5);
-  CHECK(of.pages == 2);
+  CHECK(state.balance["b"] == 6);
+  CHECK(state.position == 5);
+  CHECK(state.pages == 2);
 }
 
 TEST_CASE(
@@ -125,14 +125,14 @@ TEST_CASE(
     "position") {
   const auto journal = casty::in_memory_journal();
   store(*journal, "a", 0, {casty::stored_value::of(Deposited{10})});
-  Totals of;
+  Totals state;
   for (int phase = 1; phase <= 2; ++phase) {
     casty::testkit::test_system system(1);
-    system.spawn(totals(journal, of));
+    system.spawn(totals(journal, state));
     system.run();
-    CHECK(of.balance["a"] == 10);
+    CHECK(state.balance["a"] == 10);
   }
-  CHECK(of.pages == 1);
+  CHECK(state.pages == 1);
 }
 
 TEST_CASE("persistence/projection: after a failure it continues at the stored position") {
@@ -140,28 +140,28 @@ TEST_CASE("persistence/projection: after a failure it continues at the stored po
   for (std::uint64_t each = 0; each < 3; ++each) {
     store(*inner, "a", each, {casty::stored_value::of(Deposited{static_cast<int>(each) + 1})});
   }
-  Totals of;
+  Totals state;
   casty::testkit::test_system system(1);
   const casty::one_for_one_strategy again{
       .backoff = {.min = duration::seconds(5), .max = duration::seconds(5), .jitter = 0}};
   SUBCASE("a handler") {
-    of.poison = 3;
-    system.spawn(behaviors::supervise(totals(inner, of), again));
+    state.poison = 3;
+    system.spawn(behaviors::supervise(totals(inner, state), again));
     system.run();
-    CHECK(of.position == 0);
-    of.poison = -1;
-    of.balance.clear();  // as a transaction would
+    CHECK(state.position == 0);
+    state.poison = -1;
+    state.balance.clear();  // as a transaction would
     system.advance(duration::seconds(6));
-    CHECK(of.balance["a"] == 6);
-    CHECK(of.position == 3);
+    CHECK(state.balance["a"] == 6);
+    CHECK(state.position == 3);
   }
   SUBCASE("what cannot be read") {
     auto broken = casty::stored_value::of(Deposited{1});
     broken.bytes.pop_back();
     store(*inner, "a", 3, {broken});
-    system.spawn(behaviors::supervise(totals(inner, of), again));
+    system.spawn(behaviors::supervise(totals(inner, state), again));
     system.advance(duration::seconds(6));
-    CHECK(of.position == 0);
+    CHECK(state.position == 0);
   }
 }
 
@@ -171,39 +171,39 @@ TEST_CASE(
   for (std::uint64_t each = 0; each < 3; ++each) {
     store(*inner, "a", each, {casty::stored_value::of(Deposited{static_cast<int>(each) + 1})});
   }
-  Totals of;
+  Totals state;
   casty::testkit::test_system system(1);
   const casty::one_for_one_strategy resuming{
       .decider = [](const std::exception_ptr&) { return casty::directive::resume; }};
   SUBCASE("a page") {
     const auto away = std::make_shared<journal_away>(inner, 5);
-    system.spawn(behaviors::supervise(totals(casty::journal(away), of), resuming));
+    system.spawn(behaviors::supervise(totals(casty::journal(away), state), resuming));
     system.run();
     CHECK(away->reads == 1);
     system.advance(duration::seconds(10));  // after 1, 3 and 7 seconds, the next after 15
     CHECK(away->reads == 4);
     system.advance(duration::seconds(30));
-    CHECK(of.balance["a"] == 6);
-    CHECK(of.position == 3);
+    CHECK(state.balance["a"] == 6);
+    CHECK(state.position == 3);
   }
   SUBCASE("a position that could not be stored") {
-    of.is_locked = true;
-    system.spawn(behaviors::supervise(totals(inner, of), resuming));
+    state.is_locked = true;
+    system.spawn(behaviors::supervise(totals(inner, state), resuming));
     system.run();
-    of.is_locked = false;
+    state.is_locked = false;
     system.advance(duration::seconds(3));
-    CHECK(of.balance["a"] == 6);
-    CHECK(of.position == 3);
+    CHECK(state.balance["a"] == 6);
+    CHECK(state.position == 3);
   }
   SUBCASE("an event, not those before it") {
-    of.poison = 3;
-    system.spawn(behaviors::supervise(totals(inner, of), resuming));
+    state.poison = 3;
+    system.spawn(behaviors::supervise(totals(inner, state), resuming));
     system.run();
-    CHECK(of.balance["a"] == 3);
-    of.poison = -1;
+    CHECK(state.balance["a"] == 3);
+    state.poison = -1;
     system.advance(duration::seconds(3));
-    CHECK(of.balance["a"] == 6);
-    CHECK(of.position == 3);
+    CHECK(state.balance["a"] == 6);
+    CHECK(state.position == 3);
   }
 }
 

@@ -137,8 +137,8 @@ TEST_CASE("persistence/sqlite_journal: a file that is open in one process is ref
   const support::folder folder;
   const std::string path = folder.file("journal.sqlite");
   const auto first = casty::sqlite_journal(path);
-  const std::string said = refusal(path);
-  CHECK(said ==
+  const std::string message = refusal(path);
+  CHECK(message ==
         "casty: unavailable: " + path + ": database is locked: another process has it open");
 }
 

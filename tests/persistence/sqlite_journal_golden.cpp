@@ -112,8 +112,8 @@ struct bank {
     (void)system.ask<Withdraw>(from, std::move(parts)).get();
     (void)balance(from);
   }
-  [[nodiscard]] Balance balance(const casty::actor_ref<Account>& of) {
-    return system.ask<GetBalance>(of).get();
+  [[nodiscard]] Balance balance(const casty::actor_ref<Account>& ref) {
+    return system.ask<GetBalance>(ref).get();
   }
 
   casty::journal journal;
@@ -160,11 +160,11 @@ TEST_CASE("persistence/sqlite_journal: a journal is written as the golden file s
   const support::folder folder;
   const std::string path = folder.file("journal.sqlite");
   {
-    bank all(path);
-    all.deposit(all.first, 1000, "Ann");
-    all.withdraw(all.second, {5});
-    all.withdraw(all.first, {300, 20});  // a snapshot, and its events go
-    all.deposit(all.first, 7, "Bob");
+    bank accounts(path);
+    accounts.deposit(accounts.first, 1000, "Ann");
+    accounts.withdraw(accounts.second, {5});
+    accounts.withdraw(accounts.first, {300, 20});  // a snapshot, and its events go
+    accounts.deposit(accounts.first, 7, "Bob");
   }
 
   support::check_golden(golden_journal, dump(path));
@@ -179,10 +179,10 @@ TEST_CASE("persistence/sqlite_journal: the journal of the golden file is read, a
               .c_str());
 
   {
-    bank all(path);
-    CHECK(all.balance(all.first) == Balance{687, "Bob", 4});
-    CHECK(all.balance(all.second) == Balance{-5, "", 2});
-    all.deposit(all.second, 6, "Eve");
+    bank accounts(path);
+    CHECK(accounts.balance(accounts.first) == Balance{687, "Bob", 4});
+    CHECK(accounts.balance(accounts.second) == Balance{-5, "", 2});
+    accounts.deposit(accounts.second, 6, "Eve");
   }
 
   casty::testkit::blocking_journal journal(casty::sqlite_journal(path));

@@ -5,8 +5,8 @@
 namespace {
 
 TEST_CASE("remote/events: a mismatch names the first field that differs") {
-  const auto field = [](const char* here, const char* there) {
-    return casty::schema_mismatch::of("a:1", "Add", here, there).field;
+  const auto field = [](const char* local, const char* remote) {
+    return casty::schema_mismatch::of("a:1", "Add", local, remote).field;
   };
   CHECK(field("Add/1{i64,text}", "Add/1{i64,i32}") == "field 2: text here, i32 there");
   CHECK(field("Add/1{i64}", "Add/1{i64,map<text,list<i32>>}") ==

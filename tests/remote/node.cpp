@@ -40,7 +40,7 @@ struct Counter : casty::protocol<Add, GetSum, Keep, Lend, Stop> {};
 
 struct State {
   std::int64_t sum = 0;
-  std::vector<casty::reply_to<std::int64_t>> kept = {};
+  std::vector<casty::reply_to<std::int64_t>> replies = {};
 };
 
 behavior<Counter> counter() {
@@ -55,7 +55,7 @@ behavior<Counter> counter() {
         return behaviors::same;
       },
       [](State& s, const Keep& m) {
-        s.kept.push_back(m.reply_to);
+        s.replies.push_back(m.reply_to);
         return behaviors::same;
       },
       [](State&, const Lend& m) {
@@ -103,7 +103,7 @@ TEST_CASE("remote/node: a ref stays equal and valid when it travels between node
       local_node.lookup<Counter>("/user/counter", address_of(1)).wait().value();
   SUBCASE("a ref of this node") {
     CHECK(local_node.ask<Lend>(remote_counter, local_counter).wait().value() == local_counter);
-    world.all.run_for(duration::seconds(1));
+    world.cluster.run_for(duration::seconds(1));
     CHECK(local_node.ask<GetSum>(local_counter).wait().value() == 1000);
   }
   SUBCASE("a ref of the other node") {
@@ -115,7 +115,7 @@ TEST_CASE("remote/node: a ref stays equal and valid when it travels between node
     third.spawn(counter(), "third");
     const auto other = local_node.lookup<Counter>("/user/third", address_of(2)).wait().value();
     CHECK(local_node.ask<Lend>(remote_counter, other).wait().value() == other);
-    world.all.run_for(duration::seconds(1));
+    world.cluster.run_for(duration::seconds(1));
     CHECK(local_node.ask<GetSum>(other).wait().value() == 1000);
   }
 }
@@ -185,21 +185,21 @@ TEST_CASE("remote/node: an ask fails when its reply_to is dropped, or its node i
   const auto remote_counter =
       local_node.lookup<Counter>("/user/counter", address_of(1)).wait().value();
   support::events_of<casty::node_lost> lost(local_node);
-  auto kept = local_node.ask<Keep>(remote_counter).within(duration::seconds(100));
-  world.all.run_for(duration::seconds(1));
-  CHECK(!kept.is_ready_within({}));
+  auto reply = local_node.ask<Keep>(remote_counter).within(duration::seconds(100));
+  world.cluster.run_for(duration::seconds(1));
+  CHECK(!reply.is_ready_within({}));
   SUBCASE("its actor stops") {
     remote_counter.tell(Stop{});
-    CHECK(kept.wait().error() == errc::no_reply);
+    CHECK(reply.wait().error() == errc::no_reply);
   }
   SUBCASE("its node is killed") {
-    world.all[1].kill();
-    CHECK(kept.wait().error() == errc::unavailable);
+    world.cluster[1].kill();
+    CHECK(reply.wait().error() == errc::unavailable);
   }
   SUBCASE("its node cannot be reached") {
-    world.all.cut(0, 1);
-    CHECK(kept.wait().error() == errc::unavailable);
-    CHECK(lost.all.size() == 1);
+    world.cluster.cut(0, 1);
+    CHECK(reply.wait().error() == errc::unavailable);
+    CHECK(lost.events.size() == 1);
   }
 }
 
@@ -244,14 +244,14 @@ TEST_CASE("remote/node: a message with another schema is refused, and others are
   remote_counter.tell(OtherAdd{2, true});
   CHECK(local_node.ask<OtherKeep>(remote_counter).wait().error() == errc::schema_mismatch);
   CHECK(local_node.ask<GetSum>(remote_counter).wait().value() == 5);
-  REQUIRE(local_mismatches.all.size() == 2);
-  REQUIRE(remote_mismatches.all.size() == 2);
-  CHECK(local_mismatches.all[0].address == address_of(1));
-  CHECK(local_mismatches.all[0].type == "Add");
-  CHECK(local_mismatches.all[0].field == "field 2: bool here, nothing there");
-  CHECK(remote_mismatches.all[0].field == "field 2: nothing here, bool there");
-  CHECK(remote_mismatches.all[0].local == local_mismatches.all[0].remote);
-  CHECK(remote_mismatches.all[1].field == "field 1: reply<i64> here, reply<i32> there");
+  REQUIRE(local_mismatches.events.size() == 2);
+  REQUIRE(remote_mismatches.events.size() == 2);
+  CHECK(local_mismatches.events[0].address == address_of(1));
+  CHECK(local_mismatches.events[0].type == "Add");
+  CHECK(local_mismatches.events[0].field == "field 2: bool here, nothing there");
+  CHECK(remote_mismatches.events[0].field == "field 2: nothing here, bool there");
+  CHECK(remote_mismatches.events[0].local == local_mismatches.events[0].remote);
+  CHECK(remote_mismatches.events[1].field == "field 1: reply<i64> here, reply<i32> there");
 }
 
 struct Watcher : casty::protocol<casty::terminated> {};
@@ -275,17 +275,17 @@ TEST_CASE("remote/node: watchers are notified once when a remote actor or its no
       local_node.lookup<Counter>("/user/counter", address_of(1)).wait().value();
   int terminated_count = 0;
   local_node.spawn(watcher(remote_counter, terminated_count));
-  world.all.run_for(duration::seconds(1));
+  world.cluster.run_for(duration::seconds(1));
   CHECK(terminated_count == 0);
   SUBCASE("it stops") { remote_counter.tell(Stop{}); }
-  SUBCASE("its node is killed") { world.all[1].kill(); }
+  SUBCASE("its node is killed") { world.cluster[1].kill(); }
   SUBCASE("its node restarts") {
-    world.all[1].kill();
-    world.all[1].start();
+    world.cluster[1].kill();
+    world.cluster[1].start();
     world[1].spawn(counter(), "counter");
   }
-  SUBCASE("its node cannot be reached") { world.all.cut(0, 1); }
-  world.all.run_for(duration::seconds(20));
+  SUBCASE("its node cannot be reached") { world.cluster.cut(0, 1); }
+  world.cluster.run_for(duration::seconds(20));
   CHECK(terminated_count == 1);
   remote_counter.tell(Add{1});
   CHECK(local_node.ask<GetSum>(remote_counter).wait().error() == errc::dead_target);
@@ -297,13 +297,13 @@ TEST_CASE("remote/node: messages for one incarnation of a node do not reach the 
   world[1].spawn(counter(), "counter");
   const auto remote_counter =
       local_node.lookup<Counter>("/user/counter", address_of(1)).wait().value();
-  world.all[1].kill();
+  world.cluster[1].kill();
   remote_counter.tell(Add{7});
-  world.all.run_for(duration::milliseconds(100));
-  world.all[1].start();
+  world.cluster.run_for(duration::milliseconds(100));
+  world.cluster[1].start();
   auto& again = world[1];
   const auto local_counter = again.spawn(counter(), "counter");
-  world.all.run_for(duration::seconds(10));
+  world.cluster.run_for(duration::seconds(10));
   CHECK(again.ask<GetSum>(local_counter).get() == 0);
   const auto found = local_node.lookup<Counter>("/user/counter", address_of(1)).wait();
   CAPTURE(to_string(found.error()));
@@ -326,8 +326,9 @@ TEST_CASE("remote/node: messages arrive once and in order over broken connection
       remote_counter.tell(Add{each});
       expected = expected * 3 + each;
       if (each % 7 == 3) {
-        world.all.run_for(duration::milliseconds(static_cast<std::int64_t>(world.all.below(20))));
-        world.all.reset(0, 1);
+        world.cluster.run_for(
+            duration::milliseconds(static_cast<std::int64_t>(world.cluster.below(20))));
+        world.cluster.reset(0, 1);
       }
     }
     CHECK(local_node.ask<GetSum>(remote_counter).within(duration::seconds(30)).wait().value() ==

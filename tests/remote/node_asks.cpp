@@ -56,7 +56,7 @@ struct Text : casty::protocol<Store, Append, Decode, Keep, Forward, Quit> {};
 
 struct State {
   std::uint64_t size = 0;
-  std::vector<casty::reply_to<std::uint64_t>> kept = {};
+  std::vector<casty::reply_to<std::uint64_t>> replies = {};
 };
 
 casty::behavior<Text> text() {
@@ -76,7 +76,7 @@ casty::behavior<Text> text() {
         return behaviors::same;
       },
       [](State& state, const Keep& m) {
-        state.kept.push_back(m.reply_to);
+        state.replies.push_back(m.reply_to);
         return behaviors::same;
       },
       [](State&, const Forward& m) {
@@ -97,15 +97,15 @@ TEST_CASE("remote/node: an ask that cannot be delivered fails at once, with the 
   auto& home = world[0];
   const auto target = world[1].spawn(text(), "text");
   const auto remote_text = text_of(world, 0, 1);
-  const duration begin = world.all.now();
+  const duration begin = world.cluster.now();
 
   SUBCASE("its actor has just stopped") {
-    world.all.hold(1, 0);
+    world.cluster.hold(1, 0);
     target.tell(Quit{});
-    world.all.run_for(duration::milliseconds(100));
+    world.cluster.run_for(duration::milliseconds(100));
     auto asked = home.ask<Store>(remote_text, std::string("a"));
-    world.all.run_for(duration::milliseconds(100));
-    world.all.release(1, 0);
+    world.cluster.run_for(duration::milliseconds(100));
+    world.cluster.release(1, 0);
     CHECK(asked.wait().error() == errc::dead_target);
   }
   SUBCASE("its request is over the limit") {
@@ -115,7 +115,7 @@ TEST_CASE("remote/node: an ask that cannot be delivered fails at once, with the 
   SUBCASE("its request cannot be read") {
     CHECK(home.ask<Decode>(remote_text, Unreadable{1}).wait().error() == errc::no_reply);
   }
-  CHECK(world.all.now() - begin < duration::seconds(1));
+  CHECK(world.cluster.now() - begin < duration::seconds(1));
 }
 
 TEST_CASE("remote/node: a message over the limit is a dead letter") {
@@ -129,8 +129,8 @@ TEST_CASE("remote/node: a message over the limit is a dead letter") {
   remote_text.tell(Append{"a"});
 
   CHECK(home.ask<Store>(remote_text, std::string("b")).wait().value() == 2);
-  REQUIRE(dead.all.size() == 1);
-  CHECK(dead.all[0].reason == casty::dead_letter_reason::failed);
+  REQUIRE(dead.events.size() == 1);
+  CHECK(dead.events[0].reason == casty::dead_letter_reason::failed);
 }
 
 // Four requests fill the link, and others wait on their own node when the actor stops.
@@ -139,18 +139,18 @@ TEST_CASE("remote/node: asks that wait for capacity fail when their actor stops"
   auto& home = world[0];
   const auto target = world[1].spawn(text(), "text");
   const auto remote_text = text_of(world, 0, 1);
-  world.all.hold(0, 1);
+  world.cluster.hold(0, 1);
   std::vector<casty::future<std::uint64_t>> asked;
   for (int each = 0; each < 10; ++each) {
     asked.push_back(
         home.ask<Store>(remote_text, std::string(15U << 20, 'x')).within(duration::seconds(99)));
   }
-  world.all.run_for(duration::seconds(1));
+  world.cluster.run_for(duration::seconds(1));
 
   target.tell(Quit{});
-  world.all.run_for(duration::seconds(1));
-  world.all.release(0, 1);
-  world.all.run_for(duration::seconds(5));
+  world.cluster.run_for(duration::seconds(1));
+  world.cluster.release(0, 1);
+  world.cluster.run_for(duration::seconds(5));
 
   for (auto& each : asked) {
     REQUIRE(each.is_ready_within({}));
@@ -162,10 +162,10 @@ TEST_CASE("remote/node: a lookup is answered by the next incarnation of a node")
   cluster_world world(1);
   auto& home = world[0];
   world[1].spawn(text(), "text");
-  const auto before = text_of(world, 0, 1);
+  const auto old_ref = text_of(world, 0, 1);
   const auto restart = [&world] {
-    world.all[1].kill();
-    world.all[1].start();
+    world.cluster[1].kill();
+    world.cluster[1].start();
     world[1].spawn(text(), "text");
   };
   const auto lookup = [&home] { return home.lookup<Text>("/user/text", address_of(1)); };
@@ -174,22 +174,22 @@ TEST_CASE("remote/node: a lookup is answered by the next incarnation of a node")
     restart();
     const auto found = lookup().wait();
     REQUIRE(found.has_value());
-    CHECK(!(*found == before));
+    CHECK(!(*found == old_ref));
   }
   SUBCASE("it is made while the node is down") {
-    world.all[1].kill();
+    world.cluster[1].kill();
     auto found = lookup();
-    world.all.run_for(duration::seconds(1));
-    world.all[1].start();
+    world.cluster.run_for(duration::seconds(1));
+    world.cluster[1].start();
     world[1].spawn(text(), "text");
     CHECK(found.wait().has_value());
   }
   SUBCASE("the node was killed before its reply has left") {
-    world.all.hold(1, 0);
+    world.cluster.hold(1, 0);
     auto found = lookup();
-    world.all.run_for(duration::milliseconds(100));
+    world.cluster.run_for(duration::milliseconds(100));
     restart();
-    world.all.release(1, 0);
+    world.cluster.release(1, 0);
     CHECK(found.wait().has_value());
   }
 }
@@ -200,9 +200,9 @@ TEST_CASE("remote/node: a restarted node is found at once, however long it was d
     cluster_world world(1);
     world[1].spawn(text(), "text");
     (void)text_of(world, 0, 1);
-    world.all[1].kill();
-    world.all.run_for(duration::milliseconds(100 * tenths));
-    world.all[1].start();
+    world.cluster[1].kill();
+    world.cluster.run_for(duration::milliseconds(100 * tenths));
+    world.cluster[1].start();
     world[1].spawn(text(), "text");
     const auto found = world[0].lookup<Text>("/user/text", address_of(1)).wait();
     CAPTURE(to_string(found.error()));
@@ -216,13 +216,13 @@ TEST_CASE("remote/node: a message to the next incarnation survives the end of th
   world[1].spawn(text(), "text");
   (void)text_of(world, 0, 1);
   const auto first = text_of(world, 2, 0);
-  world.all[1].kill();
-  world.all[1].start();
+  world.cluster[1].kill();
+  world.cluster[1].start();
   const auto restarted = world[1].spawn(text(), "text");
 
   // The first node learns of the next incarnation from the third node.
   first.tell(Forward{text_of(world, 2, 1)});
-  world.all.run_for(duration::seconds(10));
+  world.cluster.run_for(duration::seconds(10));
 
   CHECK(world[1].ask<Store>(restarted, std::string()).wait().value() == 9);
 }
@@ -247,17 +247,17 @@ TEST_CASE("remote/node: asks and watches of a node end after it was paused") {
   const auto remote_text = text_of(world, 0, 1);
   int terminated_count = 0;
   home.spawn(watcher(remote_text, terminated_count));
-  auto kept = home.ask<Keep>(remote_text).within(duration::seconds(99));
-  world.all.run_for(duration::seconds(1));
+  auto reply = home.ask<Keep>(remote_text).within(duration::seconds(99));
+  world.cluster.run_for(duration::seconds(1));
 
-  world.all[0].pause();
-  world.all.run_for(duration::seconds(15));
-  world.all[0].resume();
-  world.all.run_for(duration::seconds(10));
+  world.cluster[0].pause();
+  world.cluster.run_for(duration::seconds(15));
+  world.cluster[0].resume();
+  world.cluster.run_for(duration::seconds(10));
 
   CHECK(terminated_count == 1);
-  REQUIRE(kept.is_ready_within({}));
-  CHECK(kept.wait().error() == errc::unavailable);
+  REQUIRE(reply.is_ready_within({}));
+  CHECK(reply.wait().error() == errc::unavailable);
   CHECK(home.ask<Store>(text_of(world, 0, 1), std::string("a")).wait().value() == 1);
 }
 

@@ -50,7 +50,7 @@ TEST_CASE("remote/node: a request cannot name the ask of another node as its own
   const std::uint64_t scale_of_first = third.find("/user/scale");
 
   SUBCASE("of the receiver") {
-    auto kept = nodes.first.ask<Keep>(*nodes.found).within(duration::seconds(99));
+    auto reply = nodes.first.ask<Keep>(*nodes.found).within(duration::seconds(99));
     nodes.pass(duration::milliseconds(100));
     for (std::uint64_t ask = 1; ask < numbers_tried; ++ask) {
       third.measure(scale_of_first, reply_kind::ask, {"a:1", 1}, ask);
@@ -58,7 +58,7 @@ TEST_CASE("remote/node: a request cannot name the ask of another node as its own
     nodes.pass(duration::milliseconds(100));
     CHECK(nodes.first_node.owed() == 1);
     nodes.found->tell(ReplyToKept{});
-    CHECK(nodes.outcome_of(std::move(kept)) == errc{});
+    CHECK(nodes.outcome_of(std::move(reply)) == errc{});
   }
   SUBCASE("of a third node") {
     const std::size_t connections = nodes.fabric.connections();

@@ -177,18 +177,18 @@ struct exchange {
   transcript bytes;
 };
 
-void talk(exchange& all) {
-  auto& home = all.a.system;
-  all.step("A lookup opens a connection", [&] { (void)all.lookup(); });
+void talk(exchange& nodes) {
+  auto& home = nodes.a.system;
+  nodes.step("A lookup opens a connection", [&] { (void)nodes.lookup(); });
   std::optional<actor_ref<golden::Account>> found;
-  all.step("The first message of a type follows its schema", [&] {
-    found = all.lookup();
+  nodes.step("The first message of a type follows its schema", [&] {
+    found = nodes.lookup();
     found->tell(golden::Deposit{100, "first"});
   });
   const actor_ref<golden::Account> remote = *found;
-  all.step("The second message of a type", [&] { remote.tell(golden::Deposit{-1, ""}); });
-  all.step("An ask", [&] { CHECK(home.ask<golden::GetBalance>(remote).wait().value() == 99); });
-  all.step("An ask without a reply", [&] {
+  nodes.step("The second message of a type", [&] { remote.tell(golden::Deposit{-1, ""}); });
+  nodes.step("An ask", [&] { CHECK(home.ask<golden::GetBalance>(remote).wait().value() == 99); });
+  nodes.step("An ask without a reply", [&] {
     CHECK(home.ask<golden::Ignore>(remote).wait().error() == casty::errc::no_reply);
   });
   std::int64_t balance = 0;
@@ -197,62 +197,63 @@ void talk(exchange& all) {
                                      return behaviors::same;
                                    }),
                                    "receiver");
-  all.step("A reply_to that is an actor", [&] { remote.tell(golden::GetBalance{receiver}); });
-  all.step("A reply_to that ignores replies",
-           [&] { remote.tell(golden::GetBalance{casty::ignored}); });
+  nodes.step("A reply_to that is an actor", [&] { remote.tell(golden::GetBalance{receiver}); });
+  nodes.step("A reply_to that ignores replies",
+             [&] { remote.tell(golden::GetBalance{casty::ignored}); });
   const auto own = home.spawn(account(), "own");
-  all.step("A ref to an actor of the sender, and back",
-           [&] { CHECK(home.ask<golden::Introduce>(remote, own).wait().value() == own); });
+  nodes.step("A ref to an actor of the sender, and back",
+             [&] { CHECK(home.ask<golden::Introduce>(remote, own).wait().value() == own); });
   CHECK(balance == 99);
-  all.step("A ref to an actor of the receiver, and back",
-           [&] { CHECK(home.ask<golden::Introduce>(remote, remote).wait().value() == remote); });
+  nodes.step("A ref to an actor of the receiver, and back",
+             [&] { CHECK(home.ask<golden::Introduce>(remote, remote).wait().value() == remote); });
 }
 
-void fail(exchange& all) {
-  auto& home = all.a.system;
-  all.step("A lookup without a result", [&] {
-    const auto found = home.lookup<golden::Account>("/user/nobody", all.b.address).wait();
+void fail(exchange& nodes) {
+  auto& home = nodes.a.system;
+  nodes.step("A lookup without a result", [&] {
+    const auto found = home.lookup<golden::Account>("/user/nobody", nodes.b.address).wait();
     CHECK(found.error() == casty::errc::dead_target);
   });
-  all.step("A message of another schema", [&] {
-    const auto found = home.lookup<golden::OlderAccount>("/user/account", all.b.address).wait();
+  nodes.step("A message of another schema", [&] {
+    const auto found = home.lookup<golden::OlderAccount>("/user/account", nodes.b.address).wait();
     found.value().tell(golden::OlderDeposit{1});
   });
-  all.step("A call with another secret",
-           [&] { auto found = all.c.system.lookup<golden::Account>("/user/own", all.a.address); });
+  nodes.step("A call with another secret", [&] {
+    auto found = nodes.c.system.lookup<golden::Account>("/user/own", nodes.a.address);
+  });
 }
 
-void end(exchange& all) {
-  auto& home = all.a.system;
-  all.step("A second without messages", [] {}, duration::seconds(2));
-  all.step("Nodes that have lost each other meet again", [&] {
-    all.links.cut(all.a.address, all.b.address);
-    all.links.cut(all.b.address, all.a.address);
-    all.world.run_for(duration::seconds(20));
-    all.links.heal();
-    (void)all.lookup();
+void end(exchange& nodes) {
+  auto& home = nodes.a.system;
+  nodes.step("A second without messages", [] {}, duration::seconds(2));
+  nodes.step("Nodes that have lost each other meet again", [&] {
+    nodes.links.cut(nodes.a.address, nodes.b.address);
+    nodes.links.cut(nodes.b.address, nodes.a.address);
+    nodes.world.run_for(duration::seconds(20));
+    nodes.links.heal();
+    (void)nodes.lookup();
   });
   int notices = 0;
-  all.step("A watched actor stops", [&] {
-    const auto remote = all.lookup();
+  nodes.step("A watched actor stops", [&] {
+    const auto remote = nodes.lookup();
     home.spawn(watcher(remote, notices));
     remote.tell(golden::Close{});
   });
   CHECK(notices == 1);
-  all.step("A node terminates", [&] { (void)all.b.system.terminate_and_flush(); });
+  nodes.step("A node terminates", [&] { (void)nodes.b.system.terminate_and_flush(); });
 }
 
 TEST_CASE("remote/node: the bytes between nodes equal the golden file, with any seed") {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
     CAPTURE(seed);
-    exchange all(seed);
-    all.b.system.spawn(account(), "account");
+    exchange nodes(seed);
+    nodes.b.system.spawn(account(), "account");
 
-    talk(all);
-    fail(all);
-    end(all);
+    talk(nodes);
+    fail(nodes);
+    end(nodes);
 
-    support::check_golden("remote/golden/two_nodes.txt", all.bytes.text());
+    support::check_golden("remote/golden/two_nodes.txt", nodes.bytes.text());
   }
 }
 

@@ -49,15 +49,15 @@ constexpr duration notice_max = duration::milliseconds(100);
 struct watched_counter {
   watched_counter() {
     world[1].spawn(counter(), "counter");
-    there = lookup().wait().value();
+    remote_counter = lookup().wait().value();
     world[0].spawn(behaviors::setup<Watcher>([this](casty::actor_context<Watcher>& ctx) {
-      ctx.watch(*there);
+      ctx.watch(*remote_counter);
       return behaviors::receive<Watcher>([this](const casty::terminated&) {
-        notices.push_back(world.all.now());
+        notices.push_back(world.cluster.now());
         return behaviors::same;
       });
     }));
-    world.all.run_for(duration::seconds(1));
+    world.cluster.run_for(duration::seconds(1));
   }
 
   [[nodiscard]] casty::future<actor_ref<Counter>> lookup() const {
@@ -69,59 +69,59 @@ struct watched_counter {
 
   cluster_world world{1};
   support::events_of<casty::node_lost> lost{world[0]};
-  std::optional<actor_ref<Counter>> there;
+  std::optional<actor_ref<Counter>> remote_counter;
   std::vector<duration> notices;  // when `terminated` arrived
 };
 
 TEST_CASE("remote/node: watchers are notified within 100 ms when a node terminates in order") {
   watched_counter shared;
   auto& world = shared.world;
-  auto asked = world[0].ask<Wait>(*shared.there).within(duration::seconds(30));
-  world.all.run_for(duration::milliseconds(10));
-  const duration begin = world.all.now();
+  auto asked = world[0].ask<Wait>(*shared.remote_counter).within(duration::seconds(30));
+  world.cluster.run_for(duration::milliseconds(10));
+  const duration begin = world.cluster.now();
 
-  world.all[1].stop();
-  world.all.run_for(notice_max);
+  world.cluster[1].stop();
+  world.cluster.run_for(notice_max);
 
   REQUIRE(shared.notices.size() == 1);
   CHECK(shared.notices[0] - begin < notice_max);
   CHECK(asked.is_ready_within({}));
-  CHECK(shared.lost.all.size() == 1);
-  world.all.run_for(duration::seconds(30));
+  CHECK(shared.lost.events.size() == 1);
+  world.cluster.run_for(duration::seconds(30));
   CHECK(shared.notices.size() == 1);
-  CHECK(shared.lost.all.size() == 1);
+  CHECK(shared.lost.events.size() == 1);
 }
 
 TEST_CASE("remote/node: asks of a node that has terminated in order fail at once") {
   watched_counter shared;
   auto& world = shared.world;
-  world.all[1].stop();
-  world.all.run_for(notice_max);
-  const duration begin = world.all.now();
+  world.cluster[1].stop();
+  world.cluster.run_for(notice_max);
+  const duration begin = world.cluster.now();
 
-  CHECK(shared.ask(*shared.there).wait().error() == errc::dead_target);
-  CHECK(world.all.now() - begin < notice_max);
+  CHECK(shared.ask(*shared.remote_counter).wait().error() == errc::dead_target);
+  CHECK(world.cluster.now() - begin < notice_max);
 
-  world.all[1].start();
+  world.cluster[1].start();
   world[1].spawn(counter(), "counter");
   const auto next = shared.lookup().wait().value();
   CHECK(shared.ask(next).wait().value() == 0);
-  CHECK(shared.ask(*shared.there).wait().error() == errc::dead_target);
-  world.all.run_for(duration::seconds(30));
+  CHECK(shared.ask(*shared.remote_counter).wait().error() == errc::dead_target);
+  world.cluster.run_for(duration::seconds(30));
   CHECK(shared.ask(next).wait().value() == 0);
-  CHECK(shared.lost.all.size() == 1);
+  CHECK(shared.lost.events.size() == 1);
 }
 
 // The link delays the goodbye, so that asks leave after the node has terminated.
 TEST_CASE("remote/node: asks on their way to a node that terminates fail with its goodbye") {
   watched_counter shared;
   auto& world = shared.world;
-  world.all.hold(0, 1);
-  auto asked = shared.ask(*shared.there);
-  world.all.run_for(duration::milliseconds(10));
+  world.cluster.hold(0, 1);
+  auto asked = shared.ask(*shared.remote_counter);
+  world.cluster.run_for(duration::milliseconds(10));
 
-  world.all[1].stop();
-  world.all.run_for(notice_max);
+  world.cluster[1].stop();
+  world.cluster.run_for(notice_max);
 
   CHECK(asked.is_ready_within({}));
   CHECK(asked.wait().error() == errc::unavailable);
@@ -130,12 +130,12 @@ TEST_CASE("remote/node: asks on their way to a node that terminates fail with it
 TEST_CASE("remote/node: a lookup waits for the next start of a node that has terminated") {
   watched_counter shared;
   auto& world = shared.world;
-  world.all[1].stop();
-  world.all.run_for(notice_max);
+  world.cluster[1].stop();
+  world.cluster.run_for(notice_max);
 
   auto found = shared.lookup();
-  world.all.run_for(duration::seconds(2));
-  world.all[1].start();
+  world.cluster.run_for(duration::seconds(2));
+  world.cluster[1].start();
   world[1].spawn(counter(), "counter");
 
   CHECK(shared.ask(found.wait().value()).wait().value() == 0);
@@ -144,13 +144,13 @@ TEST_CASE("remote/node: a lookup waits for the next start of a node that has ter
 TEST_CASE("remote/node: a node that terminates does not wait for nodes that are gone") {
   watched_counter shared;
   auto& world = shared.world;
-  world.all[0].kill();
-  world.all.run_for(duration::seconds(1));
-  const duration begin = world.all.now();
+  world.cluster[0].kill();
+  world.cluster.run_for(duration::seconds(1));
+  const duration begin = world.cluster.now();
 
-  world.all[1].stop();
+  world.cluster[1].stop();
 
-  CHECK(world.all.now() - begin < notice_max);
+  CHECK(world.cluster.now() - begin < notice_max);
 }
 
 }  // namespace

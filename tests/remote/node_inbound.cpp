@@ -43,22 +43,22 @@ casty::behavior<Taker> taker() {
 
 /// A peer that writes arbitrary bytes.
 struct odd_node {
-  odd_node() : address(free_address()), is(tcp, address, run) { is.at.listen(address); }
+  odd_node() : address(free_address()), peer(tcp, address, run) { peer.at.listen(address); }
 
   std::string free_address() {
     const auto probe = tcp.listen("127.0.0.1:0", [](auto) {});
     return tcp.listens_at();
   }
   void write(const std::string& to, const byte_buffer& bytes) {
-    REQUIRE(is.send(to, support::text_of(bytes.view())));
+    REQUIRE(peer.send(to, support::text_of(bytes.view())));
   }
   /// Waits for the next message with this opcode, and returns its contents.
   std::string wait(const std::string& from, opcode kind) {
     const duration end = tcp.now() + duration::seconds(30);
     while (tcp.now() < end) {
       tcp.run_for(duration::milliseconds(2));
-      while (read < is.got[from].size()) {
-        const std::string& next = is.got[from][read++];
+      while (read < peer.got[from].size()) {
+        const std::string& next = peer.got[from][read++];
         if (next.front() == static_cast<char>(kind)) {
           return next.substr(1 + sizeof(run));
         }
@@ -71,7 +71,7 @@ struct odd_node {
   static constexpr std::uint64_t run = 9;
   casty::net::tcp_transport tcp;
   std::string address;
-  support::net_node is;
+  support::net_node peer;
   std::size_t read = 0;
 };
 
@@ -96,7 +96,7 @@ TEST_CASE(
   const auto tell = [&](std::uint64_t fingerprint, std::string_view address) {
     byte_buffer bytes;
     write_opcode(bytes, opcode::tell);
-    bytes.append_number(odd.is.runs[node.address()]);
+    bytes.append_number(odd.peer.runs[node.address()]);
     bytes.append_varint(number);
     bytes.append_number(fingerprint);
     bytes.append_varint(1);  // a message of one field

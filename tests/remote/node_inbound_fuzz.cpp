@@ -81,14 +81,15 @@ casty::behavior<Adder> adder() { return behaviors::receive<Adder>(behaviors::ign
 
 class peer_counter_lookup final : public casty::detail::lookup_request {
  public:
-  explicit peer_counter_lookup(std::optional<casty::actor_ref<Counter>>& into) : into_(into) {}
+  explicit peer_counter_lookup(std::optional<casty::actor_ref<Counter>>& result)
+      : result_(result) {}
   void resolved(const casty::detail::actor_handle& actor) override {
-    into_ = casty::detail::ref_access::make<Counter>(actor);
+    result_ = casty::detail::ref_access::make<Counter>(actor);
   }
   void fail(casty::errc) override {}
 
  private:
-  std::optional<casty::actor_ref<Counter>>& into_;
+  std::optional<casty::actor_ref<Counter>>& result_;
 };
 
 void put_actor(wire::byte_buffer& to, std::string_view node, std::uint64_t run,
@@ -219,8 +220,8 @@ class script {
   explicit script(std::string_view text) : left_(text) {}
   [[nodiscard]] bool is_over() const { return left_.empty(); }
   std::uint8_t byte() {
-    const std::string_view one = raw(1);
-    return one.empty() ? 0 : static_cast<std::uint8_t>(one.front());
+    const std::string_view text = raw(1);
+    return text.empty() ? 0 : static_cast<std::uint8_t>(text.front());
   }
   std::uint64_t number() {
     std::uint64_t made = 0;
@@ -247,25 +248,25 @@ constexpr std::uint64_t fingerprints[] = {wire::fingerprint_of<Add>, wire::finge
 // Writes the beginning of a message: nothing, an opcode, a message to some actor or ask, a `tell`
 // to the counter, or a schema.
 void append_begin(script& from, wire::byte_buffer& to, std::uint64_t counter_number) {
-  const std::uint8_t what = from.byte();
-  if (what < 48) {
-    const std::uint8_t flags = what < 24 ? 0 : casty::remote::has_asks;
-    to.append_number(static_cast<std::uint8_t>(what % 12 | flags));
-  } else if (what < 128) {
-    to.append_number(static_cast<std::uint8_t>(what % 12));
+  const std::uint8_t kind = from.byte();
+  if (kind < 48) {
+    const std::uint8_t flags = kind < 24 ? 0 : casty::remote::has_asks;
+    to.append_number(static_cast<std::uint8_t>(kind % 12 | flags));
+  } else if (kind < 128) {
+    to.append_number(static_cast<std::uint8_t>(kind % 12));
     to.append_number(node_incarnation);
     to.append_varint(from.byte() % 16U);
-  } else if (what < 192) {
+  } else if (kind < 192) {
     write_opcode(to, opcode::tell);
     to.append_number(node_incarnation);
     to.append_varint(counter_number);
-    to.append_number(fingerprints[what % std::size(fingerprints)]);
-  } else if (what < 200) {
+    to.append_number(fingerprints[kind % std::size(fingerprints)]);
+  } else if (kind < 200) {
     write_opcode(to, opcode::schema);
     to.append_number(fingerprints[3]);
     write_text(to, "Add");
     write_text(to, other_add);
-  } else if (what < 208) {
+  } else if (kind < 208) {
     write_opcode(to, opcode::down);
     to.append_number(node_incarnation);
     to.append_number(peer_incarnation);
@@ -276,9 +277,9 @@ void append_begin(script& from, wire::byte_buffer& to, std::uint64_t counter_num
 bool append_piece(script& from, wire::byte_buffer& to, std::uint64_t counter_number) {
   constexpr std::string_view texts[] = {"a:1",     "b:1",   "c:1",           "nowhere", "Add",
                                         "Counter", "/user", "/user/counter", "\1:1",    ""};
-  const std::uint8_t what = from.byte();
-  const auto more = static_cast<std::uint8_t>(what >> 4);
-  switch (what & 15U) {
+  const std::uint8_t kind = from.byte();
+  const auto more = static_cast<std::uint8_t>(kind >> 4);
+  switch (kind & 15U) {
     case 0:
       return false;
     case 1:

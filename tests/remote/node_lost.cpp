@@ -19,7 +19,7 @@ struct shared_counter {
   shared_counter() {
     (void)lookup(0);
     (void)lookup(2);
-    world.all.run_for(duration::seconds(1));
+    world.cluster.run_for(duration::seconds(1));
   }
 
   [[nodiscard]] actor_ref<Counter> lookup(unsigned node) {
@@ -45,23 +45,23 @@ struct shared_counter {
 TEST_CASE("remote/node: a ref received after a partition has healed stays valid") {
   shared_counter shared;
   auto& world = shared.world;
-  world.all.cut(0, 1);
-  world.all.run_for(duration::seconds(20));
-  world.all.heal();
-  world.all.run_for(duration::seconds(20));
-  REQUIRE(shared.lost_by_first.all.size() == 1);
-  REQUIRE(shared.lost_by_second.all.size() == 1);
+  world.cluster.cut(0, 1);
+  world.cluster.run_for(duration::seconds(20));
+  world.cluster.heal();
+  world.cluster.run_for(duration::seconds(20));
+  REQUIRE(shared.lost_by_first.events.size() == 1);
+  REQUIRE(shared.lost_by_second.events.size() == 1);
 
   const auto received = shared.receive_and_watch();
   CHECK(world[0].ask<GetCount>(received).wait().value() == 1);
-  world.all.run_for(duration::seconds(20));
+  world.cluster.run_for(duration::seconds(20));
   CHECK(world[0].ask<GetCount>(received).wait().value() == 2);
   CHECK(shared.terminated_count == 0);
-  CHECK(shared.lost_by_first.all.size() == 1);
-  CHECK(shared.lost_by_second.all.size() == 1);
+  CHECK(shared.lost_by_first.events.size() == 1);
+  CHECK(shared.lost_by_second.events.size() == 1);
 
   shared.counter_there.tell(Quit{});
-  world.all.run_for(duration::seconds(1));
+  world.cluster.run_for(duration::seconds(1));
   CHECK(shared.terminated_count == 1);
 }
 
@@ -69,25 +69,25 @@ TEST_CASE("remote/node: a ref received after a partition has healed stays valid"
 TEST_CASE("remote/node: a ref received from a third node before the link has healed is watched") {
   shared_counter shared;
   auto& world = shared.world;
-  world.all[1].pause();
-  world.all.run_for(duration::seconds(15));
-  world.all.cut(0, 1);
-  world.all[1].resume();
-  world.all.run_for(duration::milliseconds(500));
-  REQUIRE(shared.lost_by_first.all.size() == 1);
-  REQUIRE(shared.lost_by_second.all.size() == 1);
+  world.cluster[1].pause();
+  world.cluster.run_for(duration::seconds(15));
+  world.cluster.cut(0, 1);
+  world.cluster[1].resume();
+  world.cluster.run_for(duration::milliseconds(500));
+  REQUIRE(shared.lost_by_first.events.size() == 1);
+  REQUIRE(shared.lost_by_second.events.size() == 1);
 
   const auto received = shared.receive_and_watch();
-  world.all.run_for(duration::milliseconds(200));
-  world.all.heal();
-  world.all.run_for(duration::seconds(20));
+  world.cluster.run_for(duration::milliseconds(200));
+  world.cluster.heal();
+  world.cluster.run_for(duration::seconds(20));
   CHECK(world[0].ask<GetCount>(received).wait().value() == 1);
   CHECK(shared.terminated_count == 0);
-  CHECK(shared.lost_by_first.all.size() == 1);
-  CHECK(shared.lost_by_second.all.size() == 2);
+  CHECK(shared.lost_by_first.events.size() == 1);
+  CHECK(shared.lost_by_second.events.size() == 2);
 
   shared.counter_there.tell(Quit{});
-  world.all.run_for(duration::seconds(1));
+  world.cluster.run_for(duration::seconds(1));
   CHECK(shared.terminated_count == 1);
 }
 
@@ -97,13 +97,13 @@ TEST_CASE("remote/node: a dead node is lost once, also with a pending lookup") {
   world[1].spawn(counter(), "counter");
   (void)world[0].lookup<Counter>("/user/counter", address_of(1)).wait().value();
 
-  world.all[1].kill();
-  world.all.run_for(duration::seconds(3));
+  world.cluster[1].kill();
+  world.cluster.run_for(duration::seconds(3));
   auto found = world[0].lookup<Counter>("/user/counter", address_of(1));
-  world.all.run_for(duration::seconds(60));
+  world.cluster.run_for(duration::seconds(60));
 
   CHECK(found.wait().error() == casty::errc::unavailable);
-  CHECK(lost.all.size() == 1);
+  CHECK(lost.events.size() == 1);
 }
 
 }  // namespace

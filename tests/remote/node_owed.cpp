@@ -79,7 +79,7 @@ TEST_CASE("remote/node: a message over the limit is logged with its size and the
 TEST_CASE("remote/node: replies of a node that was not asked are ignored") {
   two_nodes nodes;
   hostile_node third(nodes);
-  auto kept = nodes.first.ask<Keep>(*nodes.found).within(duration::seconds(99));
+  auto reply = nodes.first.ask<Keep>(*nodes.found).within(duration::seconds(99));
   std::optional<actor_ref<Scale>> sought;
   nodes.first_node.lookup("/user/scale", "d:1", wire::detail::descriptor_of<Scale>(),
                           std::make_unique<found_scale>(sought));
@@ -107,7 +107,7 @@ TEST_CASE("remote/node: replies of a node that was not asked are ignored") {
   CHECK(!sought.has_value());
 
   nodes.found->tell(ReplyToKept{});
-  CHECK(nodes.outcome_of(std::move(kept)) == errc{});
+  CHECK(nodes.outcome_of(std::move(reply)) == errc{});
 }
 
 TEST_CASE(

@@ -54,8 +54,8 @@ TEST_CASE("remote/node: errors of asks name the node and path of the actor") {
         "casty: timeout: GetBalance to node1:1/user/account after 5 s");
 
   auto asked = world[0].ask<GetBalance>(account).within(duration::seconds(60));
-  world.all.run_for(duration::milliseconds(10));
-  world.all[1].kill();
+  world.cluster.run_for(duration::milliseconds(10));
+  world.cluster[1].kill();
   CHECK(error_of(std::move(asked)) == "casty: unavailable: GetBalance to node1:1/user/account");
   CHECK(error_of(world[0].ask<GetBalance>(account)) ==
         "casty: dead_target: GetBalance to node1:1/user/account");
@@ -79,9 +79,9 @@ TEST_CASE("remote/node: a received ref has the node and path of its actor") {
       return behaviors::same;
     });
   };
-  const auto received = [&](unsigned from, unsigned by) {
-    const auto known = world[by].lookup<GetOwner>("/user/owner", address_of(from)).wait().value();
-    return world[by].ask<GetOwner>(known).wait().value();
+  const auto received = [&](unsigned from, unsigned to) {
+    const auto known = world[to].lookup<GetOwner>("/user/owner", address_of(from)).wait().value();
+    return world[to].ask<GetOwner>(known).wait().value();
   };
 
   world[1].spawn(owner(account), "owner");
@@ -124,12 +124,12 @@ TEST_CASE("remote/node: a paused node does not stop a topic with a subscriber th
     lost += event.target.path().view() == "node1:1/user/remote" ? 1 : 0;
   });
 
-  world.all[1].pause();
+  world.cluster[1].pause();
   source.tell(Note{burst});
   source.tell(Note{1});
-  REQUIRE(world.all.run_until([&] { return local_count == burst + 1; }, duration::seconds(1)));
-  world.all[1].resume();
-  world.all.run_for(duration::seconds(1));
+  REQUIRE(world.cluster.run_until([&] { return local_count == burst + 1; }, duration::seconds(1)));
+  world.cluster[1].resume();
+  world.cluster.run_for(duration::seconds(1));
 
   CHECK(lost > 0);
   CHECK(remote_count + lost == burst + 1);

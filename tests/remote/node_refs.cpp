@@ -33,11 +33,11 @@ struct received_ref {
 TEST_CASE("remote/node: a received ref opens no connection before it is used") {
   received_ref received;
   auto& world = received.world;
-  world.all.cut(0, 1);
-  world.all.run_for(duration::seconds(20));
-  CHECK(received.lost.all.empty());  // an attempt to connect would have failed
+  world.cluster.cut(0, 1);
+  world.cluster.run_for(duration::seconds(20));
+  CHECK(received.lost.events.empty());  // an attempt to connect would have failed
 
-  world.all.heal();
+  world.cluster.heal();
   CHECK(world[0].ask<GetCount>(received.ref).wait().value() == 1);
 }
 
@@ -46,11 +46,11 @@ TEST_CASE("remote/node: a watch of a received ref connects to the home of the ac
   auto& world = received.world;
   int terminated_count = 0;
   world[0].spawn(watcher(received.ref, terminated_count));
-  world.all.run_for(duration::seconds(1));
+  world.cluster.run_for(duration::seconds(1));
   CHECK(terminated_count == 0);
 
   received.home.tell(Quit{});
-  world.all.run_for(duration::seconds(1));
+  world.cluster.run_for(duration::seconds(1));
   CHECK(terminated_count == 1);
 }
 

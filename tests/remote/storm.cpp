@@ -40,7 +40,7 @@ struct Say {
 };
 
 struct storm {
-  std::vector<line_counts> all;
+  std::vector<line_counts> pairs;
   std::map<unsigned, std::pair<actor_ref<Hub>, std::size_t>> refs;  // by node, with their pairs
   std::uint64_t handled = 0;
   std::uint64_t unsent = 0;
@@ -51,7 +51,7 @@ struct storm {
 behavior<Hub> hub(storm& results) {
   return behaviors::receive<Hub>(
       [&results](Line m) {
-        line_counts& counts = results.all[m.pair];
+        line_counts& counts = results.pairs[m.pair];
         results.is_in_order = results.is_in_order && m.number > counts.last;
         counts.last = m.number;
         ++counts.handled;
@@ -91,12 +91,12 @@ void send_line(simulation::cluster& c, storm& results, const actor_ref<Say>& loc
       return;
     }
     if (!results.refs.contains(to) || !(results.refs.at(to).first == *found)) {
-      results.refs.insert_or_assign(to, std::pair(*found, results.all.size()));
-      results.all.emplace_back();
+      results.refs.insert_or_assign(to, std::pair(*found, results.pairs.size()));
+      results.pairs.emplace_back();
     }
   }
   const auto& [ref, pair] = results.refs.at(to);
-  local_speaker.tell(Say{ref, Line{static_cast<std::uint32_t>(pair), ++results.all[pair].sent}});
+  local_speaker.tell(Say{ref, Line{static_cast<std::uint32_t>(pair), ++results.pairs[pair].sent}});
 }
 
 // Dead letters of all nodes: for stopped actors, and from the mailboxes of killed nodes.
@@ -104,11 +104,11 @@ std::uint64_t dead_letters(simulation::cluster& c) {
   const auto dead = [](const casty::actor_system::message_counts& counts) {
     return counts.dead - counts.dead_of(casty::dead_letter_reason::late_reply);
   };
-  std::uint64_t all = 0;
+  std::uint64_t sum = 0;
   for (unsigned each = 0; each < c.size(); ++each) {
-    all += dead(c[each].system().counts()) + dead(c[each].ended_counts());
+    sum += dead(c[each].system().counts()) + dead(c[each].ended_counts());
   }
-  return all;
+  return sum;
 }
 
 // The first node is never killed, so all its messages can be accounted for.
@@ -127,7 +127,7 @@ void scenario(simulation::cluster& c, storm& results) {
   c.run_for(duration::seconds(20));
 
   std::uint64_t sent = 0;
-  for (const line_counts& each : results.all) {
+  for (const line_counts& each : results.pairs) {
     sent += each.sent;
   }
   // The remaining lines were lost on the way, and are part of `unknown`.
@@ -162,11 +162,11 @@ void run_storm(unsigned nodes) {
   settings.faults.spared = {0};
   settings.node.unreachable_timeout = duration::seconds(5);
   settings.node.workers = nodes == 2 ? 1 : 2;
-  const simulation::report all = simulation::explore<storm>(seeds, settings, program, scenario);
-  CHECK(all.reached.at("handled") > 0);
-  CHECK(all.distinct == all.runs);
-  MESSAGE(all.runs << " runs, " << all.steps << " steps, " << all.simulated.count() / 1'000'000'000
-                   << " s simulated");
+  const simulation::report report = simulation::explore<storm>(seeds, settings, program, scenario);
+  CHECK(report.reached.at("handled") > 0);
+  CHECK(report.distinct == report.runs);
+  MESSAGE(report.runs << " runs, " << report.steps << " steps, "
+                      << report.simulated.count() / 1'000'000'000 << " s simulated");
 }
 
 TEST_CASE("remote/storm: two nodes lose no message unnoticed under random faults") { run_storm(2); }

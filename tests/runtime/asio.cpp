@@ -130,24 +130,25 @@ struct full_store {
 };
 
 TEST_CASE("runtime/asio: a message waits for capacity without a blocked thread") {
-  full_store all;
-  all.release.set_value();
-  all.io.run();
-  CHECK(all.system.drain());
+  full_store fixture;
+  fixture.release.set_value();
+  fixture.io.run();
+  CHECK(fixture.system.drain());
 
-  CHECK(all.sent == std::vector<errc>(5, errc{}));
-  std::sort(all.stored.begin(), all.stored.end());  // sends that wait at the same time: no order
-  CHECK(all.stored == std::vector<int>{0, 1, 2, 3, 4});
+  CHECK(fixture.sent == std::vector<errc>(5, errc{}));
+  // Sends that wait at the same time have no order.
+  std::sort(fixture.stored.begin(), fixture.stored.end());
+  CHECK(fixture.stored == std::vector<int>{0, 1, 2, 3, 4});
 }
 
 TEST_CASE("runtime/asio: a message that waits for a stopped actor ends with dead_target") {
-  full_store all;
-  all.system.stop(all.store);
-  all.release.set_value();
-  all.io.run();
+  full_store fixture;
+  fixture.system.stop(fixture.store);
+  fixture.release.set_value();
+  fixture.io.run();
 
-  REQUIRE(all.sent.size() == 5);
-  CHECK(all.sent.back() == errc::dead_target);
+  REQUIRE(fixture.sent.size() == 5);
+  CHECK(fixture.sent.back() == errc::dead_target);
 }
 
 TEST_CASE("runtime/asio: an operation ends when its system terminates") {

@@ -112,7 +112,7 @@ TEST_CASE("runtime/blocking: a child that has stopped on its thread is not liste
     has_ended = true;
     has_ended.notify_all();
   });
-  const auto of = system.spawn(behaviors::receive<End>([&](auto& ctx, const End& m) {
+  const auto parent = system.spawn(behaviors::receive<End>([&](auto& ctx, const End& m) {
     const auto listed = [&ctx] {
       int count = 0;
       for ([[maybe_unused]] const casty::any_ref& each : ctx.children()) {
@@ -121,14 +121,14 @@ TEST_CASE("runtime/blocking: a child that has stopped on its thread is not liste
       return count;
     };
     const auto child = ctx.spawn(blocker(), {}, on_own_thread);
-    const int before = listed();
+    const int count_before = listed();
     ctx.stop(child);
     has_ended.wait(false);  // that its parent is told so waits for the end of this handler
-    m.reply_to.tell(10 * before + listed());
+    m.reply_to.tell(10 * count_before + listed());
     return behaviors::same;
   }));
 
-  CHECK(system.ask<End>(of).get() == 10);
+  CHECK(system.ask<End>(parent).get() == 10);
 }
 
 TEST_CASE("runtime/blocking: a blocking actor can wait for a reply") {
@@ -145,9 +145,9 @@ TEST_CASE("runtime/blocking: a blocking actor can wait for a reply") {
 
 TEST_CASE("runtime/blocking: the timeout of an ask counts from the call") {
   casty::actor_system system(one_worker());
-  std::vector<casty::reply_to<int>> kept;
-  auto silent = system.spawn(behaviors::receive<Ping>([&kept](const Ping& m) {
-    kept.push_back(m.reply_to);
+  std::vector<casty::reply_to<int>> replies;
+  auto silent = system.spawn(behaviors::receive<Ping>([&replies](const Ping& m) {
+    replies.push_back(m.reply_to);
     return behaviors::same;
   }));
   auto answers = system.spawn(blocker());

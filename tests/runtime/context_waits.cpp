@@ -165,10 +165,10 @@ TEST_CASE("runtime/actor/context: asks kept in variables run in parallel") {
     const auto second = slow();
     const auto adder = system.spawn(behaviors::receive<Sum>(
         [=](casty::actor_context<Sum>& ctx, const Sum& m) -> task<behavior<Sum>> {
-          auto one = ctx.ask<Add>(first, 1);
-          auto two = ctx.ask<Add>(second, 2);
-          const int left = co_await one;
-          const int right = co_await two;
+          auto first_ask = ctx.ask<Add>(first, 1);
+          auto second_ask = ctx.ask<Add>(second, 2);
+          const int left = co_await first_ask;
+          const int right = co_await second_ask;
           m.reply_to.tell(left + right);
           co_return behaviors::same;
         }));

@@ -26,15 +26,15 @@ using Kept = std::vector<casty::reply_to<std::string>>;
 behavior<Server> server() {
   return behaviors::with_state<Server>(
       Kept{},
-      [](Kept& kept, const Get& m) {
-        kept.push_back(m.reply_to);
+      [](Kept& replies, const Get& m) {
+        replies.push_back(m.reply_to);
         return behaviors::same;
       },
-      [](Kept& kept, Release) {
-        for (const auto& each : Kept(std::move(kept))) {
+      [](Kept& replies, Release) {
+        for (const auto& each : Kept(std::move(replies))) {
           each.tell("an answer that is too long for the small string");
         }
-        kept.clear();
+        replies.clear();
         return behaviors::same;
       });
 }
@@ -55,7 +55,7 @@ struct World {
 
 // Counts itself, so that a frame that is never destroyed shows.
 struct Local {
-  explicit Local(World& of) : world(&of) { ++world->living; }
+  explicit Local(World& owner) : world(&owner) { ++world->living; }
   Local(const Local&) = delete;
   Local& operator=(const Local&) = delete;
   ~Local() { --world->living; }
@@ -103,15 +103,15 @@ behavior<Client> client(World& world, casty::actor_system& system, casty::actor_
         }
         if (m.await_point == 4) {
           // Two helpers wait at once; the second is awaited first.
-          auto one = helper(world, ctx, to);
-          auto two = nested(world, ctx, to);
-          std::string second = co_await std::move(two);
-          std::string first = co_await std::move(one);
+          auto first_helper = helper(world, ctx, to);
+          auto second_helper = nested(world, ctx, to);
+          std::string second = co_await std::move(second_helper);
+          std::string first = co_await std::move(first_helper);
           world.notes.push_back(first + second);
         }
         if (m.await_point == 5) {
           // One helper is abandoned while its answer may be there already.
-          auto one = helper(world, ctx, to);
+          auto abandoned_helper = helper(world, ctx, to);
           std::string text = co_await ctx.ask<Get>(to);
           throw std::runtime_error(text);
         }
@@ -240,13 +240,13 @@ TEST_CASE("runtime/coroutines: awaits with temporaries, moves, conditions and ne
     }));
     const auto goes = system.spawn(
         behaviors::receive<Go>([&seen](casty::actor_context<Go>& ctx, Go m) -> task<behavior<Go>> {
-          auto one = co_await ctx.ask<Add>(m.to, std::make_unique<int>(1), "two");
-          seen.push_back(*one);
-          auto two = co_await ctx.ask<Add>(m.to, std::move(one), std::string("three"));
-          seen.push_back(*two);
-          if (*two == 9) {
-            auto three = co_await ctx.ask<Add>(m.to, std::move(two), "");
-            seen.push_back(*three);
+          auto first = co_await ctx.ask<Add>(m.to, std::make_unique<int>(1), "two");
+          seen.push_back(*first);
+          auto second = co_await ctx.ask<Add>(m.to, std::move(first), std::string("three"));
+          seen.push_back(*second);
+          if (*second == 9) {
+            auto third = co_await ctx.ask<Add>(m.to, std::move(second), "");
+            seen.push_back(*third);
           }
           for (int each = 0; each < 3; ++each) {
             auto result =

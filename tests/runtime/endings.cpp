@@ -29,9 +29,9 @@ casty::behavior<Ask> answering() {
   });
 }
 
-casty::behavior<Ask> keeping(std::vector<casty::reply_to<int>>& kept) {
-  return behaviors::receive<Ask>([&kept](const Ask& m) {
-    kept.push_back(m.reply_to);
+casty::behavior<Ask> keeping(std::vector<casty::reply_to<int>>& replies) {
+  return behaviors::receive<Ask>([&replies](const Ask& m) {
+    replies.push_back(m.reply_to);
     return behaviors::same;
   });
 }
@@ -125,43 +125,43 @@ TEST_CASE("runtime/endings: messages sent after the end are dead letters, and co
   casty::actor_system system(one_worker());
   const auto gone = system.spawn(answering());
   CHECK(system.terminate());
-  const auto before = system.counts();
+  const auto counts_before = system.counts();
   for (int each = 0; each < 5; ++each) {
     gone.tell<Ask>(casty::ignored);
   }
   const auto counts = system.counts();
-  CHECK(counts.sent - before.sent == 5);
+  CHECK(counts.sent - counts_before.sent == 5);
   CHECK(counts.dead_of(dead_letter_reason::system_terminated) == 5);
   CHECK(counts.sent == counts.handled + counts.dead + counts.waiting);
   CHECK(system.ask<Ask>(gone).wait().error() == errc::system_terminated);
 }
 
 TEST_CASE("runtime/endings: a future ends with its system, even if its reply_to lives on") {
-  std::vector<casty::reply_to<int>> kept;
+  std::vector<casty::reply_to<int>> replies;
   std::atomic<int> ended = 0;
-  std::atomic<errc> how{};
+  std::atomic<errc> error{};
   {
     casty::actor_system system(one_worker());
-    const auto keeps = system.spawn(keeping(kept));
+    const auto keeps = system.spawn(keeping(replies));
     system.ask<Ask>(keeps).within(1h).then([&](const casty::result<int>& answer) {
-      how = answer.error();
+      error = answer.error();
       ++ended;
     });
     CHECK(system.drain());
     CHECK(ended == 0);
   }
   CHECK(ended == 1);
-  CHECK(how == errc::system_terminated);
-  kept.clear();
+  CHECK(error == errc::system_terminated);
+  replies.clear();
   CHECK(ended == 1);
 }
 
 TEST_CASE("runtime/endings: a future whose deadline has passed calls its callback exactly once") {
-  std::vector<casty::reply_to<int>> kept;
+  std::vector<casty::reply_to<int>> replies;
   std::atomic<int> called = 0;
   {
     casty::actor_system system(one_worker());
-    const auto keeps = system.spawn(keeping(kept));
+    const auto keeps = system.spawn(keeping(replies));
     for (int each = 0; each < 1000; ++each) {
       system.ask<Ask>(keeps).within(0ns).then([&](const casty::result<int>&) { ++called; });
     }
@@ -172,8 +172,8 @@ TEST_CASE("runtime/endings: a future whose deadline has passed calls its callbac
 
 TEST_CASE("runtime/endings: a future outlives its system") {
   auto system = std::make_unique<casty::actor_system>(one_worker());
-  std::vector<casty::reply_to<int>> kept;
-  auto open = system->ask<Ask>(system->spawn(keeping(kept)));
+  std::vector<casty::reply_to<int>> replies;
+  auto open = system->ask<Ask>(system->spawn(keeping(replies)));
   CHECK(system->drain());
   system.reset();
   CHECK(std::move(open).within(1s).wait().error() == errc::system_terminated);

@@ -40,8 +40,8 @@ TEST_CASE("runtime/events: starts and stops are published in order, until unsubs
     const auto ends = events.subscribe([&seen](casty::actor_stopped event) {
       seen.push_back("-" + std::string(event.ref.path().name()));
     });
-    const auto one = system.spawn(stopping(), "one");
-    one.tell(Stop{});
+    const auto actor = system.spawn(stopping(), "one");
+    actor.tell(Stop{});
     system.drain();
     CHECK(seen == Seen{"+one", "-one"});
 
@@ -102,14 +102,14 @@ const Seen whole_life{"started one",      "unhandled Odd one",     "dead Odd unh
 
 template <class System>
 void live(System& system) {
-  const auto one =
+  const auto actor =
       system.spawn(behaviors::supervise(worker(), casty::one_for_one_strategy{}), "one");
-  one.tell(Odd{});
-  one.tell(Fail{});
-  one.tell(Restart{});
-  one.tell(Stop{});
+  actor.tell(Odd{});
+  actor.tell(Fail{});
+  actor.tell(Restart{});
+  actor.tell(Stop{});
   system.run();
-  one.tell(Odd{});
+  actor.tell(Odd{});
   system.run();
 }
 
@@ -156,12 +156,12 @@ TEST_CASE("runtime/events: a subscriber can subscribe and unsubscribe while it i
     auto events = system.event_stream();
     std::uint64_t other = 0;
     std::optional<std::uint64_t> self;
-    self = events.subscribe([&, kept = std::string("a text beyond the small string")](int event) {
+    self = events.subscribe([&, text = std::string("a text beyond the small string")](int event) {
       events.unsubscribe(*self);
       events.unsubscribe(other);
       events.subscribe([&seen](int later) { seen.push_back("later " + std::to_string(later)); });
       // The callback outlives its subscription until it returns.
-      seen.push_back(kept.substr(0, 6) + " " + std::to_string(event));
+      seen.push_back(text.substr(0, 6) + " " + std::to_string(event));
     });
     other =
         events.subscribe([&seen](int event) { seen.push_back("other " + std::to_string(event)); });
@@ -182,7 +182,7 @@ TEST_CASE("runtime/events: an event for a full mailbox is a dead letter") {
     for (const auto policy :
          {casty::overflow::drop_new, casty::overflow::drop_oldest, casty::overflow::backpressure}) {
       heard = {};
-      const auto before = system.counts();
+      const auto counts_before = system.counts();
       const auto listener = system.spawn(behaviors::receive<Listener>(
                                              [&heard](const casty::actor_stopped&) {
                                                ++heard.stops;
@@ -205,11 +205,12 @@ TEST_CASE("runtime/events: an event for a full mailbox is a dead letter") {
       events.unsubscribe(letters);
 
       CHECK(heard.stops + heard.letters == 2);
-      const auto after = system.counts();
+      const auto counts_after = system.counts();
       using reason = casty::dead_letter_reason;
-      const auto lost = after.dead_of(reason::overflow) - before.dead_of(reason::overflow);
-      CHECK(lost == after.dead - before.dead);
-      CHECK(after.sent - before.sent == 2 + lost);
+      const auto lost =
+          counts_after.dead_of(reason::overflow) - counts_before.dead_of(reason::overflow);
+      CHECK(lost == counts_after.dead - counts_before.dead);
+      CHECK(counts_after.sent - counts_before.sent == 2 + lost);
       CHECK(lost >= 3);
     }
   });
@@ -363,16 +364,16 @@ TEST_CASE("runtime/events: 100,000 subscriptions do not slow down events of othe
   casty::testkit::test_system system;
   auto events = system.event_stream();
   const double seconds = support::cpu_seconds([&] {
-    std::vector<std::uint64_t> all;
+    std::vector<std::uint64_t> subscriptions;
     for (int each = 0; each < many; ++each) {
-      all.push_back(events.subscribe([&ticks](Tick) { ++ticks; }));
+      subscriptions.push_back(events.subscribe([&ticks](Tick) { ++ticks; }));
     }
     events.subscribe([&tocks](Tock) { ++tocks; });
     for (int each = 0; each < many; ++each) {
       events.publish(Tock{});
     }
     events.publish(Tick{});
-    for (const std::uint64_t each : all) {
+    for (const std::uint64_t each : subscriptions) {
       events.unsubscribe(each);
     }
     events.publish(Tick{});
@@ -415,10 +416,10 @@ TEST_CASE("runtime/events: a scoped subscription ends with the scope of its last
   auto events = system.event_stream();
   int ticks = 0;
   {
-    std::optional<casty::scoped_subscription> kept;
+    std::optional<casty::scoped_subscription> subscription;
     {
       casty::scoped_subscription counting(events, events.subscribe([&ticks](Tick) { ++ticks; }));
-      kept.emplace(std::move(counting));
+      subscription.emplace(std::move(counting));
     }
     events.publish(Tick{});
   }
@@ -446,8 +447,8 @@ TEST_CASE("runtime/events: the end of a scoped subscription waits for a call on 
   entered.acquire();
   // The first call returns after the end of the subscription has begun.
   std::thread observer([&] {
-    for (int before = 0; before != calls;) {
-      before = calls;
+    for (int calls_seen = 0; calls_seen != calls;) {
+      calls_seen = calls;
       events.publish(Tick{});
     }
     may_return.release();

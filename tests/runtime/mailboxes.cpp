@@ -50,11 +50,11 @@ behavior<Sink> sink(Numbers& seen) {
 }
 
 Numbers from_to(int first, int last) {
-  Numbers all;
+  Numbers numbers;
   for (int each = first; each <= last; ++each) {
-    all.push_back(each);
+    numbers.push_back(each);
   }
-  return all;
+  return numbers;
 }
 
 Numbers operator+(Numbers first, const Numbers& later) {
@@ -68,7 +68,7 @@ TEST_CASE("runtime/mailboxes: drop_new keeps the first messages, drop_oldest the
       CAPTURE(capacity);
       for (const bool keeps_first : {true, false}) {
         seen.clear();
-        const auto before = system.counts();
+        const auto counts_before = system.counts();
         const auto to =
             system.spawn(sink(seen), {},
                          bounded(static_cast<std::uint32_t>(capacity),
@@ -84,11 +84,12 @@ TEST_CASE("runtime/mailboxes: drop_new keeps the first messages, drop_oldest the
 
         CHECK(seen == (keeps_first ? from_to(1, capacity) + from_to(11, 10 + capacity)
                                    : from_to(9 - capacity, 8) + from_to(19 - capacity, 18)));
-        const auto after = system.counts();
+        const auto counts_after = system.counts();
         const auto lost = static_cast<std::uint64_t>(16 - 2 * capacity);
-        CHECK(after.dead_of(reason::overflow) - before.dead_of(reason::overflow) == lost);
-        CHECK(after.dead - before.dead == lost);
-        CHECK(after.handled - before.handled == seen.size());
+        CHECK(counts_after.dead_of(reason::overflow) - counts_before.dead_of(reason::overflow) ==
+              lost);
+        CHECK(counts_after.dead - counts_before.dead == lost);
+        CHECK(counts_after.handled - counts_before.handled == seen.size());
       }
     }
   });
@@ -227,8 +228,8 @@ struct Answered {
 struct Busy : casty::protocol<Begin, Item, Woken, Answered, casty::terminated> {};
 
 behavior<Busy> busy(std::vector<std::string>& seen, casty::actor_ref<Sink> helper) {
-  const auto note = [&seen](const char* what) {
-    seen.emplace_back(what);
+  const auto note = [&seen](const char* text) {
+    seen.emplace_back(text);
     return behaviors::same;
   };
   return behaviors::receive<Busy>(
@@ -279,22 +280,24 @@ TEST_CASE(
     "runtime/mailboxes: a full mailbox is emptied by a stop, and refuses no message afterwards") {
   under_seeds<Numbers>([](auto& system, Numbers& seen) {
     for (const overflow policy : policies) {
-      const auto before = system.counts();
+      const auto counts_before = system.counts();
       const auto to = system.spawn(sink(seen), {}, bounded(3, policy));
       for (int each = 1; each <= 3; ++each) {
         to.tell(Item{each});
       }
       system.stop(to);
       system.run();
-      CHECK(system.counts().dead_of(reason::stopped) - before.dead_of(reason::stopped) == 3);
+      CHECK(system.counts().dead_of(reason::stopped) - counts_before.dead_of(reason::stopped) == 3);
       for (int each = 1; each <= 5; ++each) {
         REQUIRE(to.try_tell(Item{each}));
         REQUIRE_NOTHROW(to.tell(Item{each}));
       }
       system.run();
-      const auto after = system.counts();
-      CHECK(after.dead_of(reason::no_such_actor) - before.dead_of(reason::no_such_actor) == 10);
-      CHECK(after.dead_of(reason::overflow) == before.dead_of(reason::overflow));
+      const auto counts_after = system.counts();
+      CHECK(counts_after.dead_of(reason::no_such_actor) -
+                counts_before.dead_of(reason::no_such_actor) ==
+            10);
+      CHECK(counts_after.dead_of(reason::overflow) == counts_before.dead_of(reason::overflow));
     }
     CHECK(seen.empty());
   });
@@ -363,7 +366,7 @@ TEST_CASE("runtime/mailboxes: a reply to a full mailbox is a dead letter") {
   under_seeds<Numbers>([](auto& system, Numbers& seen) {
     for (const overflow policy : {overflow::drop_new, overflow::backpressure}) {
       seen.clear();
-      const auto before = system.counts();
+      const auto counts_before = system.counts();
       const auto client = system.spawn(behaviors::receive<Client>(
                                            [&seen](int m) {
                                              seen.push_back(m);
@@ -382,9 +385,9 @@ TEST_CASE("runtime/mailboxes: a reply to a full mailbox is a dead letter") {
       system.run();
 
       CHECK(seen.size() + system.counts().dead_of(reason::overflow) -
-                before.dead_of(reason::overflow) ==
+                counts_before.dead_of(reason::overflow) ==
             4);
-      CHECK(system.counts().dead_of(reason::overflow) > before.dead_of(reason::overflow));
+      CHECK(system.counts().dead_of(reason::overflow) > counts_before.dead_of(reason::overflow));
       server.tell(Ask{client});
       system.run();
       CHECK(seen.back() == 7);
@@ -400,12 +403,12 @@ TEST_CASE("runtime/mailboxes: an ask to a full mailbox ends at once") {
       const auto to = system.spawn(sink(seen), {}, bounded(1, policy));
       auto first = system.template ask<Count>(to);
       auto later = system.template ask<Count>(to);
-      const auto one = first.wait();
-      const auto two = later.wait();
+      const auto first_reply = first.wait();
+      const auto later_reply = later.wait();
 
       const bool loses_first = policy == overflow::drop_oldest;
-      CHECK((loses_first ? one : two).error() == casty::errc::mailbox_full);
-      CHECK((loses_first ? two : one).has_value());
+      CHECK((loses_first ? first_reply : later_reply).error() == casty::errc::mailbox_full);
+      CHECK((loses_first ? later_reply : first_reply).has_value());
       CHECK(system.now() == began);
     }
     CHECK(system.counts().dead_of(reason::overflow) == 3);
@@ -526,14 +529,14 @@ TEST_CASE("runtime/mailboxes: message counts stay exact after overflows, failure
     ends.tell(Quit{});
     system.run();
 
-    const auto all = system.counts();
-    CHECK(all.sent == all.handled + all.dead);
-    CHECK(all.dead == dead);
+    const auto counts = system.counts();
+    CHECK(counts.sent == counts.handled + counts.dead);
+    CHECK(counts.dead == dead);
     std::uint64_t by_reason = 0;
-    for (const std::uint64_t each : all.dead_by_reason) {
+    for (const std::uint64_t each : counts.dead_by_reason) {
       by_reason += each;
     }
-    CHECK(by_reason == all.dead);
+    CHECK(by_reason == counts.dead);
     for (const int number : fed.seen) {
       REQUIRE(number < 400);
     }

@@ -95,10 +95,11 @@ struct World {
       if (likely(3)) {
         throw std::runtime_error("a decider, by chance");
       }
-      constexpr directive all[] = {directive::restart,  directive::restart, directive::restart,
-                                   directive::restart,  directive::stop,    directive::escalate,
-                                   directive::escalate, directive::resume,  directive::resume};
-      return all[chance.next() % std::size(all)];
+      constexpr directive directives[] = {
+          directive::restart,  directive::restart, directive::restart,
+          directive::restart,  directive::stop,    directive::escalate,
+          directive::escalate, directive::resume,  directive::resume};
+      return directives[chance.next() % std::size(directives)];
     });
   }
   casty::restart_backoff waits() {

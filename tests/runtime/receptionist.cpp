@@ -61,15 +61,15 @@ TEST_CASE("runtime/routing/receptionist: registered actors are found once, in or
     reception.register_service(key, second);
     reception.register_service(key, first);
 
-    const auto all = reception.find(key).get();
-    REQUIRE(all.size() == 2);
-    CHECK(all[0] == first);
-    CHECK(all[1] == second);
-    CHECK(all.contains(second));
-    CHECK(all.key() == key);
-    CHECK(all.key().name() == "pings");
-    CHECK(system.template ask<Ping>(all[1]).get() == 2);
-    const std::vector<actor_ref<Ping>> copied(all.begin(), all.end());
+    const auto listing = reception.find(key).get();
+    REQUIRE(listing.size() == 2);
+    CHECK(listing[0] == first);
+    CHECK(listing[1] == second);
+    CHECK(listing.contains(second));
+    CHECK(listing.key() == key);
+    CHECK(listing.key().name() == "pings");
+    CHECK(system.template ask<Ping>(listing[1]).get() == 2);
+    const std::vector<actor_ref<Ping>> copied(listing.begin(), listing.end());
     CHECK(copied == std::vector<actor_ref<Ping>>{first, second});
   });
 }
@@ -185,8 +185,8 @@ behavior<Seeker> seeker(service_key<Ping> key, Heard& heard) {
   return behaviors::receive<Seeker>(
       [key, &heard](context& ctx, Look) -> casty::task<behavior<Seeker>> {
         const casty::receptionist reception(ctx.system());
-        const Pings all = co_await reception.find(key);
-        heard.push_back(all.size());
+        const Pings listing = co_await reception.find(key);
+        heard.push_back(listing.size());
         ctx.pipe_to_self(reception.find(key),
                          [](casty::result<Pings> found) { return std::move(found.value()); });
         co_return behaviors::same;
@@ -229,21 +229,21 @@ TEST_CASE(
   for (int round = 0; round < 20; ++round) {
     casty::actor_system system({.name = "desk", .workers = 2, .log = casty::log_level::off});
     const service_key<Server> key("servers");
-    std::vector<std::thread> all;
+    std::vector<std::thread> runners;
     for (int thread = 0; thread < threads; ++thread) {
-      all.emplace_back([&system, key] {
+      runners.emplace_back([&system, key] {
         const casty::receptionist reception(system);
         for (int number = 0; number < each; ++number) {
-          const auto one = system.spawn(server(number));
-          reception.register_service(key, one);
+          const auto actor = system.spawn(server(number));
+          reception.register_service(key, actor);
           if (number % 2 == 0) {
-            one.tell(Quit{});
+            actor.tell(Quit{});
           }
         }
       });
     }
-    for (std::thread& one : all) {
-      one.join();
+    for (std::thread& runner : runners) {
+      runner.join();
     }
     REQUIRE(system.drain());
 
@@ -259,16 +259,16 @@ TEST_CASE("runtime/routing/receptionist: 100,000 actors register and stop in lin
   const casty::receptionist reception(system);
   reception.subscribe(key, system.spawn(listener(heard)));
   system.run();
-  std::vector<actor_ref<Server>> all;
+  std::vector<actor_ref<Server>> servers;
 
   const double seconds = support::cpu_seconds([&] {
     for (std::uint32_t each = 0; each < many; ++each) {
-      all.push_back(system.spawn(server()));
-      reception.register_service(key, all.back());
+      servers.push_back(system.spawn(server()));
+      reception.register_service(key, servers.back());
     }
     system.run();
     REQUIRE(heard.back() == many);
-    for (const auto& each : all) {
+    for (const auto& each : servers) {
       each.tell(Quit{});
     }
     system.run();

@@ -65,11 +65,11 @@ auto workers(Log& log) {
 }
 
 std::map<unsigned, int> shares(const Log& log) {
-  std::map<unsigned, int> all;
+  std::map<unsigned, int> counts;
   for (const auto& [index, number] : log) {
-    ++all[index];
+    ++counts[index];
   }
-  return all;
+  return counts;
 }
 
 TEST_CASE("runtime/routing/routers: a round-robin pool passes on move-only messages") {
@@ -202,10 +202,10 @@ TEST_CASE("runtime/routing/routers: a random pool uses all routees") {
     }
     CHECK(system.drain());
 
-    const auto all = shares(log);
+    const auto counts = shares(log);
     CHECK(log.size() == 200);
-    CHECK(all.size() == 4);
-    for (const auto& [index, share] : all) {
+    CHECK(counts.size() == 4);
+    for (const auto& [index, share] : counts) {
       CHECK(share > 20);  // 50 expected, with a deviation of 6
       CHECK(share < 90);
     }
@@ -218,12 +218,12 @@ struct Gate : casty::protocol<Hold, Open> {};
 behavior<Gate> gate(std::vector<casty::reply_to<int>> held = {}) {
   return behaviors::with_state<Gate>(
       std::move(held),
-      [](std::vector<casty::reply_to<int>>& all, const Hold& m) {
-        all.push_back(m.reply_to);
+      [](std::vector<casty::reply_to<int>>& replies, const Hold& m) {
+        replies.push_back(m.reply_to);
         return behaviors::same;
       },
-      [](std::vector<casty::reply_to<int>>& all, Open) {
-        for (const auto& each : all) {
+      [](std::vector<casty::reply_to<int>>& replies, Open) {
+        for (const auto& each : replies) {
           each.tell(0);
         }
         return behaviors::stopped;
@@ -256,10 +256,10 @@ TEST_CASE("runtime/routing/routers: the least loaded routee gets the next messag
       system.run();
     }
 
-    const auto before = shares(log);
+    const auto counts = shares(log);
     CHECK(log.size() == 21);
-    CHECK(before.at(busy) == 1);
-    CHECK(before.at((busy + 1) % 3) == 10);
+    CHECK(counts.at(busy) == 1);
+    CHECK(counts.at((busy + 1) % 3) == 10);
     door.tell(Open{});
     CHECK(system.drain());
   });
@@ -335,11 +335,11 @@ TEST_CASE("runtime/routing/routers: a key always leads to the same routee, unles
         pool.template tell<Order>("customer " + std::to_string(number), number);
       }
       CHECK(system.drain());
-      std::map<int, unsigned> all;
+      std::map<int, unsigned> indexes;
       for (const auto& [index, number] : log) {
-        all[number] = index;
+        indexes[number] = index;
       }
-      return all;
+      return indexes;
     };
 
     const auto first = owners();

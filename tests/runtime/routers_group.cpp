@@ -59,20 +59,20 @@ behavior<Worker> worker(int index, Log& log) {
 
 template <class System>
 std::vector<casty::actor_ref<Worker>> hire(System& system, Log& log, int count) {
-  std::vector<casty::actor_ref<Worker>> all;
+  std::vector<casty::actor_ref<Worker>> workers;
   for (int index = 0; index < count; ++index) {
-    all.push_back(system.spawn(worker(index, log), "worker-" + std::to_string(index)));
-    casty::receptionist(system).register_service(key, all.back());
+    workers.push_back(system.spawn(worker(index, log), "worker-" + std::to_string(index)));
+    casty::receptionist(system).register_service(key, workers.back());
   }
-  return all;
+  return workers;
 }
 
 std::map<int, int> shares(const Log& log) {
-  std::map<int, int> all;
+  std::map<int, int> counts;
   for (const auto& [index, number] : log) {
-    ++all[index];
+    ++counts[index];
   }
-  return all;
+  return counts;
 }
 
 TEST_CASE(
@@ -121,19 +121,19 @@ TEST_CASE("runtime/routing/routers: a group follows registrations and stops") {
     CHECK(system.counts().dead_of(dead_letter_reason::no_such_actor) == 1);
     CHECK(system.template ask<WhoAreYou>(group).wait().error() == casty::errc::dead_target);
 
-    const auto all = hire(system, log, 2);
+    const auto workers = hire(system, log, 2);
     system.run();
     group.template tell<Order>("any", 2);
     group.template tell<Order>("any", 3);
     system.run();
     CHECK(shares(log) == std::map<int, int>{{0, 1}, {1, 1}});
-    all[0].tell(Quit{});
+    workers[0].tell(Quit{});
     system.run();
     group.template tell<Order>("any", 4);
     group.template tell<Order>("any", 5);
     system.run();
     CHECK(shares(log) == std::map<int, int>{{0, 1}, {1, 3}});
-    casty::receptionist(system).deregister(key, all[1]);
+    casty::receptionist(system).deregister(key, workers[1]);
     system.run();
     group.template tell<Order>("any", 6);
     system.run();
@@ -188,12 +188,12 @@ TEST_CASE(
     "runtime/routing/routers: two groups choose the same routee for a key; a lost routee moves "
     "only its own keys") {
   under_seeds<Log>([](auto& system, Log& log) {
-    const auto all = hire(system, log, 4);
-    const auto by = routing::consistent_hash([](const Order& m) { return m.customer; },
-                                             [](const Parcel&) { return 1; },
-                                             [](const WhoAreYou&) { return 2; });
-    const auto first = system.spawn(behaviors::group(key, {.strategy = by}));
-    const auto second = system.spawn(behaviors::group(key, {.strategy = by}));
+    const auto workers = hire(system, log, 4);
+    const auto strategy = routing::consistent_hash([](const Order& m) { return m.customer; },
+                                                   [](const Parcel&) { return 1; },
+                                                   [](const WhoAreYou&) { return 2; });
+    const auto first = system.spawn(behaviors::group(key, {.strategy = strategy}));
+    const auto second = system.spawn(behaviors::group(key, {.strategy = strategy}));
     const auto owners = [&](auto& group) {
       log.clear();
       for (int number = 0; number < 40; ++number) {
@@ -207,13 +207,13 @@ TEST_CASE(
       return by_number;
     };
 
-    const auto before = owners(first);
+    const auto owners_before = owners(first);
     CHECK(shares(log).size() == 4);
-    CHECK(owners(second) == before);
-    all[2].tell(Quit{});
+    CHECK(owners(second) == owners_before);
+    workers[2].tell(Quit{});
     CHECK(system.drain());
     for (const auto& [number, owner] : owners(first)) {
-      CHECK((owner == before.at(number)) == (before.at(number) != 2));
+      CHECK((owner == owners_before.at(number)) == (owners_before.at(number) != 2));
     }
   });
 }
@@ -238,7 +238,7 @@ TEST_CASE(
 TEST_CASE(
     "runtime/routing/routers: a group that stops leaves its routees, and drops waiting messages") {
   under_seeds<Log>([](auto& system, Log& log) {
-    const auto all = hire(system, log, 1);
+    const auto workers = hire(system, log, 1);
     const auto group = system.spawn(behaviors::group(key));
     for (int number = 0; number < 5; ++number) {
       group.template tell<Order>("any", number);
@@ -246,7 +246,7 @@ TEST_CASE(
     system.stop(group);
     CHECK(system.drain());
 
-    CHECK(system.template ask<WhoAreYou>(all[0]).get() == 0);
+    CHECK(system.template ask<WhoAreYou>(workers[0]).get() == 0);
     CHECK(log.size() + system.counts().dead == 5);
   });
 }
@@ -278,17 +278,17 @@ TEST_CASE("runtime/routing/routers: threads lose nothing through a pool of group
   const auto pool =
       system.spawn(behaviors::pool(3, behaviors::group(key, {.strategy = routing::random}),
                                    {.strategy = routing::least_loaded}));
-  std::vector<std::thread> all;
+  std::vector<std::thread> runners;
   for (int thread = 0; thread < threads; ++thread) {
-    all.emplace_back([&pool] {
+    runners.emplace_back([&pool] {
       for (int number = 0; number < each; ++number) {
         pool.tell<Order>("any", number);
         pool.tell(Parcel{std::make_unique<int>(number)});
       }
     });
   }
-  for (std::thread& one : all) {
-    one.join();
+  for (std::thread& runner : runners) {
+    runner.join();
   }
   REQUIRE(system.drain(casty::duration::seconds(60)));
 

@@ -112,13 +112,13 @@ struct Family : casty::protocol<Assign, Gone> {};
 
 behavior<Family> family() {
   return behaviors::setup<Family>([](casty::actor_context<Family>& ctx) {
-    std::vector<casty::actor_ref<Member>> all;
+    std::vector<casty::actor_ref<Member>> refs;
     for (unsigned place = 0; place < members; ++place) {
-      all.push_back(ctx.spawn(member()));
-      ctx.watch_with(all.back(), Gone{place});
+      refs.push_back(ctx.spawn(member()));
+      ctx.watch_with(refs.back(), Gone{place});
     }
     return behaviors::with_state<Family>(
-        std::move(all),
+        std::move(refs),
         [](std::vector<casty::actor_ref<Member>>& now, const Assign& m) {
           now[m.chance % members].tell<Work>(m.chance / members, now[m.chance / 7 % members]);
           return behaviors::same;
@@ -133,12 +133,12 @@ behavior<Family> family() {
 }
 
 std::vector<casty::actor_ref<Family>> spawn_all(casty::actor_system& system) {
-  std::vector<casty::actor_ref<Family>> all;
+  std::vector<casty::actor_ref<Family>> refs;
   for (unsigned each = 0; each < families; ++each) {
-    all.push_back(system.spawn(
+    refs.push_back(system.spawn(
         behaviors::supervise(family(), casty::one_for_one_strategy{.max_restarts = UINT32_MAX})));
   }
-  return all;
+  return refs;
 }
 
 std::uint64_t resident_kib() {
@@ -157,31 +157,31 @@ class Census {
     auto events = system.event_stream();
     events.subscribe([this](const casty::actor_started& event) {
       const std::lock_guard lock(guard_);
-      all_.emplace(event.ref.path().view());
+      paths_.emplace(event.ref.path().view());
     });
     events.subscribe([this](const casty::actor_stopped& event) {
       const std::lock_guard lock(guard_);
-      all_.erase(std::string(event.ref.path().view()));
+      paths_.erase(std::string(event.ref.path().view()));
     });
     events.subscribe([this](const casty::actor_restarted&) { ++restarts; });
   }
   [[nodiscard]] std::size_t living() const {
     const std::lock_guard lock(guard_);
-    return all_.size();
+    return paths_.size();
   }
 
   std::atomic<std::uint64_t> restarts = 0;
 
  private:
   mutable std::mutex guard_;
-  std::unordered_set<std::string> all_;
+  std::unordered_set<std::string> paths_;
 };
 
 TEST_CASE("runtime/soak: ten simulated minutes of failures lose no message and no memory") {
   Census census;
   casty::testkit::test_system system(1, {.name = "soak", .log = casty::log_level::off});
   census.listen(system);
-  const auto all = spawn_all(system);
+  const auto refs = spawn_all(system);
   system.run();
   CHECK(census.living() == families * (members + 1));
 
@@ -189,7 +189,7 @@ TEST_CASE("runtime/soak: ten simulated minutes of failures lose no message and n
   std::vector<std::uint64_t> resident;
   for (int second = 0; second < 600; ++second) {
     for (int each = 0; each < 2000; ++each) {
-      all[chance.next() % families].tell<Assign>(chance.next());
+      refs[chance.next() % families].tell<Assign>(chance.next());
     }
     system.advance(duration::seconds(1));
     if (second % 60 == 59) {
@@ -214,7 +214,7 @@ TEST_CASE("runtime/soak: no message is lost on real threads") {
   {
     casty::actor_system system({.name = "soak", .workers = 2, .log = casty::log_level::off});
     census.listen(system);
-    const auto all = spawn_all(system);
+    const auto refs = spawn_all(system);
     std::atomic<bool> goes_on = true;
     std::atomic<std::uint64_t> sent = 0;
     std::vector<std::thread> senders;
@@ -223,7 +223,7 @@ TEST_CASE("runtime/soak: no message is lost on real threads") {
         casty::testkit::seeded_random chance(seed);
         while (goes_on) {
           for (int each = 0; each < 2000; ++each) {
-            all[chance.next() % families].tell<Assign>(chance.next());
+            refs[chance.next() % families].tell<Assign>(chance.next());
           }
           sent += 2000;
           // Those that wait for each other or for their restart work off some messages a second:
@@ -238,12 +238,12 @@ TEST_CASE("runtime/soak: no message is lost on real threads") {
     struct Never {
       casty::reply_to<int> reply_to;
     };
-    auto silent = system.spawn(
-        behaviors::with_state<Never>(std::vector<casty::reply_to<int>>{},
-                                     [](std::vector<casty::reply_to<int>>& kept, const Never& m) {
-                                       kept.push_back(m.reply_to);
-                                       return behaviors::same;
-                                     }));
+    auto silent = system.spawn(behaviors::with_state<Never>(
+        std::vector<casty::reply_to<int>>{},
+        [](std::vector<casty::reply_to<int>>& replies, const Never& m) {
+          replies.push_back(m.reply_to);
+          return behaviors::same;
+        }));
     CHECK(system.ask<Never>(silent).within(duration::seconds(seconds)).wait().error() ==
           casty::errc::timeout);
     goes_on = false;

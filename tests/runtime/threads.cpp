@@ -255,10 +255,10 @@ struct Keep {
 };
 
 TEST_CASE("runtime/threads: an ordinary thread can reply late, or while the system terminates") {
-  std::vector<casty::reply_to<int>> kept;
-  const auto keeper = [&kept] {
-    return behaviors::receive<Keep>([&kept](const Keep& m) {
-      kept.push_back(m.reply_to);
+  std::vector<casty::reply_to<int>> replies;
+  const auto keeper = [&replies] {
+    return behaviors::receive<Keep>([&replies](const Keep& m) {
+      replies.push_back(m.reply_to);
       return behaviors::same;
     });
   };
@@ -269,22 +269,22 @@ TEST_CASE("runtime/threads: an ordinary thread can reply late, or while the syst
           casty::errc::timeout);
     CHECK(system.drain());
     std::thread([&] {
-      kept.at(0).tell(1);
-      kept.at(0).tell(2);
+      replies.at(0).tell(1);
+      replies.at(0).tell(2);
     }).join();
     CHECK(system.drain());
     CHECK(system.counts().dead_of(casty::dead_letter_reason::late_reply) == 2);
   }
-  std::thread([&] { kept.at(0).tell(3); }).join();  // nobody is left to count it
+  std::thread([&] { replies.at(0).tell(3); }).join();  // nobody is left to count it
 
   for (int round = 0; round < 100; ++round) {
-    kept.clear();
+    replies.clear();
     std::thread answers;
     {
       casty::actor_system system(quiet(1));
       auto asked = system.ask<Keep>(system.spawn(keeper()));
       CHECK(system.drain());
-      answers = std::thread([&] { kept.at(0).tell(7); });
+      answers = std::thread([&] { replies.at(0).tell(7); });
       CHECK(asked.get() == 7);
     }
     answers.join();

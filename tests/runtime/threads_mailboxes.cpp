@@ -141,14 +141,14 @@ TEST_CASE("runtime/threads_mailboxes: no message is lost while bounded actors st
     }
     REQUIRE(system.drain(casty::duration::seconds(60)));
 
-    const auto all = system.counts();
+    const auto counts = system.counts();
     CHECK(gauge.ordered);
     CHECK(gauge.accepted + gauge.refused == std::uint64_t{senders} * each);
-    CHECK(all.sent == gauge.accepted);
-    CHECK(all.handled == gauge.handled);
-    CHECK(all.sent == all.handled + all.dead);
-    CHECK(all.dead == all.dead_of(reason::stopped) + all.dead_of(reason::no_such_actor));
-    CHECK(all.waiting == 0);
+    CHECK(counts.sent == gauge.accepted);
+    CHECK(counts.handled == gauge.handled);
+    CHECK(counts.sent == counts.handled + counts.dead);
+    CHECK(counts.dead == counts.dead_of(reason::stopped) + counts.dead_of(reason::no_such_actor));
+    CHECK(counts.waiting == 0);
   }
   check_that_words_are_sound();
 }
@@ -206,12 +206,12 @@ TEST_CASE("runtime/threads_mailboxes: every blocked send ends when its receiver 
       system.stop(to);
     }
     REQUIRE(system.drain(casty::duration::seconds(60)));
-    const auto all = system.counts();
-    CHECK(all.waiting == 0);
-    CHECK(all.sent == all.handled + all.dead);
-    CHECK(all.dead_of(reason::overflow) == 0);
-    CHECK(all.dead_of(reason::late_reply) == 0);
-    CHECK(all.dead_of(reason::failed) == 2 * rounds - static_cast<unsigned>(done));
+    const auto counts = system.counts();
+    CHECK(counts.waiting == 0);
+    CHECK(counts.sent == counts.handled + counts.dead);
+    CHECK(counts.dead_of(reason::overflow) == 0);
+    CHECK(counts.dead_of(reason::late_reply) == 0);
+    CHECK(counts.dead_of(reason::failed) == 2 * rounds - static_cast<unsigned>(done));
   }
   check_that_words_are_sound();
 }

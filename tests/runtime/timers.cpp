@@ -195,9 +195,9 @@ TEST_CASE(
 
 TEST_CASE("runtime/actor/timers: keys of actors, of the system and of the runtime are separate") {
   under_seeds<World>([](auto& system, World& world) {
-    const auto one = spawn(system, world);
-    const auto two = spawn(system, world);
-    now(one, [](auto& ctx) {
+    const auto first = spawn(system, world);
+    const auto second = spawn(system, world);
+    now(first, [](auto& ctx) {
       ctx.timers().once("key", Note{"one"}, ms(10));
       ctx.set_receive_timeout(ms(100), Note{"idle"});
       for (const char* key : {"", "receive_timeout", "idle", "$", "0", "1"}) {
@@ -205,20 +205,20 @@ TEST_CASE("runtime/actor/timers: keys of actors, of the system and of the runtim
         CHECK_FALSE(ctx.timers().cancel(key));
       }
     });
-    now(two, [](auto& ctx) { ctx.timers().once("key", Note{"two"}, ms(20)); });
-    system.schedule("key", two, Note{"system"}, ms(30));
-    system.schedule("", two, Note{"no name"}, ms(40));
-    now(two, [](auto& ctx) { ctx.timers().cancel(""); });
+    now(second, [](auto& ctx) { ctx.timers().once("key", Note{"two"}, ms(20)); });
+    system.schedule("key", second, Note{"system"}, ms(30));
+    system.schedule("", second, Note{"no name"}, ms(40));
+    now(second, [](auto& ctx) { ctx.timers().cancel(""); });
     system.cancel_schedule("idle");
     system.advance(ms(50));
     CHECK(world.notes == Notes{"one", "two", "system", "no name"});
 
-    now(one, [](auto& ctx) { ctx.timers().once("", Note{"own"}, ms(150)); });
+    now(first, [](auto& ctx) { ctx.timers().once("", Note{"own"}, ms(150)); });
     system.run();
-    now(one, [](auto& ctx) { ctx.timers().cancel_all(); });
+    now(first, [](auto& ctx) { ctx.timers().cancel_all(); });
     system.advance(ms(160));
     CHECK(world.notes.back() == "idle");
-    now(one, [](auto& ctx) {
+    now(first, [](auto& ctx) {
       ctx.timers().once("", Note{"own"}, ms(10));
       ctx.cancel_receive_timeout();
     });
@@ -246,10 +246,10 @@ TEST_CASE("runtime/actor/timers: timers end with their actor, and with its incar
       }
       // Some have run out when it ends, and wait in its mailbox.
       system.advance(ms(stops ? 0 : 15));
-      const std::size_t before = world.notes.size();
+      const std::size_t count_before = world.notes.size();
       let_go(world);
       system.advance(ms(500));
-      CHECK(world.notes.size() == before);
+      CHECK(world.notes.size() == count_before);
       if (!stops) {
         now(to, [](auto& ctx) {
           CHECK_FALSE(ctx.timers().is_set("once"));

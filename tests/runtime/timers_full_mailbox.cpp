@@ -91,10 +91,10 @@ TEST_CASE(
             system.tick("tick", to, Note{"tick"}, 10ms);
             system.advance(25ms);
             system.cancel_schedule("tick");
-            const auto before = system.counts();
+            const auto counts_before = system.counts();
             CHECK(to.try_tell(Note{"last"}) == (policy != overflow::backpressure));
             system.run();
-            const auto dead = system.counts().dead - before.dead;
+            const auto dead = system.counts().dead - counts_before.dead;
             CHECK(dead == (policy == overflow::backpressure ? 0 : 1));
             let_go(world);
             system.run();

@@ -183,10 +183,10 @@ TEST_CASE("runtime/actor/timers: timers that expire while their actor stops are 
     seams.run(ms(0));
 
     CHECK(ticks == 0);
-    const auto all = system.counts();
-    CHECK(all.dead == 0);
-    CHECK(all.waiting == 0);
-    CHECK(all.sent == all.handled);
+    const auto counts = system.counts();
+    CHECK(counts.dead == 0);
+    CHECK(counts.waiting == 0);
+    CHECK(counts.sent == counts.handled);
   }
 }
 

@@ -62,9 +62,9 @@ bool comes(std::promise<void>& from) {
   return from.get_future().wait_for(long_enough) == std::future_status::ready;
 }
 
-behavior<Ask> silent(std::vector<casty::reply_to<int>>& kept) {
-  return behaviors::receive<Ask>([&kept](const Ask& m) {
-    kept.push_back(m.reply_to);
+behavior<Ask> silent(std::vector<casty::reply_to<int>>& replies) {
+  return behaviors::receive<Ask>([&replies](const Ask& m) {
+    replies.push_back(m.reply_to);
     return behaviors::same;
   });
 }
@@ -79,23 +79,23 @@ TEST_CASE("runtime/actor/timers: a busy first worker does not delay the timers o
       return behaviors::stopped;
     });
   };
-  const auto one = system.spawn(once(scheduled), {}, on_own_thread);
-  const auto two = system.spawn(once(ticked), {}, on_own_thread);
+  const auto first = system.spawn(once(scheduled), {}, on_own_thread);
+  const auto second = system.spawn(once(ticked), {}, on_own_thread);
   const busy_first_worker busy(system);
 
-  system.schedule("once", one, Tick{}, 1ms);
-  system.tick("again", two, Tick{}, 1ms);
+  system.schedule("once", first, Tick{}, 1ms);
+  system.tick("again", second, Tick{}, 1ms);
 
   CHECK(comes(scheduled));
   CHECK(comes(ticked));
 }
 
 TEST_CASE("runtime/actor/timers: a busy first worker does not delay the timeouts of futures") {
-  std::vector<casty::reply_to<int>> kept;
+  std::vector<casty::reply_to<int>> replies;
   std::promise<void> called;
   std::promise<void> resumed;
   casty::actor_system system(one_worker());
-  const auto unanswering = system.spawn(silent(kept), {}, on_own_thread);
+  const auto unanswering = system.spawn(silent(replies), {}, on_own_thread);
   const auto awaits =
       system.spawn(behaviors::receive<Tick>([&](Tick) -> casty::task<behavior<Tick>> {
                      const casty::result<int> reply =
@@ -118,7 +118,6 @@ TEST_CASE("runtime/actor/timers: a busy first worker does not delay the timeouts
 }
 
 TEST_CASE("runtime/actor/timers: the first timer starts a thread for timers, and only one") {
-  std::vector<casty::reply_to<int>> kept;
   casty::actor_system system(one_worker());
   const casty::detail::worker_pool& inside = pool_of(*casty::detail::services_of(system));
   const auto to = system.spawn(behaviors::receive<Blocked>(
@@ -140,10 +139,10 @@ TEST_CASE("runtime/actor/timers: the first timer starts a thread for timers, and
 }
 
 TEST_CASE("runtime/actor/timers: a callback after a timeout must not block on actors") {
-  std::vector<casty::reply_to<int>> kept;
+  std::vector<casty::reply_to<int>> replies;
   std::promise<void> called;
   casty::actor_system system(one_worker());
-  const auto unanswering = system.spawn(silent(kept));
+  const auto unanswering = system.spawn(silent(replies));
 
   system.ask<Ask>(unanswering).within(1ms).then([&](const casty::result<int>&) {
     casty::errc failure{};
@@ -163,9 +162,9 @@ TEST_CASE("runtime/actor/timers: a callback gets the reply of an actor that stop
   int replied = 0;
   {
     casty::actor_system system(one_worker());
-    std::vector<casty::reply_to<int>> kept;
-    const auto replies_last = system.spawn(
-        behaviors::with_lifecycle(silent(kept), {.post_stop = [&kept] { kept.front().tell(7); }}));
+    std::vector<casty::reply_to<int>> replies;
+    const auto replies_last = system.spawn(behaviors::with_lifecycle(
+        silent(replies), {.post_stop = [&replies] { replies.front().tell(7); }}));
     system.ask<Ask>(replies_last).within(1h).then([&](const casty::result<int>& reply) {
       replied = reply.value_or(-1);
     });

@@ -190,7 +190,7 @@ struct DeskState {
 };
 struct Desks {
   casty::journal journal = casty::in_memory_journal();
-  std::map<unsigned, casty::sharded_ref<Desk>> all;
+  std::map<unsigned, casty::sharded_ref<Desk>> refs;
 };
 
 // Its reports take 6 s, and deposits wait until it is open.
@@ -228,7 +228,7 @@ casty::behavior<Desk> desk(const std::string& id, const casty::journal& journal)
           })});
 }
 void open_desks(simulation::node& node, Desks& desks) {
-  desks.all.insert_or_assign(
+  desks.refs.insert_or_assign(
       node.number(), node.system().spawn(behaviors::sharded([&desks](const std::string& id) {
                                            return desk(id, desks.journal);
                                          }),
@@ -237,20 +237,20 @@ void open_desks(simulation::node& node, Desks& desks) {
 
 TEST_CASE("sharding/entity_ref: a slow request has a reply before its deadline") {
   support::on_formed_clusters<Desks>(3, open_desks, [](simulation::cluster& c, Desks& desks) {
-    const auto slow = desks.all.at(0)["a"].exactly_once(duration::seconds(30));
+    const auto slow = desks.refs.at(0)["a"].exactly_once(duration::seconds(30));
     CHECK(c[0].system().ask<Report>(slow).get() == 0);
   });
 }
 
 TEST_CASE("sharding/entity_ref: a stashed request is applied once") {
   support::on_formed_clusters<Desks>(3, open_desks, [](simulation::cluster& c, Desks& desks) {
-    const auto one = desks.all.at(0)["a"];
-    auto paid = c[0].system().ask<Deposit>(one.exactly_once(), 5);
+    const auto entity = desks.refs.at(0)["a"];
+    auto paid = c[0].system().ask<Deposit>(entity.exactly_once(), 5);
     c.run_for(duration::seconds(7));  // it is repeated meanwhile
-    one.tell(Open{});
+    entity.tell(Open{});
     CHECK(paid.get() == 5);
     c.run_for(duration::seconds(10));
-    CHECK(c[0].system().ask<Deposit>(one, 0).get() == 5);
+    CHECK(c[0].system().ask<Deposit>(entity, 0).get() == 5);
   });
 }
 

@@ -29,7 +29,7 @@ struct searched_addresses final : casty::detail::shard_host {
   void add_to_list(const std::string& /*id*/) override {}
   void remove_from_list(const std::string& /*id*/) override {}
   void find_peer(std::uint64_t /*member*/, const std::string& address) override {
-    all.push_back(address);
+    addresses.push_back(address);
   }
   void send(const actor_handle& /*peer*/, const shard_flush& /*flush*/) override {}
   void send(const actor_handle& /*peer*/, const shard_flushed& /*flushed*/) override {}
@@ -40,7 +40,7 @@ struct searched_addresses final : casty::detail::shard_host {
   [[nodiscard]] const std::string& address() const override { return own; }
 
   std::string own = "a:1";
-  std::vector<std::string> all;
+  std::vector<std::string> addresses;
 };
 
 TEST_CASE("sharding/shard_peers: no member can divert the messages to the owner of a shard") {
@@ -51,7 +51,7 @@ TEST_CASE("sharding/shard_peers: no member can divert the messages to the owner 
 
   shard.receive(shard_flush{.header = {.epoch = 5, .origin = 2}, .number = 1, .sender = "other:1"});
 
-  CHECK(searched.all == std::vector<std::string>{"b:1"});
+  CHECK(searched.addresses == std::vector<std::string>{"b:1"});
 }
 
 }  // namespace

@@ -58,19 +58,19 @@ void kill_leader_in_hand_off(shard_world& world) {
 }
 
 void divide_three_two(shard_world& world) {
-  const std::size_t one = world.members.pick(5);
-  const std::size_t other = (one + 1 + world.members.pick(4)) % 5;
+  const std::size_t member = world.members.pick(5);
+  const std::size_t other = (member + 1 + world.members.pick(4)) % 5;
   support::stop_in_hand_off(world);
-  world.members.divide({one, other});
+  world.members.divide({member, other});
   world.members.run(lease_max);
-  require(!world.members.may_act(one) && !world.members.may_act(other), "the minority goes on");
+  require(!world.members.may_act(member) && !world.members.may_act(other), "the minority goes on");
   require(world.has_replies(failover_max - lease_max), "an entity does not reply in time");
 }
 
 void cut_link(shard_world& world) {
-  const std::size_t one = world.members.pick(5);
+  const std::size_t member = world.members.pick(5);
   support::stop_in_hand_off(world);
-  world.members.cut(one, (one + 1 + world.members.pick(4)) % 5);
+  world.members.cut(member, (member + 1 + world.members.pick(4)) % 5);
   support::move_shards(world, duration::seconds(5));
   world.members.run(support::up_to(world.members, 15'000));
   require(world.members.endings().size() <= 1, "one broken link removes several members");

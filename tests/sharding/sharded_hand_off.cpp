@@ -191,17 +191,17 @@ TEST_CASE("sharding/sharded: entities of a moving shard can wait for each other"
     CAPTURE(seed);
     (void)simulation::run<friends>(
         support::three_founders(seed),
-        [](simulation::node& node, friends& all) {
-          auto& own = all[node.number()];
+        [](simulation::node& node, friends& refs) {
+          auto& own = refs[node.number()];
           const auto make = [&own](const std::string&) { return friend_of(own.get()); };
           own = std::make_unique<casty::sharded_ref<Friend>>(
               node.system().spawn(behaviors::sharded(make, {.num_shards = 1}), "friends"));
         },
-        [](simulation::cluster& c, friends& all) {
+        [](simulation::cluster& c, friends& refs) {
           c.eventually("one cluster", [&] { return support::is_whole(c); }, duration::seconds(10));
           c.run_for(duration::seconds(2));
           const auto ask = [&](unsigned node) {
-            return c[node].system().ask<Relay>((*all.at(node))["alice"], "bob");
+            return c[node].system().ask<Relay>((*refs.at(node))["alice"], "bob");
           };
           const std::string owner = ask(0).get();
           const auto leaving = static_cast<unsigned>(owner[4] - '0');

@@ -56,11 +56,12 @@ void wait_for_zero(const std::atomic<std::size_t>& count) {
 
 // The member that runs each entity. A thousand asks are open at a time.
 std::vector<std::string> places(casty::clustered_actor_system& asker,
-                                const casty::sharded_ref<Entity>& all) {
+                                const casty::sharded_ref<Entity>& sharded) {
   std::vector<std::string> found;
   std::vector<casty::future<std::string>> open;
   for (std::size_t each = 0; each < entities; ++each) {
-    open.push_back(asker.ask<GetPlace>(all[std::to_string(each)]).within(duration::seconds(30)));
+    open.push_back(
+        asker.ask<GetPlace>(sharded[std::to_string(each)]).within(duration::seconds(30)));
     if (open.size() == 1000 || each + 1 == entities) {
       for (auto& reply : std::exchange(open, {})) {
         found.push_back(reply.get());
@@ -78,8 +79,8 @@ class latencies {
     std::atomic<unsigned> failed = 0;
   };
 
-  latencies(casty::clustered_actor_system& asker, const casty::sharded_ref<Entity>& all)
-      : asker_(asker), all_(all) {
+  latencies(casty::clustered_actor_system& asker, const casty::sharded_ref<Entity>& sharded)
+      : asker_(asker), sharded_(sharded) {
     for (std::uint32_t shard = 0; shard < shards; ++shard) {
       ask(shard);
     }
@@ -113,7 +114,7 @@ class latencies {
   void ask(std::uint32_t shard) {
     ++open_;
     const auto begin = steady_clock::now();
-    asker_.ask<GetPlace>(all_[ids_[shard]])
+    asker_.ask<GetPlace>(sharded_[ids_[shard]])
         .then([this, shard, begin](const casty::result<std::string>& reply) {
           sample& known = samples_[shard];
           known.longest = std::max<double>(known.longest, seconds_since(begin) * 1000);
@@ -137,7 +138,7 @@ class latencies {
   std::vector<std::string> ids_ = find_ids();
   std::vector<sample> samples_{shards};
   casty::clustered_actor_system& asker_;
-  casty::sharded_ref<Entity> all_;
+  casty::sharded_ref<Entity> sharded_;
   std::atomic<std::size_t> open_ = 0;
   std::atomic<bool> is_over_ = false;
 };
@@ -151,17 +152,17 @@ TEST_CASE("sharding/sharded: 100,000 entities start, reply, passivate and move")
         "entities");
   };
   auto nodes = support::form(founders);
-  std::vector<casty::sharded_ref<Entity>> all;
+  std::vector<casty::sharded_ref<Entity>> refs;
   for (const auto& node : nodes) {
-    all.push_back(open(*node));
+    refs.push_back(open(*node));
   }
 
   auto begin = steady_clock::now();
-  const std::vector<std::string> before = places(*nodes[0], all[0]);
+  const std::vector<std::string> places_before = places(*nodes[0], refs[0]);
   MESSAGE(entities << " entities have replied after " << seconds_since(begin) << " s");
   CHECK(running == entities);
   std::map<std::string, std::size_t> by_member;
-  for (const std::string& each : before) {
+  for (const std::string& each : places_before) {
     ++by_member[each];
   }
   CHECK(by_member.size() == 5);
@@ -172,22 +173,23 @@ TEST_CASE("sharding/sharded: 100,000 entities start, reply, passivate and move")
 
   casty::cluster_options joining = support::member_options(addresses, 5, 5);
   nodes.push_back(std::make_unique<casty::clustered_actor_system>(joining));
-  all.push_back(open(*nodes[5]));
-  std::vector<std::string> after;
-  while (std::ranges::count(after, addresses[5]) < static_cast<std::ptrdiff_t>(entities / 8)) {
-    after = places(*nodes[0], all[0]);
+  refs.push_back(open(*nodes[5]));
+  std::vector<std::string> places_after;
+  while (std::ranges::count(places_after, addresses[5]) <
+         static_cast<std::ptrdiff_t>(entities / 8)) {
+    places_after = places(*nodes[0], refs[0]);
   }
   std::size_t moved = 0;
   for (std::size_t each = 0; each < entities; ++each) {
-    moved += before[each] != after[each] ? 1 : 0;
+    moved += places_before[each] != places_after[each] ? 1 : 0;
   }
   MESSAGE("a join has moved " << moved << " entities");
-  CHECK(moved == static_cast<std::size_t>(std::ranges::count(after, addresses[5])));
+  CHECK(moved == static_cast<std::size_t>(std::ranges::count(places_after, addresses[5])));
 
-  latencies probes(*nodes[0], all[0]);
+  latencies probes(*nodes[0], refs[0]);
   std::vector<std::uint32_t> leaving;
   for (std::uint32_t shard = 0; shard < shards; ++shard) {
-    if (nodes[0]->ask<GetPlace>(all[0][probes.ids()[shard]]).get() == addresses[1]) {
+    if (nodes[0]->ask<GetPlace>(refs[0][probes.ids()[shard]]).get() == addresses[1]) {
       leaving.push_back(shard);
     }
   }

@@ -75,9 +75,9 @@ TEST_CASE("simulation/cluster: delay and slow_link faults slow a link down") {
   (void)simulation::run({.nodes = 2}, start_book, [](simulation::cluster& c) {
     const auto far = book_of(c, 1);
     const auto takes = [&] {
-      const duration before = c.now();
+      const duration start = c.now();
       CHECK(answers(c, far, duration::seconds(60)));
-      return c.now() - before;
+      return c.now() - start;
     };
     CHECK(takes() < duration::milliseconds(20));
     c.inject({.kind = fault_kind::delay, .nodes = {0, 1}, .amount = 300'000'000});
@@ -188,21 +188,21 @@ TEST_CASE("simulation/cluster: an injected fault begins at its time, and ends af
 
 TEST_CASE("simulation/cluster: a higher packet loss delays replies") {
   const auto takes = [](double part) {
-    duration all;
+    duration time;
     (void)simulation::run(
         {.nodes = 2, .length = duration::seconds(1), .faults = {.packet_loss = part}}, start_book,
-        [&all](simulation::cluster& c) {
+        [&time](simulation::cluster& c) {
           auto far = c[0].system().lookup<Book>("/user/book", c[1].address()).wait();
           while (!far) {
             far = c[0].system().lookup<Book>("/user/book", c[1].address()).wait();
           }
-          const duration before = c.now();
+          const duration start = c.now();
           for (unsigned each = 0; each < 100; ++each) {
             CHECK(answers(c, *far, duration::seconds(60)));
           }
-          all = c.now() - before;
+          time = c.now() - start;
         });
-    return static_cast<double>(all.count());
+    return static_cast<double>(time.count());
   };
   const double half = takes(0.6);
   CHECK(half < 0.8 * takes(0.999));
@@ -255,7 +255,7 @@ TEST_CASE("simulation/cluster: mending one fault leaves the others active") {
 TEST_CASE("simulation/cluster: the end of a fault undoes only its own effect") {
   using enum simulation::fault_kind;
   const auto second = duration::seconds(1);
-  const simulation::report all =
+  const simulation::report report =
       simulation::run({.nodes = 3}, start_book, [second](simulation::cluster& c) {
         const auto inject = [&](simulation::fault_kind kind, unsigned at) {
           c.inject({.kind = kind, .lasts = second, .nodes = {at}});
@@ -287,20 +287,20 @@ TEST_CASE("simulation/cluster: the end of a fault undoes only its own effect") {
         CHECK(c[0].is_up());
         CHECK(!c[1].is_paused());
       });
-  CHECK(all.faults.at("kill") == 1);
-  CHECK(all.faults.at("power_cut") == 1);
-  CHECK(all.faults.at("pause") == 1);
+  CHECK(report.faults.at("kill") == 1);
+  CHECK(report.faults.at("power_cut") == 1);
+  CHECK(report.faults.at("pause") == 1);
 }
 
 TEST_CASE("simulation/cluster: random faults do not affect a stopped node") {
   for (const auto kind : {simulation::fault_kind::kill, simulation::fault_kind::pause}) {
-    const simulation::report all = simulation::run(
+    const simulation::report report = simulation::run(
         {.nodes = 1, .faults = {.kinds = {kind}}}, start_book, [](simulation::cluster& c) {
           c[0].stop();
           c.always("it stays so", [&c] { return !c[0].is_up(); });
           c.run_for(duration::seconds(59));
         });
-    CHECK(all.faults.empty());
+    CHECK(report.faults.empty());
   }
 }
 
@@ -322,9 +322,9 @@ TEST_CASE("simulation/cluster: the end of a fault restores the earlier state of 
 
     const auto far = book_of(c, 1);
     const auto takes = [&] {
-      const duration before = c.now();
+      const duration start = c.now();
       CHECK(answers(c, far, duration::seconds(60)));
-      return c.now() - before;
+      return c.now() - start;
     };
     c.inject({.kind = delay, .nodes = {0, 1}, .amount = 300'000'000});
     c.inject(

@@ -111,11 +111,11 @@ TEST_CASE(
                             results.emplace_back(made == nullptr ? cause : "made");
                           });
   };
-  const auto one = call("c:1");
+  const auto first_call = call("c:1");
   ends.simulation.run_for(duration::seconds(1));
   CHECK(results == std::vector<std::string>{"connection refused"});
   ends.network.unplug("b:1");
-  const auto two = call("b:1");
+  const auto second_call = call("b:1");
   ends.simulation.run_for(duration::seconds(60));
   CHECK(results.size() == 1);
   ends.network.plug_in("b:1");
@@ -124,15 +124,15 @@ TEST_CASE(
 }
 
 TEST_CASE("simulation/fabric: a stream closes if its bytes are not acknowledged for 2 s") {
-  for (const bool there : {true, false}) {
+  for (const bool is_outbound : {true, false}) {
     two_ends ends;
-    there ? ends.network.cut("a:1", "b:1") : ends.network.cut("b:1", "a:1");
+    is_outbound ? ends.network.cut("a:1", "b:1") : ends.network.cut("b:1", "a:1");
     ends.write("lost");
     ends.simulation.run_for(duration::milliseconds(1900));
     CHECK(ends.left.reason.empty());
     ends.simulation.run_for(duration::milliseconds(200));
     CHECK(ends.left.reason == "nothing is acknowledged any more");
-    CHECK(ends.right.got == (there ? "" : "lost"));
+    CHECK(ends.right.got == (is_outbound ? "" : "lost"));
     CHECK(ends.right.reason.empty());  // not notified
   }
 }

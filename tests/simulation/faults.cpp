@@ -30,21 +30,21 @@ TEST_CASE("simulation/faults: to_string contains what happens, when and for how 
 }
 
 TEST_CASE("simulation/faults: a seed determines the plan, which stays within its time and nodes") {
-  const fault_options all = fault_options::all();
+  const fault_options options = fault_options::all();
   bool differ = false;
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-    const std::vector<fault> plan = draw_faults(seed, 3, duration::seconds(60), all);
+    const std::vector<fault> plan = draw_faults(seed, 3, duration::seconds(60), options);
     CHECK(plan.size() > 20);
     CHECK(std::ranges::is_sorted(plan, {}, &fault::at));
     for (const fault& each : plan) {
       CHECK(each.at < duration::seconds(60));
-      CHECK(each.lasts <= all.longest + duration::milliseconds(1));
+      CHECK(each.lasts <= options.longest + duration::milliseconds(1));
       CHECK(!each.nodes.empty());
       CHECK(std::ranges::all_of(each.nodes, [](unsigned node) { return node < 3; }));
     }
-    const std::vector<fault> again = draw_faults(seed, 3, duration::seconds(60), all);
+    const std::vector<fault> again = draw_faults(seed, 3, duration::seconds(60), options);
     CHECK(std::ranges::equal(plan, again, {}, &fault::at, &fault::at));
-    const std::vector<fault> other = draw_faults(seed + 1, 3, duration::seconds(60), all);
+    const std::vector<fault> other = draw_faults(seed + 1, 3, duration::seconds(60), options);
     differ = differ || !std::ranges::equal(plan, other, {}, &fault::at, &fault::at);
   }
   CHECK(differ);

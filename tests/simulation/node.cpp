@@ -20,28 +20,29 @@ struct hook_calls {
   unsigned stopped = 0;
 };
 
-void spawn_hooked_book(simulation::node& node, hook_calls& all) {
-  node.system().spawn(behaviors::with_lifecycle(book(), {.pre_start = [&all] { ++all.started; },
-                                                         .post_stop = [&all] { ++all.stopped; }}),
-                      "book");
+void spawn_hooked_book(simulation::node& node, hook_calls& calls) {
+  node.system().spawn(
+      behaviors::with_lifecycle(book(), {.pre_start = [&calls] { ++calls.started; },
+                                         .post_stop = [&calls] { ++calls.stopped; }}),
+      "book");
 }
 
 TEST_CASE("simulation/node: stop runs post_stop hooks, and kill does not") {
   (void)simulation::run<hook_calls>({.nodes = 2}, spawn_hooked_book,
-                                    [](simulation::cluster& c, hook_calls& all) {
+                                    [](simulation::cluster& c, hook_calls& calls) {
                                       c.run_for(duration::seconds(1));
                                       c[1].kill();
                                       CHECK(!c[1].is_up());
                                       CHECK_THROWS_AS((void)c[1].system(), casty::error);
                                       c.run_for(duration::seconds(1));
-                                      CHECK(all.started == 2);
-                                      CHECK(all.stopped == 0);
+                                      CHECK(calls.started == 2);
+                                      CHECK(calls.stopped == 0);
                                       c[1].start();
                                       CHECK_THROWS_AS(c[1].start(), casty::error);
                                       c.run_for(duration::seconds(1));
-                                      CHECK(all.started == 3);
+                                      CHECK(calls.started == 3);
                                       c[1].stop();
-                                      CHECK(all.stopped == 1);
+                                      CHECK(calls.stopped == 1);
                                       CHECK(c[1].starts() == 2);
                                     });
 }
@@ -115,9 +116,9 @@ TEST_CASE("simulation/node: some pending writes may survive a kill") {
         [&](simulation::cluster& c) {
           std::vector<casty::future<bool>> asked;
           for (const char* path : {"/user/a", "/user/b", "/user/c", "/user/d", "/user/e"}) {
-            const auto one = c[0].system().lookup<Ledger>(path, c[0].address()).get();
-            (void)c[0].system().ask<GetKept>(one).get();
-            asked.push_back(c[0].system().ask<Keep>(one, 1U));
+            const auto ref = c[0].system().lookup<Ledger>(path, c[0].address()).get();
+            (void)c[0].system().ask<GetKept>(ref).get();
+            asked.push_back(c[0].system().ask<Keep>(ref, 1U));
           }
           c.run_for(duration::milliseconds(1 + static_cast<std::int64_t>(c.below(4))));
           std::uint64_t answered = 0;
@@ -126,14 +127,14 @@ TEST_CASE("simulation/node: some pending writes may survive a kill") {
           }
           c[0].kill();
           c[0].start();
-          std::uint64_t there = 0;
+          std::uint64_t stored = 0;
           for (const char* path : {"/user/a", "/user/b", "/user/c", "/user/d", "/user/e"}) {
-            const auto one = c[0].system().lookup<Ledger>(path, c[0].address()).get();
-            there += c[0].system().ask<GetKept>(one).get().size();
+            const auto ref = c[0].system().lookup<Ledger>(path, c[0].address()).get();
+            stored += c[0].system().ask<GetKept>(ref).get().size();
           }
-          CHECK(answered <= there);
-          least = std::min(least, there);
-          most = std::max(most, there);
+          CHECK(answered <= stored);
+          least = std::min(least, stored);
+          most = std::max(most, stored);
         });
   }
   CHECK(least < 5);
@@ -143,9 +144,9 @@ TEST_CASE("simulation/node: some pending writes may survive a kill") {
 TEST_CASE("simulation/node: pending writes to a full disk are lost in a kill") {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     (void)simulation::run({.seed = seed, .nodes = 1}, spawn_ledger, [](simulation::cluster& c) {
-      const auto one = ledger_of(c);
+      const auto ref = ledger_of(c);
       c[0].set_disk(disk_state::full);
-      const auto asked = c[0].system().ask<Keep>(one, 1U);
+      const auto asked = c[0].system().ask<Keep>(ref, 1U);
       c.run_for(duration::nanoseconds(300'000));
       c[0].kill();
       c[0].set_disk(disk_state::good);
@@ -175,12 +176,12 @@ TEST_CASE(
       const std::size_t count = kept(c).size();
       was_kept = was_kept || count == 2;
       was_lost = was_lost || count == 1;
-      const duration before = c.now();
+      const duration start = c.now();
       c[0].set_disk(disk_state::slow);
       for (std::uint64_t each = 0; each < 20; ++each) {
         CHECK(c[0].system().ask<Keep>(ledger_of(c), each).get());
       }
-      CHECK(c.now() - before > duration::milliseconds(500));
+      CHECK(c.now() - start > duration::milliseconds(500));
     });
   }
   CHECK(was_kept);
@@ -218,11 +219,11 @@ struct Rung {};
 
 // Ticks of each node, over all of its processes.
 struct rings {
-  std::uint64_t of[2] = {};
+  std::uint64_t counts[2] = {};
 };
-void ring_each_second(simulation::node& node, rings& all) {
+void ring_each_second(simulation::node& node, rings& ticks) {
   const auto bell =
-      node.system().spawn(behaviors::receive<Rung>([&count = all.of[node.number()]](Rung) {
+      node.system().spawn(behaviors::receive<Rung>([&count = ticks.counts[node.number()]](Rung) {
         ++count;
         return behaviors::same;
       }));
@@ -231,21 +232,21 @@ void ring_each_second(simulation::node& node, rings& all) {
 
 TEST_CASE("simulation/node: set_drift changes the speed of a node's clock") {
   (void)simulation::run<rings>({.nodes = 2, .length = duration::seconds(2000)}, ring_each_second,
-                               [](simulation::cluster& c, rings& all) {
+                               [](simulation::cluster& c, rings& ticks) {
                                  c[1].set_drift(10'000);
                                  c.run_for(duration::seconds(1000));
-                                 CHECK(all.of[0] == doctest::Approx(1000).epsilon(0.002));
-                                 CHECK(all.of[1] == doctest::Approx(1010).epsilon(0.002));
+                                 CHECK(ticks.counts[0] == doctest::Approx(1000).epsilon(0.002));
+                                 CHECK(ticks.counts[1] == doctest::Approx(1010).epsilon(0.002));
                                  c[1].set_drift(-10'000);
                                  c.run_for(duration::seconds(1000));
-                                 CHECK(all.of[1] == doctest::Approx(2000).epsilon(0.002));
+                                 CHECK(ticks.counts[1] == doctest::Approx(2000).epsilon(0.002));
                                });
 }
 
 // They also apply if they are set while no process runs.
 TEST_CASE("simulation/node: drift and slowness belong to the machine, not to its process") {
   (void)simulation::run<rings>({.nodes = 2, .length = duration::seconds(3000)}, ring_each_second,
-                               [](simulation::cluster& c, rings& all) {
+                               [](simulation::cluster& c, rings& ticks) {
                                  c[0].set_drift(50'000);
                                  c[0].kill();
                                  c[1].kill();
@@ -253,12 +254,12 @@ TEST_CASE("simulation/node: drift and slowness belong to the machine, not to its
                                  c[0].start();
                                  c[1].start();
                                  c.run_for(duration::seconds(1000));
-                                 CHECK(all.of[0] == doctest::Approx(1050).epsilon(0.002));
-                                 CHECK(all.of[1] == doctest::Approx(950).epsilon(0.002));
+                                 CHECK(ticks.counts[0] == doctest::Approx(1050).epsilon(0.002));
+                                 CHECK(ticks.counts[1] == doctest::Approx(950).epsilon(0.002));
                                  c[0].kill();
                                  c.heal();
                                  c.run_for(duration::seconds(1000));
-                                 CHECK(all.of[0] == doctest::Approx(2050).epsilon(0.002));
+                                 CHECK(ticks.counts[0] == doctest::Approx(2050).epsilon(0.002));
                                });
   std::uint64_t notes[2] = {};
   (void)simulation::run({.nodes = 2}, start_book, [&notes](simulation::cluster& c) {
@@ -266,12 +267,12 @@ TEST_CASE("simulation/node: drift and slowness belong to the machine, not to its
     c[1].kill();
     c[1].start();
     for (const unsigned each : {0U, 1U}) {
-      const auto here = c[each].system().lookup<Book>("/user/book", c[each].address()).get();
-      const duration before = c.now();
+      const auto ref = c[each].system().lookup<Book>("/user/book", c[each].address()).get();
+      const duration start = c.now();
       for (std::uint64_t number = 0; number < 100; ++number) {
-        (void)c[each].system().ask<Count>(here).get();
+        (void)c[each].system().ask<Count>(ref).get();
       }
-      notes[each] = static_cast<std::uint64_t>((c.now() - before).count());
+      notes[each] = static_cast<std::uint64_t>((c.now() - start).count());
     }
   });
   CHECK(notes[1] > 10 * notes[0]);

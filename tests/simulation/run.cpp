@@ -39,7 +39,7 @@ struct nothing {};
 void start_nothing(simulation::node&, nothing&) {}
 
 TEST_CASE("simulation/run: nodes exchange messages in virtual time") {
-  const simulation::report all = simulation::run(
+  const simulation::report report = simulation::run(
       {.nodes = 2, .length = duration::seconds(3600)}, start_book, [](simulation::cluster& c) {
         const auto far = book_of(c, 1);
         for (std::uint64_t each = 0; each < 100; ++each) {
@@ -48,8 +48,8 @@ TEST_CASE("simulation/run: nodes exchange messages in virtual time") {
         CHECK(c[0].system().ask<Count>(far).get() == 100);
         CHECK(c.now() < duration::seconds(2));
       });
-  CHECK(all.runs == 1);
-  CHECK(all.simulated >= duration::seconds(3600));
+  CHECK(report.runs == 1);
+  CHECK(report.simulated >= duration::seconds(3600));
 }
 
 TEST_CASE("simulation/run: a seed repeats its run, and other seeds differ") {
@@ -114,9 +114,9 @@ TEST_CASE("simulation/run: a failure is reported with the fewest faults that cau
       20,
       {.length = duration::seconds(60),
        .faults = {.kinds = {fault_kind::kill, fault_kind::reset, fault_kind::partition}}},
-      [](simulation::node& node, killed& all) { all.times += node.number() == 1 ? 1U : 0U; },
-      [](simulation::cluster& c, killed& all) {
-        c.always("it starts three times at most", [&all] { return all.times <= 3; });
+      [](simulation::node& node, killed& kills) { kills.times += node.number() == 1 ? 1U : 0U; },
+      [](simulation::cluster& c, killed& kills) {
+        c.always("it starts three times at most", [&kills] { return kills.times <= 3; });
       });
   CAPTURE(failure);
   CHECK(failure.find("\"it starts three times at most\" does not hold any more") !=
@@ -139,9 +139,9 @@ TEST_CASE("simulation/run: a condition that is never reached is reported") {
   const simulation::options settings{.nodes = 1, .length = duration::seconds(1)};
   const std::string failure = failure_of<nothing>(3, settings, start_nothing, scenario);
   CHECK(failure.find("\"it rains\" was never reached in 3 runs") != std::string::npos);
-  const simulation::report one = simulation::run<nothing>(settings, start_nothing, scenario);
-  CHECK(one.reached.at("it rains") == 0);
-  CHECK(one.reached.at("the sun shines") == 1);
+  const simulation::report report = simulation::run<nothing>(settings, start_nothing, scenario);
+  CHECK(report.reached.at("it rains") == 0);
+  CHECK(report.reached.at("the sun shines") == 1);
 }
 
 TEST_CASE("simulation/run: an exception is reported with the seed") {
@@ -311,9 +311,9 @@ TEST_CASE("simulation/run: `data_dir` is refused") {
 TEST_CASE("simulation/run: all allowed kinds of faults occur, and no others") {
   const simulation::options settings{.length = duration::seconds(120),
                                      .faults = simulation::fault_options::all()};
-  const simulation::report all =
+  const simulation::report report =
       simulation::explore(30, settings, start_book, [](simulation::cluster&) {});
-  CHECK(all.faults.size() == simulation::fault_kinds);
+  CHECK(report.faults.size() == simulation::fault_kinds);
   const simulation::report none =
       simulation::run(simulation::options{.length = duration::seconds(120)}, start_book,
                       [](simulation::cluster&) {});
@@ -325,13 +325,13 @@ TEST_CASE("simulation/run: spared nodes are neither killed nor paused") {
   settings.faults.kinds = {fault_kind::kill, fault_kind::pause, fault_kind::power_cut,
                            fault_kind::lost_disk};
   settings.faults.spared = {0};
-  const simulation::report all = simulation::explore<nothing>(
+  const simulation::report report = simulation::explore<nothing>(
       5, settings, start_nothing, [](simulation::cluster& c, nothing&) {
         c.always("it is left alone",
                  [&c] { return c[0].starts() == 1 && c[0].is_up() && !c[0].is_paused(); });
         c.sometimes("the other is not", [&c] { return c[1].starts() > 1; });
       });
-  CHECK(all.reached.at("the other is not") > 0);
+  CHECK(report.reached.at("the other is not") > 0);
 }
 
 }  // namespace

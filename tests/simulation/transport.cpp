@@ -22,9 +22,9 @@ TEST_CASE("simulation/transport: names have the addresses that the fabric knows"
   std::string reason;
   std::vector<std::unique_ptr<casty::net::operation>> requests;
   for (const char* each : {"seeds.example:1", "b:1", "silent.example:1"}) {
-    requests.push_back(transport.resolve(each, [&](const addresses& got, std::string_view why) {
+    requests.push_back(transport.resolve(each, [&](const addresses& got, std::string_view text) {
       found.push_back(got);
-      reason = why;
+      reason = text;
     }));
   }
 

@@ -37,19 +37,19 @@ class breakable_network final : public passing_network {
  private:
   class breakable final : public passing_stream {
    public:
-    breakable(breakable_network& in, std::unique_ptr<casty::net::stream> below)
-        : passing_stream(std::move(below)), in_(in) {
-      in_.open_.push_back(this);
+    breakable(breakable_network& network, std::unique_ptr<casty::net::stream> below)
+        : passing_stream(std::move(below)), network_(network) {
+      network_.open_.push_back(this);
     }
-    ~breakable() override { std::erase(in_.open_, this); }
+    ~breakable() override { std::erase(network_.open_, this); }
 
     void break_off() {
       end_below();
-      ending_ = in_.after({}, [this] { closed("it broke"); });
+      ending_ = network_.after({}, [this] { closed("it broke"); });
     }
 
    private:
-    breakable_network& in_;
+    breakable_network& network_;
     std::unique_ptr<casty::net::operation> ending_;
   };
 

@@ -12,14 +12,14 @@ namespace support {
 class environment_variable {
  public:
   environment_variable(const char* name, const char* value) : name_(name) {
-    if (const char* before = std::getenv(name)) {
-      before_ = before;
+    if (const char* old_value = std::getenv(name)) {
+      old_value_ = old_value;
     }
     put(value);
   }
   environment_variable(const environment_variable&) = delete;
   environment_variable& operator=(const environment_variable&) = delete;
-  ~environment_variable() { put(before_ ? before_->c_str() : nullptr); }
+  ~environment_variable() { put(old_value_ ? old_value_->c_str() : nullptr); }
 
  private:
   void put(const char* value) const {
@@ -27,7 +27,7 @@ class environment_variable {
   }
 
   const char* name_;
-  std::optional<std::string> before_;
+  std::optional<std::string> old_value_;
 };
 
 }  // namespace support

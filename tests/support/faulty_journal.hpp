@@ -38,7 +38,7 @@ class faulty_journal final : public casty::event_journal {
   void throw_next() { throws_ = true; }
   void drop_next() { drops_ = true; }
 
-  void persist(std::string_view entity, std::uint64_t after,
+  void persist(std::string_view entity, std::uint64_t previous,
                std::vector<casty::stored_value> events,
                casty::reply_to<casty::journal_status> done) override {
     if (std::exchange(throws_, false)) {
@@ -56,26 +56,26 @@ class faulty_journal final : public casty::event_journal {
       done.tell(std::exchange(failure_, {}));
       return;
     }
-    run([this, name = std::string(entity), after, events = std::move(events), done] {
-      inner_->persist(name, after, events, done);
+    run([this, name = std::string(entity), previous, events = std::move(events), done] {
+      inner_->persist(name, previous, events, done);
     });
   }
   void admit(const casty::journal_writer& writer,
              casty::reply_to<casty::journal_status> done) override {
     inner_->admit(writer, std::move(done));
   }
-  void persist_as(const casty::journal_writer& writer, std::string_view entity, std::uint64_t after,
-                  std::vector<casty::stored_value> events,
+  void persist_as(const casty::journal_writer& writer, std::string_view entity,
+                  std::uint64_t previous, std::vector<casty::stored_value> events,
                   casty::reply_to<casty::journal_status> done) override {
-    run([this, writer, name = std::string(entity), after, events = std::move(events), done] {
-      inner_->persist_as(writer, name, after, events, done);
+    run([this, writer, name = std::string(entity), previous, events = std::move(events), done] {
+      inner_->persist_as(writer, name, previous, events, done);
     });
   }
-  void load(std::string_view entity, std::uint64_t after, std::size_t most,
+  void load(std::string_view entity, std::uint64_t previous, std::size_t most,
             casty::reply_to<casty::event_page> done) override {
-    loaded_after = after;
-    run([this, name = std::string(entity), after, most, done] {
-      inner_->load(name, after, most, done);
+    loaded_after = previous;
+    run([this, name = std::string(entity), previous, most, done] {
+      inner_->load(name, previous, most, done);
     });
   }
   void save_snapshot(std::string_view entity, casty::stored_snapshot snapshot, std::uint32_t keep,
@@ -95,14 +95,14 @@ class faulty_journal final : public casty::event_journal {
                  casty::reply_to<casty::journal_status> done) override {
     inner_->delete_to(entity, sequence, std::move(done));
   }
-  void entities(std::string_view after, std::size_t most,
+  void entities(std::string_view previous, std::size_t most,
                 casty::reply_to<casty::entity_page> done) override {
-    inner_->entities(after, most, std::move(done));
+    inner_->entities(previous, most, std::move(done));
   }
 
-  void read(std::uint64_t after, std::size_t most,
+  void read(std::uint64_t previous, std::size_t most,
             casty::reply_to<casty::event_stream_page> done) override {
-    inner_->read(after, most, std::move(done));
+    inner_->read(previous, most, std::move(done));
   }
 
   int snapshots_saved = 0;
@@ -110,11 +110,11 @@ class faulty_journal final : public casty::event_journal {
   bool fail_snapshots = false;
 
  private:
-  void run(std::function<void()> what) {
+  void run(std::function<void()> task) {
     if (holds_) {
-      waiting_.push_back(std::move(what));
+      waiting_.push_back(std::move(task));
     } else {
-      what();
+      task();
     }
   }
 
@@ -129,7 +129,7 @@ class faulty_journal final : public casty::event_journal {
   bool drops_ = false;
 };
 
-inline void store(casty::event_journal& to, std::string_view entity, std::uint64_t after,
+inline void store(casty::event_journal& to, std::string_view entity, std::uint64_t previous,
                   std::vector<casty::stored_value> events) {
-  to.persist(entity, after, std::move(events), casty::ignored);
+  to.persist(entity, previous, std::move(events), casty::ignored);
 }

@@ -76,18 +76,18 @@ struct answered {
 [[noreturn]] inline void count_for_ever(const open_journal& open, int answers) {
   casty::actor_system system({.name = "killed", .workers = 2, .log = casty::log_level::off});
   const auto journal = open();
-  std::vector<casty::actor_ref<Counter>> all;
+  std::vector<casty::actor_ref<Counter>> counters;
   for (unsigned each = 0; each < entities; ++each) {
-    all.push_back(system.spawn(counter(each, journal)));
+    counters.push_back(system.spawn(counter(each, journal)));
   }
   for (;;) {
     std::vector<casty::future<std::uint64_t>> asked;
-    for (const auto& each : all) {
+    for (const auto& each : counters) {
       asked.push_back(system.ask<Next>(each).within(duration::seconds(60)));
     }
     for (unsigned each = 0; each < entities; ++each) {
-      const answered said{each, static_cast<std::uint32_t>(asked[each].get())};
-      if (::write(answers, &said, sizeof(said)) != sizeof(said)) {
+      const answered report{each, static_cast<std::uint32_t>(asked[each].get())};
+      if (::write(answers, &report, sizeof(report)) != sizeof(report)) {
         std::_Exit(1);
       }
     }
@@ -120,10 +120,11 @@ inline void run_and_kill(const open_journal& open, std::uint64_t enough,
       }
     }
   } at_the_end{child};
-  answered said{};
-  for (std::uint64_t count = 0; ::read(ends[0], &said, sizeof(said)) == sizeof(said); ++count) {
-    REQUIRE(said.number == last[said.entity] + 1);
-    last[said.entity] = said.number;
+  answered report{};
+  for (std::uint64_t count = 0; ::read(ends[0], &report, sizeof(report)) == sizeof(report);
+       ++count) {
+    REQUIRE(report.number == last[report.entity] + 1);
+    last[report.entity] = report.number;
     if (count == enough) {
       ::kill(child, SIGKILL);
     }

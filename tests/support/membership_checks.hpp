@@ -186,10 +186,10 @@ class membership_checks {
     }
   }
 
-  void check_leaders(const member_process& one, const member_process& other) const {
-    if (&one != &other) {
-      require(one.core().cluster_id() != other.core().cluster_id(), "two members lead");
-      check_clusters(one.core().cluster_id(), other.core().cluster_id());
+  void check_leaders(const member_process& leader, const member_process& other) const {
+    if (&leader != &other) {
+      require(leader.core().cluster_id() != other.core().cluster_id(), "two members lead");
+      check_clusters(leader.core().cluster_id(), other.core().cluster_id());
     }
   }
 
@@ -201,8 +201,8 @@ class membership_checks {
 
   // Known limit: the founders that vote have restarted while other members still had a leader, or
   // have lost their addresses and continue alone.
-  void check_clusters(std::uint64_t one, std::uint64_t other) const {
-    const std::vector<cluster::node_description>& first = clusters_.at(one).founders;
+  void check_clusters(std::uint64_t cluster_id, std::uint64_t other) const {
+    const std::vector<cluster::node_description>& first = clusters_.at(cluster_id).founders;
     const std::vector<cluster::node_description>& second = clusters_.at(other).founders;
     const auto differ = [&](const cluster::node_description& founder) {
       const auto same =

@@ -199,9 +199,9 @@ class membership_world final : public member_process::surroundings {
     cuts_.try_emplace({from, to}, now_);
     cuts_.try_emplace({to, from}, now_ + duration::seconds(3));
   }
-  void cut(std::size_t one, std::size_t other) {
-    cuts_[{one, other}] = now_;
-    cuts_[{other, one}] = now_;
+  void cut(std::size_t machine, std::size_t other) {
+    cuts_[{machine, other}] = now_;
+    cuts_[{other, machine}] = now_;
   }
   void isolate(std::size_t at) {
     for (std::size_t other = 0; other < size(); ++other) {
@@ -209,10 +209,10 @@ class membership_world final : public member_process::surroundings {
     }
   }
   void divide(const std::set<std::size_t>& side) {
-    for (const std::size_t one : side) {
+    for (const std::size_t machine : side) {
       for (std::size_t other = 0; other < size(); ++other) {
         if (!side.contains(other)) {
-          cut(one, other);
+          cut(machine, other);
         }
       }
     }
@@ -235,8 +235,8 @@ class membership_world final : public member_process::surroundings {
     return runs(at) ? machines_[at].process->paused_until : duration();
   }
   /// Whether packets arrive in both directions.
-  [[nodiscard]] bool is_connected(std::size_t one, std::size_t other) const {
-    return !is_cut(one, other) && !is_cut(other, one);
+  [[nodiscard]] bool is_connected(std::size_t machine, std::size_t other) const {
+    return !is_cut(machine, other) && !is_cut(other, machine);
   }
   [[nodiscard]] bool may_act(std::size_t at) const {
     return runs(at) && machines_[at].process->may_act();

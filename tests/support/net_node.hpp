@@ -16,9 +16,10 @@
 namespace support {
 
 struct net_node final : casty::net::endpoint_events {
-  net_node(casty::net::transport& on, const std::string& address, std::uint64_t incarnation = 1,
-           const casty::net::endpoint_options& options = {}, const std::string& secret = "sesame")
-      : at(on, {{address, incarnation}, "bank", secret}, *this, options) {}
+  net_node(casty::net::transport& transport, const std::string& address,
+           std::uint64_t incarnation = 1, const casty::net::endpoint_options& options = {},
+           const std::string& secret = "sesame")
+      : at(transport, {{address, incarnation}, "bank", secret}, *this, options) {}
 
   void message(const casty::net::node_identity& from, casty::net::lane,
                casty::byte_view bytes) override {
@@ -26,18 +27,19 @@ struct net_node final : casty::net::endpoint_events {
     got[from.address].emplace_back(text_of(bytes));
   }
   void drained(const std::string&, casty::net::lane) override { ++rooms; }
-  void lost(const std::string&, casty::net::lane, const casty::net::lost_messages& what) override {
-    lost_count += what.unsent + what.unknown;
+  void lost(const std::string&, casty::net::lane,
+            const casty::net::lost_messages& losses) override {
+    lost_count += losses.unsent + losses.unknown;
   }
-  void refused(const std::string&, const casty::net::refusal& why) override {
-    refusals.push_back(why.detail);
-    reasons.push_back(why.reason);
+  void refused(const std::string&, const casty::net::refusal& refusal) override {
+    refusals.push_back(refusal.detail);
+    reasons.push_back(refusal.reason);
   }
   void connected(const std::string& address, casty::net::lane) override {
-    told.push_back("with " + address);
+    events.push_back("with " + address);
   }
-  void disconnected(const std::string&, casty::net::lane, std::string_view why) override {
-    told.emplace_back(why);
+  void disconnected(const std::string&, casty::net::lane, std::string_view reason) override {
+    events.emplace_back(reason);
   }
 
   [[nodiscard]] bool send(const std::string& to, std::string_view text) {
@@ -55,7 +57,7 @@ struct net_node final : casty::net::endpoint_events {
   std::size_t rooms = 0;
   std::vector<std::string> refusals;
   std::vector<casty::net::refusal_reason> reasons;
-  std::vector<std::string> told;
+  std::vector<std::string> events;
   casty::net::endpoint at;
 };
 

@@ -30,7 +30,7 @@ inline void cut_both_ways(casty::simulation::fabric& over, const std::string& le
 inline std::size_t check_storm(casty::simulation::fabric& over,
                                const std::map<std::string, net_node*>& nodes, int steps,
                                const std::function<std::size_t()>& length) {
-  casty::simulation::world& in = over.all();
+  casty::simulation::world& world = over.all();
   std::vector<std::string> addresses;
   for (const auto& [address, node] : nodes) {
     addresses.push_back(address);
@@ -39,29 +39,29 @@ inline std::size_t check_storm(casty::simulation::fabric& over,
   std::map<std::pair<std::string, std::string>, std::vector<std::string>> sent;
   std::size_t resets = 0;
   for (int step = 0; step < steps; ++step) {
-    const std::size_t which = in.below(3);
+    const std::size_t which = world.below(3);
     const std::string& from = addresses[which];
-    const std::string& to = addresses[(which + 1 + in.below(2)) % 3];
-    std::vector<std::string>& all = sent[{from, to}];
-    const std::string next = std::to_string(all.size()) + std::string(length(), '.');
+    const std::string& to = addresses[(which + 1 + world.below(2)) % 3];
+    std::vector<std::string>& messages = sent[{from, to}];
+    const std::string next = std::to_string(messages.size()) + std::string(length(), '.');
     if (nodes.at(from)->send(to, next)) {
-      all.push_back(next);
+      messages.push_back(next);
     }
-    if (in.below(15) == 0) {
+    if (world.below(15) == 0) {
       over.reset(from, to);
       ++resets;
     }
-    if (in.below(100) == 0) {
+    if (world.below(100) == 0) {
       cut_both_ways(over, from, to);
-    } else if (in.below(50) == 0) {
+    } else if (world.below(50) == 0) {
       over.heal();
     }
-    in.run_for(casty::duration::milliseconds(10));
+    world.run_for(casty::duration::milliseconds(10));
   }
   over.heal();
-  in.run_for(casty::duration::seconds(30));
-  for (const auto& [pair, all] : sent) {
-    REQUIRE(nodes.at(pair.second)->got[pair.first] == all);
+  world.run_for(casty::duration::seconds(30));
+  for (const auto& [pair, messages] : sent) {
+    REQUIRE(nodes.at(pair.second)->got[pair.first] == messages);
   }
   for (const auto& [address, node] : nodes) {
     REQUIRE(node->lost_count == 0);

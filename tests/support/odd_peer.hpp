@@ -32,7 +32,7 @@ class odd_peer final : public casty::net::stream_events {
     line_ = std::move(line);
     line_->start(*this);
     if (calling_) {
-      calling_->start(out_);
+      calling_->start(output_);
     }
     flush();
   }
@@ -45,14 +45,14 @@ class odd_peer final : public casty::net::stream_events {
     }
     reader_.feed(bytes);
     while (const auto got = reader_.next()) {
-      if (calling_ ? !calling_->take(*got, out_) : !called_->take(*got, out_)) {
+      if (calling_ ? !calling_->take(*got, output_) : !called_->take(*got, output_)) {
         continue;
       }
       has_met_ = true;
       if (called_) {
-        called_->welcome(0, out_);
+        called_->welcome(0, output_);
       }
-      out_.append(then_.data(), then_.size());
+      output_.append(then_.data(), then_.size());
       break;
     }
     flush();
@@ -63,10 +63,10 @@ class odd_peer final : public casty::net::stream_events {
   }
   void closed(std::string_view) override {}
   void flush() {
-    if (!is_writing_ && out_.size() != 0) {
+    if (!is_writing_ && output_.size() != 0) {
       is_writing_ = true;
-      std::swap(out_, writing_);
-      out_.clear();
+      std::swap(output_, writing_);
+      output_.clear();
       line_->write(writing_.view());
     }
   }
@@ -75,7 +75,7 @@ class odd_peer final : public casty::net::stream_events {
   std::optional<casty::net::dialer> calling_;
   std::optional<casty::net::acceptor> called_;
   casty::net::frame_reader reader_;
-  casty::wire::byte_buffer out_;
+  casty::wire::byte_buffer output_;
   casty::wire::byte_buffer writing_;
   std::unique_ptr<casty::net::stream> line_;
   bool has_met_ = false;

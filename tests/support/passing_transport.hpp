@@ -27,8 +27,8 @@ class passing_network : public casty::net::transport {
   std::unique_ptr<casty::net::operation> connect(
       const std::string& address,
       std::function<void(std::unique_ptr<casty::net::stream>, std::string_view)> done) override {
-    return below_.connect(address, [this, done = std::move(done)](auto made, auto why) {
-      done(made == nullptr ? nullptr : over(std::move(made)), why);
+    return below_.connect(address, [this, done = std::move(done)](auto made, auto reason) {
+      done(made == nullptr ? nullptr : over(std::move(made)), reason);
     });
   }
   std::unique_ptr<casty::net::operation> resolve(const std::string& address,
@@ -39,7 +39,7 @@ class passing_network : public casty::net::transport {
                                                std::function<void()> then) override {
     return below_.after(span, std::move(then));
   }
-  void post(std::function<void()> what) override { below_.post(std::move(what)); }
+  void post(std::function<void()> task) override { below_.post(std::move(task)); }
   [[nodiscard]] casty::duration now() const override { return below_.now(); }
   [[nodiscard]] casty::duration boot_time() const override { return below_.boot_time(); }
   [[nodiscard]] casty::duration recent_boot_time() const override {
@@ -82,9 +82,9 @@ class passing_stream : public casty::net::stream, protected casty::net::stream_e
  protected:
   void received(casty::byte_view bytes) override { events_->received(bytes); }
   void drained() override { events_->drained(); }
-  void closed(std::string_view why) override {
+  void closed(std::string_view reason) override {
     if (events_ != nullptr) {
-      std::exchange(events_, nullptr)->closed(why);
+      std::exchange(events_, nullptr)->closed(reason);
     }
   }
   void end_below() { below_.reset(); }

@@ -166,15 +166,15 @@ class raft_checks {
     return requests_.contains(request);
   }
   [[nodiscard]] sightings seen() const {
-    sightings all = seen_;
+    sightings result = seen_;
     for (const auto& [term, candidates] : candidates_) {
-      all.rival_candidates += candidates.size() > 1 ? 1 : 0;
+      result.rival_candidates += candidates.size() > 1 ? 1 : 0;
     }
     for (const auto& [term, chosen] : chosen_successors_) {
       const auto next = leaders_.find(term + 1);
-      all.failed_resignations += next == leaders_.end() || next->second != chosen ? 1 : 0;
+      result.failed_resignations += next == leaders_.end() || next->second != chosen ? 1 : 0;
     }
-    return all;
+    return result;
   }
 
  private:
@@ -211,22 +211,25 @@ class raft_checks {
         log.at(index).term != node.core->current_leadership().term) {
       return;
     }
-    const consensus::log_ids& before = log.voters_at(index - 1);
-    const consensus::log_ids& after = log.voters();
-    const auto common = static_cast<std::size_t>(std::ranges::count_if(
-        after, [&](std::uint64_t id) { return std::ranges::find(before, id) != before.end(); }));
-    require(std::max(before.size(), after.size()) == common + 1 &&
-                std::min(before.size(), after.size()) == common,
+    const consensus::log_ids& old_voters = log.voters_at(index - 1);
+    const consensus::log_ids& new_voters = log.voters();
+    const auto common =
+        static_cast<std::size_t>(std::ranges::count_if(new_voters, [&](std::uint64_t id) {
+          return std::ranges::find(old_voters, id) != old_voters.end();
+        }));
+    require(std::max(old_voters.size(), new_voters.size()) == common + 1 &&
+                std::min(old_voters.size(), new_voters.size()) == common,
             "a change concerns more than one voter");
     for (std::uint64_t earlier = index - 1; earlier > node.core->committed(); --earlier) {
       require(log.at(earlier).kind == consensus::entry_kind::command,
               "the voters change before the last change or term_start is committed");
     }
-    const auto present = std::ranges::count_if(after, [&](std::uint64_t id) {
+    const auto present = std::ranges::count_if(new_voters, [&](std::uint64_t id) {
       const raft_node& voter = nodes_.at(id);
       return voter.core != nullptr || voter.stopped_at + duration::seconds(3) >= now;
     });
-    require(is_majority(present, after), "a change leaves no majority of voters that are alive");
+    require(is_majority(present, new_voters),
+            "a change leaves no majority of voters that are alive");
   }
 
   void check_new_leader(const raft_node& leader) {

@@ -91,15 +91,15 @@ class raft_cluster final : public log_cluster {
   }
 
   void disturb() override {
-    node& one = *nodes_[random_() % nodes_.size()];
+    node& victim = *nodes_[random_() % nodes_.size()];
     const node& other = *nodes_[random_() % nodes_.size()];
     switch (random_() % 8) {
       case 0:
-        cut_.insert(std::minmax(one.id, other.id));
+        cut_.insert(std::minmax(victim.id, other.id));
         break;
       case 1:
         for (const auto& each : nodes_) {
-          cut_.insert(std::minmax(one.id, each->id));
+          cut_.insert(std::minmax(victim.id, each->id));
         }
         break;
       case 2:
@@ -107,13 +107,13 @@ class raft_cluster final : public log_cluster {
         cut_.clear();
         break;
       case 4:
-        one.paused_until = now_ + up_to(duration::seconds(4));
+        victim.paused_until = now_ + up_to(duration::seconds(4));
         break;
       case 5:
-        lose_disk(one);
+        lose_disk(victim);
         break;
       case 6:
-        one.set_rate(0.98 + 0.04 * chance());
+        victim.set_rate(0.98 + 0.04 * chance());
         break;
       default:
         faults_ = {.lost = 0.1 * chance(),

@@ -123,4 +123,41 @@ inline raft_checks::sightings run_with_faults(std::uint64_t seed) {
   return world.seen();
 }
 
+/// Runs a cluster of five cores. Several times, a leader writes entries that only one follower
+/// gets, and the next leader replaces them.
+///
+/// @throws  `std::runtime_error`, if a rule of Raft is broken.
+inline void run_with_replaced_entries(std::uint64_t seed) {
+  constexpr std::uint64_t nodes = 5;
+  raft_world world(seed, nodes, nodes, {.has_small_messages = true});
+  world.set_faults({.lost = 0.1, .delay_max = up_to(world, 100), .has_small_messages = true});
+  const auto propose_some = [&](std::uint64_t leader) {
+    for (std::uint64_t left = 1 + world.pick(10); left > 0; --left) {
+      world.propose(leader);
+    }
+  };
+  for (int round = 0; round < 10; ++round) {
+    world.run(duration::seconds(3));
+    const std::uint64_t leader = world.acting_leader();
+    if (leader == 0) {
+      continue;
+    }
+    const std::uint64_t follower = 1 + (leader + world.pick(nodes - 1)) % nodes;
+    for (std::uint64_t other = 1; other <= nodes; ++other) {
+      if (other != leader && other != follower) {
+        world.cut(leader, other);
+        world.cut(follower, other);
+      }
+    }
+    propose_some(leader);
+    world.run(duration::seconds(3));
+    if (const std::uint64_t next = world.acting_leader(); next != 0) {
+      propose_some(next);
+    }
+    world.run(up_to(world, 300));
+    world.heal();
+  }
+  check_recovery(world, nodes);
+}
+
 }  // namespace support

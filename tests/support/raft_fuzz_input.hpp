@@ -93,11 +93,11 @@ class raft_fuzz_input {
     return std::make_shared<const std::vector<std::byte>>(byte() % 8);
   }
   consensus::log_ids voters() {
-    consensus::log_ids all(byte() % 4);
-    for (consensus::log_id& each : all) {
+    consensus::log_ids ids(byte() % 4);
+    for (consensus::log_id& each : ids) {
       each = number();
     }
-    return all;
+    return ids;
   }
   consensus::entry entry(std::uint64_t index) {
     consensus::entry made{.index = index, .term = number()};

@@ -196,8 +196,8 @@ class raft_scenario {
     world_->set_members(members);
   }
 
-  [[nodiscard]] static bool contains(const ids& all, std::uint64_t id) {
-    return std::ranges::find(all, id) != all.end();
+  [[nodiscard]] static bool contains(const ids& list, std::uint64_t id) {
+    return std::ranges::find(list, id) != list.end();
   }
   void print(const std::string& line) { output_ << "  " << line << '\n'; }
 

@@ -126,7 +126,7 @@ class raft_world {
       cut(id, other);
     }
   }
-  void cut(std::uint64_t one, std::uint64_t other) { cut_.insert(std::minmax(one, other)); }
+  void cut(std::uint64_t id, std::uint64_t other) { cut_.insert(std::minmax(id, other)); }
   void heal() { cut_.clear(); }
 
   void set_members(const std::vector<consensus::log_member>& members) {

@@ -25,11 +25,11 @@ class recording_transport final : public passing_network {
 
   /// The bytes of each stream since the last call, streams in the order in which they were opened.
   [[nodiscard]] std::string take_written() {
-    std::string all;
+    std::string bytes;
     for (std::string& stream : written_) {
-      all += std::exchange(stream, {});
+      bytes += std::exchange(stream, {});
     }
-    return all;
+    return bytes;
   }
 
  private:

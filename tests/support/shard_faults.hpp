@@ -51,17 +51,17 @@ inline void move_to_dead_member(shard_world& world, std::size_t dead) {
 }
 
 inline void disturb(shard_world& world) {
-  const std::size_t one = world.members.pick(world.members.size());
+  const std::size_t member = world.members.pick(world.members.size());
   const std::size_t other = world.members.pick(world.members.size());
   stop_in_hand_off(world);
   switch (world.members.pick(8)) {
     case 0:
-      world.members.kill(one);
-      world.members.start_after(one, up_to(world.members, 8000));
+      world.members.kill(member);
+      world.members.start_after(member, up_to(world.members, 8000));
       break;
     case 1:
-      world.members.kill_process(one);
-      world.members.start(one);
+      world.members.kill_process(member);
+      world.members.start(member);
       break;
     case 2:
       if (const auto leader = world.members.leader()) {
@@ -70,16 +70,16 @@ inline void disturb(shard_world& world) {
       }
       break;
     case 3:
-      world.members.pause(one, up_to(world.members, 8000));
+      world.members.pause(member, up_to(world.members, 8000));
       break;
     case 4:
-      world.members.pause(one, up_to(world.members, 3000));
+      world.members.pause(member, up_to(world.members, 3000));
       break;
     case 5:
-      move_to_dead_member(world, one);
+      move_to_dead_member(world, member);
       break;
     default:
-      world.members.cut(one, other);
+      world.members.cut(member, other);
       move_shards(world, up_to(world.members, 4000));
       world.members.heal();
   }

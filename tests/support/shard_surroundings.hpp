@@ -37,7 +37,7 @@ class shard_surroundings {
   virtual void schedule(duration time, shard_process& process, std::function<void()> work) = 0;
   /// The process that runs at a machine, or null.
   [[nodiscard]] virtual shard_process* process_at(std::size_t machine) = 0;
-  [[nodiscard]] virtual bool is_connected(std::size_t one, std::size_t other) const = 0;
+  [[nodiscard]] virtual bool is_connected(std::size_t machine, std::size_t other) const = 0;
   [[nodiscard]] virtual duration paused_until(std::size_t machine) const = 0;
   virtual void propose(std::size_t machine, std::uint64_t token, const cluster::change& wanted) = 0;
   [[nodiscard]] virtual double chance() = 0;

@@ -290,8 +290,8 @@ class shard_world final : private membership_world::application, private shard_s
         {time, ++last_event_, std::make_unique<task>(task{process, std::move(work)})});
     std::ranges::push_heap(events_, is_later);
   }
-  [[nodiscard]] bool is_connected(std::size_t one, std::size_t other) const override {
-    return members.is_connected(one, other);
+  [[nodiscard]] bool is_connected(std::size_t machine, std::size_t other) const override {
+    return members.is_connected(machine, other);
   }
   [[nodiscard]] duration paused_until(std::size_t machine) const override {
     return members.paused_until(machine);

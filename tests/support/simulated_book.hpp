@@ -46,22 +46,22 @@ struct LedgerEvent : casty::protocol<Noted> {};
 
 /// Stores its notes in a journal.
 inline casty::behavior<Ledger> ledger(casty::journal journal) {
-  using all = std::vector<std::uint64_t>;
+  using numbers = std::vector<std::uint64_t>;
   return behaviors::event_sourced(
       casty::event_sourcing{.entity_id = "ledger",
                             .journal = journal,
-                            .initial_state = all{},
-                            .on_event = casty::on_event<LedgerEvent>([](all of, Noted e) {
-                              of.push_back(e.number);
-                              return of;
+                            .initial_state = numbers{},
+                            .on_event = casty::on_event<LedgerEvent>([](numbers notes, Noted e) {
+                              notes.push_back(e.number);
+                              return notes;
                             }),
                             .on_command = casty::on_command<Ledger>(
-                                [](const all&, const Keep& m) -> casty::effect<LedgerEvent> {
+                                [](const numbers&, const Keep& m) -> casty::effect<LedgerEvent> {
                                   m.reply_to.tell(true);
                                   return behaviors::persisted(Noted{m.number});
                                 },
-                                [](const all& of, const GetKept& m) {
-                                  m.reply_to.tell(of);
+                                [](const numbers& notes, const GetKept& m) {
+                                  m.reply_to.tell(notes);
                                   return behaviors::same;
                                 })});
 }

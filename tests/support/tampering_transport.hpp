@@ -17,33 +17,33 @@ class tampering_network final : public passing_network {
   /// Called with each piece before it is passed to the node. An empty function changes nothing.
   using tamper = std::function<void(std::string& piece)>;
 
-  tampering_network(casty::net::transport& below, tamper with)
-      : passing_network(below), with_(std::move(with)) {}
+  tampering_network(casty::net::transport& below, tamper change)
+      : passing_network(below), change_(std::move(change)) {}
 
  private:
   class tampered final : public passing_stream {
    public:
-    tampered(std::unique_ptr<casty::net::stream> below, const tamper& with)
-        : passing_stream(std::move(below)), with_(with) {}
+    tampered(std::unique_ptr<casty::net::stream> below, const tamper& change)
+        : passing_stream(std::move(below)), change_(change) {}
 
    private:
     void received(casty::byte_view bytes) override {
       std::string piece(text_of(bytes));
-      with_(piece);
+      change_(piece);
       passing_stream::received(bytes_of(piece));
     }
 
-    const tamper& with_;
+    const tamper& change_;
   };
 
   std::unique_ptr<casty::net::stream> over(std::unique_ptr<casty::net::stream> below) override {
-    if (!with_) {
+    if (!change_) {
       return below;
     }
-    return std::make_unique<tampered>(std::move(below), with_);
+    return std::make_unique<tampered>(std::move(below), change_);
   }
 
-  tamper with_;
+  tamper change_;
 };
 
 }  // namespace support

@@ -26,38 +26,37 @@ namespace support {
       }
     }
   };
-  static const ready all;
-  return all;
+  static const ready files;
+  return files;
 }
 
 struct tls_node {
   tls_node(casty::simulation::fabric& over, const std::string& name, const std::string& host,
-           tampering_network::tamper with = {})
+           tampering_network::tamper change = {})
       : plain(over, host + ":1"),
-        way(plain, std::move(with)),
-        secure(way, node_certificates().of("ours", name)),
-        is(secure, host + ":1") {
-    is.at.listen(host + ":1");
+        tampering(plain, std::move(change)),
+        secure(tampering, node_certificates().of("ours", name)),
+        peer(secure, host + ":1") {
+    peer.at.listen(host + ":1");
   }
   tls_node(casty::simulation::fabric& over, const std::string& name) : tls_node(over, name, name) {}
 
   casty::simulation::simulated_transport plain;
-  tampering_network way;
+  tampering_network tampering;
   casty::net::tls_transport secure;
-  net_node is;
+  net_node peer;
 };
 
 /// A peer that does not use TLS. It can connect or accept, and records the received bytes.
 struct stranger final : casty::net::stream_events {
   explicit stranger(std::string words = {}) : says(std::move(words)) {}
-  void call(casty::net::transport& on, const std::string& to) {
-    calling = on.connect(to, [this](std::unique_ptr<casty::net::stream> got, std::string_view) {
-      take(std::move(got));
-    });
+  void call(casty::net::transport& transport, const std::string& to) {
+    calling = transport.connect(to, [this](std::unique_ptr<casty::net::stream> got,
+                                           std::string_view) { take(std::move(got)); });
   }
-  void listen(casty::net::transport& on, const std::string& at) {
-    listening =
-        on.listen(at, [this](std::unique_ptr<casty::net::stream> got) { take(std::move(got)); });
+  void listen(casty::net::transport& transport, const std::string& at) {
+    listening = transport.listen(
+        at, [this](std::unique_ptr<casty::net::stream> got) { take(std::move(got)); });
   }
 
   std::string says;  // sent first on each connection
@@ -85,15 +84,15 @@ struct stranger final : casty::net::stream_events {
 
 /// Returns the first bytes that a connecting node with a certificate sends.
 [[nodiscard]] inline std::string first_words_in_tls() {
-  casty::simulation::world in(1);
-  casty::simulation::fabric over(in);
+  casty::simulation::world world(1);
+  casty::simulation::fabric over(world);
   casty::simulation::simulated_transport net(over, "a:1");
   casty::net::tls_transport secure(net, node_certificates().of("ours", "a"));
   stranger called;
   stranger caller;
   called.listen(net, "recorder:1");
   caller.call(secure, "recorder:1");
-  in.run_for(casty::duration::milliseconds(100));
+  world.run_for(casty::duration::milliseconds(100));
   return called.heard;
 }
 

@@ -56,12 +56,12 @@ inline casty::behavior<Scale> scale() {
         m.reply_to.tell(std::string(m.bytes, 'x'));
         return behaviors::same;
       },
-      [](Kept& kept, const Keep& m) {
-        kept.push_back(m.reply_to);
+      [](Kept& replies, const Keep& m) {
+        replies.push_back(m.reply_to);
         return behaviors::same;
       },
-      [](Kept& kept, ReplyToKept) {
-        for (const auto& each : kept) {
+      [](Kept& replies, ReplyToKept) {
+        for (const auto& each : replies) {
           each.tell(7);
         }
         return behaviors::same;
@@ -82,14 +82,14 @@ inline casty::system_options logging_to(std::string& log) {
 
 class found_scale final : public casty::detail::lookup_request {
  public:
-  explicit found_scale(std::optional<actor_ref<Scale>>& into) : into_(into) {}
+  explicit found_scale(std::optional<actor_ref<Scale>>& result) : result_(result) {}
   void resolved(const casty::detail::actor_handle& actor) override {
-    into_ = casty::detail::ref_access::make<Scale>(actor);
+    result_ = casty::detail::ref_access::make<Scale>(actor);
   }
   void fail(errc) override {}
 
  private:
-  std::optional<actor_ref<Scale>>& into_;
+  std::optional<actor_ref<Scale>>& result_;
 };
 
 /// Two nodes; the first has a ref to the scale of the second.

@@ -47,11 +47,11 @@ inline casty::behavior<Worker> worker(Log& log, int count = 0) {
 
 /// Joins the lines of a log, so that doctest can print it.
 inline std::string told(const Log& log) {
-  std::string all;
+  std::string text;
   for (const std::string& each : log) {
-    all += all.empty() ? each : "; " + each;
+    text += text.empty() ? each : "; " + each;
   }
-  return all;
+  return text;
 }
 
 inline std::string text_of(const std::exception_ptr& failure) {
@@ -72,8 +72,8 @@ inline casty::lifecycle_hooks<Worker> noting(Log& log, const std::string& name) 
   return {.pre_start = [=, &log] { log.push_back(name + " pre_start"); },
           .post_stop = [=, &log] { log.push_back(name + " post_stop"); },
           .pre_restart =
-              [=, &log](auto&, const std::exception_ptr& why) {
-                log.push_back(name + " pre_restart: " + text_of(why));
+              [=, &log](auto&, const std::exception_ptr& failure) {
+                log.push_back(name + " pre_restart: " + text_of(failure));
               },
           .post_restart = [=, &log] { log.push_back(name + " post_restart"); }};
 }

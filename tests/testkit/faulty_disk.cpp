@@ -54,15 +54,15 @@ bool has_all(const run_result& result) {
 }
 
 // All acknowledged events are stored once and in order, and new events can follow.
-void check(faulty_disk& disk, const run_result& before) {
+void check(faulty_disk& disk, const run_result& result) {
   disk.repair();
   blocking_journal journal(disk.open());
   for (unsigned entity = 0; entity < 2; ++entity) {
     const auto page = journal.load(std::to_string(entity), 0);
     REQUIRE(page.status.detail == "");
     const std::uint64_t found = page.events.size();
-    CHECK(found >= before.acknowledged[entity]);
-    CHECK(found <= before.acknowledged[entity] + 1);
+    CHECK(found >= result.acknowledged[entity]);
+    CHECK(found <= result.acknowledged[entity] + 1);
     for (std::uint64_t each = 0; each < found; ++each) {
       REQUIRE(casty::wire::decode<Counted>(page.events[each].bytes).number == each + 1);
     }

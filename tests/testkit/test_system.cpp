@@ -44,10 +44,10 @@ std::uint64_t race(std::uint64_t seed, std::vector<int>& order) {
       return behaviors::same;
     });
   };
-  const auto one = system.spawn(sender());
-  const auto two = system.spawn(sender());
-  one.tell(Send{to, 1, 10});
-  two.tell(Send{to, 2, 10});
+  const auto first = system.spawn(sender());
+  const auto second = system.spawn(sender());
+  first.tell(Send{to, 1, 10});
+  second.tell(Send{to, 2, 10});
   REQUIRE(system.drain());
   return system.trace_hash();
 }
@@ -76,13 +76,13 @@ TEST_CASE("testkit/test_system: the trace is the same in every build") {
 
 TEST_CASE("testkit/test_system: time advances only when the test advances it") {
   test_system system;
-  const casty::duration before = system.now();
+  const casty::duration start_time = system.now();
   const auto to = system.spawn(behaviors::receive<Digit>([](Digit) { return behaviors::same; }));
   to.tell(Digit{1});
   CHECK(system.drain());
-  CHECK(system.now() == before);
+  CHECK(system.now() == start_time);
   system.advance(casty::duration::seconds(3600));
-  CHECK(system.now() - before == casty::duration::seconds(3600));
+  CHECK(system.now() - start_time == casty::duration::seconds(3600));
 }
 
 TEST_CASE("testkit/test_system: the message counts are balanced") {
@@ -222,16 +222,16 @@ TEST_CASE("testkit/test_system: living_actors includes actors in migration") {
     CAPTURE(seed);
     test_system system(seed, {.workers = 3, .log = casty::log_level::off});
     int handled = 0;
-    std::vector<casty::actor_ref<Digit>> all;
+    std::vector<casty::actor_ref<Digit>> refs;
     for (std::size_t each = 0; each < actors; ++each) {
-      all.push_back(system.spawn(behaviors::receive<Digit>([&handled](Digit) {
+      refs.push_back(system.spawn(behaviors::receive<Digit>([&handled](Digit) {
         ++handled;
         return behaviors::same;
       })));
     }
     system.run();
     for (int round = 0; round < 10; ++round) {
-      for (const auto& each : all) {
+      for (const auto& each : refs) {
         each.tell(Digit{round});
       }
     }

@@ -111,13 +111,13 @@ TEST_CASE("testkit/test_system: advance fires all timers due beside an actor tha
 }
 
 TEST_CASE("testkit/test_system: waits end beside an actor that is never idle") {
-  std::vector<casty::reply_to<int>> kept;
+  std::vector<casty::reply_to<int>> replies;
   test_system system;
   casty::testkit::probe<Tick> probe(system);
   const duration began = system.now();
   system.spawn(busy()).tell(Again{});
-  const auto silent = system.spawn(behaviors::receive<Ask>([&kept](const Ask& m) {
-    kept.push_back(m.reply_to);
+  const auto silent = system.spawn(behaviors::receive<Ask>([&replies](const Ask& m) {
+    replies.push_back(m.reply_to);
     return behaviors::same;
   }));
 

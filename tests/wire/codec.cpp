@@ -150,21 +150,21 @@ TEST_CASE(
 }
 
 TEST_CASE("wire/codec: encoded values round-trip") {
-  Everything all;
-  all.flag = true;
-  all.number = std::numeric_limits<std::int64_t>::min();
-  all.ratio = -0.1;
-  all.colour = Colour::green;
-  all.text = std::string("with\0zero", 9);
-  all.points = {{1, 2}, {3, 4}};
-  all.shorts = {1, 65535};
-  all.by_name = {{"a", {1, 2, 3}}, {"", {}}};
-  all.maybe = Point{5, 6};
-  all.either = std::string("or");
-  all.both = {Point{7, 8}, Empty{}};
-  all.few = {-1, 0, 1};
-  all.bits = {true, false, true};
-  CHECK(round_trip(all) == all);
+  Everything value;
+  value.flag = true;
+  value.number = std::numeric_limits<std::int64_t>::min();
+  value.ratio = -0.1;
+  value.colour = Colour::green;
+  value.text = std::string("with\0zero", 9);
+  value.points = {{1, 2}, {3, 4}};
+  value.shorts = {1, 65535};
+  value.by_name = {{"a", {1, 2, 3}}, {"", {}}};
+  value.maybe = Point{5, 6};
+  value.either = std::string("or");
+  value.both = {Point{7, 8}, Empty{}};
+  value.few = {-1, 0, 1};
+  value.bits = {true, false, true};
+  CHECK(round_trip(value) == value);
   CHECK(round_trip(Everything{}) == Everything{});
   CHECK(round_trip(Secret(9)) == Secret(9));
   CHECK(round_trip(Adapted(4)).note == "noted");
@@ -228,12 +228,12 @@ TEST_CASE("wire/codec: random values round-trip") {
 }
 
 TEST_CASE("wire/codec: truncated values and extra bytes are refused") {
-  Everything all;
-  all.text = "text";
-  all.points = {{1, 2}};
-  all.by_name = {{"a", {1}}};
+  Everything value;
+  value.text = "text";
+  value.points = {{1, 2}};
+  value.by_name = {{"a", {1}}};
   wire::byte_buffer buffer;
-  wire::encode(buffer, all);
+  wire::encode(buffer, value);
   const auto* first = reinterpret_cast<const unsigned char*>(buffer.view().data());
   const std::vector<unsigned char> whole(first, first + buffer.size());
 

@@ -75,39 +75,39 @@ struct far_system {
 };
 
 void serve_there(const rival::rows& rows, const std::function<void(const std::string&)>& say) {
-  static far_system there(rows);
-  const auto made = there.system.spawn(caf::actor_from_state<wall_state>);
-  const auto port = there.system.middleman().publish(made, 0, "127.0.0.1");
+  static far_system runtime(rows);
+  const auto made = runtime.system.spawn(caf::actor_from_state<wall_state>);
+  const auto port = runtime.system.middleman().publish(made, 0, "127.0.0.1");
   rival::require(static_cast<bool>(port), "the other process cannot listen");
   say(std::to_string(*port));
 }
 
-void tell(const wall& far, const player& here) {
-  caf::anon_mail(next_atom_v, caf::actor_cast<caf::strong_actor_ptr>(here)).send(far);
+void tell(const wall& far, const player& local) {
+  caf::anon_mail(next_atom_v, caf::actor_cast<caf::strong_actor_ptr>(local)).send(far);
 }
 
-double ping_pong(far_system& with, const wall& far, number trips) {
+double ping_pong(far_system& runtime, const wall& far, number trips) {
   rival::outcome end;
-  const auto here = with.system.spawn(server, far, &end);
-  tell(far, here);
-  const rival::stopwatch all_told;
-  caf::anon_mail(trips).send(here);
+  const auto local = runtime.system.spawn(server, far, &end);
+  tell(far, local);
+  const rival::stopwatch elapsed;
+  caf::anon_mail(trips).send(local);
   (void)end.get();
-  const double spent = all_told.nanoseconds();
-  caf::anon_send_exit(here, caf::exit_reason::user_shutdown);  // referenced by the other process
+  const double spent = elapsed.nanoseconds();
+  caf::anon_send_exit(local, caf::exit_reason::user_shutdown);  // referenced by the other process
   return spent / static_cast<double>(trips);
 }
 
-double one_way(far_system& with, const wall& far, number count) {
+double one_way(far_system& runtime, const wall& far, number count) {
   rival::outcome end;
-  const auto here = with.system.spawn(confirmed, &end);
-  tell(far, here);
-  const auto from = with.system.spawn(send, far);
-  const rival::stopwatch all_told;
+  const auto local = runtime.system.spawn(confirmed, &end);
+  tell(far, local);
+  const auto from = runtime.system.spawn(send, far);
+  const rival::stopwatch elapsed;
   caf::anon_mail(go_atom_v, number{0}, count).send(from);
   rival::require(end.get() == count, "a message is missing, or out of order");
-  const double spent = all_told.nanoseconds();
-  caf::anon_send_exit(here, caf::exit_reason::user_shutdown);
+  const double spent = elapsed.nanoseconds();
+  caf::anon_send_exit(local, caf::exit_reason::user_shutdown);
   return spent / static_cast<double>(count);
 }
 
@@ -118,12 +118,12 @@ void take_far(const rival::rows& rows) {
   const auto port = static_cast<std::uint16_t>(std::stoi(other.hear()));
   // Never destroyed: the destructor would wait for the other process, which exits together with
   // this one.
-  far_system& with = *new far_system(rows);
-  const auto far = with.system.middleman().remote_actor<wall>("127.0.0.1", port);
+  far_system& runtime = *new far_system(rows);
+  const auto far = runtime.system.middleman().remote_actor<wall>("127.0.0.1", port);
   rival::require(static_cast<bool>(far), "the other process does not answer");
   const std::string workers = "/workers:" + std::to_string(rows.workers());
   rows.take("remote_ping_pong" + workers, "ns",
-            [&] { return ping_pong(with, *far, rows.size(10'000, 100)); });
+            [&] { return ping_pong(runtime, *far, rows.size(10'000, 100)); });
   rows.take("remote_tell" + workers, "ns",
-            [&] { return one_way(with, *far, rows.size(500'000, 1'000)); });
+            [&] { return one_way(runtime, *far, rows.size(500'000, 1'000)); });
 }

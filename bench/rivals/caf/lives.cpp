@@ -8,7 +8,7 @@ using number = std::int64_t;
 // Stores 16 bytes, and is idle unless asked.
 using idle = typed<caf::result<number>(end_atom)>;
 struct idle_state {
-  explicit idle_state(number of) : first(of) {}
+  explicit idle_state(number value) : first(value) {}
 
   idle::behavior_type make_behavior() {
     return {[this](end_atom) { return first + second; }};
@@ -25,29 +25,30 @@ using parent = typed<caf::result<void>(go_atom, number)>;
 rival::spawning spawn_cold(const rival::rows& rows) {
   const number count = rows.size(1'000'000, 1'000);
   rival::outcome end;
-  system_of with(rows);
-  std::vector<idle> all(static_cast<std::size_t>(count));
-  const double before = rival::resident();
+  system_of runtime(rows);
+  std::vector<idle> actors(static_cast<std::size_t>(count));
+  const double bytes_before = rival::resident();
   rival::spawning found{};
-  const auto spawns = with.system.spawn([&](parent::pointer self) -> parent::behavior_type {
+  const auto spawns = runtime.system.spawn([&](parent::pointer self) -> parent::behavior_type {
     return {[&, self](go_atom, number wanted) {
-      const rival::stopwatch all_told;
+      const rival::stopwatch elapsed;
       for (number each = 0; each < wanted; ++each) {
-        all[static_cast<std::size_t>(each)] = self->spawn(caf::actor_from_state<idle_state>, each);
+        actors[static_cast<std::size_t>(each)] =
+            self->spawn(caf::actor_from_state<idle_state>, each);
       }
-      found.nanoseconds = all_told.nanoseconds() / static_cast<double>(wanted);
+      found.nanoseconds = elapsed.nanoseconds() / static_cast<double>(wanted);
       end.set(wanted);
     }};
   });
   caf::anon_mail(go_atom_v, count).send(spawns);
   rival::require(end.get() == count, "an actor is missing");
   // Make sure that each actor has had its first turn.
-  caf::scoped_actor self(with.system);
+  caf::scoped_actor self(runtime.system);
   self->mail(end_atom_v)
-      .request(all.back(), caf::infinite)
+      .request(actors.back(), caf::infinite)
       .receive([&](number answer) { rival::require(answer == count - 1, "the last is missing"); },
                [](const caf::error&) { rival::require(false, "an ask has failed"); });
-  found.bytes = (rival::resident() - before) / static_cast<double>(count);
+  found.bytes = (rival::resident() - bytes_before) / static_cast<double>(count);
   return found;
 }
 
@@ -89,12 +90,12 @@ struct family_state {
 double short_lives(const rival::rows& rows) {
   const number lives = rows.size(100'000, 1'000);
   rival::outcome end;
-  system_of with(rows);
-  const auto root = with.system.spawn(caf::actor_from_state<family_state>, &end);
-  const rival::stopwatch all_told;
+  system_of runtime(rows);
+  const auto root = runtime.system.spawn(caf::actor_from_state<family_state>, &end);
+  const rival::stopwatch elapsed;
   caf::anon_mail(go_atom_v, lives).send(root);
   rival::require(end.get() == lives, "a life is missing");
-  return all_told.milliseconds();
+  return elapsed.milliseconds();
 }
 
 // Watches many actors, and then stops them.
@@ -110,17 +111,17 @@ struct watcher_state {
   watcher::behavior_type make_behavior() {
     return {[this](go_atom, number actors) {
               for (number each = 0; each < actors; ++each) {
-                all.push_back(self->spawn(until_told));
-                self->monitor(all.back(), [this](const caf::error&) {
-                  if (++told == static_cast<number>(all.size())) {
-                    end->set(told);
+                children.push_back(self->spawn(until_told));
+                self->monitor(children.back(), [this](const caf::error&) {
+                  if (++stopped == static_cast<number>(children.size())) {
+                    end->set(stopped);
                   }
                 });
               }
               end->set(actors);
             },
             [this](end_atom) {
-              for (const auto& each : all) {
+              for (const auto& each : children) {
                 self->mail(end_atom_v).send(each);
               }
             }};
@@ -128,21 +129,21 @@ struct watcher_state {
 
   watcher::pointer self;
   rival::outcome* end;
-  std::vector<watched> all;
-  number told = 0;
+  std::vector<watched> children;
+  number stopped = 0;
 };
 
 double watched_stops(const rival::rows& rows) {
   const number actors = rows.size(100'000, 1'000);
   rival::outcome end;
-  system_of with(rows);
-  const auto root = with.system.spawn(caf::actor_from_state<watcher_state>, &end);
+  system_of runtime(rows);
+  const auto root = runtime.system.spawn(caf::actor_from_state<watcher_state>, &end);
   caf::anon_mail(go_atom_v, actors).send(root);
   rival::require(end.get() == actors, "an actor is missing");
-  const rival::stopwatch all_told;
+  const rival::stopwatch elapsed;
   caf::anon_mail(end_atom_v).send(root);
   rival::require(end.get() == actors, "an end was not told");
-  return all_told.milliseconds();
+  return elapsed.milliseconds();
 }
 
 }  // namespace

@@ -31,20 +31,20 @@ struct node_state {
 double hop(const rival::rows& rows, std::size_t members) {
   const number hops = rows.size(1'000'000, 1'000);
   rival::outcome end;
-  system_of with(rows);
-  std::vector<node> all;
+  system_of runtime(rows);
+  std::vector<node> nodes;
   for (std::size_t each = 0; each < members; ++each) {
-    all.push_back(with.system.spawn(caf::actor_from_state<node_state>, &end));
+    nodes.push_back(runtime.system.spawn(caf::actor_from_state<node_state>, &end));
   }
   for (std::size_t each = 0; each < members; ++each) {
-    const auto& next = all[(each + 1) % members];
-    caf::anon_mail(next_atom_v, caf::actor_cast<caf::strong_actor_ptr>(next)).send(all[each]);
+    const auto& next = nodes[(each + 1) % members];
+    caf::anon_mail(next_atom_v, caf::actor_cast<caf::strong_actor_ptr>(next)).send(nodes[each]);
   }
-  const rival::stopwatch all_told;
-  caf::anon_mail(hops - 1).send(all[0]);
+  const rival::stopwatch elapsed;
+  caf::anon_mail(hops - 1).send(nodes[0]);
   (void)end.get();
-  const double spent = all_told.nanoseconds();
-  for (const auto& each : all) {  // they refer to each other in a cycle
+  const double spent = elapsed.nanoseconds();
+  for (const auto& each : nodes) {  // they refer to each other in a cycle
     caf::anon_send_exit(each, caf::exit_reason::user_shutdown);
   }
   return spent / static_cast<double>(hops);
@@ -90,18 +90,18 @@ double fan_in(const rival::rows& rows) {
   const number senders = 100;
   const number items = rows.size(500'000, 1'000) / senders * senders;
   rival::outcome end;
-  system_of with(rows);
-  const auto to = with.system.spawn(caf::actor_from_state<sink_state>, items, &end);
-  std::vector<sender> all;
+  system_of runtime(rows);
+  const auto to = runtime.system.spawn(caf::actor_from_state<sink_state>, items, &end);
+  std::vector<sender> actors;
   for (number each = 0; each < senders; ++each) {
-    all.push_back(with.system.spawn(caf::actor_from_state<sender_state>, to));
+    actors.push_back(runtime.system.spawn(caf::actor_from_state<sender_state>, to));
   }
-  const rival::stopwatch all_told;
-  for (const auto& each : all) {
+  const rival::stopwatch elapsed;
+  for (const auto& each : actors) {
     caf::anon_mail(go_atom_v, items / senders).send(each);
   }
   rival::require(end.get() == items, "an item is missing");
-  return all_told.nanoseconds() / static_cast<double>(2 * items);
+  return elapsed.nanoseconds() / static_cast<double>(2 * items);
 }
 
 using counter = typed<caf::result<void>(item_atom), caf::result<void>(end_atom)>;
@@ -128,13 +128,13 @@ sender::behavior_type producer(sender::pointer self, const counter& to) {
 double counting(const rival::rows& rows) {
   const number count = rows.size(1'000'000, 1'000);
   rival::outcome end;
-  system_of with(rows);
-  const auto to = with.system.spawn(caf::actor_from_state<counter_state>, &end);
-  const auto from = with.system.spawn(producer, to);
-  const rival::stopwatch all_told;
+  system_of runtime(rows);
+  const auto to = runtime.system.spawn(caf::actor_from_state<counter_state>, &end);
+  const auto from = runtime.system.spawn(producer, to);
+  const rival::stopwatch elapsed;
   caf::anon_mail(go_atom_v, count).send(from);
   rival::require(end.get() == count, "an increment is missing");
-  return all_told.milliseconds();
+  return elapsed.milliseconds();
 }
 
 using server = typed<caf::result<number>(number)>;
@@ -180,29 +180,29 @@ struct client_state {
 double asks_in_flight(const rival::rows& rows) {
   const number count = rows.size(1'000'000, 1'000);
   rival::outcome end;
-  system_of with(rows);
-  const auto from = with.system.spawn(serve);
-  const auto asks = with.system.spawn(caf::actor_from_state<client_state>, from, &end);
-  const rival::stopwatch all_told;
+  system_of runtime(rows);
+  const auto from = runtime.system.spawn(serve);
+  const auto asks = runtime.system.spawn(caf::actor_from_state<client_state>, from, &end);
+  const rival::stopwatch elapsed;
   caf::anon_mail(go_atom_v, count).send(asks);
   rival::require(end.get() == count * (count + 1) / 2, "an answer is wrong");
-  return all_told.nanoseconds() / static_cast<double>(count);
+  return elapsed.nanoseconds() / static_cast<double>(count);
 }
 
 double ask_from_thread(const rival::rows& rows) {
   const number count = rows.size(10'000, 100);
-  system_of with(rows);
-  const auto from = with.system.spawn(serve);
-  caf::scoped_actor self(with.system);
+  system_of runtime(rows);
+  const auto from = runtime.system.spawn(serve);
+  caf::scoped_actor self(runtime.system);
   number sum = 0;
-  const rival::stopwatch all_told;
+  const rival::stopwatch elapsed;
   for (number each = 0; each < count; ++each) {
     self->mail(each)
         .request(from, caf::infinite)
         .receive([&](number answer) { sum += answer; },
                  [](const caf::error&) { rival::require(false, "an ask has failed"); });
   }
-  const double spent = all_told.nanoseconds();
+  const double spent = elapsed.nanoseconds();
   rival::require(sum == count * (count + 1) / 2, "an answer is wrong");
   return spent / static_cast<double>(count);
 }

@@ -53,12 +53,12 @@ struct node_state {
 double skynet(const rival::rows& rows) {
   const number leaves = rows.size(1'000'000, 1'000);
   rival::outcome end;
-  system_of with(rows);
-  const rival::stopwatch all_told;
-  const auto root = with.system.spawn(caf::actor_from_state<node_state>, node{}, &end);
+  system_of runtime(rows);
+  const rival::stopwatch elapsed;
+  const auto root = runtime.system.spawn(caf::actor_from_state<node_state>, node{}, &end);
   caf::anon_mail(go_atom_v, number{0}, leaves).send(root);
   rival::require(end.get() == leaves * (leaves - 1) / 2, "a leaf is missing");
-  return all_told.milliseconds();
+  return elapsed.milliseconds();
 }
 
 // Sixty actors that receive messages in turn.
@@ -90,25 +90,25 @@ struct joiner_state {
       : self(owner), actors(forked), messages(each), end(result) {}
 
   joiner::behavior_type make_behavior() {
-    return {
-        [this](go_atom) {
-          left = actors;
-          std::vector<worker> all;
-          for (number each = 0; each < actors; ++each) {
-            all.push_back(self->spawn(caf::actor_from_state<worker_state>, messages, joiner(self)));
-          }
-          for (number each = 0; each < messages; ++each) {
-            for (const auto& to : all) {
-              self->mail(37.2).send(to);
-            }
-          }
-        },
-        [this](done_atom, double part) {
-          sum += part;
-          if (--left == 0) {
-            end->set(std::llround(sum));
-          }
-        }};
+    return {[this](go_atom) {
+              left = actors;
+              std::vector<worker> workers;
+              for (number each = 0; each < actors; ++each) {
+                workers.push_back(
+                    self->spawn(caf::actor_from_state<worker_state>, messages, joiner(self)));
+              }
+              for (number each = 0; each < messages; ++each) {
+                for (const auto& to : workers) {
+                  self->mail(37.2).send(to);
+                }
+              }
+            },
+            [this](done_atom, double part) {
+              sum += part;
+              if (--left == 0) {
+                end->set(std::llround(sum));
+              }
+            }};
   }
 
   joiner::pointer self;
@@ -124,12 +124,13 @@ double fork_join_throughput(const rival::rows& rows) {
   const number messages = rows.size(10'000, 100);
   const double expected = static_cast<double>(actors * messages) * std::sin(37.2) * std::sin(37.2);
   rival::outcome end;
-  system_of with(rows);
-  const auto root = with.system.spawn(caf::actor_from_state<joiner_state>, actors, messages, &end);
-  const rival::stopwatch all_told;
+  system_of runtime(rows);
+  const auto root =
+      runtime.system.spawn(caf::actor_from_state<joiner_state>, actors, messages, &end);
+  const rival::stopwatch elapsed;
   caf::anon_mail(go_atom_v).send(root);
   rival::require(end.get() == std::llround(expected), "a message is missing");
-  return all_told.milliseconds();
+  return elapsed.milliseconds();
 }
 
 // Creatures that meet in pairs, arranged by one mall.
@@ -209,11 +210,11 @@ struct mall_state {
 double chameneos(const rival::rows& rows) {
   const number meetings = rows.size(200'000, 200);
   rival::outcome end;
-  system_of with(rows);
-  const rival::stopwatch all_told;
-  with.system.spawn(caf::actor_from_state<mall_state>, rows.size(100, 10), meetings, &end);
+  system_of runtime(rows);
+  const rival::stopwatch elapsed;
+  runtime.system.spawn(caf::actor_from_state<mall_state>, rows.size(100, 10), meetings, &end);
   rival::require(end.get() == 2 * meetings, "a meeting is missing");
-  return all_told.milliseconds();
+  return elapsed.milliseconds();
 }
 
 // Actors that ping each other at random.
@@ -223,8 +224,9 @@ using member = typed<caf::result<back_atom>(hit_atom), caf::result<void>(back_at
 using members = std::vector<member>;
 
 struct member_state {
-  member_state(member::pointer owner, unsigned seed, number pings, sink target, const members* of)
-      : self(owner), random(seed), left(pings), to(std::move(target)), all(of) {}
+  member_state(member::pointer owner, unsigned seed, number pings, sink target,
+               const members* actors)
+      : self(owner), random(seed), left(pings), to(std::move(target)), group(actors) {}
 
   member::behavior_type make_behavior() {
     return {[this](hit_atom) {
@@ -246,39 +248,39 @@ struct member_state {
   }
   void ping() {
     --left;
-    self->mail(hit_atom_v).send((*all)[random() % all->size()]);
+    self->mail(hit_atom_v).send((*group)[random() % group->size()]);
   }
 
   member::pointer self;
   std::minstd_rand random;
   number left;
   sink to;
-  const members* all;
+  const members* group;
   number handled = 0;
 };
 
 struct sink_state {
-  sink_state(sink::pointer owner, const members* of, rival::outcome* result)
-      : self(owner), all(of), end(result) {}
+  sink_state(sink::pointer owner, const members* actors, rival::outcome* result)
+      : self(owner), group(actors), end(result) {}
 
   sink::behavior_type make_behavior() {
     return {[this](done_atom) {
-              if (++finished == all->size()) {
-                for (const auto& each : *all) {
+              if (++finished == group->size()) {
+                for (const auto& each : *group) {
                   self->mail(end_atom_v).send(each);
                 }
               }
             },
             [this](done_atom, number handled) {
               pings += handled;
-              if (++ended == all->size()) {
+              if (++ended == group->size()) {
                 end->set(pings);
               }
             }};
   }
 
   sink::pointer self;
-  const members* all;
+  const members* group;
   rival::outcome* end;
   std::size_t finished = 0;
   std::size_t ended = 0;
@@ -289,19 +291,19 @@ double big(const rival::rows& rows) {
   const number count = rows.size(120, 10);
   const number pings = rows.size(10'000, 20);
   rival::outcome end;
-  members all;
-  system_of with(rows);
-  const rival::stopwatch all_told;
-  const auto to = with.system.spawn(caf::actor_from_state<sink_state>, &all, &end);
+  members group;
+  system_of runtime(rows);
+  const rival::stopwatch elapsed;
+  const auto to = runtime.system.spawn(caf::actor_from_state<sink_state>, &group, &end);
   for (number each = 0; each < count; ++each) {
-    all.push_back(with.system.spawn(caf::actor_from_state<member_state>,
-                                    static_cast<unsigned>(each + 1), pings, to, &all));
+    group.push_back(runtime.system.spawn(caf::actor_from_state<member_state>,
+                                         static_cast<unsigned>(each + 1), pings, to, &group));
   }
-  for (const auto& each : all) {
+  for (const auto& each : group) {
     caf::anon_mail(go_atom_v).send(each);
   }
   rival::require(end.get() == count * pings, "a ping is missing");
-  return all_told.milliseconds();
+  return elapsed.milliseconds();
 }
 
 // Transfers between accounts. The handler of one account waits for the reply of the other.
@@ -390,13 +392,13 @@ double bank_transaction(const rival::rows& rows) {
   const number accounts = rows.size(1'000, 20);
   const number transactions = rows.size(50'000, 100);
   rival::outcome end;
-  system_of with(rows);
+  system_of runtime(rows);
   const auto root =
-      with.system.spawn(caf::actor_from_state<teller_state>, accounts, transactions, &end);
-  const rival::stopwatch all_told;
+      runtime.system.spawn(caf::actor_from_state<teller_state>, accounts, transactions, &end);
+  const rival::stopwatch elapsed;
   caf::anon_mail(go_atom_v).send(root);
   rival::require(end.get() == accounts * first_balance, "money is lost or made");
-  return all_told.milliseconds();
+  return elapsed.milliseconds();
 }
 
 }  // namespace

@@ -18,7 +18,7 @@ struct Answer {
 // Stores 16 bytes, and is idle unless asked.
 class idle final : public so_5::agent_t {
  public:
-  idle(context_t ctx, number of) : agent_t(std::move(ctx)), first_(of) {}
+  idle(context_t ctx, number value) : agent_t(std::move(ctx)), first_(value) {}
 
   void so_define_agent() override {
     so_subscribe_self().event(
@@ -37,13 +37,13 @@ class spawner final : public so_5::agent_t {
 
   void so_define_agent() override {
     so_subscribe_self().event([this](so_5::mhood_t<Begin> m) {
-      const rival::stopwatch all_told;
+      const rival::stopwatch elapsed;
       for (number each = 0; each < m->count; ++each) {
         so_5::introduce_child_coop(*this, binder_, [&](so_5::coop_t& coop) {
           last = coop.make_agent<idle>(each)->so_direct_mbox();
         });
       }
-      nanoseconds = all_told.nanoseconds() / static_cast<double>(m->count);
+      nanoseconds = elapsed.nanoseconds() / static_cast<double>(m->count);
       end_->set(m->count);
     });
   }
@@ -59,21 +59,22 @@ class spawner final : public so_5::agent_t {
 rival::spawning spawn_cold(const rival::rows& rows) {
   const number count = rows.size(1'000'000, 1'000);
   rival::outcome end;
-  environment_of with(rows);
+  environment_of runtime(rows);
   spawner* root = nullptr;
-  with.environment().introduce_coop(
-      with.binder, [&](so_5::coop_t& coop) { root = coop.make_agent<spawner>(with.binder, &end); });
-  const double before = rival::resident();
+  runtime.environment().introduce_coop(runtime.binder, [&](so_5::coop_t& coop) {
+    root = coop.make_agent<spawner>(runtime.binder, &end);
+  });
+  const double bytes_before = rival::resident();
   so_5::send<Begin>(*root, count);
   rival::require(end.get() == count, "an agent is missing");
   // Make sure that each agent has had its first turn.
-  const auto answers = so_5::create_mchain(with.environment());
+  const auto answers = so_5::create_mchain(runtime.environment());
   so_5::send<Get>(root->last, answers->as_mbox());
   number answer = -1;
   so_5::receive(so_5::from(answers).handle_n(1),
                 [&](so_5::mhood_t<Answer> m) { answer = m->value; });
   rival::require(answer == count - 1, "the last is missing");
-  return {root->nanoseconds, (rival::resident() - before) / static_cast<double>(count)};
+  return {root->nanoseconds, (rival::resident() - bytes_before) / static_cast<double>(count)};
 }
 
 struct Work {
@@ -133,15 +134,15 @@ class family final : public so_5::agent_t {
 double short_lives(const rival::rows& rows) {
   const number lives = rows.size(100'000, 1'000);
   rival::outcome end;
-  environment_of with(rows);
+  environment_of runtime(rows);
   so_5::mbox_t root;
-  with.environment().introduce_coop(with.binder, [&](so_5::coop_t& coop) {
-    root = coop.make_agent<family>(with.binder, &end)->so_direct_mbox();
+  runtime.environment().introduce_coop(runtime.binder, [&](so_5::coop_t& coop) {
+    root = coop.make_agent<family>(runtime.binder, &end)->so_direct_mbox();
   });
-  const rival::stopwatch all_told;
+  const rival::stopwatch elapsed;
   so_5::send<Begin>(root, lives);
   rival::require(end.get() == lives, "a life is missing");
-  return all_told.milliseconds();
+  return elapsed.milliseconds();
 }
 
 struct End final : so_5::signal_t {};
@@ -165,13 +166,13 @@ class watcher final : public so_5::agent_t {
     so_subscribe_self()
         .event([this](so_5::mhood_t<Begin> m) { prepare(m->count); })
         .event([this](so_5::mhood_t<End>) {
-          for (const auto& each : all_) {
+          for (const auto& each : agents_) {
             so_5::send<End>(each);
           }
         })
         .event([this](so_5::mhood_t<so_5::msg_coop_deregistered>) {
-          if (++told_ == static_cast<number>(all_.size())) {
-            end_->set(told_);
+          if (++stopped_ == static_cast<number>(agents_.size())) {
+            end_->set(stopped_);
           }
         });
   }
@@ -180,7 +181,7 @@ class watcher final : public so_5::agent_t {
   void prepare(number count) {
     for (number each = 0; each < count; ++each) {
       so_environment().introduce_coop(binder_, [&](so_5::coop_t& coop) {
-        all_.push_back(coop.make_agent<watched>()->so_direct_mbox());
+        agents_.push_back(coop.make_agent<watched>()->so_direct_mbox());
         coop.add_dereg_notificator(so_5::make_coop_dereg_notificator(so_direct_mbox()));
       });
     }
@@ -189,24 +190,24 @@ class watcher final : public so_5::agent_t {
 
   so_5::disp_binder_shptr_t binder_;
   rival::outcome* end_;
-  std::vector<so_5::mbox_t> all_;
-  number told_ = 0;
+  std::vector<so_5::mbox_t> agents_;
+  number stopped_ = 0;
 };
 
 double watched_stops(const rival::rows& rows) {
   const number actors = rows.size(100'000, 1'000);
   rival::outcome end;
-  environment_of with(rows);
+  environment_of runtime(rows);
   so_5::mbox_t root;
-  with.environment().introduce_coop(with.binder, [&](so_5::coop_t& coop) {
-    root = coop.make_agent<watcher>(with.binder, &end)->so_direct_mbox();
+  runtime.environment().introduce_coop(runtime.binder, [&](so_5::coop_t& coop) {
+    root = coop.make_agent<watcher>(runtime.binder, &end)->so_direct_mbox();
   });
   so_5::send<Begin>(root, actors);
   rival::require(end.get() == actors, "an agent is missing");
-  const rival::stopwatch all_told;
+  const rival::stopwatch elapsed;
   so_5::send<End>(root);
   rival::require(end.get() == actors, "an end was not told");
-  return all_told.milliseconds();
+  return elapsed.milliseconds();
 }
 
 }  // namespace

@@ -33,22 +33,22 @@ class node final : public so_5::agent_t {
 double hop(const rival::rows& rows, std::size_t members) {
   const number hops = rows.size(1'000'000, 1'000);
   rival::outcome end;
-  environment_of with(rows);
+  environment_of runtime(rows);
   so_5::mbox_t first;
-  with.environment().introduce_coop(with.binder, [&](so_5::coop_t& coop) {
-    std::vector<node*> all;
+  runtime.environment().introduce_coop(runtime.binder, [&](so_5::coop_t& coop) {
+    std::vector<node*> nodes;
     for (std::size_t each = 0; each < members; ++each) {
-      all.push_back(coop.make_agent<node>(&end));
+      nodes.push_back(coop.make_agent<node>(&end));
     }
     for (std::size_t each = 0; each < members; ++each) {
-      all[each]->next = all[(each + 1) % members]->so_direct_mbox();
+      nodes[each]->next = nodes[(each + 1) % members]->so_direct_mbox();
     }
-    first = all[0]->so_direct_mbox();
+    first = nodes[0]->so_direct_mbox();
   });
-  const rival::stopwatch all_told;
+  const rival::stopwatch elapsed;
   so_5::send<Token>(first, hops - 1);
   (void)end.get();
-  return all_told.nanoseconds() / static_cast<double>(hops);
+  return elapsed.nanoseconds() / static_cast<double>(hops);
 }
 
 struct Item {
@@ -101,20 +101,20 @@ double fan_in(const rival::rows& rows) {
   const number senders = 100;
   const number items = rows.size(500'000, 1'000) / senders * senders;
   rival::outcome end;
-  environment_of with(rows);
-  std::vector<so_5::mbox_t> all;
-  with.environment().introduce_coop(with.binder, [&](so_5::coop_t& coop) {
+  environment_of runtime(rows);
+  std::vector<so_5::mbox_t> mboxes;
+  runtime.environment().introduce_coop(runtime.binder, [&](so_5::coop_t& coop) {
     const auto to = coop.make_agent<sink>(items, &end)->so_direct_mbox();
     for (number each = 0; each < senders; ++each) {
-      all.push_back(coop.make_agent<sender>(to)->so_direct_mbox());
+      mboxes.push_back(coop.make_agent<sender>(to)->so_direct_mbox());
     }
   });
-  const rival::stopwatch all_told;
-  for (const auto& each : all) {
+  const rival::stopwatch elapsed;
+  for (const auto& each : mboxes) {
     so_5::send<Send>(each, items / senders);
   }
   rival::require(end.get() == items, "an item is missing");
-  return all_told.nanoseconds() / static_cast<double>(2 * items);
+  return elapsed.nanoseconds() / static_cast<double>(2 * items);
 }
 
 struct Increment final : so_5::signal_t {};
@@ -155,16 +155,16 @@ class producer final : public so_5::agent_t {
 double counting(const rival::rows& rows) {
   const number count = rows.size(1'000'000, 1'000);
   rival::outcome end;
-  environment_of with(rows);
+  environment_of runtime(rows);
   so_5::mbox_t from;
-  with.environment().introduce_coop(with.binder, [&](so_5::coop_t& coop) {
+  runtime.environment().introduce_coop(runtime.binder, [&](so_5::coop_t& coop) {
     const auto to = coop.make_agent<counter>(&end)->so_direct_mbox();
     from = coop.make_agent<producer>(to)->so_direct_mbox();
   });
-  const rival::stopwatch all_told;
+  const rival::stopwatch elapsed;
   so_5::send<Send>(from, count);
   rival::require(end.get() == count, "an increment is missing");
-  return all_told.milliseconds();
+  return elapsed.milliseconds();
 }
 
 struct Get {
@@ -224,34 +224,35 @@ class client final : public so_5::agent_t {
 double asks_in_flight(const rival::rows& rows) {
   const number count = rows.size(1'000'000, 1'000);
   rival::outcome end;
-  environment_of with(rows);
+  environment_of runtime(rows);
   so_5::mbox_t asks;
-  with.environment().introduce_coop(with.binder, [&](so_5::coop_t& coop) {
+  runtime.environment().introduce_coop(runtime.binder, [&](so_5::coop_t& coop) {
     const auto from = coop.make_agent<server>()->so_direct_mbox();
     asks = coop.make_agent<client>(from, &end)->so_direct_mbox();
   });
-  const rival::stopwatch all_told;
+  const rival::stopwatch elapsed;
   so_5::send<Send>(asks, count);
   rival::require(end.get() == count * (count + 1) / 2, "an answer is wrong");
-  return all_told.nanoseconds() / static_cast<double>(count);
+  return elapsed.nanoseconds() / static_cast<double>(count);
 }
 
 // The thread waits for replies on a message chain.
 double ask_from_thread(const rival::rows& rows) {
   const number count = rows.size(10'000, 100);
-  environment_of with(rows);
+  environment_of runtime(rows);
   so_5::mbox_t from;
-  with.environment().introduce_coop(
-      with.binder, [&](so_5::coop_t& coop) { from = coop.make_agent<server>()->so_direct_mbox(); });
-  const auto answers = so_5::create_mchain(with.environment());
+  runtime.environment().introduce_coop(runtime.binder, [&](so_5::coop_t& coop) {
+    from = coop.make_agent<server>()->so_direct_mbox();
+  });
+  const auto answers = so_5::create_mchain(runtime.environment());
   number sum = 0;
-  const rival::stopwatch all_told;
+  const rival::stopwatch elapsed;
   for (number each = 0; each < count; ++each) {
     so_5::send<Get>(from, each, answers->as_mbox());
     so_5::receive(so_5::from(answers).handle_n(1),
                   [&](so_5::mhood_t<Answer> m) { sum += m->value; });
   }
-  const double spent = all_told.nanoseconds();
+  const double spent = elapsed.nanoseconds();
   rival::require(sum == count * (count + 1) / 2, "an answer is wrong");
   return spent / static_cast<double>(count);
 }

@@ -73,17 +73,17 @@ class node final : public so_5::agent_t {
 double skynet(const rival::rows& rows) {
   const number leaves = rows.size(1'000'000, 1'000);
   rival::outcome end;
-  environment_of with(rows);
-  const rival::stopwatch all_told;
-  with.environment().introduce_coop(with.binder, [&](so_5::coop_t& coop) {
-    coop.make_agent<node>(with.binder, so_5::mbox_t{}, number{0}, leaves, &end);
+  environment_of runtime(rows);
+  const rival::stopwatch elapsed;
+  runtime.environment().introduce_coop(runtime.binder, [&](so_5::coop_t& coop) {
+    coop.make_agent<node>(runtime.binder, so_5::mbox_t{}, number{0}, leaves, &end);
   });
   rival::require(end.get() == leaves * (leaves - 1) / 2, "a leaf is missing");
-  return all_told.milliseconds();
+  return elapsed.milliseconds();
 }
 
 struct Angle {
-  double of;
+  double radians;
 };
 struct Part {
   double sum;
@@ -97,7 +97,7 @@ class worker final : public so_5::agent_t {
 
   void so_define_agent() override {
     so_subscribe_self().event([this](so_5::mhood_t<Angle> m) {
-      const double sine = std::sin(m->of);
+      const double sine = std::sin(m->radians);
       sum_ += sine * sine;
       if (--left_ == 0) {
         so_5::send<Part>(to_, sum_);
@@ -126,14 +126,15 @@ class joiner final : public so_5::agent_t {
   void so_define_agent() override {
     so_subscribe_self()
         .event([this](so_5::mhood_t<Go>) {
-          std::vector<so_5::mbox_t> all;
+          std::vector<so_5::mbox_t> workers;
           for (number each = 0; each < actors_; ++each) {
             so_5::introduce_child_coop(*this, binder_, [&](so_5::coop_t& coop) {
-              all.push_back(coop.make_agent<worker>(messages_, so_direct_mbox())->so_direct_mbox());
+              workers.push_back(
+                  coop.make_agent<worker>(messages_, so_direct_mbox())->so_direct_mbox());
             });
           }
           for (number each = 0; each < messages_; ++each) {
-            for (const auto& to : all) {
+            for (const auto& to : workers) {
               so_5::send<Angle>(to, 37.2);
             }
           }
@@ -160,15 +161,15 @@ double fork_join_throughput(const rival::rows& rows) {
   const number messages = rows.size(10'000, 100);
   const double expected = static_cast<double>(actors * messages) * std::sin(37.2) * std::sin(37.2);
   rival::outcome end;
-  environment_of with(rows);
+  environment_of runtime(rows);
   so_5::mbox_t root;
-  with.environment().introduce_coop(with.binder, [&](so_5::coop_t& coop) {
-    root = coop.make_agent<joiner>(with.binder, actors, messages, &end)->so_direct_mbox();
+  runtime.environment().introduce_coop(runtime.binder, [&](so_5::coop_t& coop) {
+    root = coop.make_agent<joiner>(runtime.binder, actors, messages, &end)->so_direct_mbox();
   });
-  const rival::stopwatch all_told;
+  const rival::stopwatch elapsed;
   so_5::send<Go>(root);
   rival::require(end.get() == std::llround(expected), "a message is missing");
-  return all_told.milliseconds();
+  return elapsed.milliseconds();
 }
 
 struct Meet {
@@ -263,13 +264,13 @@ class mall final : public so_5::agent_t {
 double chameneos(const rival::rows& rows) {
   const number meetings = rows.size(200'000, 200);
   rival::outcome end;
-  environment_of with(rows);
-  const rival::stopwatch all_told;
-  with.environment().introduce_coop(with.binder, [&](so_5::coop_t& coop) {
-    coop.make_agent<mall>(with.binder, rows.size(100, 10), meetings, &end);
+  environment_of runtime(rows);
+  const rival::stopwatch elapsed;
+  runtime.environment().introduce_coop(runtime.binder, [&](so_5::coop_t& coop) {
+    coop.make_agent<mall>(runtime.binder, rows.size(100, 10), meetings, &end);
   });
   rival::require(end.get() == 2 * meetings, "a meeting is missing");
-  return all_told.milliseconds();
+  return elapsed.milliseconds();
 }
 
 struct Ping {
@@ -285,8 +286,12 @@ using mboxes = std::vector<so_5::mbox_t>;
 // Agents that ping each other at random.
 class member final : public so_5::agent_t {
  public:
-  member(context_t ctx, unsigned seed, number pings, so_5::mbox_t sink, const mboxes* all)
-      : agent_t(std::move(ctx)), random_(seed), left_(pings), sink_(std::move(sink)), all_(all) {}
+  member(context_t ctx, unsigned seed, number pings, so_5::mbox_t sink, const mboxes* group)
+      : agent_t(std::move(ctx)),
+        random_(seed),
+        left_(pings),
+        sink_(std::move(sink)),
+        group_(group) {}
 
   void so_define_agent() override {
     so_subscribe_self()
@@ -308,40 +313,40 @@ class member final : public so_5::agent_t {
  private:
   void ping() {
     --left_;
-    so_5::send<Ping>((*all_)[random_() % all_->size()], so_direct_mbox());
+    so_5::send<Ping>((*group_)[random_() % group_->size()], so_direct_mbox());
   }
 
   std::minstd_rand random_;
   number left_;
   so_5::mbox_t sink_;
-  const mboxes* all_;
+  const mboxes* group_;
   number handled_ = 0;
 };
 
 class sink final : public so_5::agent_t {
  public:
-  sink(context_t ctx, const mboxes* all, rival::outcome* result)
-      : agent_t(std::move(ctx)), all_(all), end_(result) {}
+  sink(context_t ctx, const mboxes* group, rival::outcome* result)
+      : agent_t(std::move(ctx)), group_(group), end_(result) {}
 
   void so_define_agent() override {
     so_subscribe_self()
         .event([this](so_5::mhood_t<Finished>) {
-          if (++finished_ == all_->size()) {
-            for (const auto& each : *all_) {
+          if (++finished_ == group_->size()) {
+            for (const auto& each : *group_) {
               so_5::send<Exit>(each);
             }
           }
         })
         .event([this](so_5::mhood_t<Handled> m) {
           pings_ += m->pings;
-          if (++ended_ == all_->size()) {
+          if (++ended_ == group_->size()) {
             end_->set(pings_);
           }
         });
   }
 
  private:
-  const mboxes* all_;
+  const mboxes* group_;
   rival::outcome* end_;
   std::size_t finished_ = 0;
   std::size_t ended_ = 0;
@@ -352,21 +357,21 @@ double big(const rival::rows& rows) {
   const number count = rows.size(120, 10);
   const number pings = rows.size(10'000, 20);
   rival::outcome end;
-  mboxes all;
-  environment_of with(rows);
-  const rival::stopwatch all_told;
-  with.environment().introduce_coop(with.binder, [&](so_5::coop_t& coop) {
-    const auto to = coop.make_agent<sink>(&all, &end)->so_direct_mbox();
+  mboxes group;
+  environment_of runtime(rows);
+  const rival::stopwatch elapsed;
+  runtime.environment().introduce_coop(runtime.binder, [&](so_5::coop_t& coop) {
+    const auto to = coop.make_agent<sink>(&group, &end)->so_direct_mbox();
     for (number each = 0; each < count; ++each) {
-      all.push_back(coop.make_agent<member>(static_cast<unsigned>(each + 1), pings, to, &all)
-                        ->so_direct_mbox());
+      group.push_back(coop.make_agent<member>(static_cast<unsigned>(each + 1), pings, to, &group)
+                          ->so_direct_mbox());
     }
   });
-  for (const auto& each : all) {
+  for (const auto& each : group) {
     so_5::send<Go>(each);
   }
   rival::require(end.get() == count * pings, "a ping is missing");
-  return all_told.milliseconds();
+  return elapsed.milliseconds();
 }
 
 }  // namespace

@@ -15,9 +15,9 @@ namespace ledger {
 
 namespace {
 
-void check(int error, const std::string& what) {
+void check(int error, const std::string& operation) {
   if (error != 0) {
-    throw std::system_error(error, std::generic_category(), what);
+    throw std::system_error(error, std::generic_category(), operation);
   }
 }
 

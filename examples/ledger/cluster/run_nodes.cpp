@@ -107,9 +107,9 @@ class cluster_run {
       say(killed_ ? "the file ended before the failover could be measured"
                   : "the file was settled before a node could be killed");
     }
-    standard_output out(stopped_);
-    out.write(summary_);
-    out.flush();
+    standard_output output(stopped_);
+    output.write(summary_);
+    output.flush();
     if (summary_.find("verified: no") != std::string::npos) {
       return exit_not_verified;
     }

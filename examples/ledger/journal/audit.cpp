@@ -80,13 +80,13 @@ void audit::add(const events::BatchDone& event) {
 }
 
 std::vector<account_balance> audit::balances() const {
-  std::vector<account_balance> all;
+  std::vector<account_balance> result;
   for (const auto& [name, account] : accounts_) {
     if (account.in_use) {
-      all.push_back({name, account.cents});
+      result.push_back({name, account.cents});
     }
   }
-  return all;
+  return result;
 }
 
 void audit::find_flaw(std::string text) {

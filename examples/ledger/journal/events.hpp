@@ -37,8 +37,8 @@ struct Settled {
   std::string other = {};  ///< the other account of a transfer
 };
 /// The change of the account's balance.
-[[nodiscard]] constexpr std::int64_t gain_of(role as, std::int64_t cents) noexcept {
-  return as == role::depositor || as == role::receiver ? cents : -cents;
+[[nodiscard]] constexpr std::int64_t gain_of(role account_role, std::int64_t cents) noexcept {
+  return account_role == role::depositor || account_role == role::receiver ? cents : -cents;
 }
 /// The transaction was refused, because of insufficient funds, or because a balance would overflow.
 struct Refused {

@@ -20,20 +20,20 @@ struct Statement {
   }
 };
 
-Statement add_settled(Statement all, const events::Settled& event) {
-  const std::int64_t after = all.balance_cents() + gain_of(event.as, event.cents);
-  all.rows.push_back({event.id, event.as, event.cents, event.other, true, after});
-  return all;
+Statement add_settled(Statement history, const events::Settled& event) {
+  const std::int64_t balance_cents = history.balance_cents() + gain_of(event.as, event.cents);
+  history.rows.push_back({event.id, event.as, event.cents, event.other, true, balance_cents});
+  return history;
 }
 
-Statement add_refused(Statement all, const events::Refused& event) {
-  const std::int64_t after = all.balance_cents();
-  all.rows.push_back({event.id, event.as, event.cents, event.other, false, after});
-  return all;
+Statement add_refused(Statement history, const events::Refused& event) {
+  const std::int64_t balance_cents = history.balance_cents();
+  history.rows.push_back({event.id, event.as, event.cents, event.other, false, balance_cents});
+  return history;
 }
 
-std::string_view kind_text(role as) {
-  switch (as) {
+std::string_view kind_text(role account_role) {
+  switch (account_role) {
     case role::depositor:
       return "deposit";
     case role::withdrawer:
@@ -54,8 +54,8 @@ casty::behavior<GetStatement> statement(std::string account, casty::journal jour
       .initial_state = Statement{},
       .on_event = casty::on_event<AccountEvents>(&add_settled, &add_refused),
       .on_command =
-          casty::on_command<GetStatement>([](const Statement& all, const GetStatement& asked) {
-            asked.reply_to.tell(all.rows);
+          casty::on_command<GetStatement>([](const Statement& history, const GetStatement& asked) {
+            asked.reply_to.tell(history.rows);
             return behaviors::same;
           }),
   });

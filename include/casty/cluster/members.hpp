@@ -1,8 +1,8 @@
 /// @file
 /// The members of a cluster, and the events about them on the event stream of each node.
 ///
-/// All nodes publish the events of members in the same order. They run on the network's thread, so
-/// callbacks must be quick and must not block: a late heartbeat looks like a dead node.
+/// All nodes publish the events of members in the same order. Subscribers run on the network's
+/// thread, so they must be quick and must not block: a late heartbeat looks like a dead node.
 #pragma once
 
 #include <cstdint>

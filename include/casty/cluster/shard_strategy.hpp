@@ -1,5 +1,5 @@
 /// @file
-/// `shard_strategy`: a rule of your own for the placement of entities.
+/// `shard_strategy`: a user-defined function that assigns shards to members.
 #pragma once
 
 #include <cstdint>

@@ -79,7 +79,7 @@ struct cluster_options {
   /// only away from members that leave or fail, and to members with the version of the youngest
   /// one. So a rolling update moves each shard about once.
   std::string version = {};
-  /// The constructor returns when so many members are up, this one included.
+  /// The constructor returns when this number of members is up, including this node.
   std::uint32_t required_quorum = 0;
   /// A folder for the cluster's state, which then survives the restart of all nodes. Each node
   /// needs its own. Empty: the state is kept in memory.

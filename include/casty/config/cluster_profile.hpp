@@ -1,5 +1,5 @@
 /// @file
-/// How fast a cluster replaces a failed member.
+/// The profile of a cluster, which sets the time in which a failed member is replaced.
 #pragma once
 
 #include <cstdint>

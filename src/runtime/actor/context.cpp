@@ -109,8 +109,8 @@ void stash(cell* actor, envelope* message) {
   rare_data_of(actor).stash.push(detail::with_current_id(actor, message));
 }
 
-// Unstashed messages come before all waiting messages. The turn ends, so that the order of handling
-// is that of the mailbox.
+// Unstashed messages come before all waiting messages. The turn ends, so that messages are handled
+// in the order of the mailbox.
 void unstash_all(cell* actor) noexcept {
   if (actor->rare == nullptr || actor->rare->stash.empty()) {
     return;

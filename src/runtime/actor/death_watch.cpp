@@ -27,8 +27,8 @@ watch_record::~watch_record() {
 
 void watch(cell* watcher, const actor_handle& watched, envelope* end, any_ref* ended) {
   end->kind = envelope_kind::watched_end;
-  // The receiver of a message in a mailbox is known. So these fields name the watched actor
-  // instead.
+  // In a mailbox, a message does not need the address of its receiver. So these fields contain the
+  // address of the watched actor.
   end->actor = watched.actor;
   end->generation = watched.generation;
   envelope* record = make_system_message<watch_record>(system_message::watch, watched,

@@ -14,11 +14,11 @@ namespace casty::detail {
 //  2. The record leaves the list when the actor stops, and returns to the watcher. Or it leaves the
 //     list when the system message `unwatch` arrives, and is destroyed. Both happen on the worker
 //     of the watched actor.
-//  3. `unwatch` takes the same way as its record, so it arrives later. It has an effect only if the
-//     watched incarnation is still alive; then the record is in the list.
+//  3. `unwatch` takes the same path as the record, so it arrives after the record. It has an effect
+//     only if the watched incarnation is still alive; then the record is in the list.
 //
-// The event bus watches its subscribers in the same way. It is not an actor, so its record does not
-// travel back, but ends the subscriptions.
+// The event bus watches its subscribers in the same way. The event bus is not an actor, so its
+// record does not return, but ends the subscriptions.
 struct watch_record {
   watch_record(const actor_handle& watcher_handle, const actor_handle& actor, envelope* message,
                any_ref* ref) noexcept
@@ -51,8 +51,8 @@ void end_watch(worker& worker, envelope* message) noexcept;
 [[nodiscard]] bool take_watched(cell* actor, const actor_key& ended, const envelope* end) noexcept;
 // Called when a watcher stops: removes its records from the actors that it watches.
 void unwatch_all(rare_data& watcher) noexcept;
-// In the mailbox of the watcher, the message names the watched actor. This gives it the address of
-// the watcher, before it is handled or dropped.
+// In the mailbox of the watcher, the message contains the address of the watched actor. This
+// function replaces it by the address of the watcher, before the message is handled or dropped.
 inline void address_to(cell* watcher, envelope* end) noexcept {
   if (end->kind == envelope_kind::watched_end) {
     end->actor = watcher;

@@ -1,4 +1,4 @@
-// How actors are adopted by a worker, and how they stop.
+// The lifecycle of an actor: its adoption by a worker, and the steps in which it stops.
 #include <utility>
 #include <vector>
 
@@ -238,8 +238,8 @@ path_text* worker::path_at_end(const cell* actor) {
   return make_path(kept_step(actor->parent), number_of(actor));
 }
 
-// Hooks and destructors may use the actor's context. What they start is ended before the actor is
-// gone. Then refs to the actor are stale, and its name is free before watchers are notified.
+// Hooks and destructors may use the actor's context. Timers, asks and children that they start end
+// before the actor does. The name of the actor is free before its watchers are notified.
 void worker::end_stop(cell* actor) noexcept {
   run_stop_hooks(actor);
   if (!end_work(actor)) {

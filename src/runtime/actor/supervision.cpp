@@ -27,7 +27,7 @@ bool counts_restart(interceptor& interceptor, const supervision& strategy, std::
   return true;
 }
 
-// Returns the delay before the next restart, and makes the streak one longer.
+// Returns the delay before the next restart, and counts this restart for the delay after it.
 duration next_delay(interceptor& interceptor, const restart_backoff& backoff,
                     random& chance) noexcept {
   if (backoff.min.count() <= 0) {
@@ -123,7 +123,7 @@ void worker::fail(cell* actor, envelope* message, const std::exception_ptr& fail
   decide(actor, failure);
 }
 
-// Asks the strategies, from the innermost to the outermost. If a strategy escalates, or has
+// Applies the strategies, from the innermost to the outermost. If a strategy escalates, or has
 // restarted the actor too often, the next one decides.
 void worker::decide(cell* actor, const std::exception_ptr& failure) noexcept {
   const actor_path path = any_ref(handle_of(actor)).path();
@@ -273,8 +273,8 @@ void worker::take_failure(cell* parent, const std::exception_ptr& failure) noexc
   }
 }
 
-// Handles `behaviors::restart`. The restart counts like one after a failure, but no decider is
-// asked.
+// Handles `behaviors::restart`. The restart counts like a restart after a failure, but no decider
+// is called.
 void worker::restart_on_request(cell* actor) noexcept {
   if (interceptor* supervising = supervising_interceptor(actor)) {
     bool together = false;

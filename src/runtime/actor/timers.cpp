@@ -54,8 +54,8 @@ bool drop_timer(cell* owner, std::string_view key) noexcept {
   return true;
 }
 
-// For timers that the actor itself starts or cancels, not the runtime while the actor stops or
-// restarts.
+// Reports timers that the actor itself starts or cancels. Null while the actor stops or restarts,
+// because the runtime then cancels its timers.
 effect_sink* sink_for(const cell* owner) noexcept {
   return (owner->flags & (stopping | restarting)) != 0
              ? nullptr

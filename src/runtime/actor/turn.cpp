@@ -26,7 +26,7 @@ std::uint64_t mix(std::uint64_t hash, std::uint64_t word) noexcept {
 }  // namespace
 
 // Called after a long turn, before its actor goes to the end of the run queue. Actors that have
-// become runnable during the turn go first: they wait for one message, not for two.
+// become runnable during the turn go first. So they wait for one long message, not for two.
 void worker::yield_to_others(cell* interrupted) noexcept {
   constexpr auto ends = static_cast<std::uint16_t>(gone | stopping | restarting);
   if ((interrupted->flags & ends) != 0) {

@@ -102,8 +102,9 @@ void cancel_timeout(ask_state* block) noexcept {
 ask_state* open_ask(cell* asker, const reply_operations& answer, const actor_handle& receiver) {
   worker& worker = *worker::current();
   (void)rare_data_of(asker);  // allocates the extension, which awaiting and piping use
-  // The fields that only futures and pipes use are written by them. Each field is written once, so
-  // that the compiler combines neighbouring ones: to read them again at once would be slow.
+  // Futures and pipes write the fields that only they use. All other fields are written once here,
+  // so that the compiler combines the writes of neighbouring fields. Reading these fields back at
+  // once would be slow.
   auto* block = ::new (allocate_block(answer.bytes)) ask_state;
   block->head.actor = asker;
   block->head.generation = load(asker->generation);
@@ -360,7 +361,7 @@ void send_reply(ask_state* block, errc failure) noexcept {
     return;
   }
   // The block needs a holder while the reply is on its way. The references share one holder. The
-  // last reference hands it over to the reply; an earlier one adds another holder.
+  // last reference hands this holder over to the reply. An earlier reference adds another holder.
   if (__atomic_load_n(&block->ref_count, __ATOMIC_ACQUIRE) != 1) {
     add_holder(block);
     if (__atomic_fetch_sub(&block->ref_count, 1, __ATOMIC_ACQ_REL) == 1) {

@@ -33,7 +33,7 @@ inline constexpr std::int64_t packed_timeout_max = (1 << 14) - 1;
   return static_cast<std::uint16_t>(unit << 14 | static_cast<unsigned>(number));
 }
 
-// At least the timeout of an ask. Any thread that holds a `reply_to` may call this.
+// The timeout of an ask, rounded up. Any thread that holds a `reply_to` may call this.
 [[nodiscard]] inline duration timeout_of(const ask_state* block) noexcept {
   const std::uint16_t packed = __atomic_load_n(&block->head.tag, __ATOMIC_RELAXED);
   const std::int64_t number = packed & packed_timeout_max;
@@ -104,7 +104,7 @@ struct forwarded_timeout {
 
   ask_state* block;
 };
-// For an ask of an actor that has ended, or that may wait without a limit.
+// Cancels the timeout of an actor's ask that has ended, or that has no time limit.
 void cancel_timeout(ask_state* block) noexcept;
 void deliver_reply(worker& worker, ask_state* block) noexcept;
 void expire_ask(worker& worker, ask_state* block) noexcept;

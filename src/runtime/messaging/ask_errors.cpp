@@ -75,7 +75,8 @@ class unreachable_nodes {
       reasons_.emplace(node, reason);
     }
   }
-  /// The reason of the node to which a lookup was sent; see `name_lookup_target`.
+  /// The reason why the node of a lookup cannot be reached. `lookup` is a text of
+  /// `name_lookup_target`.
   [[nodiscard]] std::string find(std::string_view lookup) {
     const std::lock_guard lock(mutex_);
     const auto found = std::ranges::find_if(
@@ -90,13 +91,14 @@ class unreachable_nodes {
   std::map<std::string, std::string, std::less<>> reasons_;
 };
 
-// Errors may be thrown after `main`.
+// Never destroyed: errors may be thrown after `main`.
 unreachable_nodes& unreachable() {
   static auto* const table = new unreachable_nodes;
   return *table;
 }
 
-// A described request has no receiver. In its place stands where its text is in the block.
+// A described request has no receiver. Its `generation` is the position of the description in the
+// block.
 [[nodiscard]] bool is_described(const ask_state* block) noexcept {
   return block->of_thread && block->head.actor == nullptr && block->head.generation != 0;
 }

@@ -13,12 +13,12 @@ namespace casty::detail {
 /// since.
 [[nodiscard]] std::string path_text_of(const actor_handle& actor);
 
-/// Writes text into the block of an ask, to stand after the name of the request in errors. The
+/// Writes a text into the block of an ask. Errors contain it after the name of the request. The
 /// operations of the ask have `lookup_target_bytes` more for it; a longer text is cut.
 void describe_request(ask_state* block, std::string_view text) noexcept;
 
-/// Notes why another node cannot be reached. Lookups there that time out have the reason in their
-/// errors, until it is noted as empty.
+/// Stores the reason why another node cannot be reached. Errors of lookups that time out contain
+/// the reason, until an empty one is stored.
 /// @thread  Any.
 void note_unreachable(std::string_view node, std::string_view reason);
 

@@ -1,4 +1,4 @@
-// Requests with an id, in the mailbox of an actor that may remember them.
+// Requests with an id: their way through the mailbox, and the delivery of the id to the actor.
 #include "casty/core/detail/identified_request.hpp"
 
 #include <utility>

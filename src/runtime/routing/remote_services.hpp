@@ -13,7 +13,7 @@ namespace casty::detail {
 
 struct system_services;
 
-/// Connects the receptionist to those of the other members.
+/// Connects the receptionist to the receptionists of the other members.
 ///
 /// Only the receptionist calls these functions, so they run one at a time. `protocol` is the
 /// address of a `protocol_key`.

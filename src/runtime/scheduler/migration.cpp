@@ -35,8 +35,8 @@ namespace {
 // The shortest average turn that is worth a migration. For shorter turns, the messages between the
 // workers cost more than the second core gains.
 constexpr std::int64_t worthwhile_turn_ns = 2'000;
-// Turns must be long in so many consecutive rounds: a single round may be long because its thread
-// did not run.
+// Turns must be long in this number of consecutive rounds: a single round may be long because its
+// thread did not run.
 constexpr unsigned worthwhile_rounds = 3;
 // After a longer round, actors leave at once. Shorter rounds are common while other processes use
 // the same core.
@@ -196,8 +196,8 @@ void worker::withdraw_request() noexcept {
   }
 }
 
-// Because of a long turn all other actors leave, unless there are many: the actor that had the turn
-// may have the next one soon. Otherwise every second runnable actor leaves.
+// After a long turn, all other runnable actors leave, unless there are many: the actor that had the
+// long turn may soon have another one. In all other cases, every second runnable actor leaves.
 void worker::start_migration(worker_inbox& to) noexcept {
   const unsigned checked = runnable_.count(checked_actors_max);
   const bool leave_all = migrates_at_once_ && checked <= leave_together_max;
@@ -235,8 +235,8 @@ bool worker::promise_work(worker_inbox& to) noexcept {
   return migration_target_ != nullptr;
 }
 
-// Otherwise the next long turn would delay each of them once, when it gets its next message. Only
-// the first ones leave, so that this takes less than a long turn.
+// Moves idle actors, too. Otherwise the next long turn would delay each of them once, when it gets
+// its next message. Only the first ones leave, so that this takes less time than a long turn.
 void worker::detach_idle_actors(worker_inbox& to) noexcept {
   std::array<cell*, idle_leavers_max> leaving;
   std::size_t count = 0;

@@ -12,9 +12,9 @@ namespace {
 
 // The longest pause between two attempts to release memory, if none could be released.
 constexpr std::int64_t memory_is_kept_ns_max = 60'000'000'000;
-// How often an idle worker checks its inbox before it parks: some 20 µs.
+// The number of times that an idle worker checks its inbox before it parks: some 20 µs.
 constexpr unsigned spins = 2000;
-// How often a busy worker polls for I/O.
+// The shortest time between two polls for I/O by a busy worker.
 constexpr std::int64_t poll_io_every_ns = 20'000;
 // The shortest time between two wake-ups for timers: all timers of one tick share a wake-up.
 constexpr std::int64_t tick_ns = std::int64_t{1} << 20;
@@ -89,8 +89,8 @@ void worker::wait_for_work() noexcept {
   inbox->asleep.store(0, std::memory_order_seq_cst);
 }
 
-// The time of a poll does not count as time of the actors. They get at least as much time before
-// the next poll.
+// The time of a poll does not count as time of the actors. Before the next poll, the actors run for
+// at least as long as the poll took.
 void worker::poll_io() noexcept {
   if (number != 0 || now < poll_io_at_) {
     return;

@@ -1,5 +1,6 @@
 /// @file
-/// Connects an actor system to other nodes: the functions that it calls if it is a node itself.
+/// Connects an actor system to other nodes: the functions that a system calls if it is a node
+/// itself.
 #pragma once
 
 #include <functional>

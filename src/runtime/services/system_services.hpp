@@ -49,7 +49,7 @@ struct system_services {
     return timekeeper_.load(std::memory_order_acquire) != nullptr;
   }
   /// Called when the last actor on a dedicated thread has stopped. Another blocking actor can use
-  /// it.
+  /// the thread.
   virtual void release_thread(worker& dedicated_worker) noexcept = 0;
 
   // The `actor_system` that actors see. The user's object may be destroyed while a thread still

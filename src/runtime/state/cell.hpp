@@ -218,7 +218,7 @@ struct restart_plan {
   duration delay;
   bool waited = false;
   bool has_left = false;    // the interceptors inside `from` are destroyed
-  std::size_t started = 0;  // so many interceptors do not run `pre_start` again
+  std::size_t started = 0;  // number of interceptors that do not run `pre_start` again
   worker_timer wakes;
 };
 

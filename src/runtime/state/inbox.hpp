@@ -35,7 +35,8 @@ struct alignas(64) worker_inbox {
   alignas(64) std::atomic<std::uint32_t> asleep{0};
   std::atomic<std::uint32_t> wakers{0};
   std::atomic<std::uint64_t> refused{0};  // messages that arrived after the inbox was closed
-  // When a sleeping worker wakes by itself. The worker writes this before it sets `asleep`.
+  // The time at which a sleeping worker wakes by itself. The worker writes this before it sets
+  // `asleep`.
   std::atomic<std::int64_t> wakes_at{INT64_MIN};
   system_services* system = nullptr;
   worker* owner = nullptr;

@@ -20,7 +20,7 @@ class timer_wheel {
   timer_wheel(const timer_wheel&) = delete;
   timer_wheel& operator=(const timer_wheel&) = delete;
 
-  /// Sets `timer`, which is not set, to `timer.due`, in nanoseconds of the clock.
+  /// Sets `timer` to `timer.due`, in nanoseconds of the clock. The timer must not be set already.
   void set(timer_node& timer) noexcept;
   /// Sets `timer`, whose `due` is a time span: it begins at the next call of `begin_spans`.
   void set_span(timer_node& timer) noexcept { link_last(spans_, timer); }
@@ -61,8 +61,8 @@ class timer_wheel {
     }
   }
 
-  /// When the next timer is due, or earlier if a timer has been cancelled; INT64_MAX when none is
-  /// set, INT64_MIN while spans have not begun.
+  /// The due time of the next timer, or an earlier time if a timer has been cancelled. INT64_MAX if
+  /// no timer is set, INT64_MIN while spans have not begun.
   [[nodiscard]] std::int64_t next_due() noexcept;
 
  private:

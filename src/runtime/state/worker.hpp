@@ -193,7 +193,7 @@ struct worker {
   // Actors that are leaving for another worker, linked by `run_next`.
   [[nodiscard]] const cell* outgoing() const noexcept { return outgoing_; }
 
-  // When the next timer or timeout is due.
+  // The time at which the next timer or timeout is due.
   [[nodiscard]] std::int64_t next_due() noexcept;
 
   // Unfinished messages, plus one if an actor has something to do.

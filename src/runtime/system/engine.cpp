@@ -65,8 +65,9 @@ bool engine::rest_within(duration timeout, duration sleep_limit) {
   return is_quiet;
 }
 
-// Lets suspended handlers continue, and names those that take long. A reply can still come from any
-// thread, but a sleep ends at a known time.
+// Waits for suspended handlers, and logs the ones that take long. A reply can still arrive from any
+// thread. But the end of a sleep is known, so handlers that sleep beyond the timeout are not waited
+// for.
 void engine::finish_handlers(duration timeout) {
   constexpr duration unnamed_max = duration::seconds(1);
   const duration until = now() + timeout;
@@ -77,7 +78,7 @@ void engine::finish_handlers(duration timeout) {
   (void)rest_within(until - now(), until);
 }
 
-// A worker that runs a long handler names its suspended ones later.
+// A worker that runs a long handler logs its suspended handlers afterwards.
 void engine::log_busy() {
   for (const worker* each : all_workers()) {
     if (const cell* busy = load(each->running)) {

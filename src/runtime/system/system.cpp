@@ -26,7 +26,7 @@ actor_system::actor_system(const system_options& options, const platform& platfo
 }
 
 actor_system::~actor_system() {
-  // An actor of another system may own this one.
+  // An actor of another system may own this system, and destroy it in its turn.
   const detail::non_worker_scope scope;
   detail::engine& engine = engine_of(*services_);
   // A thread that still runs a handler uses the engine, so a leak is better than freed memory.

@@ -4,7 +4,7 @@
 #include "../support/bank.hpp"
 
 struct Alone {
-  explicit Alone(int of) : number(of) {}
+  explicit Alone(int value) : number(value) {}
   Alone(Alone&&) = default;
   int number;
 };

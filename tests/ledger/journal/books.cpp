@@ -60,12 +60,12 @@ TEST_CASE("ledger/journal/books: a table is used only with the journal that it w
                                       .table = folder.file("t.sqlite"),
                                       .workers = 1};
   const auto settle = [&](std::uint64_t batch, std::int64_t cents) {
-    const auto all = ledger::open_books(options);
-    all->begin_batch(mark(batch));
-    all->settle({batch, deposit, "anna", cents, ""});
-    REQUIRE(all->end_batch());
-    all->sum_up();
-    return all->balances().at(0).cents;
+    const auto books = ledger::open_books(options);
+    books->begin_batch(mark(batch));
+    books->settle({batch, deposit, "anna", cents, ""});
+    REQUIRE(books->end_batch());
+    books->sum_up();
+    return books->balances().at(0).cents;
   };
   CHECK(settle(1, 1) == 1);
   std::filesystem::copy_file(file, folder.file("kept"));
@@ -82,25 +82,25 @@ TEST_CASE("ledger/journal/books: a table is used only with the journal that it w
   CHECK(settle(3, 200) == 221);
   std::filesystem::copy_file(folder.file("kept table"), table,
                              std::filesystem::copy_options::overwrite_existing);
-  const auto all = ledger::open_books(options);
-  all->sum_up();
-  CHECK(all->balances() == std::vector<account_balance>{{"anna", 221}});
+  const auto books = ledger::open_books(options);
+  books->sum_up();
+  CHECK(books->balances() == std::vector<account_balance>{{"anna", 221}});
 }
 
 TEST_CASE("ledger/journal/books: books in memory get their balances from the accounts") {
-  const auto all = ledger::open_books({.workers = 1});
-  all->begin_batch(mark(1));
+  const auto books = ledger::open_books({.workers = 1});
+  books->begin_batch(mark(1));
   for (std::uint64_t id = 1; id <= 200; ++id) {
-    all->settle({id, deposit, "anna", 1, ""});
+    books->settle({id, deposit, "anna", 1, ""});
     if (id % 50 == 0) {
-      REQUIRE(all->end_batch());
-      all->begin_batch(mark(id));
+      REQUIRE(books->end_batch());
+      books->begin_batch(mark(id));
     }
   }
-  REQUIRE(all->end_batch());
-  all->sum_up();
-  CHECK(all->counts() == outcome_counts{200, 0});
-  CHECK(all->balances() == std::vector<account_balance>{{"anna", 200}});
+  REQUIRE(books->end_batch());
+  books->sum_up();
+  CHECK(books->counts() == outcome_counts{200, 0});
+  CHECK(books->balances() == std::vector<account_balance>{{"anna", 200}});
 }
 
 }  // namespace

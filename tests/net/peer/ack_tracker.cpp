@@ -35,16 +35,16 @@ TEST_CASE("net/peer/ack_tracker: a repeated message is dropped, and a gap throws
 
 TEST_CASE("net/peer/ack_tracker: received messages are acknowledged once") {
   ack_tracker tracker;
-  byte_buffer out;
-  tracker.acknowledge(out);
-  CHECK(out.size() == 0);
+  byte_buffer output;
+  tracker.acknowledge(output);
+  CHECK(output.size() == 0);
   (void)tracker.take(support::bytes_of(numbered(1, "")));
   (void)tracker.take(support::bytes_of(numbered(2, "")));
   CHECK(tracker.owes(2));
   CHECK_FALSE(tracker.owes(3));
-  tracker.acknowledge(out);
+  tracker.acknowledge(output);
   casty::net::frame_reader reader;
-  reader.feed(out.view());
+  reader.feed(output.view());
   const auto got = reader.next();
   REQUIRE(got);
   CHECK(got->kind == casty::net::frame_kind::acknowledgement);

@@ -29,12 +29,12 @@ const casty::net::node_credentials odd_credentials{{"b:1", 5}, "bank", "sesame"}
 struct node {
   node(fabric& network, const std::string& address, std::uint64_t incarnation = 1,
        const casty::net::endpoint_options& options = {})
-      : net(network, address), is(net, address, incarnation, options) {
-    is.at.listen(address);
+      : net(network, address), peer(net, address, incarnation, options) {
+    peer.at.listen(address);
   }
 
   simulated_transport net;
-  net_node is;
+  net_node peer;
 };
 
 TEST_CASE("net/peer/channel: replies use the connection that the peer has opened") {
@@ -42,24 +42,24 @@ TEST_CASE("net/peer/channel: replies use the connection that the peer has opened
   fabric network(simulation);
   node a(network, "a:1");
   node b(network, "b:1");
-  REQUIRE(a.is.send("b:1", "first"));
+  REQUIRE(a.peer.send("b:1", "first"));
   simulation.run_for(duration::seconds(1));
   texts sent = {"first"};
-  REQUIRE(b.is.send("a:1", "first"));
+  REQUIRE(b.peer.send("a:1", "first"));
   for (int count = 0; count < 100; ++count) {
     sent.push_back(std::to_string(count));
-    REQUIRE(a.is.send("b:1", sent.back()));
+    REQUIRE(a.peer.send("b:1", sent.back()));
     simulation.run_for(duration::milliseconds(20));
-    REQUIRE(b.is.send("a:1", sent.back()));
+    REQUIRE(b.peer.send("a:1", sent.back()));
     simulation.run_for(duration::milliseconds(20));
   }
-  CHECK(a.is.got["b:1"] == sent);
-  CHECK(b.is.got["a:1"] == sent);
+  CHECK(a.peer.got["b:1"] == sent);
+  CHECK(b.peer.got["a:1"] == sent);
   CHECK(network.connections() == 1);
-  CHECK(b.is.told == texts{"with a:1"});
-  REQUIRE(b.is.send("a:1", "the last"));
+  CHECK(b.peer.events == texts{"with a:1"});
+  REQUIRE(b.peer.send("a:1", "the last"));
   simulation.run_for(duration::seconds(1));
-  CHECK(b.is.at.is_idle());  // acknowledged, too
+  CHECK(b.peer.at.is_idle());  // acknowledged, too
 }
 
 TEST_CASE("net/peer/channel: a node that was called can still send after that connection is gone") {
@@ -67,27 +67,27 @@ TEST_CASE("net/peer/channel: a node that was called can still send after that co
   fabric network(simulation);
   node a(network, "a:1");
   node b(network, "b:1");
-  REQUIRE(a.is.send("b:1", "one"));
+  REQUIRE(a.peer.send("b:1", "one"));
   simulation.run_for(duration::seconds(1));
-  REQUIRE(b.is.send("a:1", "two"));
+  REQUIRE(b.peer.send("a:1", "two"));
   simulation.run_for(duration::seconds(1));
   SUBCASE("the peer has forgotten the node") {
-    a.is.at.forget("b:1");
-    REQUIRE(b.is.send("a:1", "three"));
+    a.peer.at.forget("b:1");
+    REQUIRE(b.peer.send("a:1", "three"));
     simulation.run_for(duration::seconds(1));
     CHECK(network.connections() == 2);
-    REQUIRE(a.is.send("b:1", "four"));  // over the new connection
+    REQUIRE(a.peer.send("b:1", "four"));  // over the new connection
     simulation.run_for(duration::seconds(1));
     CHECK(network.connections() == 2);
-    CHECK(b.is.got["a:1"] == texts{"one", "four"});
+    CHECK(b.peer.got["a:1"] == texts{"one", "four"});
   }
   SUBCASE("the connection was reset") {
     network.reset_all();
-    REQUIRE(b.is.send("a:1", "three"));
+    REQUIRE(b.peer.send("a:1", "three"));
     simulation.run_for(duration::seconds(1));
   }
-  CHECK(a.is.got["b:1"] == texts{"two", "three"});
-  CHECK(a.is.lost_count + b.is.lost_count == 0);
+  CHECK(a.peer.got["b:1"] == texts{"two", "three"});
+  CHECK(a.peer.lost_count + b.peer.lost_count == 0);
 }
 
 TEST_CASE(
@@ -97,20 +97,20 @@ TEST_CASE(
   fabric network(simulation);
   auto a = std::make_unique<node>(network, "a:1", 1);
   node b(network, "b:1");
-  REQUIRE(a->is.send("b:1", "one"));
+  REQUIRE(a->peer.send("b:1", "one"));
   simulation.run_for(duration::seconds(1));
-  REQUIRE(b.is.send("a:1", "two"));
+  REQUIRE(b.peer.send("a:1", "two"));
   simulation.run_for(duration::seconds(1));
   a.reset();
-  REQUIRE(b.is.send("a:1", "to nobody"));
+  REQUIRE(b.peer.send("a:1", "to nobody"));
   a = std::make_unique<node>(network, "a:1", 2);
-  REQUIRE(a->is.send("b:1", "again"));
+  REQUIRE(a->peer.send("b:1", "again"));
   simulation.run_for(duration::seconds(5));
-  CHECK(b.is.lost_count == 1);
-  CHECK(b.is.got["a:1"] == texts{"one", "again"});
-  REQUIRE(b.is.send("a:1", "new"));
+  CHECK(b.peer.lost_count == 1);
+  CHECK(b.peer.got["a:1"] == texts{"one", "again"});
+  REQUIRE(b.peer.send("a:1", "new"));
   simulation.run_for(duration::seconds(1));
-  CHECK(a->is.got["b:1"] == texts{"new"});
+  CHECK(a->peer.got["b:1"] == texts{"new"});
 }
 
 TEST_CASE("net/peer/channel: a reply to a restarted caller reaches the new incarnation") {
@@ -122,24 +122,24 @@ TEST_CASE("net/peer/channel: a reply to a restarted caller reaches the new incar
       fabric network(simulation);
       auto a = std::make_unique<node>(network, "a:1", 1);
       node b(network, "b:1");
-      REQUIRE(a->is.send("b:1", "one"));
+      REQUIRE(a->peer.send("b:1", "one"));
       simulation.run_for(duration::seconds(1));
-      REQUIRE(b.is.send("a:1", "two"));
+      REQUIRE(b.peer.send("a:1", "two"));
       simulation.run_for(duration::seconds(1));
       a->net.end(ends_with_machine);
       a.reset();
       simulation.run_for(duration::milliseconds(500));
       network.plug_in("a:1");
       a = std::make_unique<node>(network, "a:1", 2);
-      REQUIRE(a->is.send("b:1", "three"));
-      while (b.is.got["a:1"].size() < 2) {
+      REQUIRE(a->peer.send("b:1", "three"));
+      while (b.peer.got["a:1"].size() < 2) {
         REQUIRE(simulation.now() < duration::seconds(60));
         simulation.run_for(duration::nanoseconds(100'000));
       }
-      REQUIRE(b.is.send("a:1", "four"));
+      REQUIRE(b.peer.send("a:1", "four"));
       simulation.run_for(duration::seconds(5));
-      CHECK(a->is.got["b:1"] == texts{"four"});
-      CHECK(b.is.lost_count == 0);
+      CHECK(a->peer.got["b:1"] == texts{"four"});
+      CHECK(b.peer.lost_count == 0);
     }
   }
 }
@@ -154,24 +154,24 @@ TEST_CASE(
     node a(network, "a:1");
     node b(network, "b:1");
     network.unplug("b:1");
-    REQUIRE(a.is.send("b:1", "one"));
+    REQUIRE(a.peer.send("b:1", "one"));
     simulation.run_for(duration::seconds(40) + simulation.below(duration::seconds(12)));
-    REQUIRE(b.is.send("a:1", "two"));
-    const duration before = simulation.now();
-    while (b.is.got["a:1"].empty() && simulation.now() - before < duration::seconds(20)) {
+    REQUIRE(b.peer.send("a:1", "two"));
+    const duration start = simulation.now();
+    while (b.peer.got["a:1"].empty() && simulation.now() - start < duration::seconds(20)) {
       simulation.run_for(duration::milliseconds(1));
     }
-    delay_max = std::max(delay_max, simulation.now() - before);
+    delay_max = std::max(delay_max, simulation.now() - start);
   }
   CHECK(delay_max < duration::milliseconds(100));
 }
 
-std::string frames_of(const std::vector<std::pair<frame_kind, std::uint64_t>>& all) {
-  casty::wire::byte_buffer out;
-  for (const auto& [kind, number] : all) {
-    casty::net::append_frame(out, kind, number);
+std::string frames_of(const std::vector<std::pair<frame_kind, std::uint64_t>>& frames) {
+  casty::wire::byte_buffer output;
+  for (const auto& [kind, number] : frames) {
+    casty::net::append_frame(output, kind, number);
   }
-  return std::string(support::text_of(out.view()));
+  return std::string(support::text_of(output.view()));
 }
 
 TEST_CASE("net/peer/channel: unexpected frames close the connection, with a reason") {
@@ -204,15 +204,15 @@ TEST_CASE("net/peer/channel: unexpected frames close the connection, with a reas
     if (!each.connects) {
       listening = transport.listen("b:1", [&](auto line) { odd.take(std::move(line)); });
     }
-    REQUIRE(a.is.send("b:1", "x"));
+    REQUIRE(a.peer.send("b:1", "x"));
     simulation.run_for(duration::milliseconds(20));
     const auto calling = !each.connects ? nullptr : transport.connect("a:1", [&](auto line, auto) {
       odd.take(std::move(line));
     });
     simulation.run_for(duration::seconds(1));
     CHECK(odd.has_met());
-    CHECK(net_node::has(a.is.told, each.reason));
-    CHECK(a.is.lost_count <= 1);
+    CHECK(net_node::has(a.peer.events, each.reason));
+    CHECK(a.peer.lost_count <= 1);
   }
 }
 
@@ -224,14 +224,14 @@ TEST_CASE(
   node a(network, "a:1", 1, {.silence_timeout = duration::seconds(60)});
   simulated_transport transport(network, "b:1");
   support::odd_peer odd(odd_credentials, true, {});
-  REQUIRE(a.is.send("b:1", "x"));
+  REQUIRE(a.peer.send("b:1", "x"));
   simulation.run_for(duration::milliseconds(20));
   const auto calling =
       transport.connect("a:1", [&](auto line, auto) { odd.take(std::move(line)); });
   simulation.run_for(duration::seconds(4));
-  CHECK(a.is.told == texts{"connection refused"});
+  CHECK(a.peer.events == texts{"connection refused"});
   simulation.run_for(duration::seconds(3));
-  CHECK(net_node::has(a.is.told, "the handshake has timed out"));
+  CHECK(net_node::has(a.peer.events, "the handshake has timed out"));
 }
 
 }  // namespace

@@ -59,9 +59,9 @@ struct node final : casty::net::endpoint_events {
     refusals.push_back(refusal.reason);
     details.push_back(refusal.detail);
   }
-  void connected(const std::string& address, lane) override { told.push_back("with " + address); }
+  void connected(const std::string& address, lane) override { events.push_back("with " + address); }
   void disconnected(const std::string& address, lane, std::string_view reason) override {
-    told.push_back(address + ": " + std::string(reason));
+    events.push_back(address + ": " + std::string(reason));
     if (forgets) {
       at.forget(address);
     }
@@ -75,7 +75,7 @@ struct node final : casty::net::endpoint_events {
   std::size_t unknown = 0;
   std::vector<casty::net::refusal_reason> refusals;
   std::vector<std::string> details;
-  std::vector<std::string> told;
+  std::vector<std::string> events;
   bool forgets = false;  // forgets each peer on disconnection
   endpoint at;
 };
@@ -282,7 +282,7 @@ TEST_CASE("net/peer/endpoint: a silent connection is closed within 4 s") {
     REQUIRE(a.at.send("b:1", lane::user, bytes_of("three")));
     simulation.run_for(duration::seconds(4));
     CHECK(b.at.connections() == 0);
-    CHECK(a.told.back() == "b:1: nothing is acknowledged any more");
+    CHECK(a.events.back() == "b:1: nothing is acknowledged any more");
     network.heal();
     simulation.run_for(duration::seconds(10));
     CHECK(network.connections() == 2);
@@ -451,38 +451,38 @@ TEST_CASE("net/peer/endpoint: connected and disconnected are reported, with the 
   node a(network, "a:1", 1, {.reconnect_delay_min = duration::seconds(1)});
   REQUIRE(a.at.send("b:1", lane::user, bytes_of("x")));
   simulation.run_for(duration::milliseconds(500));
-  CHECK(a.told == std::vector<std::string>{"b:1: connection refused"});
-  a.told.clear();
+  CHECK(a.events == std::vector<std::string>{"b:1: connection refused"});
+  a.events.clear();
   auto b = std::make_unique<node>(network, "b:1", 1);
   SUBCASE("the peer runs") {
     simulation.run_for(duration::seconds(2));
-    CHECK(a.told == std::vector<std::string>{"with b:1"});
-    CHECK(b->told.empty());  // it has not opened a connection
-    a.told.clear();
+    CHECK(a.events == std::vector<std::string>{"with b:1"});
+    CHECK(b->events.empty());  // it has not opened a connection
+    a.events.clear();
     SUBCASE("and ends") {
       b.reset();
       simulation.run_for(duration::milliseconds(500));
-      CHECK(a.told == std::vector<std::string>{"b:1: it is closed by the other side"});
+      CHECK(a.events == std::vector<std::string>{"b:1: it is closed by the other side"});
     }
     SUBCASE("and is cut off") {
       cut_both_ways(network, "a:1", "b:1");
       simulation.run_for(duration::seconds(5));
-      CHECK(a.told == std::vector<std::string>{"b:1: nothing is acknowledged any more"});
+      CHECK(a.events == std::vector<std::string>{"b:1: nothing is acknowledged any more"});
       simulation.run_for(duration::seconds(10));
-      REQUIRE(a.told.size() >= 2);
-      CHECK(a.told[1] == "b:1: no reply to the connection request");
+      REQUIRE(a.events.size() >= 2);
+      CHECK(a.events[1] == "b:1: no reply to the connection request");
     }
     SUBCASE("and is forgotten") {
       a.at.forget("b:1");
       simulation.run_for(duration::seconds(5));
-      CHECK(a.told.empty());
+      CHECK(a.events.empty());
     }
   }
   SUBCASE("the peer refuses the connection") {
     b.reset();
     b = std::make_unique<node>(network, "b:1", 1, endpoint_options{}, "another secret");
     simulation.run_for(duration::seconds(2));
-    CHECK(a.told == std::vector<std::string>{"b:1: b:1 and a:1 have different secrets"});
+    CHECK(a.events == std::vector<std::string>{"b:1: b:1 and a:1 have different secrets"});
   }
 }
 
@@ -500,9 +500,9 @@ TEST_CASE("net/peer/endpoint: a peer can be forgotten within its disconnected ev
     network.reset("a:1", "b:1");
     simulation.run_for(duration::seconds(1));
     CHECK(a.unsent + a.unknown + b.got[{"a:1", lane::user}].size() >= 2);
-    a.told.clear();
+    a.events.clear();
     simulation.run_for(duration::seconds(10));
-    CHECK(a.told.empty());
+    CHECK(a.events.empty());
   }
 }
 

@@ -31,29 +31,29 @@ void require(bool truth) {
 }
 
 std::uint8_t take_byte(std::string_view& from) {
-  const auto one = static_cast<std::uint8_t>(from.empty() ? 0 : from.front());
+  const auto byte = static_cast<std::uint8_t>(from.empty() ? 0 : from.front());
   from.remove_prefix(from.empty() ? 0 : 1);
-  return one;
+  return byte;
 }
 
 // Frames whose numbers may be in order or not, and bytes that are not a frame.
 std::string bytes_of_script(std::string_view from) {
-  casty::wire::byte_buffer out;
+  casty::wire::byte_buffer output;
   while (!from.empty()) {
     const std::uint8_t head = take_byte(from);
     const std::string_view text = from.substr(0, head >> 4);
     if ((head & 15U) < 12) {
       const auto kind = static_cast<net::frame_kind>(head & 15U);
-      const std::size_t begin = net::begin_frame(out, kind);
-      out.append_number(std::uint64_t{take_byte(from)});
-      out.append(text.data(), text.size());
-      net::end_frame(out, begin, net::frame_bytes_max);
+      const std::size_t begin = net::begin_frame(output, kind);
+      output.append_number(std::uint64_t{take_byte(from)});
+      output.append(text.data(), text.size());
+      net::end_frame(output, begin, net::frame_bytes_max);
     } else {
-      out.append(text.data(), text.size());
+      output.append(text.data(), text.size());
     }
     from.remove_prefix(std::min(from.size(), text.size()));
   }
-  return std::string(support::text_of(out.view()));
+  return std::string(support::text_of(output.view()));
 }
 
 }  // namespace

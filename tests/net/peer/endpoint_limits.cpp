@@ -147,7 +147,8 @@ TEST_CASE("net/peer/endpoint: a refused sender can go on after a reset of the co
     REQUIRE(a.node.send("b:1", "one"));
     REQUIRE_FALSE(a.node.send("b:1", "two"));
 
-    simulation.run_for(duration::microseconds(static_cast<std::int64_t>(simulation.below(10'000))));
+    simulation.run_for(
+        duration::nanoseconds(static_cast<std::int64_t>(simulation.below(10'000'000))));
     network.reset("a:1", "b:1");
     simulation.run_for(duration::seconds(5));
 

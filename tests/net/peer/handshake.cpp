@@ -49,19 +49,19 @@ struct meeting {
           const std::string& host_of_accepting = {}, const std::string& known_as = {})
       : caller(dialing, lane::user, 3, ones, expected, proof_of(host_of_accepting), known_as),
         called(accepting, twos, proof_of(host_of_dialing)) {
-    byte_buffer out;
-    byte_buffer back;
-    caller.start(out);
+    byte_buffer sent;
+    byte_buffer reply;
+    caller.start(sent);
     bool done = false;
-    while (!done && out.size() != 0) {
-      done = hand_over(out, called, back);
+    while (!done && sent.size() != 0) {
+      done = hand_over(sent, called, reply);
       if (done && called.peer()) {
-        called.welcome(41, back);
+        called.welcome(41, reply);
       }
-      done = hand_over(back, caller, out) || done;
+      done = hand_over(reply, caller, sent) || done;
     }
     // The last frame may be a refusal for the other side.
-    (void)hand_over(out, called, back);
+    (void)hand_over(sent, called, reply);
   }
   static casty::net::host_proof proof_of(const std::string& host) {
     return host.empty() ? casty::net::host_proof()
@@ -76,25 +76,25 @@ TEST_CASE("net/peer/handshake: two nodes with the same cluster and secret connec
   for (const std::string secret : {"sesame", ""}) {
     const node_credentials local = credentials_of("here:1", secret);
     const node_credentials remote = credentials_of("there:2", secret);
-    const meeting of(local, remote);
-    REQUIRE(of.caller.peer());
-    CHECK(of.caller.peer()->peer == remote.self);
-    CHECK(of.caller.peer()->received == 41);
-    CHECK(of.caller.peer()->version == casty::net::version_max);
-    REQUIRE(of.called.peer());
-    CHECK(of.called.peer()->peer == local.self);
-    CHECK(of.called.peer()->lane == lane::user);
-    CHECK(of.called.peer()->session == 3);
+    const meeting handshake(local, remote);
+    REQUIRE(handshake.caller.peer());
+    CHECK(handshake.caller.peer()->peer == remote.self);
+    CHECK(handshake.caller.peer()->received == 41);
+    CHECK(handshake.caller.peer()->version == casty::net::version_max);
+    REQUIRE(handshake.called.peer());
+    CHECK(handshake.called.peer()->peer == local.self);
+    CHECK(handshake.called.peer()->lane == lane::user);
+    CHECK(handshake.called.peer()->session == 3);
   }
 }
 
-void check_refused(const meeting& of, refusal_reason reason) {
-  CHECK_FALSE(of.caller.peer());
-  REQUIRE(of.caller.refused());
-  CHECK(of.caller.refused()->reason == reason);
-  REQUIRE(of.called.refused());
-  CHECK(of.called.refused()->reason == reason);
-  CHECK(of.called.refused()->detail != "");
+void check_refused(const meeting& handshake, refusal_reason reason) {
+  CHECK_FALSE(handshake.caller.peer());
+  REQUIRE(handshake.caller.refused());
+  CHECK(handshake.caller.refused()->reason == reason);
+  REQUIRE(handshake.called.refused());
+  CHECK(handshake.called.refused()->reason == reason);
+  CHECK(handshake.called.refused()->detail != "");
 }
 
 TEST_CASE("net/peer/handshake: a refusal reaches both sides, with its reason") {
@@ -153,8 +153,8 @@ TEST_CASE("net/peer/handshake: a node that supports only version 1 is refused") 
   const std::size_t versions = casty::net::frame_head_bytes + 1 + sizeof(std::uint32_t);
   hello.overwrite_number(versions, std::uint16_t{1});
   hello.overwrite_number(versions + sizeof(std::uint16_t), std::uint16_t{1});
-  byte_buffer out;
-  CHECK(hand_over(hello, called, out));
+  byte_buffer reply;
+  CHECK(hand_over(hello, called, reply));
   REQUIRE(called.refused());
   CHECK(called.refused()->reason == refusal_reason::version);
 }
@@ -208,8 +208,8 @@ TEST_CASE("net/peer/handshake: a proof that is sent back to its sender is refuse
                            std::string(8, '\0');
   welcome.append(body.data(), body.size());
   casty::net::end_frame(welcome, begin, 4096);
-  byte_buffer out;
-  CHECK(hand_over(welcome, caller, out));
+  byte_buffer reply;
+  CHECK(hand_over(welcome, caller, reply));
   CHECK_FALSE(caller.peer());
   CHECK(caller.refused()->reason == refusal_reason::secret_wrong);
 }
@@ -223,15 +223,15 @@ TEST_CASE("net/peer/handshake: unexpected or truncated frames are refused") {
   const std::string whole(support::text_of(hello.view()));
   for (std::size_t cut = casty::net::frame_head_bytes; cut < whole.size(); ++cut) {
     acceptor called(remote, twos);
-    byte_buffer out;
+    byte_buffer reply;
     const auto body = support::bytes_of(std::string_view(whole).substr(5, cut - 5));
-    CHECK(called.take({casty::net::frame_kind::hello, body}, out));
+    CHECK(called.take({casty::net::frame_kind::hello, body}, reply));
     CHECK(called.refused()->reason == refusal_reason::broken);
   }
   for (int kind = 1; kind <= 8; ++kind) {
     acceptor called(remote, twos);
-    byte_buffer out;
-    const bool done = called.take({static_cast<casty::net::frame_kind>(kind), {}}, out);
+    byte_buffer reply;
+    const bool done = called.take({static_cast<casty::net::frame_kind>(kind), {}}, reply);
     CHECK(done);
     CHECK_FALSE(called.peer());
   }
@@ -243,23 +243,23 @@ node_credentials changing(const std::string& address, const std::string& secret,
 }
 
 TEST_CASE("net/peer/handshake: nodes can change their secret one after the other") {
-  const node_credentials before = credentials_of("here:1", "old");
-  const node_credentials during = changing("there:2", "new", "old");
-  const node_credentials also_during = changing("here:1", "new", "old");
-  const node_credentials after = credentials_of("here:1", "new");
-  for (const node_credentials* each : {&before, &also_during, &after}) {
+  const node_credentials old_local = credentials_of("here:1", "old");
+  const node_credentials changing_remote = changing("there:2", "new", "old");
+  const node_credentials changing_local = changing("here:1", "new", "old");
+  const node_credentials new_local = credentials_of("here:1", "new");
+  for (const node_credentials* each : {&old_local, &changing_local, &new_local}) {
     CAPTURE(each->secret);
-    CHECK(meeting(*each, during).caller.peer());
-    CHECK(meeting(during, *each).caller.peer());
+    CHECK(meeting(*each, changing_remote).caller.peer());
+    CHECK(meeting(changing_remote, *each).caller.peer());
   }
   const node_credentials stranger = credentials_of("here:1", "a guess");
   const node_credentials without = credentials_of("here:1", "");
   for (const node_credentials* each : {&stranger, &without}) {
-    CHECK_FALSE(meeting(*each, during).called.peer());
-    CHECK_FALSE(meeting(during, *each).caller.peer());
+    CHECK_FALSE(meeting(*each, changing_remote).called.peer());
+    CHECK_FALSE(meeting(changing_remote, *each).caller.peer());
   }
-  const node_credentials later = credentials_of("there:2", "new");
-  CHECK_FALSE(meeting(before, later).called.peer());
+  const node_credentials new_remote = credentials_of("there:2", "new");
+  CHECK_FALSE(meeting(old_local, new_remote).called.peer());
 }
 
 // The same frames with another field at the end of each body.
@@ -279,10 +279,10 @@ void add_fields(byte_buffer& frames) {
 }
 
 TEST_CASE("net/peer/handshake: fields of a later version are ignored") {
-  const node_credentials here = credentials_of("here:1", "");
-  const node_credentials there = credentials_of("there:2", "");
-  dialer caller(here, lane::user, 3, ones);
-  acceptor called(there, twos);
+  const node_credentials local = credentials_of("here:1", "");
+  const node_credentials remote = credentials_of("there:2", "");
+  dialer caller(local, lane::user, 3, ones);
+  acceptor called(remote, twos);
   byte_buffer sent;
   byte_buffer reply;
   caller.start(sent);

@@ -23,10 +23,10 @@ void require(bool truth) {
 
 template <class Side>
 void meet(Side& side, net::frame_reader& reader) {
-  casty::wire::byte_buffer out;
+  casty::wire::byte_buffer output;
   try {
     while (const auto got = reader.next()) {
-      if (side.take(*got, out)) {
+      if (side.take(*got, output)) {
         break;
       }
     }
@@ -52,8 +52,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     net::frame_reader reader(net::handshake_bytes_max);
     reader.feed(bytes);
     net::dialer side(credentials, net::lane::user, 1, own);
-    casty::wire::byte_buffer out;
-    side.start(out);
+    casty::wire::byte_buffer output;
+    side.start(output);
     meet(side, reader);
   }
   net::ack_tracker lane;

@@ -27,11 +27,11 @@ TEST_CASE("net/peer/resend_buffer: put fails when unacknowledged messages reach 
   resend_buffer box({.messages = 3, .bytes = 10});
   CHECK(box.put(bytes_of("a message longer than the limit")));
   CHECK_FALSE(box.put(bytes_of("")));
-  byte_buffer out;
-  box.take(out, 100);
-  CHECK(out.size() == 0);  // not connected
+  byte_buffer output;
+  box.take(output, 100);
+  CHECK(output.size() == 0);  // not connected
   REQUIRE(box.connected(0));
-  box.take(out, 100);
+  box.take(output, 100);
   CHECK_FALSE(box.has_more());
   CHECK(box.sent() == 1);
   CHECK(box.acknowledged(1));
@@ -49,8 +49,8 @@ TEST_CASE("net/peer/resend_buffer: a peer that reports an impossible number is a
   REQUIRE(box.put(bytes_of("a")));
   CHECK_FALSE(box.connected(1));
   REQUIRE(box.connected(0));
-  byte_buffer out;
-  box.take(out, 100);
+  byte_buffer output;
+  box.take(output, 100);
   CHECK(box.acknowledged(1));
   CHECK_FALSE(box.acknowledged(2));
   CHECK_FALSE(box.connected(0));  // it has lost its state
@@ -72,9 +72,9 @@ struct storm {
     is_connected = true;
   }
   void move_some() {
-    byte_buffer out;
-    from.take(out, below(200));
-    forth.append(text_of(out.view()));
+    byte_buffer output;
+    from.take(output, below(200));
+    forth.append(text_of(output.view()));
     const std::size_t count = below(forth.size() + 1);
     reader.feed(bytes_of(std::string_view(forth).substr(0, count)));
     forth.erase(0, count);
@@ -114,28 +114,28 @@ TEST_CASE(
   std::size_t broken = 0;
   for (std::uint64_t seed = 1; seed <= 500; ++seed) {
     CAPTURE(seed);
-    storm of(seed);
+    storm ends(seed);
     std::vector<std::string> sent;
-    while (sent.size() < 200 || of.from.messages() != 0) {
-      const std::string next = std::to_string(sent.size()) + std::string(of.below(30), 'x');
-      if (sent.size() < 200 && of.below(2) == 0) {
-        if (of.from.put(bytes_of(next))) {
+    while (sent.size() < 200 || ends.from.messages() != 0) {
+      const std::string next = std::to_string(sent.size()) + std::string(ends.below(30), 'x');
+      if (sent.size() < 200 && ends.below(2) == 0) {
+        if (ends.from.put(bytes_of(next))) {
           sent.push_back(next);
         } else {
           ++refused;
         }
       }
-      if (!of.is_connected) {
-        of.connect();
+      if (!ends.is_connected) {
+        ends.connect();
       }
-      of.move_some();
-      if (of.below(8) == 0) {
-        of.from.disconnected();
-        of.is_connected = false;
+      ends.move_some();
+      if (ends.below(8) == 0) {
+        ends.from.disconnected();
+        ends.is_connected = false;
         ++broken;
       }
     }
-    REQUIRE(of.arrived == sent);
+    REQUIRE(ends.arrived == sent);
   }
   CHECK(refused > 100);
   CHECK(broken > 1000);

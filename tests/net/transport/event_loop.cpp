@@ -34,23 +34,23 @@ struct guest_loop {
 };
 
 TEST_CASE("net/transport/event_loop: a waiting guest runs posted tasks, in order") {
-  guest_loop of;
+  guest_loop guest;
   const auto this_thread = std::this_thread::get_id();
   std::vector<int> called;
   std::atomic<bool> has_run_here{false};
   std::atomic<bool> is_over{false};
   std::jthread other([&] {
     for (int each = 0; each < 1000 || !has_run_here; ++each) {
-      of.loop.post([&, each] {
+      guest.loop.post([&, each] {
         called.push_back(each);
         has_run_here = has_run_here || std::this_thread::get_id() == this_thread;
       });
       std::this_thread::yield();
     }
-    of.loop.post([&] { is_over = true; });
+    guest.loop.post([&] { is_over = true; });
   });
   while (!is_over) {
-    of.wait(now() + duration::milliseconds(1));  // the owner may have run the last task
+    guest.wait(now() + duration::milliseconds(1));  // the owner may have run the last task
   }
   REQUIRE(called.size() >= 1000);
   for (std::size_t each = 0; each < called.size(); ++each) {
@@ -61,55 +61,55 @@ TEST_CASE("net/transport/event_loop: a waiting guest runs posted tasks, in order
 TEST_CASE(
     "net/transport/event_loop: a wait ends at its deadline, or when it is interrupted before or "
     "during it") {
-  guest_loop of;
+  guest_loop guest;
   const duration soon = now() + duration::milliseconds(5);
   while (now() < soon) {
-    of.wait(soon);
+    guest.wait(soon);
   }
   for (int each = 0; each < 200; ++each) {
-    of.wait(now());
-    of.loop.interrupt();
-    of.wait(duration::max());
+    guest.wait(now());
+    guest.loop.interrupt();
+    guest.wait(duration::max());
     std::atomic<bool> has_interrupted{false};
     std::jthread other([&] {
       has_interrupted = true;
-      of.loop.interrupt();
+      guest.loop.interrupt();
     });
     while (!has_interrupted) {
-      of.wait(duration::max());
+      guest.wait(duration::max());
     }
   }
 }
 
 TEST_CASE("net/transport/event_loop: the owner runs posted tasks while no guest comes") {
-  guest_loop of;
+  guest_loop guest;
   std::atomic<bool> is_called{false};
-  of.loop.post([&] { is_called = true; });
+  guest.loop.post([&] { is_called = true; });
   while (!is_called) {
     std::this_thread::yield();
   }
-  of.wait(now());  // and gives the loop up to a guest that waits
+  guest.wait(now());  // and gives the loop up to a guest that waits
 }
 
 TEST_CASE("net/transport/event_loop: poll returns even if tasks keep arriving") {
-  guest_loop of;
+  guest_loop guest;
   std::atomic<bool> is_over{false};
   std::function<void()> again = [&] {
     if (!is_over) {
-      boost::asio::post(of.loop.context(), again);
+      boost::asio::post(guest.loop.context(), again);
     }
   };
-  boost::asio::post(of.loop.context(), again);
-  while (!of.loop.poll()) {
-    of.wait(now());  // a busy owner gives the loop only to a guest that waits
+  boost::asio::post(guest.loop.context(), again);
+  while (!guest.loop.poll()) {
+    guest.wait(now());  // a busy owner gives the loop only to a guest that waits
   }
   is_over = true;
 }
 
 TEST_CASE("net/transport/event_loop: wait and poll fail while the loop does not run") {
-  event_loop of;
-  CHECK_FALSE(of.wait(duration::max()));
-  CHECK_FALSE(of.poll());
+  event_loop loop;
+  CHECK_FALSE(loop.wait(duration::max()));
+  CHECK_FALSE(loop.poll());
 }
 
 }  // namespace

@@ -41,20 +41,20 @@ std::string new_address(tcp_transport& network) {
 TEST_CASE("net/transport/name_resolver: a name without a reply delays no other peer") {
   const name_server silent;
   tcp_transport network({}, {.look_up = silent.look_up()});
-  const std::string here = new_address(network);
-  const std::string there = new_address(network);
-  net_node a(network, here);
-  net_node b(network, there);
-  b.at.listen(there);
+  const std::string a_address = new_address(network);
+  const std::string b_address = new_address(network);
+  net_node a(network, a_address);
+  net_node b(network, b_address);
+  b.at.listen(b_address);
   for (const std::string name : {"one.example:1", "two.example:1", "three.example:1"}) {
     REQUIRE(a.send(name, "to nobody"));
   }
   network.run_for({});  // the lookups have begun
 
-  REQUIRE(a.send(there, "hello"));
+  REQUIRE(a.send(b_address, "hello"));
 
-  CHECK(run_until(network, [&] { return b.got[here].size() == 1; }));
-  CHECK(a.told == std::vector<std::string>{"with " + there});
+  CHECK(run_until(network, [&] { return b.got[a_address].size() == 1; }));
+  CHECK(a.events == std::vector<std::string>{"with " + b_address});
 }
 
 TEST_CASE("net/transport/name_resolver: a name is looked up while others wait for their reply") {
@@ -79,9 +79,9 @@ TEST_CASE("net/transport/name_resolver: a request without a reply fails after 4 
   name_resolver names(transport, silent.look_up());
   std::string reason;
   const auto request =
-      names.resolve("a.example:1", [&](const addresses& found, std::string_view why) {
+      names.resolve("a.example:1", [&](const addresses& found, std::string_view text) {
         CHECK(found.empty());
-        reason = why;
+        reason = text;
       });
 
   simulation.run_for(duration::milliseconds(3900));
@@ -119,8 +119,9 @@ TEST_CASE(
   std::vector<std::string> reasons;
   std::vector<std::unique_ptr<casty::net::operation>> requests;
   for (int each = 0; each < 130; ++each) {
-    requests.push_back(names.resolve("n" + std::to_string(each) + ".example:1",
-                                     [&](const auto&, auto why) { reasons.emplace_back(why); }));
+    requests.push_back(
+        names.resolve("n" + std::to_string(each) + ".example:1",
+                      [&](const auto&, auto reason) { reasons.emplace_back(reason); }));
   }
 
   simulation.run_for(duration::milliseconds(10));

@@ -75,10 +75,10 @@ TEST_CASE("net/transport/tcp: tasks from other threads run on the network's thre
 TEST_CASE("net/transport/tcp: the recent boot time is behind by some milliseconds at most") {
   tcp_transport network;
   (void)network.recent_boot_time();
-  const duration before = network.boot_time();
-  CHECK(run_until(network,
-                  [&] { return network.boot_time() > before + duration::milliseconds(20); }));
-  CHECK(network.recent_boot_time() > before);
+  const duration start = network.boot_time();
+  CHECK(
+      run_until(network, [&] { return network.boot_time() > start + duration::milliseconds(20); }));
+  CHECK(network.recent_boot_time() > start);
   CHECK(network.recent_boot_time() <= network.boot_time());
 }
 
@@ -261,7 +261,7 @@ TEST_CASE("net/transport/tcp: without file descriptors, callers wait, and the re
   tcp_transport other;
   const stranger caller(other, network.listens_at(), "hello");
   REQUIRE(run_until(other, [&] { return caller.line != nullptr; }));
-  const std::string why = "this process has no file descriptor left; the limit is `ulimit -n`";
+  const std::string expected = "this process has no file descriptor left; the limit is `ulimit -n`";
   {
     const no_descriptors full;
     CHECK(run_until(network, [&] { return !reports.empty(); }));
@@ -269,11 +269,11 @@ TEST_CASE("net/transport/tcp: without file descriptors, callers wait, and the re
     const auto call =
         network.connect("127.0.0.1:1", [&](auto, std::string_view text) { reason = text; });
     CHECK(run_until(network, [&] { return !reason.empty(); }));
-    CHECK(reason == why);
+    CHECK(reason == expected);
     CHECK(calls == 0);
   }
   CHECK(run_until(network, [&] { return calls == 1; }));
-  CHECK(reports == std::vector{why});
+  CHECK(reports == std::vector{expected});
 }
 
 TEST_CASE("net/transport/tcp: listen throws for an invalid or occupied address") {

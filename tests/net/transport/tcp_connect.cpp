@@ -92,9 +92,9 @@ TEST_CASE("net/transport/tcp_connect: if all addresses refuse, the reason is con
   names.set("peer.example:1", {"127.0.0.1:1", "127.0.0.2:1"});
   tcp_transport network({}, {.look_up = names.look_up()});
   std::string reason;
-  const auto call = network.connect("peer.example:1", [&](auto made, std::string_view why) {
+  const auto call = network.connect("peer.example:1", [&](auto made, std::string_view text) {
     CHECK(made == nullptr);
-    reason = why;
+    reason = text;
   });
   const duration end = network.now() + duration::seconds(30);
   while (reason.empty() && network.now() < end) {

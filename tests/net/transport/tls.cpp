@@ -39,23 +39,23 @@ const std::int64_t in_300_days = std::time(nullptr) + std::int64_t{300} * 86'400
 const certificates& made() {
   struct ready final : certificates {
     ready() {
-      const std::string here = "--host 127.0.0.1 ";
+      const std::string host_option = "--host 127.0.0.1 ";
       make_ca("ours");
-      make_node("ours", "a", here + "--days 3000");
-      make_node("ours", "b", here + "--days 3000");
-      make_node("ours", "short", here + "--days 2");
+      make_node("ours", "a", host_option + "--days 3000");
+      make_node("ours", "b", host_option + "--days 3000");
+      make_node("ours", "short", host_option + "--days 2");
       make_node("ours", "other", "--host 10.9.8.7 --host other.example --days 3000");
       make_node("ours", "elsewhere", "--host 10.1.2.3 --host elsewhere.example --days 3000");
       make_ca("theirs");
-      make_node("theirs", "x", here + "--days 3000");
+      make_node("theirs", "x", host_option + "--days 3000");
       // Self-signed, like a CA.
       openssl(
           "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout ours/self.key "
           "-out ours/self.pem -days 3000 -subj /CN=self -addext subjectAltName=IP:127.0.0.1");
     }
   };
-  static const ready all;
-  return all;
+  static const ready files;
+  return files;
 }
 
 tls_options ours(const std::string& name) { return made().of("ours", name); }
@@ -75,13 +75,13 @@ struct tls_node {
            const endpoint_options& options = {})
       : address(free_address(network)),
         secure(network, files, std::move(hooks)),
-        is(secure, address, 1, options) {
-    is.at.listen(address);
+        peer(secure, address, 1, options) {
+    peer.at.listen(address);
   }
 
   std::string address;
   tls_transport secure;
-  net_node is;
+  net_node peer;
 };
 
 bool run_until(tcp_transport& network, const std::function<bool()>& done) {
@@ -94,9 +94,9 @@ bool run_until(tcp_transport& network, const std::function<bool()>& done) {
 
 // Returns whether a message from one node arrives at the other.
 bool serves(tcp_transport& network, tls_node& from, tls_node& to) {
-  const std::size_t before = to.is.got[from.address].size();
-  return from.is.send(to.address, "are you there?") &&
-         run_until(network, [&] { return to.is.got[from.address].size() == before + 1; });
+  const std::size_t count_before = to.peer.got[from.address].size();
+  return from.peer.send(to.address, "are you there?") &&
+         run_until(network, [&] { return to.peer.got[from.address].size() == count_before + 1; });
 }
 
 // Reconnects quickly, so that all reasons appear soon.
@@ -113,21 +113,21 @@ TEST_CASE("net/transport/tls: messages of any size arrive in order") {
   sent.emplace_back(5'000'000, 'y');
   sent.emplace_back("the last");
   for (const std::string& each : sent) {
-    REQUIRE(a.is.send(b.address, each));
+    REQUIRE(a.peer.send(b.address, each));
   }
-  REQUIRE(run_until(network, [&] { return b.is.got[a.address].size() == sent.size(); }));
-  CHECK(b.is.got[a.address] == sent);
+  REQUIRE(run_until(network, [&] { return b.peer.got[a.address].size() == sent.size(); }));
+  CHECK(b.peer.got[a.address] == sent);
   CHECK(serves(network, b, a));
-  CHECK(a.is.told == std::vector<std::string>{"with " + b.address});
+  CHECK(a.peer.events == std::vector<std::string>{"with " + b.address});
 }
 
 TEST_CASE(
     "net/transport/tls: an invalid certificate of a caller is refused, and both sides get the "
     "reason") {
   struct {
-    std::string what;
+    std::string flaw;
     tls_options files;
-    std::string why;
+    std::string reason;
     std::string heard;
   } const cases[] = {
       {"of another CA", foreign(), "'CN=x' is refused: unable to get local issuer certificate",
@@ -138,28 +138,29 @@ TEST_CASE(
        "the peer refuses the connection: sslv3 alert certificate expired"},
   };
   for (const auto& each : cases) {
-    CAPTURE(each.what);
+    CAPTURE(each.flaw);
     tcp_transport network;
     const tls_hooks today = {.wall_clock_seconds = [] { return in_300_days; }};
     tls_node a(network, ours("a"), today);
     tls_node b(network, ours("b"), today);
     tls_node x(network, each.files, today, hasty);
-    REQUIRE(x.is.send(b.address, "x"));
+    REQUIRE(x.peer.send(b.address, "x"));
     CHECK(serves(network, a, b));
     CHECK(run_until(network, [&] {
-      return net_node::has(b.is.refusals, each.why) && net_node::has(x.is.told, each.heard);
+      return net_node::has(b.peer.refusals, each.reason) &&
+             net_node::has(x.peer.events, each.heard);
     }));
     CHECK(serves(network, a, b));
-    CHECK(b.is.got[x.address].empty());
+    CHECK(b.peer.got[x.address].empty());
   }
 }
 
 TEST_CASE("net/transport/tls: an invalid certificate of the called node is refused") {
   struct {
-    std::string what;
+    std::string flaw;
     tls_options files;
     std::int64_t today;
-    std::string why;
+    std::string reason;
   } const cases[] = {
       {"of another CA", foreign(), in_300_days,
        "'CN=x' is refused: unable to get local issuer certificate; it was not signed by the CA of "
@@ -172,17 +173,17 @@ TEST_CASE("net/transport/tls: an invalid certificate of the called node is refus
       {"of the future", ours("b"), 1'000'000'000, "is refused: certificate is not yet valid"},
   };
   for (const auto& each : cases) {
-    CAPTURE(each.what);
+    CAPTURE(each.flaw);
     tcp_transport network;
     tls_node a(network, ours("a"), {.wall_clock_seconds = [&each] { return each.today; }}, hasty);
     // This node accepts the other one, so the refusal must come from the other one.
     tls_node x(network, each.files);
-    REQUIRE(a.is.send(x.address, "secret"));
+    REQUIRE(a.peer.send(x.address, "secret"));
     CHECK(run_until(network, [&] {
-      return net_node::has(a.is.told, each.why) &&
-             net_node::has(x.is.refusals, "the peer refuses the connection: ");
+      return net_node::has(a.peer.events, each.reason) &&
+             net_node::has(x.peer.refusals, "the peer refuses the connection: ");
     }));
-    CHECK(x.is.got.empty());
+    CHECK(x.peer.got.empty());
   }
 }
 
@@ -190,15 +191,15 @@ TEST_CASE("net/transport/tls: a node whose certificate does not name its address
   tcp_transport network;
   tls_node a(network, ours("a"));
   tls_node b(network, ours("b"));
-  const std::string why = "does not name '";
+  const std::string reason = "does not name '";
   REQUIRE(serves(network, a, b));
   SUBCASE("a caller with the address of an existing node") {
     tls_transport secure(network, ours("other"));
     net_node x(secure, a.address, 99, hasty);
     REQUIRE(x.send(b.address, "I am a, started anew"));
     CHECK(run_until(network, [&] {
-      return net_node::has(b.is.refusals, why + "127.0.0.1'") &&
-             net_node::has(x.refusals, why + "127.0.0.1'");
+      return net_node::has(b.peer.refusals, reason + "127.0.0.1'") &&
+             net_node::has(x.refusals, reason + "127.0.0.1'");
     }));
   }
   SUBCASE("a caller with an address of another host") {
@@ -206,8 +207,8 @@ TEST_CASE("net/transport/tls: a node whose certificate does not name its address
     for (const std::string host : {"10.9.8.7", "other.example", "[::1]", "localhost"}) {
       net_node x(secure, host + ":1", 99, hasty);
       REQUIRE(x.send(b.address, "x"));
-      CHECK(run_until(network, [&] { return net_node::has(x.refusals, why); }));
-      CHECK(b.is.got[host + ":1"].empty());
+      CHECK(run_until(network, [&] { return net_node::has(x.refusals, reason); }));
+      CHECK(b.peer.got[host + ":1"].empty());
     }
   }
   SUBCASE("a node that is called") {
@@ -215,10 +216,10 @@ TEST_CASE("net/transport/tls: a node whose certificate does not name its address
     const std::string address = free_address(network);
     net_node x(secure, "other.example:1", 99, hasty);
     x.at.listen(address);
-    REQUIRE(a.is.send(address, "secret"));
+    REQUIRE(a.peer.send(address, "secret"));
     CHECK(run_until(network, [&] {
-      return net_node::has(a.is.refusals, why + "other.example'") &&
-             net_node::has(x.refusals, why + "other.example'");
+      return net_node::has(a.peer.refusals, reason + "other.example'") &&
+             net_node::has(x.refusals, reason + "other.example'");
     }));
     CHECK(x.got.empty());
   }
@@ -227,11 +228,11 @@ TEST_CASE("net/transport/tls: a node whose certificate does not name its address
     for (const std::string host : {"10.9.8.7", "other.example", "OTHER.example"}) {
       net_node x(secure, host + ":1", 99, hasty);
       REQUIRE(x.send(b.address, "x"));
-      CHECK(run_until(network, [&] { return b.is.got[host + ":1"].size() == 1; }));
+      CHECK(run_until(network, [&] { return b.peer.got[host + ":1"].size() == 1; }));
     }
   }
   CHECK(serves(network, a, b));
-  CHECK(b.is.got[a.address] == std::vector<std::string>(2, "are you there?"));
+  CHECK(b.peer.got[a.address] == std::vector<std::string>(2, "are you there?"));
 }
 
 TEST_CASE(
@@ -245,23 +246,23 @@ TEST_CASE(
   REQUIRE(plain.send(b.address, "in the clear"));
   CHECK(serves(network, a, b));
   CHECK(run_until(network, [&] {
-    return net_node::has(b.is.refusals, "the peer does not use TLS: ") && !plain.told.empty();
+    return net_node::has(b.peer.refusals, "the peer does not use TLS: ") && !plain.events.empty();
   }));
-  REQUIRE(b.is.send(address, "secret"));
+  REQUIRE(b.peer.send(address, "secret"));
   CHECK(run_until(network, [&] {
-    return net_node::has(b.is.told, "the connection ended during the TLS handshake: ") &&
+    return net_node::has(b.peer.events, "the connection ended during the TLS handshake: ") &&
            !plain.refusals.empty();
   }));
   CHECK(serves(network, a, b));
-  CHECK(b.is.got[address].empty());
+  CHECK(b.peer.got[address].empty());
   CHECK(plain.got.empty());
 }
 
 // A caller without TLS, which writes arbitrary bytes in pieces.
 struct stranger final : casty::net::stream_events {
   stranger(tcp_transport& network, const std::string& to, std::string text, std::size_t piece)
-      : on(network), words(std::move(text)), bytes(piece) {
-    calling = on.connect(to, [this](std::unique_ptr<stream> got, std::string_view) {
+      : transport(network), words(std::move(text)), bytes(piece) {
+    calling = transport.connect(to, [this](std::unique_ptr<stream> got, std::string_view) {
       is_closed = got == nullptr;
       if (got != nullptr) {
         line = std::move(got);
@@ -272,10 +273,11 @@ struct stranger final : casty::net::stream_events {
   }
   void received(casty::byte_view) override {}
   void drained() override {
-    calling = on.after(duration::milliseconds(20), [this] {
-      if (const std::string_view rest = std::string_view(words).substr(said); !rest.empty()) {
+    calling = transport.after(duration::milliseconds(20), [this] {
+      if (const std::string_view rest = std::string_view(words).substr(bytes_written);
+          !rest.empty()) {
         const std::string_view next = rest.substr(0, bytes);
-        said += next.size();
+        bytes_written += next.size();
         line->write(bytes_of(next));
       }
     });
@@ -285,10 +287,10 @@ struct stranger final : casty::net::stream_events {
     calling.reset();
   }
 
-  tcp_transport& on;
+  tcp_transport& transport;
   std::string words;
   std::size_t bytes;
-  std::size_t said = 0;
+  std::size_t bytes_written = 0;
   std::unique_ptr<casty::net::operation> calling;
   std::unique_ptr<stream> line;
   bool is_closed = false;
@@ -314,7 +316,7 @@ TEST_CASE(
   struct {
     std::string text;
     std::size_t piece;
-    std::string why;
+    std::string reason;
   } const cases[] = {
       {"GET / HTTP/1.1\r\nHost: x\r\n\r\n", 1000, "the peer does not use TLS: http request"},
       {std::string(100'000, '\xFF'), 100'000, "the peer does not use TLS: "},
@@ -328,14 +330,14 @@ TEST_CASE(
       {"", 1, "the handshake has timed out"},
   };
   for (const auto& each : cases) {
-    CAPTURE(each.why);
-    b.is.refusals.clear();
+    CAPTURE(each.reason);
+    b.peer.refusals.clear();
     stranger x(network, b.address, each.text, each.piece);
     CHECK(serves(network, a, b));
-    CHECK(
-        run_until(network, [&] { return x.is_closed && net_node::has(b.is.refusals, each.why); }));
+    CHECK(run_until(network,
+                    [&] { return x.is_closed && net_node::has(b.peer.refusals, each.reason); }));
     CHECK(serves(network, a, b));
-    CHECK(b.is.at.connections() == 1);
+    CHECK(b.peer.at.connections() == 1);
   }
 }
 
@@ -361,7 +363,7 @@ TEST_CASE("net/transport/tls: idle callers are limited in number, and peers are 
     return count;
   };
   CHECK(run_until(network, [&] { return closed_count() == 1000 - 256; }));
-  CHECK(b.is.at.connections() == 257);
+  CHECK(b.peer.at.connections() == 257);
   CHECK(serves(network, a, b));
   CHECK(serves(network, b, a));
 }
@@ -377,35 +379,35 @@ TEST_CASE("net/transport/tls: changed files are used for new connections") {
   std::vector<std::string> reports;
   tls_node a(network, files("a"), {}, hasty);
   tls_node b(network, files("b"),
-             {.report = [&](std::string_view why) { reports.emplace_back(why); }}, hasty);
-  REQUIRE(a.is.send(b.address, "now or later"));
-  REQUIRE(run_until(network, [&] { return net_node::has(a.is.told, "IP address mismatch"); }));
+             {.report = [&](std::string_view reason) { reports.emplace_back(reason); }}, hasty);
+  REQUIRE(a.peer.send(b.address, "now or later"));
+  REQUIRE(run_until(network, [&] { return net_node::has(a.peer.events, "IP address mismatch"); }));
   certificates::copy(ours("b"), files("b"));
-  REQUIRE(run_until(network, [&] { return b.is.got[a.address].size() == 1; }));
+  REQUIRE(run_until(network, [&] { return b.peer.got[a.address].size() == 1; }));
   CHECK(reports.empty());
 
   SUBCASE("a broken file is reported once, and the old one stays in use") {
     own.put(files("b").key_file, "nothing");
     CHECK_THROWS_AS(b.secure.reload(), casty::error);
     own.put(files("b").certificate_file, "nothing\n");
-    a.is.at.forget(b.address);
+    a.peer.at.forget(b.address);
     CHECK(serves(network, b, a));
     REQUIRE(reports.size() == 1);
     CHECK(reports.front().find("b.pem: cannot read a certificate") != std::string::npos);
-    b.is.at.forget(a.address);
+    b.peer.at.forget(a.address);
     CHECK(serves(network, b, a));
     CHECK(reports.size() == 1);  // reported once for the same files
   }
   SUBCASE("the CA can change") {
     certificates::copy(made().of("theirs", "x"), files("b"));
     CHECK(serves(network, a, b));  // over the existing connection
-    a.is.at.forget(b.address);
-    REQUIRE(b.is.send(a.address, "x"));
+    a.peer.at.forget(b.address);
+    REQUIRE(b.peer.send(a.address, "x"));
     CHECK(run_until(network, [&] {
-      return net_node::has(b.is.told, "'CN=a' is refused: unable to get local issuer");
+      return net_node::has(b.peer.events, "'CN=a' is refused: unable to get local issuer");
     }));
     certificates::copy(made().of("theirs", "x"), files("a"));
-    CHECK(run_until(network, [&] { return a.is.got[b.address].size() == 1; }));
+    CHECK(run_until(network, [&] { return a.peer.got[b.address].size() == 1; }));
   }
   SUBCASE("reload reads them at once") {
     b.secure.reload();
@@ -420,41 +422,47 @@ TEST_CASE("net/transport/tls: an unusable file throws an error with its name") {
   files.openssl("ec -in ours/a.key -aes128 -passout pass:x -out locked.key");
   files.openssl("genpkey -algorithm RSA -out rsa.key");
   const tls_options good = ours("a");
-  const auto with = [&](std::string tls_options::* which, const std::string& name) {
+  const auto options_with = [&](std::string tls_options::* which, const std::string& name) {
     tls_options bad = good;
     bad.*which = files.file(name);
     return bad;
   };
   struct {
     tls_options files;
-    std::string why;
+    std::string reason;
   } const cases[] = {
-      {with(&tls_options::ca_file, "none"), "none: cannot read a certificate of a CA: No such"},
-      {with(&tls_options::ca_file, "empty"), "empty: cannot read a certificate of a CA"},
-      {with(&tls_options::ca_file, "garbage.pem"),
+      {options_with(&tls_options::ca_file, "none"),
+       "none: cannot read a certificate of a CA: No such"},
+      {options_with(&tls_options::ca_file, "empty"), "empty: cannot read a certificate of a CA"},
+      {options_with(&tls_options::ca_file, "garbage.pem"),
        "garbage.pem: cannot read a certificate of a CA: header"},
-      {with(&tls_options::certificate_file, "none"), "none: cannot read a certificate: No such"},
-      {with(&tls_options::certificate_file, "empty"), "empty: cannot read a certificate"},
-      {with(&tls_options::certificate_file, "garbage.pem"),
+      {options_with(&tls_options::certificate_file, "none"),
+       "none: cannot read a certificate: No such"},
+      {options_with(&tls_options::certificate_file, "empty"), "empty: cannot read a certificate"},
+      {options_with(&tls_options::certificate_file, "garbage.pem"),
        "garbage.pem: cannot read a certificate: header"},
-      {with(&tls_options::key_file, "none"), "none: cannot read the key of the certificate: No s"},
-      {with(&tls_options::key_file, "ours/a.pem"), "a.pem: cannot read the key of the certificate"},
-      {with(&tls_options::key_file, "locked.key"),
+      {options_with(&tls_options::key_file, "none"),
+       "none: cannot read the key of the certificate: No s"},
+      {options_with(&tls_options::key_file, "ours/a.pem"),
+       "a.pem: cannot read the key of the certificate"},
+      {options_with(&tls_options::key_file, "locked.key"),
        "locked.key: cannot read the key of the certificate"},
-      {with(&tls_options::key_file, "ours/b.key"), "b.key: cannot read the key of the certificate"},
-      {with(&tls_options::key_file, "rsa.key"), "rsa.key: the key belongs to another certificate"},
+      {options_with(&tls_options::key_file, "ours/b.key"),
+       "b.key: cannot read the key of the certificate"},
+      {options_with(&tls_options::key_file, "rsa.key"),
+       "rsa.key: the key belongs to another certificate"},
   };
   tcp_transport network;
   for (const auto& each : cases) {
-    CAPTURE(each.why);
-    std::string why;
+    CAPTURE(each.reason);
+    std::string message;
     try {
       const tls_transport refused(network, each.files);
     } catch (const casty::error& failed) {
-      why = failed.what();
+      message = failed.what();
     }
-    CAPTURE(why);
-    CHECK(why.find(each.why) != std::string::npos);
+    CAPTURE(message);
+    CHECK(message.find(each.reason) != std::string::npos);
   }
 }
 
@@ -467,11 +475,11 @@ TEST_CASE("net/transport/tls: addresses and connection errors are those of the t
   }
   CHECK_THROWS_AS((void)secure.listen("nowhere", [](auto) {}), casty::error);
   std::string reports;
-  const auto call =
-      secure.connect(free_address(network), [&](std::unique_ptr<stream> got, std::string_view why) {
-        CHECK(got == nullptr);
-        reports = why;
-      });
+  const auto call = secure.connect(free_address(network),
+                                   [&](std::unique_ptr<stream> got, std::string_view reason) {
+                                     CHECK(got == nullptr);
+                                     reports = reason;
+                                   });
   CHECK(run_until(network, [&] { return reports == casty::net::connection_refused; }));
 }
 

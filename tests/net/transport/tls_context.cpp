@@ -23,8 +23,8 @@ using casty::simulation::world;
 using support::certificates;
 using support::net_node;
 
-void replace(const std::string& file, const std::string& by) {
-  std::filesystem::copy_file(by, file, std::filesystem::copy_options::overwrite_existing);
+void replace(const std::string& file, const std::string& replacement) {
+  std::filesystem::copy_file(replacement, file, std::filesystem::copy_options::overwrite_existing);
 }
 
 /// Certificates of a and b. The CA and the list of revoked certificates can be replaced.
@@ -53,28 +53,28 @@ struct warned_node {
       : plain(network, name + ":1"),
         secure(plain, files,
                {.warn = [this](std::string_view event) { warnings.emplace_back(event); }}),
-        is(secure, name + ":1") {
-    is.at.listen(name + ":1");
+        peer(secure, name + ":1") {
+    peer.at.listen(name + ":1");
   }
 
   std::vector<std::string> warnings;
   casty::simulation::simulated_transport plain;
   casty::net::tls_transport secure;
-  net_node is;
+  net_node peer;
 };
 
 struct connected_nodes {
   connected_nodes() {
-    REQUIRE(a.is.send("b:1", "hello"));
+    REQUIRE(a.peer.send("b:1", "hello"));
     simulation.run_for(duration::seconds(30));
-    REQUIRE(b.is.got["a:1"].size() == 1);
+    REQUIRE(b.peer.got["a:1"].size() == 1);
   }
   /// Returns whether a message from a still reaches b, also over a new connection.
   bool are_connected() {
-    const std::size_t before = b.is.got["a:1"].size();
-    REQUIRE(a.is.send("b:1", "are you there?"));
+    const std::size_t count_before = b.peer.got["a:1"].size();
+    REQUIRE(a.peer.send("b:1", "are you there?"));
     simulation.run_for(duration::seconds(30));
-    return b.is.got["a:1"].size() == before + 1;
+    return b.peer.got["a:1"].size() == count_before + 1;
   }
 
   replaceable_files files;
@@ -100,7 +100,7 @@ TEST_CASE("net/transport/tls_context: a revoked certificate ends the connections
   nodes.files.revoke("ours", "c");
   replace(nodes.files.file("crl"), nodes.files.file("ours/ca.crl"));
   CHECK(nodes.are_connected());
-  CHECK(nodes.a.is.told == std::vector<std::string>{"with b:1"});  // over the same connection
+  CHECK(nodes.a.peer.events == std::vector<std::string>{"with b:1"});  // over the same connection
 
   nodes.files.revoke("ours", "b");
   replace(nodes.files.file("crl"), nodes.files.file("ours/ca.crl"));

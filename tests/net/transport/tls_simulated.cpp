@@ -35,14 +35,15 @@ TEST_CASE("net/transport/tls: under random resets, no message is lost, duplicate
     tls_node a(network, "a");
     tls_node b(network, "b");
     tls_node c(network, "c");
-    const std::map<std::string, net_node*> all = {{"a:1", &a.is}, {"b:1", &b.is}, {"c:1", &c.is}};
+    const std::map<std::string, net_node*> nodes = {
+        {"a:1", &a.peer}, {"b:1", &b.peer}, {"c:1", &c.peer}};
     // Some messages are larger than what is encrypted at a time.
-    resets += support::check_storm(network, all, 300, [&simulation] {
+    resets += support::check_storm(network, nodes, 300, [&simulation] {
       return simulation.below(simulation.below(30) == 0 ? 200'000 : 50);
     });
-    for (const auto& [address, node] : all) {
-      REQUIRE(!net_node::has(node->told, "TLS: "));
-      REQUIRE(!net_node::has(node->told, "refuse"));
+    for (const auto& [address, node] : nodes) {
+      REQUIRE(!net_node::has(node->events, "TLS: "));
+      REQUIRE(!net_node::has(node->events, "refuse"));
     }
   }
   CHECK(resets > 300);
@@ -66,13 +67,13 @@ TEST_CASE("net/transport/tls: changed bytes end the connection, and the messages
     std::vector<std::string> sent;
     for (int step = 0; step < 200; ++step) {
       sent.push_back(std::to_string(step) + std::string(simulation.below(5000), '.'));
-      REQUIRE(a.is.send("b:1", sent.back()));
+      REQUIRE(a.peer.send("b:1", sent.back()));
       simulation.run_for(simulation.below(duration::milliseconds(5)));
     }
     is_safe = true;
     simulation.run_for(duration::seconds(30));
-    REQUIRE(b.is.got["a:1"] == sent);
-    REQUIRE(a.is.lost_count == 0);
+    REQUIRE(b.peer.got["a:1"] == sent);
+    REQUIRE(a.peer.lost_count == 0);
   }
   CHECK(changed > 100);
 }
@@ -90,13 +91,13 @@ TEST_CASE("net/transport/tls: a peer that replies with garbage is disconnected, 
     }
     stranger x(words.substr(simulation.below(2) * 3));
     x.listen(other_transport, "x:1");
-    REQUIRE(a.is.send("x:1", "secret"));
+    REQUIRE(a.peer.send("x:1", "secret"));
     simulation.run_for(duration::seconds(6));
-    REQUIRE(!a.is.told.empty());
-    const std::string& why = a.is.told.front();
-    CAPTURE(why);
-    CHECK((why.starts_with("TLS: ") || why.starts_with("the peer does not use TLS: ") ||
-           why == "the handshake has timed out"));
+    REQUIRE(!a.peer.events.empty());
+    const std::string& reason = a.peer.events.front();
+    CAPTURE(reason);
+    CHECK((reason.starts_with("TLS: ") || reason.starts_with("the peer does not use TLS: ") ||
+           reason == "the handshake has timed out"));
     CHECK(x.heard.find("secret") == std::string::npos);
   }
 }
@@ -107,14 +108,14 @@ TEST_CASE("net/transport/tls: a certificate that does not name the called host i
   tls_node a(network, "a");
   tls_node b(network, "b");
   tls_node other(network, "b", "b.example");
-  REQUIRE(a.is.send("b.example:1", "x"));
+  REQUIRE(a.peer.send("b.example:1", "x"));
   simulation.run_for(duration::seconds(2));
-  REQUIRE(!a.is.told.empty());
-  CHECK(a.is.told.front() == "the certificate of 'CN=b' is refused: hostname mismatch");
-  CHECK(net_node::has(other.is.refusals, "the peer refuses the connection: "));
-  REQUIRE(a.is.send("b:1", "hello"));
+  REQUIRE(!a.peer.events.empty());
+  CHECK(a.peer.events.front() == "the certificate of 'CN=b' is refused: hostname mismatch");
+  CHECK(net_node::has(other.peer.refusals, "the peer refuses the connection: "));
+  REQUIRE(a.peer.send("b:1", "hello"));
   simulation.run_for(duration::seconds(2));
-  CHECK(b.is.got["a:1"] == std::vector<std::string>{"hello"});
+  CHECK(b.peer.got["a:1"] == std::vector<std::string>{"hello"});
 }
 
 TEST_CASE(
@@ -129,15 +130,15 @@ TEST_CASE(
     simulated_transport plain(network, "x:1");
     casty::net::tls_transport secure(plain, support::node_certificates().of("ours", "c"));
     net_node x(secure, "a:1", 99);
-    REQUIRE(a.is.send("b:1", "first"));
+    REQUIRE(a.peer.send("b:1", "first"));
     REQUIRE(x.send("b:1", "x"));
     simulation.run_for(duration::seconds(2));
-    REQUIRE(a.is.send("b:1", "second"));
+    REQUIRE(a.peer.send("b:1", "second"));
     simulation.run_for(duration::seconds(2));
-    CHECK(b.is.got["a:1"] == std::vector<std::string>{"first", "second"});
-    CHECK(net_node::has(b.is.refusals, "does not name 'a'"));
+    CHECK(b.peer.got["a:1"] == std::vector<std::string>{"first", "second"});
+    CHECK(net_node::has(b.peer.refusals, "does not name 'a'"));
     CHECK(net_node::has(x.refusals, "does not name 'a'"));
-    CHECK(a.is.told == std::vector<std::string>{"with b:1"});
+    CHECK(a.peer.events == std::vector<std::string>{"with b:1"});
   }
 }
 
@@ -160,17 +161,17 @@ TEST_CASE("net/transport/tls: an incomplete handshake times out, and peers are s
       words[simulation.below(words.size())] ^= static_cast<char>(1 + simulation.below(255));
     }
     x.line->write(bytes_of(words + std::string(simulation.below(2) * simulation.below(500), 'x')));
-    REQUIRE(a.is.send("b:1", "hello"));
+    REQUIRE(a.peer.send("b:1", "hello"));
     simulation.run_for(duration::seconds(1));
     const bool goes = simulation.below(2) == 0;
     if (goes) {
       x.line.reset();
     }
     simulation.run_for(duration::seconds(6));
-    CHECK(b.is.got["a:1"] == std::vector<std::string>{"hello"});
+    CHECK(b.peer.got["a:1"] == std::vector<std::string>{"hello"});
     CHECK((goes || x.is_closed));
-    CHECK(b.is.at.connections() == 1);
-    CHECK(b.is.refusals.size() == 1);
+    CHECK(b.peer.at.connections() == 1);
+    CHECK(b.peer.refusals.size() == 1);
   }
 }
 
@@ -188,12 +189,12 @@ TEST_CASE("net/transport/tls: a handshake of one byte per second times out") {
     if (!slow.is_closed) {
       slow.line->write(bytes_of(hello.substr(static_cast<std::size_t>(second), 1)));
     }
-    REQUIRE(a.is.send("b:1", std::to_string(second)));
+    REQUIRE(a.peer.send("b:1", std::to_string(second)));
   }
   simulation.run_for(duration::seconds(1));
   CHECK(slow.is_closed);
-  CHECK(b.is.refusals == std::vector<std::string>{"the handshake has timed out"});
-  CHECK(b.is.got["a:1"].size() == 7);
+  CHECK(b.peer.refusals == std::vector<std::string>{"the handshake has timed out"});
+  CHECK(b.peer.got["a:1"].size() == 7);
 }
 
 TEST_CASE("net/transport/tls: idle callers are limited in number, and peers are still served") {
@@ -207,12 +208,12 @@ TEST_CASE("net/transport/tls: idle callers are limited in number, and peers are 
     idle.emplace_back().call(other_transport, "b:1");
   }
   simulation.run_for(duration::milliseconds(100));
-  CHECK(b.is.at.connections() == 256);
-  REQUIRE(a.is.send("b:1", "hello"));
+  CHECK(b.peer.at.connections() == 256);
+  REQUIRE(a.peer.send("b:1", "hello"));
   simulation.run_for(duration::seconds(1));
-  CHECK(b.is.got["a:1"] == std::vector<std::string>{"hello"});
+  CHECK(b.peer.got["a:1"] == std::vector<std::string>{"hello"});
   simulation.run_for(duration::seconds(10));
-  CHECK(b.is.at.connections() == 1);
+  CHECK(b.peer.at.connections() == 1);
 }
 
 }  // namespace

@@ -27,9 +27,9 @@ void require(bool truth) {
 }
 
 std::uint8_t take_byte(std::string_view& from) {
-  const auto one = static_cast<std::uint8_t>(from.empty() ? 0 : from.front());
+  const auto byte = static_cast<std::uint8_t>(from.empty() ? 0 : from.front());
   from.remove_prefix(from.empty() ? 0 : 1);
-  return one;
+  return byte;
 }
 
 // Changes some of the bytes.
@@ -61,21 +61,21 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   words += script;
   support::stranger x(tamper ? std::string() : std::move(words));
   x.listen(other_transport, "x:1");
-  require(a.is.send("b:1", "first"));
+  require(a.peer.send("b:1", "first"));
   if (tamper) {
     // The bytes are changed as long as the script lasts.
     while (!script.empty()) {
       simulation.run_for(duration::milliseconds(take_byte(script) % 4));
     }
   } else if ((options & 3U) == 1) {
-    require(b.is.send("x:1", "secret"));
+    require(b.peer.send("x:1", "secret"));
   } else {
     x.call(other_transport, "b:1");
   }
-  require(a.is.send("b:1", "second"));
+  require(a.peer.send("b:1", "second"));
   simulation.run_for(duration::seconds(12));
-  require(b.is.got["a:1"] == std::vector<std::string>{"first", "second"});
-  require(b.is.got.size() == 1 && a.is.got.empty());
+  require(b.peer.got["a:1"] == std::vector<std::string>{"first", "second"});
+  require(b.peer.got.size() == 1 && a.peer.got.empty());
   require(x.heard.find("secret") == std::string::npos);
   return 0;
 }

@@ -68,23 +68,23 @@ template <class Environment>
 struct two_nodes {
   explicit two_nodes(const std::string& secret = "sesame")
       : net(environment.below()),
-        here(environment.new_address()),
-        there(environment.new_address()) {
-    a.emplace(net, here, 1, casty::net::endpoint_options{}, secret);
-    b.emplace(net, there);
-    a->at.listen(here);
+        a_address(environment.new_address()),
+        b_address(environment.new_address()) {
+    a.emplace(net, a_address, 1, casty::net::endpoint_options{}, secret);
+    b.emplace(net, b_address);
+    a->at.listen(a_address);
   }
   void restart(std::uint64_t incarnation) {
     b.reset();
-    b.emplace(net, there, incarnation);
-    b->at.listen(there);
+    b.emplace(net, b_address, incarnation);
+    b->at.listen(b_address);
   }
-  [[nodiscard]] const std::vector<std::string>& got() { return b->got[here]; }
+  [[nodiscard]] const std::vector<std::string>& got() { return b->got[a_address]; }
 
   Environment environment;
   breakable_network net;
-  std::string here;
-  std::string there;
+  std::string a_address;
+  std::string b_address;
   std::optional<net_node> a;
   std::optional<net_node> b;
 };
@@ -92,21 +92,21 @@ struct two_nodes {
 TEST_CASE_TEMPLATE("net/transport: messages of any size arrive in order, over one connection",
                    Environment, tcp_environment, simulated_environment) {
   two_nodes<Environment> nodes;
-  nodes.b->at.listen(nodes.there);
+  nodes.b->at.listen(nodes.b_address);
   std::vector<std::string> sent;
   for (std::size_t count = 0; count < 5000; ++count) {
     sent.push_back(std::to_string(count) + std::string(count % 500, 'x'));
   }
   sent.emplace_back(5'000'000, 'y');
   for (const std::string& each : sent) {
-    REQUIRE(nodes.a->send(nodes.there, each));
+    REQUIRE(nodes.a->send(nodes.b_address, each));
   }
   REQUIRE(nodes.environment.run_until([&] { return nodes.got().size() == sent.size(); }));
   CHECK(nodes.got() == sent);
   CHECK(nodes.net.taken == 1);
-  REQUIRE(nodes.a->at.send(nodes.there, lane::control, bytes_of("in another lane")));
-  REQUIRE(nodes.b->send(nodes.here, "back"));
-  REQUIRE(nodes.environment.run_until([&] { return nodes.a->got[nodes.there].size() == 1; }));
+  REQUIRE(nodes.a->at.send(nodes.b_address, lane::control, bytes_of("in another lane")));
+  REQUIRE(nodes.b->send(nodes.a_address, "back"));
+  REQUIRE(nodes.environment.run_until([&] { return nodes.a->got[nodes.b_address].size() == 1; }));
   REQUIRE(nodes.environment.run_until([&] { return nodes.got().size() == sent.size() + 1; }));
   CHECK(nodes.net.taken == 2);  // the reply used the existing connection
 }
@@ -114,12 +114,12 @@ TEST_CASE_TEMPLATE("net/transport: messages of any size arrive in order, over on
 TEST_CASE_TEMPLATE("net/transport: over breaking connections, no message is lost or duplicated",
                    Environment, tcp_environment, simulated_environment) {
   two_nodes<Environment> nodes;
-  nodes.b->at.listen(nodes.there);
+  nodes.b->at.listen(nodes.b_address);
   std::vector<std::string> sent;
   for (std::size_t round = 0; round < 20; ++round) {
     for (std::size_t count = 0; count < 200; ++count) {
       sent.push_back(std::to_string(sent.size()) + std::string(count, 'x'));
-      REQUIRE(nodes.a->send(nodes.there, sent.back()));
+      REQUIRE(nodes.a->send(nodes.b_address, sent.back()));
     }
     REQUIRE(nodes.environment.run_until([&] { return nodes.got().size() + 100 > sent.size(); }));
     nodes.net.break_all();
@@ -135,11 +135,11 @@ TEST_CASE_TEMPLATE("net/transport: a full buffer refuses messages until the peer
   two_nodes<Environment> nodes;
   const std::string big(1'000'000, 'x');
   std::size_t taken = 0;
-  while (nodes.a->send(nodes.there, big)) {
+  while (nodes.a->send(nodes.b_address, big)) {
     ++taken;
   }
   CHECK(taken == 67);  // 64 MiB
-  nodes.b->at.listen(nodes.there);
+  nodes.b->at.listen(nodes.b_address);
   REQUIRE(nodes.environment.run_until([&] { return nodes.got().size() == taken; }));
   CHECK(nodes.environment.run_until([&] { return nodes.a->rooms == 1; }));
 }
@@ -148,21 +148,21 @@ TEST_CASE_TEMPLATE(
     "net/transport: a node can start later, and is a new incarnation after a restart", Environment,
     tcp_environment, simulated_environment) {
   two_nodes<Environment> nodes;
-  REQUIRE(nodes.a->send(nodes.there, "early"));
-  REQUIRE(nodes.environment.run_until([&] { return !nodes.a->told.empty(); }));
-  nodes.b->at.listen(nodes.there);
+  REQUIRE(nodes.a->send(nodes.b_address, "early"));
+  REQUIRE(nodes.environment.run_until([&] { return !nodes.a->events.empty(); }));
+  nodes.b->at.listen(nodes.b_address);
   REQUIRE(nodes.environment.run_until([&] { return nodes.got().size() == 1; }));
   REQUIRE(nodes.environment.run_until([&] { return nodes.a->at.is_idle(); }));  // acknowledged
   nodes.restart(2);
-  REQUIRE(nodes.a->send(nodes.there, "again"));
+  REQUIRE(nodes.a->send(nodes.b_address, "again"));
   // Lost if it was sent before the restart was noticed; otherwise it arrives.
   REQUIRE(
       nodes.environment.run_until([&] { return nodes.a->lost_count + nodes.got().size() == 1; }));
-  REQUIRE(nodes.a->send(nodes.there, "now"));
+  REQUIRE(nodes.a->send(nodes.b_address, "now"));
   REQUIRE(nodes.environment.run_until(
       [&] { return !nodes.got().empty() && nodes.got().back() == "now"; }));
   nodes.net.break_all();
-  REQUIRE(nodes.a->send(nodes.there, "and then"));
+  REQUIRE(nodes.a->send(nodes.b_address, "and then"));
   REQUIRE(nodes.environment.run_until([&] { return nodes.got().back() == "and then"; }));
   CHECK(nodes.a->lost_count + nodes.got().size() == 3);
 }
@@ -170,23 +170,23 @@ TEST_CASE_TEMPLATE(
 TEST_CASE_TEMPLATE("net/transport: connected and disconnected are reported, with the reason",
                    Environment, tcp_environment, simulated_environment) {
   two_nodes<Environment> nodes;
-  REQUIRE(nodes.a->send(nodes.there, "x"));
-  REQUIRE(nodes.environment.run_until([&] { return !nodes.a->told.empty(); }));
-  CHECK(net_node::has(nodes.a->told, "efused"));
-  nodes.b->at.listen(nodes.there);
-  REQUIRE(
-      nodes.environment.run_until([&] { return nodes.a->told.back() == "with " + nodes.there; }));
-  nodes.a->told.clear();
+  REQUIRE(nodes.a->send(nodes.b_address, "x"));
+  REQUIRE(nodes.environment.run_until([&] { return !nodes.a->events.empty(); }));
+  CHECK(net_node::has(nodes.a->events, "efused"));
+  nodes.b->at.listen(nodes.b_address);
+  REQUIRE(nodes.environment.run_until(
+      [&] { return nodes.a->events.back() == "with " + nodes.b_address; }));
+  nodes.a->events.clear();
   nodes.net.break_all();
-  REQUIRE(nodes.environment.run_until([&] { return !nodes.a->told.empty(); }));
-  CHECK(nodes.a->told.front() == "it broke");
+  REQUIRE(nodes.environment.run_until([&] { return !nodes.a->events.empty(); }));
+  CHECK(nodes.a->events.front() == "it broke");
 }
 
 TEST_CASE_TEMPLATE("net/transport: a refusal is reported on both sides", Environment,
                    tcp_environment, simulated_environment) {
   two_nodes<Environment> nodes("a guess");
-  nodes.b->at.listen(nodes.there);
-  REQUIRE(nodes.a->send(nodes.there, "x"));
+  nodes.b->at.listen(nodes.b_address);
+  REQUIRE(nodes.a->send(nodes.b_address, "x"));
   REQUIRE(nodes.environment.run_until(
       [&] { return !nodes.a->refusals.empty() && !nodes.b->refusals.empty(); }));
   CHECK(nodes.a->reasons.front() == casty::net::refusal_reason::secret_wrong);

@@ -73,7 +73,7 @@ TEST_CASE("remote/detail/message_codec: an actor as reply_to receives every repl
     second.tell(PassOn{CountDown{3, taker}, own});
     second.tell(PassOn{CountDown{2, taker}, own});
   }
-  world.all.run_for(duration::seconds(1));
+  world.cluster.run_for(duration::seconds(1));
 
   CHECK(numbers == Numbers{3, 2, 1, 2, 1});
 }
@@ -89,12 +89,12 @@ TEST_CASE(
   support::events_of<casty::dead_letter> dead_at_other(other);
 
   remote_counter.tell(CountDown{3, casty::ignored});
-  world.all.run_for(duration::seconds(1));
-  CHECK(dead_at_other.all.empty());
+  world.cluster.run_for(duration::seconds(1));
+  CHECK(dead_at_other.events.empty());
 
   CHECK(home.ask<CountDown>(remote_counter, 3).wait().value() == 3);
-  CHECK(dead_at_other.all.size() == 2);
-  CHECK(dead_at_home.all.empty());
+  CHECK(dead_at_other.events.size() == 2);
+  CHECK(dead_at_home.events.empty());
 }
 
 }  // namespace

@@ -281,15 +281,15 @@ struct Churn {};
 struct Fickle : casty::protocol<Churn, Gone, Quit> {};
 
 // Watches and unwatches; at the end it watches.
-behavior<Fickle> fickle(casty::actor_ref<Quit> target, std::atomic<int>& told) {
+behavior<Fickle> fickle(casty::actor_ref<Quit> target, std::atomic<int>& notifications) {
   return behaviors::receive<Fickle>(
       [target](auto& ctx, Churn) {
         ctx.unwatch(target);
         ctx.watch_with(target, Gone{0});
         return behaviors::same;
       },
-      [&told](Gone) {
-        ++told;
+      [&notifications](Gone) {
+        ++notifications;
         return behaviors::same;
       },
       [](Quit) { return behaviors::stopped; });
@@ -297,31 +297,31 @@ behavior<Fickle> fickle(casty::actor_ref<Quit> target, std::atomic<int>& told) {
 
 TEST_CASE(
     "runtime/actor/death_watch: watchers on several workers can unwatch, stop and be notified") {
-  std::atomic<int> told{0};
+  std::atomic<int> notifications{0};
   casty::actor_system system({.name = "churn", .workers = 3, .log = casty::log_level::off});
   constexpr int rounds = 100;
   constexpr int watchers = 12;
   for (int round = 0; round < rounds; ++round) {
     const auto target = system.spawn(mortal());
-    std::vector<casty::actor_ref<Fickle>> all;
+    std::vector<casty::actor_ref<Fickle>> refs;
     for (int each = 0; each < watchers; ++each) {
-      all.push_back(system.spawn(fickle(target, told)));
+      refs.push_back(system.spawn(fickle(target, notifications)));
     }
     for (int turn = 0; turn < 5; ++turn) {
-      for (const auto& each : all) {
+      for (const auto& each : refs) {
         each.tell(Churn{});
       }
     }
     for (int each = 0; each < watchers; each += 2) {
-      all[static_cast<std::size_t>(each)].tell(Quit{});
+      refs[static_cast<std::size_t>(each)].tell(Quit{});
     }
     REQUIRE(system.drain());
-    CHECK(told == round * watchers / 2);
+    CHECK(notifications == round * watchers / 2);
     target.tell(Quit{});
     REQUIRE(system.drain());
   }
 
-  CHECK(told == rounds * watchers / 2);
+  CHECK(notifications == rounds * watchers / 2);
 }
 
 }  // namespace

@@ -66,23 +66,24 @@ behavior<Chameleon> failing_setup() {
 
 TEST_CASE("runtime/actor/interceptors: a handler can return any behavior") {
   under_seeds<Log>([](test_system& system, Log& log) {
-    const auto after = [&](behavior<Chameleon> next) {
+    const auto count_after = [&](behavior<Chameleon> next) {
       const auto actor = system.spawn(chameleon(log));
       actor.tell(Become{std::move(next)});
       return count_of(system, actor);
     };
-    CHECK(after(chameleon(log, 1)) == 1);
-    CHECK(after(made(log, 2)) == 2);
-    CHECK(after(hooked(log, "a", chameleon(log, 3))) == 3);
-    CHECK(after(behaviors::supervise(chameleon(log, 4), one_for_one_strategy{})) == 4);
-    CHECK(after(behaviors::supervise(hooked(log, "b", made(log, 5)), one_for_one_strategy{})) == 5);
-    CHECK(after(behaviors::setup<Chameleon>(
+    CHECK(count_after(chameleon(log, 1)) == 1);
+    CHECK(count_after(made(log, 2)) == 2);
+    CHECK(count_after(hooked(log, "a", chameleon(log, 3))) == 3);
+    CHECK(count_after(behaviors::supervise(chameleon(log, 4), one_for_one_strategy{})) == 4);
+    CHECK(count_after(
+              behaviors::supervise(hooked(log, "b", made(log, 5)), one_for_one_strategy{})) == 5);
+    CHECK(count_after(behaviors::setup<Chameleon>(
               [&log](auto&) { return hooked(log, "c", made(log, 6)); })) == 6);
-    CHECK(after(behaviors::same) == 0);
-    CHECK(after(behaviors::stopped) == -1);
-    CHECK(after(behaviors::setup<Chameleon>(
+    CHECK(count_after(behaviors::same) == 0);
+    CHECK(count_after(behaviors::stopped) == -1);
+    CHECK(count_after(behaviors::setup<Chameleon>(
               [](auto&) -> behavior<Chameleon> { return behaviors::stopped; })) == -1);
-    CHECK(after(behaviors::setup<Chameleon>(
+    CHECK(count_after(behaviors::setup<Chameleon>(
               [](auto&) -> behavior<Chameleon> { return behaviors::same; })) == -1);
   });
 }
@@ -135,18 +136,18 @@ TEST_CASE("runtime/actor/interceptors: a behavior without interceptors keeps tho
 
 TEST_CASE("runtime/actor/interceptors: a strategy returned by a handler decides first") {
   under_seeds<Log>([](test_system& system, Log& log) {
-    const auto after = [&](one_for_one_strategy inner) {
+    const auto count_after = [&](one_for_one_strategy inner) {
       const auto actor = system.spawn(behaviors::supervise(chameleon(log), one_for_one_strategy{}));
       actor.tell(Become{behaviors::supervise(chameleon(log, 5), std::move(inner))});
       actor.tell(Note{"x"});
       actor.tell(Fail{});
       return count_of(system, actor);
     };
-    CHECK(after(always(directive::resume)) == 6);
-    CHECK(after(always(directive::restart)) == 5);
-    CHECK(after(always(directive::stop)) == -1);
-    CHECK(after(always(directive::escalate)) == 0);
-    CHECK(after({.max_restarts = 0}) == 0);
+    CHECK(count_after(always(directive::resume)) == 6);
+    CHECK(count_after(always(directive::restart)) == 5);
+    CHECK(count_after(always(directive::stop)) == -1);
+    CHECK(count_after(always(directive::escalate)) == 0);
+    CHECK(count_after({.max_restarts = 0}) == 0);
   });
 }
 
@@ -171,25 +172,25 @@ TEST_CASE(
 TEST_CASE(
     "runtime/actor/interceptors: an exception in a setup returned by a handler fails the actor") {
   under_seeds<Log>([](test_system& system, Log& log) {
-    const auto after = [&](behavior<Chameleon> around, behavior<Chameleon> next) {
+    const auto count_after = [&](behavior<Chameleon> around, behavior<Chameleon> next) {
       const auto actor = system.spawn(std::move(around));
       actor.tell(Become{std::move(next)});
       return count_of(system, actor);
     };
-    CHECK(after(chameleon(log), failing_setup()) == -1);
-    CHECK(after(behaviors::supervise(chameleon(log), one_for_one_strategy{}), failing_setup()) ==
-          0);
-    CHECK(after(behaviors::supervise(chameleon(log), always(directive::resume)), failing_setup()) ==
-          -1);
-    CHECK(after(behaviors::supervise(chameleon(log), one_for_one_strategy{}),
-                behaviors::supervise(failing_setup(), one_for_one_strategy{})) == 0);
+    CHECK(count_after(chameleon(log), failing_setup()) == -1);
+    CHECK(count_after(behaviors::supervise(chameleon(log), one_for_one_strategy{}),
+                      failing_setup()) == 0);
+    CHECK(count_after(behaviors::supervise(chameleon(log), always(directive::resume)),
+                      failing_setup()) == -1);
+    CHECK(count_after(behaviors::supervise(chameleon(log), one_for_one_strategy{}),
+                      behaviors::supervise(failing_setup(), one_for_one_strategy{})) == 0);
     CHECK(dead(system, casty::dead_letter_reason::failed) == 4);
   });
 }
 
 // Says in its destructor whether what it refers to is still there.
 struct Tenant {
-  Tenant(std::shared_ptr<std::string> of, Log& to) : house(of), log(&to) {}
+  Tenant(std::shared_ptr<std::string> home, Log& to) : house(home), log(&to) {}
   Tenant(Tenant&& other) noexcept : house(other.house), log(std::exchange(other.log, nullptr)) {}
   ~Tenant() {
     if (log != nullptr) {

@@ -18,7 +18,7 @@ using Log = std::vector<std::string>;
 
 // Says its name when its closure is destroyed, which is when its actor has stopped.
 struct Farewell {
-  Farewell(Log& to, std::string is) : log(&to), name(std::move(is)) {}
+  Farewell(Log& to, std::string actor_name) : log(&to), name(std::move(actor_name)) {}
   Farewell(const Farewell&) = delete;
   Farewell(Farewell&& other) noexcept
       : log(std::exchange(other.log, nullptr)), name(std::move(other.name)) {}

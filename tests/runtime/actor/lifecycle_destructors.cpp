@@ -26,8 +26,8 @@ struct Ask {
 using Kept = std::vector<casty::reply_to<int>>;
 
 behavior<Ask> silent() {
-  return behaviors::with_state<Ask>(Kept{}, [](Kept& kept, const Ask& m) {
-    kept.push_back(m.reply_to);
+  return behaviors::with_state<Ask>(Kept{}, [](Kept& replies, const Ask& m) {
+    replies.push_back(m.reply_to);
     return behaviors::same;
   });
 }
@@ -162,7 +162,7 @@ struct action {
 Late late(const casty::result<int>&) { return {}; }
 
 const std::vector<action>& actions() {
-  static const std::vector<action> all{
+  static const std::vector<action> known_actions{
       {"spawns", [](Context& ctx, World&) { ctx.spawn(silent()); }},
       {"spawns with a name", [](Context& ctx, World&) { ctx.spawn(silent(), "last"); }},
       {"spawns on a thread",
@@ -204,7 +204,7 @@ const std::vector<action>& actions() {
            }
          }
        }}};
-  return all;
+  return known_actions;
 }
 
 constexpr place places[] = {

@@ -275,7 +275,7 @@ TEST_CASE(
 
 TEST_CASE("runtime/actor/lifecycle_hooks: resume stops an actor that failed in a setup or a hook") {
   under_seeds<Log>([](test_system& system, Log& log) {
-    const auto after = [&](lifecycle_hooks<Worker> hooks, int setup_failures) {
+    const auto count_after = [&](lifecycle_hooks<Worker> hooks, int setup_failures) {
       const auto setup = failing(log, "setup", setup_failures);
       const auto actor = system.spawn(behaviors::supervise(
           behaviors::with_lifecycle(behaviors::setup<Worker>([setup, &log](auto&) {
@@ -287,11 +287,11 @@ TEST_CASE("runtime/actor/lifecycle_hooks: resume stops an actor that failed in a
       actor.tell(Again{});
       return count_of(system, actor);
     };
-    CHECK(after({}, 0) == 0);
-    CHECK(after({}, 1) == -1);
-    CHECK(after({.pre_start = failing(log, "x", 1)}, 0) == -1);
-    CHECK(after({.pre_restart = failing(log, "x", 1)}, 0) == -1);
-    CHECK(after({.post_restart = failing(log, "x", 1)}, 0) == -1);
+    CHECK(count_after({}, 0) == 0);
+    CHECK(count_after({}, 1) == -1);
+    CHECK(count_after({.pre_start = failing(log, "x", 1)}, 0) == -1);
+    CHECK(count_after({.pre_restart = failing(log, "x", 1)}, 0) == -1);
+    CHECK(count_after({.post_restart = failing(log, "x", 1)}, 0) == -1);
   });
 }
 
@@ -336,16 +336,16 @@ TEST_CASE(
 TEST_CASE("runtime/actor/lifecycle_hooks: a hook can stop its actor") {
   under_seeds<Log>([](test_system& system, Log& log) {
     constexpr auto stop = [](auto& ctx) { ctx.stop(ctx.self()); };
-    const auto after = [&](lifecycle_hooks<Worker> hooks) {
+    const auto count_after = [&](lifecycle_hooks<Worker> hooks) {
       const auto actor = system.spawn(behaviors::supervise(
           behaviors::with_lifecycle(worker(log), std::move(hooks)), one_for_one_strategy{}));
       actor.tell(Fail{});
       return count_of(system, actor);
     };
-    CHECK(after({.pre_start = stop}) == -1);
-    CHECK(after({.pre_restart = stop}) == -1);
-    CHECK(after({.post_restart = stop}) == -1);
-    CHECK(after({.post_stop = stop}) == 0);
+    CHECK(count_after({.pre_start = stop}) == -1);
+    CHECK(count_after({.pre_restart = stop}) == -1);
+    CHECK(count_after({.post_restart = stop}) == -1);
+    CHECK(count_after({.post_stop = stop}) == 0);
   });
 }
 

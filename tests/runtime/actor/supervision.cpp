@@ -95,14 +95,14 @@ TEST_CASE(
     "runtime/actor/supervision: a strategy without restarts stops, one without a limit never "
     "does") {
   under_seeds<Log>([](test_system& system, Log& log) {
-    const auto none = system.spawn(supervised(log, {.max_restarts = 0}));
-    none.tell(Fail{});
-    CHECK(count_of(system, none) == -1);
-    const auto all = system.spawn(supervised(log, {.max_restarts = UINT32_MAX}));
+    const auto stopping = system.spawn(supervised(log, {.max_restarts = 0}));
+    stopping.tell(Fail{});
+    CHECK(count_of(system, stopping) == -1);
+    const auto restarting = system.spawn(supervised(log, {.max_restarts = UINT32_MAX}));
     for (int each = 0; each < 100; ++each) {
-      all.tell(Fail{});
+      restarting.tell(Fail{});
     }
-    CHECK(count_of(system, all) == 0);
+    CHECK(count_of(system, restarting) == 0);
   });
 }
 
@@ -110,16 +110,16 @@ TEST_CASE(
     "runtime/actor/supervision: restart makes a new incarnation, resume continues, stop and "
     "escalate stop") {
   under_seeds<Log>([](test_system& system, Log& log) {
-    const auto after = [&](directive answer) {
+    const auto count_after = [&](directive answer) {
       const auto actor = system.spawn(supervised(log, always(answer)));
       actor.tell(Note{"x"});
       actor.tell(Fail{});
       return count_of(system, actor);
     };
-    CHECK(after(directive::restart) == 0);
-    CHECK(after(directive::resume) == 1);
-    CHECK(after(directive::stop) == -1);
-    CHECK(after(directive::escalate) == -1);
+    CHECK(count_after(directive::restart) == 0);
+    CHECK(count_after(directive::resume) == 1);
+    CHECK(count_after(directive::stop) == -1);
+    CHECK(count_after(directive::escalate) == -1);
     CHECK(dead(system, dead_letter_reason::failed) == 4);
   });
 }
@@ -160,7 +160,7 @@ behavior<Thrower> thrower(int count = 0) {
 
 TEST_CASE("runtime/actor/supervision: a decider receives the type of the failure") {
   under_seeds<int>([](test_system& system, int&) {
-    const auto after = [&](bool lost) {
+    const auto count_after = [&](bool lost) {
       const auto actor = system.spawn(behaviors::supervise(
           thrower(), one_for_one_strategy{
                          .decider = casty::decide([](const Lost&) { return directive::resume; },
@@ -172,8 +172,8 @@ TEST_CASE("runtime/actor/supervision: a decider receives the type of the failure
       actor.tell(Throw{lost});
       return count_of(system, actor);
     };
-    CHECK(after(true) == 1);
-    CHECK(after(false) == -1);
+    CHECK(count_after(true) == 1);
+    CHECK(count_after(false) == -1);
   });
 }
 
@@ -193,19 +193,19 @@ TEST_CASE("runtime/actor/supervision: a decider that throws stops only its actor
 
 TEST_CASE("runtime/actor/supervision: an outer strategy decides about escalated failures") {
   under_seeds<Log>([](test_system& system, Log& log) {
-    const auto after = [&](directive inner, directive outer) {
+    const auto count_after = [&](directive inner, directive outer) {
       const auto actor =
           system.spawn(behaviors::supervise(supervised(log, always(inner)), always(outer)));
       actor.tell(Note{"x"});
       actor.tell(Fail{});
       return count_of(system, actor);
     };
-    CHECK(after(directive::escalate, directive::resume) == 1);
-    CHECK(after(directive::escalate, directive::restart) == 0);
-    CHECK(after(directive::escalate, directive::stop) == -1);
-    CHECK(after(directive::escalate, directive::escalate) == -1);
-    CHECK(after(directive::stop, directive::resume) == -1);
-    CHECK(after(directive::resume, directive::stop) == 1);
+    CHECK(count_after(directive::escalate, directive::resume) == 1);
+    CHECK(count_after(directive::escalate, directive::restart) == 0);
+    CHECK(count_after(directive::escalate, directive::stop) == -1);
+    CHECK(count_after(directive::escalate, directive::escalate) == -1);
+    CHECK(count_after(directive::stop, directive::resume) == -1);
+    CHECK(count_after(directive::resume, directive::stop) == 1);
   });
 }
 

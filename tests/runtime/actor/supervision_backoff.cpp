@@ -90,7 +90,7 @@ TEST_CASE(
 }
 
 TEST_CASE("runtime/actor/supervision_backoff: a random part up to the jitter is added to delays") {
-  std::vector<std::int64_t> all;
+  std::vector<std::int64_t> delays;
   for (std::uint64_t seed = 1; seed <= 50; ++seed) {
     CAPTURE(seed);
     Waits waits;
@@ -99,22 +99,22 @@ TEST_CASE("runtime/actor/supervision_backoff: a random part up to the jitter is 
     const duration found = waits.wait(system);
     CHECK(found >= duration(1s));
     CHECK(found <= duration(1500ms) + slack);
-    all.push_back(found.count());
+    delays.push_back(found.count());
   }
-  std::sort(all.begin(), all.end());
-  CHECK(all.back() - all.front() > duration(300ms).count());
+  std::sort(delays.begin(), delays.end());
+  CHECK(delays.back() - delays.front() > duration(300ms).count());
 }
 
 TEST_CASE("runtime/actor/supervision_backoff: without a backoff, a restart has no delay") {
   under_seeds<Waits>([](test_system& system, Waits& waits) {
     waits.start(system, {});
-    const duration before = system.now();
+    const duration start_time = system.now();
     waits.actor->tell(Fail{});
     waits.actor->tell(Note{"x"});
     system.run();
     CHECK(waits.lives->restarted == 1);
     CHECK(waits.log.size() == 1);
-    CHECK(system.now() == before);
+    CHECK(system.now() == start_time);
   });
 }
 

@@ -167,17 +167,17 @@ TEST_CASE("runtime/actor/supervision_coroutines: a failure after an await can be
 
 TEST_CASE("runtime/actor/supervision_coroutines: each outcome works after an await, too") {
   under_seeds<World>([](test_system& system, World& world) {
-    const auto after = [&](next becomes) {
+    const auto count_after = [&](next becomes) {
       const auto actor = world.start(system);
       actor.tell(Work{moment::never});
       actor.tell(Turn{becomes});
       return count_of(system, actor);
     };
-    CHECK(after(next::same) == 1);
-    CHECK(after(next::unhandled) == 1);
+    CHECK(count_after(next::same) == 1);
+    CHECK(count_after(next::unhandled) == 1);
     CHECK(dead(system, dead_letter_reason::unhandled) == 1);
-    CHECK(after(next::restart) == 0);
-    CHECK(after(next::stopped) == -1);
+    CHECK(count_after(next::restart) == 0);
+    CHECK(count_after(next::stopped) == -1);
     CHECK(world.living == 0);
   });
 }
@@ -229,8 +229,8 @@ TEST_CASE(
     system.stop(*world.asked);
     system.run();
     const auto silent =
-        system.spawn(behaviors::with_state<Echo>(Replies{}, [](Replies& all, const Echo& m) {
-          all.push_back(m.reply_to);
+        system.spawn(behaviors::with_state<Echo>(Replies{}, [](Replies& replies, const Echo& m) {
+          replies.push_back(m.reply_to);
           return behaviors::same;
         }));
     world.asked = silent;

@@ -30,10 +30,10 @@ one_for_one_strategy always(directive answer) {
 struct Answer {};
 struct Keeper : casty::protocol<Count, Answer> {};
 
-behavior<Keeper> keeper(std::optional<casty::reply_to<int>> kept = {}) {
+behavior<Keeper> keeper(std::optional<casty::reply_to<int>> asker = {}) {
   return behaviors::receive<Keeper>([](const Count& m) { return keeper(m.reply_to); },
                                     [=](Answer) {
-                                      kept->tell(1);
+                                      asker->tell(1);
                                       return keeper();
                                     });
 }
@@ -93,9 +93,9 @@ struct Home {
     parent = system.spawn(behaviors::supervise(
         behaviors::with_lifecycle(family(), {.post_stop = [this] { log.push_back("parent gone"); },
                                              .pre_restart =
-                                                 [this](auto&, const std::exception_ptr& why) {
+                                                 [this](auto&, const std::exception_ptr& failure) {
                                                    log.push_back("parent restarts: " +
-                                                                 text_of(why));
+                                                                 text_of(failure));
                                                  }}),
         std::move(inner)));
     system.drain();
@@ -265,8 +265,8 @@ TEST_CASE("runtime/actor/supervision_escalation: a failure can escalate over sev
           behaviors::with_lifecycle(std::move(inner),
                                     {.post_stop = [&log, name] { log.push_back(name + " gone"); },
                                      .pre_restart =
-                                         [&log, name](auto&, const std::exception_ptr& why) {
-                                           log.push_back(name + " restarts: " + text_of(why));
+                                         [&log, name](auto&, const std::exception_ptr& failure) {
+                                           log.push_back(name + " restarts: " + text_of(failure));
                                          }}),
           always(answer));
     };

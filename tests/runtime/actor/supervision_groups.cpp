@@ -30,17 +30,17 @@ struct Nothing : casty::protocol<> {};
 // Siblings that stand together, or each on its own.
 struct Family {
   Log log;
-  std::vector<casty::actor_ref<Worker>> all;
+  std::vector<casty::actor_ref<Worker>> siblings;
 
   void start(test_system& system, std::vector<behavior<Worker>> children) {
     (void)system.spawn(behaviors::setup<Nothing>([this, children](auto& ctx) {
       for (const behavior<Worker>& each : children) {
-        all.push_back(ctx.spawn(each));
+        siblings.push_back(ctx.spawn(each));
       }
       return behaviors::receive<Nothing>();
     }));
     system.drain();
-    for (const auto& each : all) {
+    for (const auto& each : siblings) {
       each.tell(Note{"noted"});
     }
     system.drain();
@@ -48,7 +48,7 @@ struct Family {
   // The counts of all, -1 of those gone.
   std::vector<int> counts(casty::actor_system& system) {
     std::vector<int> found;
-    for (const auto& each : all) {
+    for (const auto& each : siblings) {
       found.push_back(count_of(system, each));
     }
     return found;
@@ -71,11 +71,11 @@ TEST_CASE(
                  {family.together(), family.alone(), family.together(), worker(family.log)});
     lives.listen(system);
     CHECK((family.counts(system) == Counts{1, 1, 1, 1}));
-    family.all[2].tell(Fail{});
+    family.siblings[2].tell(Fail{});
     system.drain();
     CHECK((family.counts(system) == Counts{0, 1, 0, 1}));
     CHECK(*lives == Lives{0, 2, 0});
-    family.all[1].tell(Fail{});
+    family.siblings[1].tell(Fail{});
     system.drain();
     CHECK(*lives == Lives{0, 3, 0});
   });
@@ -84,7 +84,7 @@ TEST_CASE(
 TEST_CASE("runtime/actor/supervision_groups: behaviors::restart restarts the whole group, too") {
   under_seeds<Family>([](test_system& system, Family& family) {
     family.start(system, {family.together(), family.alone(), family.together()});
-    family.all[0].tell(Again{});
+    family.siblings[0].tell(Again{});
     system.drain();
     CHECK((family.counts(system) == Counts{0, 1, 0}));
   });
@@ -94,7 +94,7 @@ TEST_CASE("runtime/actor/supervision_groups: all_for_one stops the group, and no
   under_seeds<Family>([](test_system& system, Family& family) {
     family.start(system, {family.together({.decider = always(directive::stop)}), family.alone(),
                           family.together(), worker(family.log)});
-    family.all[0].tell(Fail{});
+    family.siblings[0].tell(Fail{});
     system.drain();
     CHECK((family.counts(system) == Counts{-1, 1, -1, 1}));
   });
@@ -103,10 +103,10 @@ TEST_CASE("runtime/actor/supervision_groups: all_for_one stops the group, and no
 TEST_CASE("runtime/actor/supervision_groups: too many restarts stop the whole group") {
   under_seeds<Family>([](test_system& system, Family& family) {
     family.start(system, {family.together({.max_restarts = 1}), family.together(), family.alone()});
-    family.all[0].tell(Fail{});
+    family.siblings[0].tell(Fail{});
     system.drain();
     CHECK((family.counts(system) == Counts{0, 0, 1}));
-    family.all[0].tell(Again{});
+    family.siblings[0].tell(Again{});
     system.drain();
     CHECK((family.counts(system) == Counts{-1, -1, 1}));
   });
@@ -118,8 +118,8 @@ TEST_CASE(
     family.start(
         system, {behaviors::supervise(family.together({.max_restarts = 0}), one_for_one_strategy{}),
                  family.together()});
-    family.all[0].tell(Fail{});
-    family.all[0].tell(Again{});
+    family.siblings[0].tell(Fail{});
+    family.siblings[0].tell(Again{});
     system.drain();
     CHECK((family.counts(system) == Counts{0, 1}));
   });
@@ -129,7 +129,7 @@ TEST_CASE("runtime/actor/supervision_groups: resume does not affect the group") 
   under_seeds<Family>([](test_system& system, Family& family) {
     family.start(system,
                  {family.together({.decider = always(directive::resume)}), family.together()});
-    family.all[0].tell(Fail{});
+    family.siblings[0].tell(Fail{});
     system.drain();
     CHECK((family.counts(system) == Counts{1, 1}));
   });
@@ -141,7 +141,7 @@ TEST_CASE("runtime/actor/supervision_groups: an outer strategy forms a group, to
       return behaviors::supervise(family.alone({.max_restarts = 0}), all_for_one_strategy{});
     };
     family.start(system, {member(), member(), family.alone()});
-    family.all[1].tell(Fail{});
+    family.siblings[1].tell(Fail{});
     system.drain();
     CHECK((family.counts(system) == Counts{0, 0, 1}));
   });
@@ -154,9 +154,9 @@ TEST_CASE("runtime/actor/supervision_groups: a stop reaches a member that waits 
     family.start(system, {behaviors::supervise(family.alone({.backoff = {.min = 10s}}),
                                                all_for_one_strategy{}),
                           family.together({.decider = always(directive::stop)})});
-    family.all[0].tell(Fail{});
+    family.siblings[0].tell(Fail{});
     system.run();
-    family.all[1].tell(Fail{});
+    family.siblings[1].tell(Fail{});
     system.run();
     CHECK(lives->stopped == 2);
     CHECK(lives->restarted == 0);
@@ -172,10 +172,10 @@ TEST_CASE(
     family.start(system, {behaviors::supervise(family.alone({.backoff = {.min = 10s, .jitter = 0}}),
                                                all_for_one_strategy{}),
                           family.together()});
-    family.all[0].tell(Fail{});
+    family.siblings[0].tell(Fail{});
     system.run();
     system.advance(5s);
-    family.all[1].tell(Fail{});
+    family.siblings[1].tell(Fail{});
     system.advance(4s);
     CHECK(lives->restarted == 1);
     system.advance(2s);
@@ -190,12 +190,12 @@ TEST_CASE("runtime/actor/supervision_groups: siblings that have not started stop
     (void)system.spawn(behaviors::setup<Nothing>([&family](auto& ctx) {
       const auto hooked = [&] { return behaviors::with_lifecycle(family.together(), {}); };
       for (int each = 0; each < 3; ++each) {
-        family.all.push_back(ctx.spawn(hooked()));
+        family.siblings.push_back(ctx.spawn(hooked()));
       }
-      family.all.push_back(ctx.spawn(
+      family.siblings.push_back(ctx.spawn(
           behaviors::supervise(behaviors::setup<Worker>([](auto&) -> behavior<Worker> { throw 1; }),
                                all_for_one_strategy{.max_restarts = 0})));
-      family.all.push_back(ctx.spawn(family.alone()));
+      family.siblings.push_back(ctx.spawn(family.alone()));
       return behaviors::receive<Nothing>();
     }));
     system.drain();
@@ -207,13 +207,13 @@ TEST_CASE("runtime/actor/supervision_groups: siblings that have not started stop
 TEST_CASE(
     "runtime/actor/supervision_groups: for a top-level actor, the group is the actor itself") {
   under_seeds<Family>([](test_system& system, Family& family) {
-    family.all.push_back(system.spawn(family.together({.max_restarts = 1})));
-    family.all.push_back(system.spawn(family.together()));
-    family.all[0].tell(Fail{});
-    family.all[1].tell(Note{"x"});
+    family.siblings.push_back(system.spawn(family.together({.max_restarts = 1})));
+    family.siblings.push_back(system.spawn(family.together()));
+    family.siblings[0].tell(Fail{});
+    family.siblings[1].tell(Note{"x"});
     system.drain();
     CHECK((family.counts(system) == Counts{0, 1}));
-    family.all[0].tell(Fail{});
+    family.siblings[0].tell(Fail{});
     system.drain();
     CHECK((family.counts(system) == Counts{-1, 1}));
   });
@@ -226,9 +226,9 @@ TEST_CASE("runtime/actor/supervision_groups: siblings run their hooks, and have 
                                                                          noting(family.log, "b")),
                                                all_for_one_strategy{})});
     family.log.clear();
-    family.all[0].tell(Fail{"why"});
+    family.siblings[0].tell(Fail{"why"});
     system.run();
-    family.all[1].tell(Note{"later"});
+    family.siblings[1].tell(Note{"later"});
     system.run();
     CHECK(told(family.log) == told({"b pre_restart: why"}));
     system.advance(3s);

@@ -174,9 +174,9 @@ TEST_CASE(
     const auto actor = system.spawn(behaviors::supervise(
         behaviors::receive<Slow>([](const Slow&) -> casty::outcome { throw 1; }),
         one_for_one_strategy{.backoff = {.min = 3s}}));
-    const auto before = system.now();
+    const auto start_time = system.now();
     CHECK(system.ask<Slow>(actor).wait().error() == casty::errc::no_reply);
-    CHECK(system.now() == before);
+    CHECK(system.now() == start_time);
   });
 }
 

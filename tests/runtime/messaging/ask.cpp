@@ -41,20 +41,20 @@ behavior<Server> server(int value = 7) {
         m.reply_to.tell(value);
         return behaviors::same;
       },
-      [](Kept& kept, const Keep& m) {
-        kept.push_back(m.reply_to);
+      [](Kept& replies, const Keep& m) {
+        replies.push_back(m.reply_to);
         return behaviors::same;
       },
       behaviors::ignore<Drop>,
       [](Kept&, const Throw&) -> casty::outcome { throw std::runtime_error("as asked"); },
-      [=](Kept& kept, AnswerKept) {
-        for (const auto& each : kept) {
+      [=](Kept& replies, AnswerKept) {
+        for (const auto& each : replies) {
           each.tell(value);
         }
         return behaviors::same;
       },
-      [](Kept& kept, ForgetKept) {
-        kept.clear();
+      [](Kept& replies, ForgetKept) {
+        replies.clear();
         return behaviors::same;
       });
 }
@@ -71,10 +71,10 @@ TEST_CASE("runtime/messaging/ask: every ask of a thread completes, with a reply 
     auto forgotten = system.template ask<Keep>(to);
     to.tell(ForgetKept{});
     CHECK(error_of(forgotten.wait()) == errc::no_reply);
-    auto kept = system.template ask<Keep>(to);
+    auto stored = system.template ask<Keep>(to);
     auto queued = system.template ask<Throw>(to);
     CHECK(error_of(queued.wait()) == errc::no_reply);
-    CHECK(error_of(kept.wait()) == errc::no_reply);
+    CHECK(error_of(stored.wait()) == errc::no_reply);
     CHECK(error_of(system.template ask<Get>(to).wait()) == errc::dead_target);
   });
 }
@@ -280,10 +280,10 @@ TEST_CASE("runtime/messaging/ask: an actor that stops abandons its piped asks") 
     asks.tell(PipeFuture{to});
     asks.tell(Fail{});
     system.drain();
-    const std::size_t before = seen.size();
+    const std::size_t count_before = seen.size();
     to.tell(AnswerKept{});
     system.advance(seconds::seconds(10));
-    CHECK(seen.size() == before);
+    CHECK(seen.size() == count_before);
   });
 }
 
@@ -391,9 +391,9 @@ TEST_CASE("runtime/messaging/ask: a handler without a context can await a comple
           auto early = system.template ask<Get>(to);
           const int later = co_await system.template ask<Get>(to);
           seen.push_back(later);
-          const int before = co_await std::move(early);
-          seen.push_back(before);
-          m.reply_to.tell(later + before);
+          const int earlier = co_await std::move(early);
+          seen.push_back(earlier);
+          m.reply_to.tell(later + earlier);
           co_return behaviors::same;
         }));
     CHECK(system.template ask<Hold>(waits).get() == 14);

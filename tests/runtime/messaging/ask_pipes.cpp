@@ -38,18 +38,18 @@ behavior<Server> server() {
         m.reply_to.tell(7);
         return behaviors::same;
       },
-      [](Kept& kept, const Keep& m) {
-        kept.push_back(m.reply_to);
+      [](Kept& replies, const Keep& m) {
+        replies.push_back(m.reply_to);
         return behaviors::same;
       },
-      [](Kept& kept, ReplyToKept) {
-        for (const auto& each : std::exchange(kept, {})) {
+      [](Kept& replies, ReplyToKept) {
+        for (const auto& each : std::exchange(replies, {})) {
           each.tell(7);
         }
         return behaviors::same;
       },
-      [](Kept& kept, ForgetKept) {
-        kept.clear();
+      [](Kept& replies, ForgetKept) {
+        replies.clear();
         return behaviors::same;
       });
 }
@@ -83,8 +83,8 @@ struct Mapped {};
 
 class mapper {
  public:
-  mapper(World& world, const Life& of, bool throws = false)
-      : world_(&world), incarnation_(of->number()), throws_(throws) {
+  mapper(World& world, const Life& incarnation, bool throws = false)
+      : world_(&world), incarnation_(incarnation->number()), throws_(throws) {
     ++world_->mappers;
   }
   mapper(const mapper& other)
@@ -205,8 +205,11 @@ TEST_CASE("runtime/messaging/ask: a mapper that throws fails its actor, and is d
 
 // The actors of a random test, and its random messages to them.
 struct Crowd {
-  explicit Crowd(test_system& in, World& world)
-      : system(in), chance(in.seed()), serves(in.spawn(server())), gone(in.spawn(server())) {
+  explicit Crowd(test_system& host, World& world)
+      : system(host),
+        chance(host.seed()),
+        serves(host.spawn(server())),
+        gone(host.spawn(server())) {
     system.stop(gone);
     for (const casty::duration backoff : {0ms, 5ms, 0ms}) {
       clients.push_back(system.spawn(client(world, {.min = backoff, .max = 50ms})));

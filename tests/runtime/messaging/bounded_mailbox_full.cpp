@@ -69,14 +69,14 @@ TEST_CASE("runtime/messaging/bounded_mailbox: a blocked subscriber does not stop
     const auto source = system.spawn(topic());
     source.tell(Subscribe{system.spawn(frozen(), {}, bounded(2))});
     source.tell(Subscribe{system.spawn(sink(seen))});
-    Numbers all;
+    Numbers expected;
     for (int number = 0; number < 100; ++number) {
       source.tell(Item{number});
-      all.push_back(number);
+      expected.push_back(number);
     }
     system.run();
 
-    CHECK(seen == all);
+    CHECK(seen == expected);
     CHECK(system.counts().dead_of(reason::overflow) >= 97);  // one is handled, if it came early
   });
 }

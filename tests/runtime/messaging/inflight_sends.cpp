@@ -59,14 +59,14 @@ TEST_CASE(
     "runtime/messaging/inflight_sends: a migration does not wait for sends to another worker") {
   std::atomic<int> handled{0};
   casty::actor_system system(quiet(2));
-  const auto one = system.spawn(counting(handled));
+  const auto actor = system.spawn(counting(handled));
   const auto other = system.spawn(counting(handled));
   std::unique_ptr<send_guard> send;
   send = std::make_unique<send_guard>(cell_of(other));
   const casty::detail::worker_inbox& elsewhere = *send->to();
   send.reset();
 
-  send = std::make_unique<send_guard>(cell_of(one));
+  send = std::make_unique<send_guard>(cell_of(actor));
   const std::uint64_t hand_over = next_migration_epoch();
   REQUIRE(send->to() != &elsewhere);
   CHECK(has_inflight_sends(*send->to(), hand_over));
@@ -82,36 +82,36 @@ TEST_CASE(
   };
   constexpr int dead = 3000;  // more than a worker keeps for itself
   std::atomic<int> handled{0};
-  casty::actor_system one(quiet(1));
-  casty::actor_system two(quiet(1));
-  const auto teller = one.spawn(behaviors::receive<Pass>([](const Pass& m) {
+  casty::actor_system first(quiet(1));
+  casty::actor_system second(quiet(1));
+  const auto teller = first.spawn(behaviors::receive<Pass>([](const Pass& m) {
     m.to.tell(Item{});
     return behaviors::same;
   }));
   std::vector<casty::actor_ref<Item>> gone;
   for (int each = 0; each < dead; ++each) {
-    gone.push_back(one.spawn(counting(handled)));
+    gone.push_back(first.spawn(counting(handled)));
   }
-  REQUIRE(one.drain());
+  REQUIRE(first.drain());
   for (const auto& each : gone) {
-    one.stop(each);
+    first.stop(each);
   }
-  REQUIRE(one.drain());
+  REQUIRE(first.drain());
   std::size_t taken_over = 0;
   for (int each = 0; each < 4 * dead; ++each) {
-    const auto made = two.spawn(counting(handled));
-    for (const auto& before : gone) {
-      taken_over += cell_of(made) == cell_of(before) ? 1 : 0;
+    const auto made = second.spawn(counting(handled));
+    for (const auto& old_ref : gone) {
+      taken_over += cell_of(made) == cell_of(old_ref) ? 1 : 0;
     }
   }
   CHECK(taken_over > 0);
   for (const auto& each : gone) {
     teller.tell(Pass{each});
   }
-  REQUIRE(one.drain());
-  REQUIRE(two.drain());
-  CHECK(one.counts().dead == dead);
-  CHECK(two.counts().dead == 0);
+  REQUIRE(first.drain());
+  REQUIRE(second.drain());
+  CHECK(first.counts().dead == dead);
+  CHECK(second.counts().dead == 0);
   CHECK(handled == 0);
 }
 
@@ -121,12 +121,12 @@ TEST_CASE("runtime/messaging/inflight_sends: the slots of threads that have ende
   const auto actor = system.spawn(counting(handled));
   const auto sends = [&] { std::thread([&] { actor.tell(Item{}); }).join(); };
   sends();
-  const std::size_t before = send_slots();
+  const std::size_t slots_before = send_slots();
 
   for (int each = 0; each < 100; ++each) {
     sends();
   }
-  CHECK(send_slots() == before);
+  CHECK(send_slots() == slots_before);
   REQUIRE(system.drain());
   CHECK(handled.load() == 101);
 }
@@ -154,12 +154,12 @@ TEST_CASE(
     }).join();
   };
   sends();
-  const std::size_t before = send_slots();
+  const std::size_t slots_before = send_slots();
 
   for (int each = 0; each < 100; ++each) {
     sends();
   }
-  CHECK(send_slots() == before);
+  CHECK(send_slots() == slots_before);
   REQUIRE(system.drain());
   CHECK(handled.load() == 303);
 }
@@ -175,9 +175,9 @@ TEST_CASE(
   constexpr int lives = 50;
   constexpr int items = 100;
   std::atomic<int> running{threads};
-  std::vector<std::thread> all;
+  std::vector<std::thread> runners;
   for (int each = 0; each < threads; ++each) {
-    all.emplace_back([&] {
+    runners.emplace_back([&] {
       for (int life = 0; life < lives; ++life) {
         std::thread([&] {
           for (int item = 0; item < items; ++item) {
@@ -196,7 +196,7 @@ TEST_CASE(
     while (has_inflight_sends(inbox, hand_over)) {
     }
   }
-  for (std::thread& thread : all) {
+  for (std::thread& thread : runners) {
     thread.join();
   }
   REQUIRE(system.drain(casty::duration::seconds(60)));

@@ -52,24 +52,24 @@ behavior<Member> member(int turns) {
 }
 
 struct Family {
-  std::vector<casty::actor_ref<Member>> all;
+  std::vector<casty::actor_ref<Member>> children;
 
   // Children that have moved, as far as their seed says so, and one that has not joined.
   void start(test_system& system, casty::directive in_failure) {
     system
         .spawn(behaviors::receive<Begin>([this](auto& ctx, Begin) {
           for (std::size_t each = 0; each < members + 1; ++each) {
-            all.push_back(ctx.spawn(member(0)));
-            turns(all.back(), 3);
+            children.push_back(ctx.spawn(member(0)));
+            turns(children.back(), 3);
           }
           return behaviors::same;
         }))
         .tell(Begin{});
     system.run();
     for (std::size_t each = 0; each < members; ++each) {
-      all[each].tell(Join{in_failure});
+      children[each].tell(Join{in_failure});
     }
-    for (const auto& each : all) {
+    for (const auto& each : children) {
       turns(each, 2);
     }
     system.run();
@@ -81,7 +81,7 @@ struct Family {
   }
   [[nodiscard]] std::vector<int> counts(test_system& system) const {
     std::vector<int> found;
-    for (const auto& each : all) {
+    for (const auto& each : children) {
       found.push_back(support::count_of(system, each));
     }
     return found;
@@ -90,8 +90,8 @@ struct Family {
     const auto home = [](const auto& ref) {
       return casty::detail::load(casty::detail::ref_access::get(ref).actor->owner);
     };
-    return std::any_of(all.begin(), all.begin() + members,
-                       [&](const auto& each) { return home(each) != home(all.front()); });
+    return std::any_of(children.begin(), children.begin() + members,
+                       [&](const auto& each) { return home(each) != home(children.front()); });
   }
 };
 
@@ -104,7 +104,7 @@ int fail_each(casty::directive in_failure, const Check& check) {
         family.start(system, in_failure);
         REQUIRE((family.counts(system) == std::vector<int>{2, 2, 2, 2, 2, 2, 5}));
         scattered += family.is_scattered() ? 1 : 0;
-        family.all[system.seed() % members].tell(Fail{});
+        family.children[system.seed() % members].tell(Fail{});
         REQUIRE(system.drain());
         check(system, family);
       },

@@ -50,8 +50,8 @@ constexpr std::size_t crew_size = 64;
 constexpr std::size_t senders_max = 4;
 
 struct crew {
-  std::vector<casty::actor_ref<Step>> all;
-  std::atomic<int> on[2] = {};  // turns
+  std::vector<casty::actor_ref<Step>> members;
+  std::atomic<int> worker_turns[2] = {};
   std::atomic<int> out_of_order{0};
   std::atomic<int> ended{0};
 };
@@ -60,11 +60,11 @@ struct seen_of {
   std::uint64_t last[senders_max + 1] = {};
 };
 
-behavior<Step> busy(crew& its) {
-  return behaviors::with_state<Step>(seen_of{}, [&its](seen_of& seen, const Step& m) {
+behavior<Step> busy(crew& team) {
+  return behaviors::with_state<Step>(seen_of{}, [&team](seen_of& seen, const Step& m) {
     work_for(5us);
-    ++its.on[worker::current()->number];
-    its.out_of_order += m.number == 0 || m.number == ++seen.last[m.from] ? 0 : 1;
+    ++team.worker_turns[worker::current()->number];
+    team.out_of_order += m.number == 0 || m.number == ++seen.last[m.from] ? 0 : 1;
     return behaviors::same;
   });
 }
@@ -80,17 +80,17 @@ bool is_elsewhere(const casty::actor_ref<Step>& child) {
 
 // Has its children on its own worker, to begin with, and waits until those that are not there
 // have ended.
-behavior<Parent> parent(crew& its) {
+behavior<Parent> parent(crew& team) {
   using context = casty::actor_context<Parent>;
   return behaviors::receive<Parent>(
-      [&its](context& ctx, Begin) {
+      [&team](context& ctx, Begin) {
         for (std::size_t each = 0; each < crew_size; ++each) {
-          its.all.push_back(ctx.spawn(busy(its)));
+          team.members.push_back(ctx.spawn(busy(team)));
         }
         return behaviors::same;
       },
-      [&its](context& ctx, Go m) {
-        for (const auto& each : its.all) {
+      [&team](context& ctx, Go m) {
+        for (const auto& each : team.members) {
           each.tell(Step{0, 0});
         }
         if (m.rounds > 1) {
@@ -102,16 +102,16 @@ behavior<Parent> parent(crew& its) {
         m.reply_to.tell(true);
         return behaviors::same;
       },
-      [&its](context& ctx, const StopLent& m) {
+      [&team](context& ctx, const StopLent& m) {
         int lent = 0;
-        for (const auto& each : its.all) {
+        for (const auto& each : team.members) {
           if (is_elsewhere(each)) {
             ctx.stop(each);
             ++lent;
           }
         }
-        for (int seen = its.ended; seen < lent; seen = its.ended) {
-          its.ended.wait(seen);
+        for (int seen = team.ended; seen < lent; seen = team.ended) {
+          team.ended.wait(seen);
         }
         std::size_t listed = 0;
         for ([[maybe_unused]] const casty::any_ref& each : ctx.children()) {
@@ -159,11 +159,11 @@ class slow_sender {
 
 // Lets the crew work until one of them has left this inbox; null when none does.
 cell* wait_for_one_to_leave(casty::actor_system& system, const casty::actor_ref<Parent>& first,
-                            const crew& its, const casty::detail::worker_inbox& home) {
+                            const crew& team, const casty::detail::worker_inbox& home) {
   for (int attempt = 0; attempt < 1000; ++attempt) {
     first.tell(Go{20});
     (void)system.ask<Rest>(first).get();
-    for (const auto& each : its.all) {
+    for (const auto& each : team.members) {
       if (casty::detail::load(cell_of(each)->owner) != &home) {
         return cell_of(each);
       }
@@ -189,17 +189,17 @@ casty::task<void> notes_where(std::coroutine_handle<>& parked, std::atomic<int>&
 TEST_CASE(
     "runtime/scheduler/migration_in_flight: an actor that is resumed while it migrates continues "
     "on the new worker") {
-  crew its;
+  crew team;
   std::coroutine_handle<> parked;
   std::atomic<int> where{-1};
   const casty::task<void> task = notes_where(parked, where);
   casty::detail::ask_state future{};
   casty::actor_system system(two_workers());
-  const auto first = system.spawn(parent(its));
+  const auto first = system.spawn(parent(team));
   first.tell(Begin{});
   (void)system.ask<Rest>(first).get();
   slow_sender holds_up(cell_of(first));
-  cell* leaves = wait_for_one_to_leave(system, first, its, holds_up.to());
+  cell* leaves = wait_for_one_to_leave(system, first, team, holds_up.to());
   REQUIRE(leaves != nullptr);
 
   using namespace casty::detail;
@@ -217,11 +217,11 @@ TEST_CASE(
 
 TEST_CASE(
     "runtime/scheduler/migration_in_flight: actors arrive while threads send without a pause") {
-  crew its;
+  crew team;
   struct Note {};
   std::atomic<std::uint64_t> noted{0};
   casty::actor_system system(two_workers());
-  const auto first = system.spawn(parent(its));
+  const auto first = system.spawn(parent(team));
   (void)system.spawn(behaviors::receive<Note>(behaviors::ignore<Note>));
   const auto sink = system.spawn(behaviors::receive<Note>([&noted](Note) {
     ++noted;
@@ -239,14 +239,14 @@ TEST_CASE(
           sink.tell(Note{});
         }
         sent += 100;
-        its.all[number % crew_size].tell(Step{each, 1 + (number - 1) / crew_size});
+        team.members[number % crew_size].tell(Step{each, 1 + (number - 1) / crew_size});
         while (sent - noted > 100'000 && !have_arrived) {
           std::this_thread::yield();
         }
       }
     });
   }
-  for (int attempt = 0; attempt < 1000 && its.on[1] == 0; ++attempt) {
+  for (int attempt = 0; attempt < 1000 && team.worker_turns[1] == 0; ++attempt) {
     first.tell(Go{20});
     (void)system.ask<Rest>(first).get();
   }
@@ -256,27 +256,27 @@ TEST_CASE(
   }
   REQUIRE(system.drain(casty::duration::seconds(60)));
 
-  CHECK(its.on[1] != 0);
-  CHECK(its.out_of_order == 0);
+  CHECK(team.worker_turns[1] != 0);
+  CHECK(team.out_of_order == 0);
   CHECK(noted == sent);
 }
 
 TEST_CASE(
     "runtime/scheduler/migration_in_flight: children that have stopped on other workers are not "
     "listed") {
-  crew its;
+  crew team;
   casty::actor_system system(two_workers());
-  system.event_stream().subscribe([&its](const casty::actor_stopped&) {
-    ++its.ended;
-    its.ended.notify_all();
+  system.event_stream().subscribe([&team](const casty::actor_stopped&) {
+    ++team.ended;
+    team.ended.notify_all();
   });
-  const auto first = system.spawn(parent(its));
+  const auto first = system.spawn(parent(team));
   first.tell(Begin{});
-  for (int attempt = 0; attempt < 1000 && its.on[1] == 0; ++attempt) {
+  for (int attempt = 0; attempt < 1000 && team.worker_turns[1] == 0; ++attempt) {
     first.tell(Go{20});
     REQUIRE(system.drain(casty::duration::seconds(60)));
   }
-  REQUIRE(its.on[1] != 0);
+  REQUIRE(team.worker_turns[1] != 0);
 
   CHECK(system.ask<StopLent>(first).within(casty::duration::seconds(60)).get() == 0);
 }

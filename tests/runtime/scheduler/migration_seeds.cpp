@@ -49,17 +49,17 @@ struct World {
   std::array<std::array<int, crew_size>, sources> sent{};
   int out_of_order = 0;
   int handled = 0;
-  std::array<int, workers> on{};  // how many were handled there
+  std::array<int, workers> worker_turns{};
 
   void send(std::size_t from, std::size_t to) { crew[to].tell(Step{from, ++sent[from][to]}); }
   [[nodiscard]] int all_sent() const {
-    int all = 0;
+    int total = 0;
     for (const auto& each : sent) {
       for (const int to_one : each) {
-        all += to_one;
+        total += to_one;
       }
     }
-    return all;
+    return total;
   }
 
   behavior<Step> member() {
@@ -70,7 +70,7 @@ struct World {
       }
       out_of_order += m.number == ++last[m.from] ? 0 : 1;
       ++handled;
-      ++on[worker_number()];
+      ++worker_turns[worker_number()];
       return behaviors::same;
     });
   }
@@ -126,31 +126,31 @@ struct World {
   }
 };
 
-void all_take_part(const std::array<int, workers>& on) {
-  for (const int each : on) {
+void all_take_part(const std::array<int, workers>& turns) {
+  for (const int each : turns) {
     CHECK(each > 1000);
   }
 }
 
 TEST_CASE("runtime/scheduler/migration_seeds: messages of each sender stay in order") {
-  std::array<int, workers> on{};
+  std::array<int, workers> turns{};
   support::under_seeds<World>(
-      [&on](test_system& system, World& world) {
+      [&turns](test_system& system, World& world) {
         world.start(system);
         world.work(system);
         for (unsigned each = 0; each < workers; ++each) {
-          on[each] += world.on[each];
+          turns[each] += world.worker_turns[each];
         }
       },
       workers);
-  all_take_part(on);
+  all_take_part(turns);
 }
 
 // What a worker calls while it takes its inbox in is a sender, too: its actors may arrive
 // between two of its messages.
 TEST_CASE(
     "runtime/scheduler/migration_seeds: messages of subscribers to dead letters stay in order") {
-  std::array<int, workers> on{};
+  std::array<int, workers> turns{};
   std::array<int, workers> sent_from{};
   support::under_seeds<World>(
       [&](test_system& system, World& world) {
@@ -165,12 +165,12 @@ TEST_CASE(
         });
         world.work(system);
         for (unsigned each = 0; each < workers; ++each) {
-          on[each] += world.on[each];
+          turns[each] += world.worker_turns[each];
           sent_from[each] += world.sent[senders + each][0];
         }
       },
       workers);
-  all_take_part(on);
+  all_take_part(turns);
   all_take_part(sent_from);
 }
 

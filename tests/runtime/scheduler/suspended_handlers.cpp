@@ -66,9 +66,9 @@ struct logged_system {
 
 TEST_CASE("runtime/scheduler/suspended_handlers: the log names a handler that delays the end") {
   logged_system logged;
-  std::vector<casty::reply_to<int>> kept;
+  std::vector<casty::reply_to<int>> replies;
   const auto broker = logged.system.spawn(behaviors::receive<GetQuote>([&](const GetQuote& m) {
-                                            kept.push_back(m.reply_to);
+                                            replies.push_back(m.reply_to);
                                             return behaviors::same;
                                           }),
                                           "broker");
@@ -83,9 +83,9 @@ TEST_CASE("runtime/scheduler/suspended_handlers: the log names a handler that de
 
 TEST_CASE("runtime/scheduler/suspended_handlers: a drain in vain names the handler") {
   logged_system logged;
-  std::vector<casty::reply_to<int>> kept;
+  std::vector<casty::reply_to<int>> replies;
   logged.actor.tell(Order{logged.system.spawn(behaviors::receive<GetQuote>([&](const GetQuote& m) {
-                                                kept.push_back(m.reply_to);
+                                                replies.push_back(m.reply_to);
                                                 return behaviors::same;
                                               }),
                                               "broker")});

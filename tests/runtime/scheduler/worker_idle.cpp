@@ -82,18 +82,18 @@ struct resting_world final : casty::clock, casty::scheduler {
 // Idle blocks, none of which can go: one of each slab is in use.
 struct crowded {
   crowded() {
-    std::vector<void*> all = support::take_blocks(many);
-    kept = support::keep_one_a_slab(all);
-    support::give_back(all);
+    std::vector<void*> blocks = support::take_blocks(many);
+    pinned_blocks = support::keep_one_a_slab(blocks);
+    support::give_back(blocks);
     (void)support::release_once();  // they were in use a moment ago
   }
   crowded(const crowded&) = delete;
   crowded& operator=(const crowded&) = delete;
   ~crowded() {
-    support::give_back(kept);
+    support::give_back(pinned_blocks);
     support::release_all();
   }
-  std::vector<void*> kept;
+  std::vector<void*> pinned_blocks;
 };
 
 struct Tick {};

@@ -83,15 +83,15 @@ class quiet_source final : public casty::io_driver {
 TEST_CASE(
     "runtime/services/default_platform: a worker waits in the I/O driver, and wakes for messages") {
   casty::actor_system system({.name = "outside", .workers = 1, .log = casty::log_level::off});
-  casty::scheduler& on = *casty::detail::services_of(system)->platform.scheduler;
+  casty::scheduler& scheduler = *casty::detail::services_of(system)->platform.scheduler;
   const auto asked = system.spawn(server());
   for (int round = 0; round < 20; ++round) {
     std::optional<quiet_source> source(std::in_place);
-    on.set_io_driver(&*source);
+    scheduler.set_io_driver(&*source);
     for (int each = 0; each < 100 || source->waits() == 0; ++each) {
       REQUIRE(system.ask<Get>(asked).within(duration::seconds(60)).get() == 1);
     }
-    on.set_io_driver(nullptr);
+    scheduler.set_io_driver(nullptr);
     source.reset();
     REQUIRE(system.ask<Get>(asked).within(duration::seconds(60)).get() == 1);
   }
@@ -118,35 +118,35 @@ TEST_CASE(
   std::atomic<std::uint64_t> turns = 0;
   std::atomic<bool> is_over = false;
   casty::actor_system system({.name = "outside", .workers = 1, .log = casty::log_level::off});
-  casty::scheduler& on = *casty::detail::services_of(system)->platform.scheduler;
+  casty::scheduler& scheduler = *casty::detail::services_of(system)->platform.scheduler;
   std::optional<quiet_source> source(std::in_place);
   source->looks_for = 300;
   system.spawn(restless(turns, is_over));
   while (turns == 0) {
     std::this_thread::yield();
   }
-  on.set_io_driver(&*source);
-  const std::uint64_t before = turns;
+  scheduler.set_io_driver(&*source);
+  const std::uint64_t turns_before = turns;
   while (source->looks() < 50) {
     std::this_thread::yield();
   }
-  CHECK(turns - before > 50 * 20);
-  on.set_io_driver(nullptr);
+  CHECK(turns - turns_before > 50 * 20);
+  scheduler.set_io_driver(nullptr);
   source.reset();
   is_over = true;
 }
 
 TEST_CASE("runtime/services/default_platform: an I/O callback must not block on actors") {
   casty::actor_system system({.name = "outside", .workers = 1, .log = casty::log_level::off});
-  casty::scheduler& on = *casty::detail::services_of(system)->platform.scheduler;
+  casty::scheduler& scheduler = *casty::detail::services_of(system)->platform.scheduler;
   const auto asked = system.spawn(server());
   quiet_source source;
   std::promise<bool> is_refused;
   source.happens = [&] {
     unsigned refusals = 0;
-    const auto refuses = [&](const auto& what) {
+    const auto refuses = [&](const auto& call) {
       try {
-        what();
+        call();
       } catch (const casty::error& thrown) {
         refusals += thrown.code() == casty::errc::would_block ? 1 : 0;
       }
@@ -156,10 +156,10 @@ TEST_CASE("runtime/services/default_platform: an I/O callback must not block on 
     refuses([&] { (void)system.terminate(); });
     is_refused.set_value(refusals == 3);
   };
-  on.set_io_driver(&source);
+  scheduler.set_io_driver(&source);
   REQUIRE(system.ask<Get>(asked).within(duration::seconds(60)).get() == 1);
   CHECK(is_refused.get_future().get());
-  on.set_io_driver(nullptr);
+  scheduler.set_io_driver(nullptr);
 }
 
 }  // namespace

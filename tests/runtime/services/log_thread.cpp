@@ -21,7 +21,7 @@ namespace behaviors = casty::behaviors;
 // A pipe in place of stderr.
 class piped_stderr {
  public:
-  piped_stderr() : before_(::dup(STDERR_FILENO)) {
+  piped_stderr() : original_stderr_(::dup(STDERR_FILENO)) {
     REQUIRE(::pipe2(ends_, O_CLOEXEC) == 0);
     REQUIRE(::dup2(ends_[1], STDERR_FILENO) == STDERR_FILENO);
     ::close(ends_[1]);
@@ -56,14 +56,14 @@ class piped_stderr {
 
  private:
   void restore() {
-    if (before_ >= 0) {
-      ::dup2(before_, STDERR_FILENO);
-      ::close(before_);
+    if (original_stderr_ >= 0) {
+      ::dup2(original_stderr_, STDERR_FILENO);
+      ::close(original_stderr_);
     }
-    before_ = -1;
+    original_stderr_ = -1;
   }
 
-  int before_;
+  int original_stderr_;
   int ends_[2] = {-1, -1};
 };
 

@@ -20,11 +20,11 @@ struct Grow {
 using Refs = std::vector<casty::any_ref>;
 
 // Spawns a child that does the same, so many levels deep.
-casty::behavior<Grow> grower(Refs& all, const std::string& name) {
-  return behaviors::receive<Grow>([&all, name](auto& ctx, Grow m) {
-    all.emplace_back(ctx.self());
+casty::behavior<Grow> grower(Refs& refs, const std::string& name) {
+  return behaviors::receive<Grow>([&refs, name](auto& ctx, Grow m) {
+    refs.emplace_back(ctx.self());
     if (m.levels > 1) {
-      ctx.spawn(grower(all, name), name).tell(Grow{m.levels - 1});
+      ctx.spawn(grower(refs, name), name).tell(Grow{m.levels - 1});
     }
     return behaviors::same;
   });
@@ -36,49 +36,46 @@ constexpr std::size_t megabyte = 1'000'000;
 TEST_CASE(
     "runtime/services/names: paths of a deep tree take linear memory, even after they were read") {
   for (const std::string name : {"child", ""}) {
-    Refs all;
-    all.reserve(deep);
+    Refs refs;
+    refs.reserve(deep);
     casty::testkit::test_system system;
-    [[maybe_unused]] const std::size_t before = support::resident_bytes();
-    system.spawn(grower(all, name), name).tell(Grow{deep});
+    [[maybe_unused]] const std::size_t bytes_before = support::resident_bytes();
+    system.spawn(grower(refs, name), name).tell(Grow{deep});
     system.run();
-    REQUIRE(all.size() == deep);
+    REQUIRE(refs.size() == deep);
     std::size_t characters = 0;
     for (std::size_t each = deep - 500; each < deep; ++each) {
-      characters += all[each].path().view().size();
+      characters += refs[each].path().view().size();
     }
 
     CHECK(characters > 50 * megabyte);
 #ifndef CASTY_SANITIZED  // a sanitizer keeps memory that has been freed
-    CHECK(support::resident_bytes() < before + 50 * megabyte);
+    CHECK(support::resident_bytes() < bytes_before + 50 * megabyte);
 #endif
   }
 }
 
 TEST_CASE("runtime/services/names: watchers in a deep tree get the whole paths") {
-  struct Watch {
-    Refs* all;
-  };
-  struct Watcher : casty::protocol<Watch, casty::terminated> {};
   constexpr int levels = 50;
   for (const std::string name : {"child", ""}) {
-    Refs all;
-    std::vector<std::string> before;
-    std::vector<std::string> told;
+    Refs refs;
+    std::vector<std::string> paths;
+    std::vector<std::string> stopped_paths;
     casty::testkit::test_system system;
-    const auto top = system.spawn(grower(all, name), name);
+    const auto top = system.spawn(grower(refs, name), name);
     top.tell(Grow{levels});
     system.run();
-    for (const casty::any_ref& each : all) {
-      before.emplace(before.begin(), each.path().view());
+    for (const casty::any_ref& each : refs) {
+      paths.emplace(paths.begin(), each.path().view());
     }
-    system.event_stream().subscribe(
-        [&told](const casty::actor_stopped& event) { told.emplace_back(event.ref.path().view()); });
+    system.event_stream().subscribe([&stopped_paths](const casty::actor_stopped& event) {
+      stopped_paths.emplace_back(event.ref.path().view());
+    });
     system.stop(top);
     system.run();
 
-    CHECK(told == before);
-    CHECK(all.back().path().view() == "/dead");
+    CHECK(stopped_paths == paths);
+    CHECK(refs.back().path().view() == "/dead");
   }
 }
 

@@ -158,9 +158,9 @@ backoff_reset_seconds = 5
   // How long the actor is away; negative when it has stopped.
   const auto fail = [&](const casty::actor_ref<Counter>& failing) {
     failing.tell<Fail>();
-    const casty::duration before = system.now();
+    const casty::duration start_time = system.now();
     const bool answers = system.ask<Count>(failing).within(1h).wait().has_value();
-    const auto away = static_cast<double>((system.now() - before).count()) / 1e9;
+    const auto away = static_cast<double>((system.now() - start_time).count()) / 1e9;
     return answers ? away : -away;
   };
   const auto often = system.spawn(counter());

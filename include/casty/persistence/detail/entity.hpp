@@ -308,8 +308,8 @@ class entity {
                                    answer ? answer->detail : to_string(answer.error()));
       return;
     }
-    // Which older snapshots other processes have saved is unknown. Only those from the newest one
-    // on are counted.
+    // Other processes may have saved older snapshots, whose number is unknown. So only the newest
+    // snapshot at the start, and later ones, are counted.
     const std::size_t keep = std::max(parts_->snapshots.keep, 1U);
     snapshots_.push_back(sequence);
     if (snapshots_.size() > keep) {

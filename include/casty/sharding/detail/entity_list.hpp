@@ -1,5 +1,5 @@
 /// @file
-/// The stored list of entities that start again after a move of their shard, without a message.
+/// Stores the ids of entities that start again after a move without waiting for a message.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 /// @file
-/// The reply of a request that is applied once: how an entity stores it, and gives it again.
+/// Stores the reply to a request that is applied once, and sends it again if the request repeats.
 ///
 /// Includes cereal.
 #pragma once

@@ -1,6 +1,6 @@
 /// @file
-/// The way of messages through one shard on one node: to entities here, or to the owner elsewhere.
-/// It keeps their order while the owner changes.
+/// Routes the messages of one shard on one node: to local entities, or to the node that owns the
+/// shard. Messages keep their order while the owner changes.
 ///
 /// All messages from a node to a shard pass through its shard actor there. Each message between
 /// nodes carries the epoch of the owner that should handle it:
@@ -50,7 +50,7 @@ class shard {
   /// Waiting messages become dead letters.
   ~shard();
 
-  // The quick ways of a message. If both return null, it takes the long way through `receive`.
+  // Fast paths for a message. If both functions return null, pass the message to `receive`.
 
   /// The entity that takes the message now.
   [[nodiscard]] const actor_handle* entity_for(const shard_header& header, const std::string& id);

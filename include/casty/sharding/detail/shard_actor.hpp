@@ -189,8 +189,8 @@ class shard_actor final : public shard_host {
   }
 
  private:
-  // `make` runs in the new actor, so a failure concerns nobody else. It may fail for a while, for
-  // example because the journal is not available.
+  // `make` runs in the new actor, so a failure does not affect other actors. `make` may fail for a
+  // while, for example because the journal is not available.
   template <class Spawned, class Make>
   [[nodiscard]] behavior<Spawned> with_token(Make make) const {
     return behaviors::supervise(

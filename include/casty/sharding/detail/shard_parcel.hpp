@@ -35,8 +35,8 @@ struct routed {
   std::string entity;
   Message message;
 };
-/// Follows the last message that a node sends on an old path. Its receiver forwards it like these
-/// messages. So they have all arrived when the reply comes.
+/// Follows the last message that a node sends on an old path, and is forwarded like the messages
+/// before it. So all these messages have arrived when the reply to the flush arrives.
 struct shard_flush {
   shard_header header = {};
   std::uint64_t number = 0;

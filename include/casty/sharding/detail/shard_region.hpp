@@ -1,5 +1,5 @@
 /// @file
-/// The part of a type of entities on one node: its shard actors, and how messages refer to them.
+/// The shard actors of one type of entities on this node, and the encoding of refs to entities.
 ///
 /// Includes cereal.
 #pragma once
