@@ -66,16 +66,10 @@ struct served {
   envelope* message;
 };
 
-// Passes a message to its handler. A handler that takes the message by value or by `&&` gets it
-// moved out of the envelope, which has no other reader.
-template <class Parameter, class Message>
-[[gnu::always_inline]] inline decltype(auto) pass(Message& message) noexcept {
-  if constexpr (std::is_lvalue_reference_v<Parameter>) {
-    return static_cast<const Message&>(message);
-  } else {
-    return static_cast<Message&&>(message);
-  }
-}
+// The type as which a handled message is destroyed. Messages without a destructor share one
+// `settlement`, which saves compile time.
+template <class Message>
+using destroyed_as = std::conditional_t<__is_trivially_copyable(Message), no_state, Message>;
 
 // Applies the result of a handler: determines the next step, and destroys the message.
 template <class Protocol, class Message>
@@ -160,7 +154,7 @@ template <class Protocol, class Message, class State, class Handler>
 [[gnu::always_inline]] inline step serve_by(const otherwise_t<Handler>& other, State& state,
                                             const served& now,
                                             const closure_access<Protocol>& access) {
-  using settles = settlement<Protocol, Message>;
+  using settles = settlement<Protocol, destroyed_as<Message>>;
   if constexpr (std::is_invocable_v<const Handler&>) {
     return settles::settle(other.handler(), state, now, access);
   } else {
@@ -174,22 +168,23 @@ template <class Protocol, class Message, class State, class Handler>
 template <class Protocol, class Message, class State, class Handler>
 [[gnu::always_inline]] inline step serve_by(const Handler& handler, State& state, const served& now,
                                             const closure_access<Protocol>& access) {
-  using settles = settlement<Protocol, Message>;
+  using settles = settlement<Protocol, destroyed_as<Message>>;
   using form = typename described<Protocol, State, Handler>::shape;
+  // A handler that takes the message by value or by `&&` gets it moved out of the envelope.
   using parameter = typename form::parameter;
   auto& message = detail::payload_of<Message>(now.message);
   if constexpr (!form::takes_context && !form::takes_state) {
-    return settles::settle(handler(detail::pass<parameter>(message)), state, now, access);
+    return settles::settle(handler(static_cast<parameter&&>(message)), state, now, access);
   } else if constexpr (!form::takes_context) {
-    return settles::settle(handler(state, detail::pass<parameter>(message)), state, now, access);
+    return settles::settle(handler(state, static_cast<parameter&&>(message)), state, now, access);
   } else {
     actor_context<Protocol> local(now.self);
     auto& ctx = detail::context_for<Protocol, typename form::result>(now, local);
     if constexpr (form::takes_state) {
-      return settles::settle(handler(ctx, state, detail::pass<parameter>(message)), state, now,
+      return settles::settle(handler(ctx, state, static_cast<parameter&&>(message)), state, now,
                              access);
     } else {
-      return settles::settle(handler(ctx, detail::pass<parameter>(message)), state, now, access);
+      return settles::settle(handler(ctx, static_cast<parameter&&>(message)), state, now, access);
     }
   }
 }
@@ -204,6 +199,7 @@ concept awaits = is_task<typename Described::shape::result>;
 template <class Protocol, class State, class... Handlers>
 struct server {
   using closure_type = closure<State, Handlers...>;
+  static constexpr auto handlers = plan_of<Protocol, State, Handlers...>;
 
   template <unsigned Message, unsigned Handler>
   static step serve(cell* self, void* slot, envelope* incoming) {
@@ -251,17 +247,16 @@ struct behavior_table {
   handle_message handlers[Size == 0 ? 1 : Size];
 };
 
-template <class Protocol, class State, class... Handlers, unsigned... Positions>
+template <class Server, unsigned... Positions>
 constexpr auto lay_out(std::integer_sequence<unsigned, Positions...>) {
   return behavior_table<sizeof...(Positions)>{
-      closure_storage<closure<State, Handlers...>>::operations(),
-      {&server<Protocol, State, Handlers...>::template serve<
-          Positions,
-          static_cast<unsigned>(plan_of<Protocol, State, Handlers...>.handler_of[Positions])>...}};
+      closure_storage<typename Server::closure_type>::operations(),
+      {&Server::template serve<Positions,
+                               static_cast<unsigned>(Server::handlers.handler_of[Positions])>...}};
 }
 
 template <class Protocol, class State, class... Handlers>
-inline constexpr auto table_of = detail::lay_out<Protocol, State, Handlers...>(
+inline constexpr auto table_of = detail::lay_out<server<Protocol, State, Handlers...>>(
     std::make_integer_sequence<unsigned, messages_of<Protocol>::size>{});
 
 template <class Protocol, class State, class... Handlers>

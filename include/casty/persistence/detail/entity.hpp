@@ -203,9 +203,9 @@ class entity {
     const handler& function =
         detail::handler_at<event_plan::template position<Event>>(parts_->on_event.all);
     if constexpr (form::takes_state) {
-      state_ = function(std::move(state_), detail::pass<typename form::parameter>(event));
+      state_ = function(std::move(state_), static_cast<typename form::parameter&&>(event));
     } else {
-      state_ = function(detail::pass<typename form::parameter>(event));
+      state_ = function(static_cast<typename form::parameter&&>(event));
     }
   }
 

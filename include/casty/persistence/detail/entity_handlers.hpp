@@ -79,13 +79,13 @@ auto call_handler(const Handler& handler, actor_context<Protocol>& ctx, const St
   using form = typename described<Protocol, Tag, Handler>::shape;
   using parameter = typename form::parameter;
   if constexpr (form::takes_context && form::takes_state) {
-    return handler(ctx, state, detail::pass<parameter>(message));
+    return handler(ctx, state, static_cast<parameter&&>(message));
   } else if constexpr (form::takes_context) {
-    return handler(ctx, detail::pass<parameter>(message));
+    return handler(ctx, static_cast<parameter&&>(message));
   } else if constexpr (form::takes_state) {
-    return handler(state, detail::pass<parameter>(message));
+    return handler(state, static_cast<parameter&&>(message));
   } else {
-    return handler(detail::pass<parameter>(message));
+    return handler(static_cast<parameter&&>(message));
   }
 }
 
