@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include <boost/unordered/unordered_flat_map.hpp>
+
 #include "casty/runtime/context.hpp"
 #include "runtime/services/effect_sink.hpp"
 #include "runtime/services/event_bus.hpp"
@@ -9,12 +11,31 @@
 
 namespace casty::detail {
 
+struct watch_entry {
+  const envelope* end;  // the message for the watcher; an earlier watch had another one
+  envelope* record;     // in the list of the watched actor; only that actor's worker may read it
+  bool is_child;
+};
+
+// Open addressing, because a table with nodes was the largest cost in `bench_terminated`.
+struct watch_table : boost::unordered_flat_map<actor_key, watch_entry, actor_key_hash> {};
+
+void watch_table_deleter::operator()(watch_table* table) const noexcept { delete table; }
+
 namespace {
+
+[[nodiscard]] watch_table& watch_table_of(cell* watcher) {
+  auto& table = rare_data_of(watcher).watched;
+  if (table == nullptr) {
+    table.reset(new watch_table);
+  }
+  return *table;
+}
 
 [[nodiscard]] bool is_watched(const cell* actor, const actor_key& key,
                               const envelope* end) noexcept {
-  const auto found = actor->rare->watched.find(key);
-  return found != actor->rare->watched.end() && found->second.end == end;
+  const auto found = actor->rare->watched->find(key);
+  return found != actor->rare->watched->end() && found->second.end == end;
 }
 
 }  // namespace
@@ -34,8 +55,8 @@ void watch(cell* watcher, const actor_handle& watched, envelope* end, any_ref* e
   envelope* record = make_system_message<watch_record>(system_message::watch, watched,
                                                        handle_of(watcher), watched, end, ended);
   const bool is_child = __atomic_load_n(&watched.actor->parent, __ATOMIC_ACQUIRE) == watcher;
-  if (!rare_data_of(watcher)
-           .watched.emplace(actor_key_of(watched), watch_entry{end, record, is_child})
+  if (!watch_table_of(watcher)
+           .emplace(actor_key_of(watched), watch_entry{end, record, is_child})
            .second) {
     discard(record);
     return;
@@ -50,15 +71,15 @@ void watch(cell* watcher, const actor_handle& watched, envelope* end, any_ref* e
 }
 
 void unwatch(cell* watcher, const actor_handle& watched) {
-  if (watcher->rare == nullptr) {
+  if (watcher->rare == nullptr || watcher->rare->watched == nullptr) {
     return;
   }
-  const auto found = watcher->rare->watched.find(actor_key_of(watched));
-  if (found == watcher->rare->watched.end()) {
+  const auto found = watcher->rare->watched->find(actor_key_of(watched));
+  if (found == watcher->rare->watched->end()) {
     return;
   }
   post(make_system_message<watch_undone>(system_message::unwatch, watched, found->second.record));
-  watcher->rare->watched.erase(found);
+  watcher->rare->watched->erase(found);
   if (effect_sink* sink = sink_of(worker::current()->system, handle_of(watcher))) {
     sink->on_unwatch(watched);
   }
@@ -75,16 +96,21 @@ void end_watch_early(const watch_undone& undone) noexcept {
 }
 
 void unwatch_all(rare_data& watcher) noexcept {
-  for (const auto& [actor, watch] : watcher.watched) {
+  if (watcher.watched == nullptr) {
+    return;
+  }
+  for (const auto& [actor, watch] : *watcher.watched) {
     const actor_handle watched{const_cast<cell*>(actor.actor), actor.generation, 0};
     post(make_system_message<watch_undone>(system_message::unwatch, watched, watch.record));
   }
-  watcher.watched.clear();
+  watcher.watched->clear();
 }
 
 // The children stop, so their watch records return by themselves, and are ignored.
 void unwatch_children(cell* watcher) noexcept {
-  std::erase_if(watcher->rare->watched, [](const auto& each) { return each.second.is_child; });
+  if (watch_table* table = watcher->rare->watched.get()) {
+    erase_if(*table, [](const auto& each) { return each.second.is_child; });
+  }
 }
 
 void begin_watch(envelope* message) noexcept {
@@ -126,7 +152,13 @@ void end_watch(worker& worker, envelope* message) noexcept {
 }
 
 bool take_watched(cell* actor, const actor_key& ended, const envelope* end) noexcept {
-  return is_watched(actor, ended, end) && actor->rare->watched.erase(ended) != 0;
+  watch_table& table = *actor->rare->watched;
+  const auto found = table.find(ended);
+  if (found == table.end() || found->second.end != end) {
+    return false;
+  }
+  table.erase(found);
+  return true;
 }
 
 void tell_watchers(rare_data& rare, const any_ref& ended) noexcept {

@@ -144,11 +144,10 @@ struct actor_key {
   return {actor.actor, actor.generation};
 }
 
-// The watcher's entry for one watched actor.
-struct watch_entry {
-  const envelope* end;  // the message for the watcher; differs from that of an earlier watch
-  envelope* record;     // in the list of the watched actor; only that actor's worker may read it
-  bool is_child;
+// The actors that a watcher watches; see death_watch.cpp.
+struct watch_table;
+struct watch_table_deleter {
+  void operator()(watch_table* table) const noexcept;
 };
 
 struct actor_key_hash {
@@ -293,9 +292,7 @@ struct rare_data {
   envelope_queue stash;
   envelope_queue unstashed;      // goes to the front of the mailbox when the turn ends
   envelope* watchers = nullptr;  // watch records: see death_watch.hpp
-  std::unordered_map<actor_key, watch_entry, actor_key_hash, std::equal_to<>,
-                     block_allocator<std::pair<const actor_key, watch_entry>>>
-      watched;
+  std::unique_ptr<watch_table, watch_table_deleter> watched;  // null until the first watch
   pipe* piped = nullptr;            // the mappers of all piped asks and futures
   envelope_queue deferred_replies;  // held until they may be sent, see deferred_replies.cpp
   envelope* idle_stop = nullptr;    // a `stop_when_idle` that is decided when the turn ends
