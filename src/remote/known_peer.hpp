@@ -14,6 +14,17 @@
 
 namespace casty::remote {
 
+/// Limits of the data that a node stores because of its peers. If a peer exceeds one, its
+/// connection is closed, and the peer counts as lost.
+struct peer_limits {
+  std::size_t refs = 1'000'000;  ///< to remote actors, from all peers on one host
+  /// Texts that describe messages. All peers on one host share this limit.
+  std::size_t schema_bytes = 16U << 20;
+  /// Replies and notifications that the peer does not take.
+  std::size_t waiting_bytes = 128U << 20;
+  std::size_t waiting_bytes_of_all = 1U << 30;  ///< the same, for all peers together
+};
+
 struct peer_schema {
   std::string name;
   std::string description;

@@ -65,10 +65,13 @@ node::~node() {
 }
 
 void node::publish(const detail::actor_handle& actor, const void* protocol) {
-  const std::lock_guard lock(mutex_);
-  published_.insert_or_assign(std::string(any_ref(actor).path().view()),
-                              published{actor, protocol});
-  watcher_.tell(watch_export{any_ref(actor)});
+  {
+    const std::string path(any_ref(actor).path().view());
+    const std::lock_guard lock(mutex_);
+    published_.insert_or_assign(path, published{actor, protocol});
+    published_paths_.try_emplace({actor.actor, actor.generation}, path);
+  }
+  watch(actor);
 }
 
 void node::watched(const detail::actor_handle& actor) {
@@ -149,6 +152,7 @@ void node::fail_ask(std::uint64_t number, errc error) noexcept {
 
 bool node::is_idle() {
   const std::lock_guard lock(mutex_);
+  const std::lock_guard queues_lock(queues_mutex_);
   return !owes_goodbye_ && endpoint_.is_idle() &&
          std::ranges::all_of(queues_, [](const auto& each) { return each.second->is_empty(); });
 }
@@ -161,7 +165,7 @@ std::size_t node::owed() {
 // Throws for an invalid address here, because an error on the network's thread would reach no
 // caller.
 std::shared_ptr<outbound_queue> node::channel_to(const std::string& address) {
-  const std::lock_guard lock(mutex_);
+  const std::lock_guard lock(queues_mutex_);
   if (const auto known = queues_.find(address); known != queues_.end()) {
     return known->second;
   }
@@ -184,7 +188,13 @@ void node::notify_down(const net::node_identity& holder, std::uint64_t run, std:
 
 void node::actor_ended(const detail::actor_handle& actor) {
   const std::lock_guard lock(mutex_);
-  std::erase_if(published_, [&](const auto& each) { return each.second.actor == actor; });
+  if (const auto path = published_paths_.extract({actor.actor, actor.generation})) {
+    // Another actor may have taken the name meanwhile.
+    if (const auto entry = published_.find(path.mapped());
+        entry != published_.end() && entry->second.actor == actor) {
+      published_.erase(entry);
+    }
+  }
   const auto numbers = export_numbers_.find({actor.actor, actor.generation});
   if (numbers == export_numbers_.end()) {
     return;

@@ -56,17 +56,6 @@ class cluster_messages {
   ~cluster_messages() = default;
 };
 
-/// Limits of the data that a node stores because of its peers. If a peer exceeds one, its
-/// connection is closed, and the peer counts as lost.
-struct peer_limits {
-  std::size_t refs = 1'000'000;  ///< to remote actors, from all peers on one host
-  /// Texts that describe messages. All peers on one host share this limit.
-  std::size_t schema_bytes = 16U << 20;
-  std::size_t waiting_bytes = 128U
-                              << 20;  ///< replies and notifications that the peer does not take
-  std::size_t waiting_bytes_of_all = 1U << 30;  ///< the same, for all peers together
-};
-
 struct node_settings {
   net::node_credentials credentials = {};
   /// Reconnects soon enough for a lookup, which waits for 5 s, to find a restarted node.
@@ -309,8 +298,11 @@ class node final : public detail::remote_node,
     return reader.read_number<std::uint64_t>() == self_.incarnation;
   }
   [[nodiscard]] std::vector<pending_ask> take_expired_asks(duration now);
-  [[nodiscard]] std::uint64_t number_of(const detail::actor_handle& actor,
-                                        const wire::protocol_descriptor& descriptor);
+  // Returns the number of a local actor, and true if the actor had no number before. The caller
+  // holds `mutex_`, and calls `watch` for a new actor after unlocking.
+  [[nodiscard]] std::pair<std::uint64_t, bool> export_actor(
+      const detail::actor_handle& actor, const wire::protocol_descriptor& descriptor);
+  void watch(const detail::actor_handle& actor) { watcher_.tell(watch_export{any_ref(actor)}); }
   // `sender` is the node whose message contains the ref. Null: this node has asked for the ref.
   [[nodiscard]] detail::actor_handle read_ref(wire::byte_reader& from,
                                               const wire::protocol_descriptor& descriptor,
@@ -355,8 +347,13 @@ class node final : public detail::remote_node,
   static constexpr std::string_view too_many_bytes =
       "too many bytes of replies and notifications wait for it";
 
-  // Protects all tables. Never held while a message is delivered.
-  std::recursive_mutex mutex_;
+  // May be locked while `mutex_` is held, but not the other way round.
+  std::mutex queues_mutex_;
+  std::map<std::string, std::shared_ptr<outbound_queue>> queues_;
+
+  // Protects the following tables. It is not held while a local actor is sent a message, because
+  // a dead letter runs the callbacks of subscribers, which may call this node.
+  std::mutex mutex_;
   secret_numbers numbers_;
   std::map<std::uint64_t, exported> exports_;
   std::map<cell_key, std::vector<std::uint64_t>> export_numbers_;
@@ -368,7 +365,7 @@ class node final : public detail::remote_node,
   std::size_t pending_asks_max_ = pending_asks_min;  // then those that have timed out are removed
   pending_table<pending_lookup> pending_lookups_;
   std::map<std::string, published, std::less<>> published_;  // by path
-  std::map<std::string, std::shared_ptr<outbound_queue>> queues_;
+  std::map<cell_key, std::string> published_paths_;
   std::map<std::string, known_incarnations> incarnations_;  // by address
   bool owes_goodbye_ = false;
   // Messages that full mailboxes have dropped, by the number of their sender.

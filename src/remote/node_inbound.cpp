@@ -341,7 +341,7 @@ void node::on_lookup(const net::node_identity& from, wire::byte_reader& reader) 
     each = reader.read_number<std::uint64_t>();
   }
   wire::byte_buffer bytes;
-  const auto answer = [&](opcode kind) {
+  const auto begin_reply = [&](opcode kind) {
     write_opcode(bytes, kind);
     bytes.append_number(from.incarnation);
     bytes.append_varint(asker);
@@ -351,7 +351,7 @@ void node::on_lookup(const net::node_identity& from, wire::byte_reader& reader) 
     if (detail::services_of(system_)->terminated.load(std::memory_order_acquire)) {
       return;  // the asking node repeats the lookup when this node has started again
     }
-    answer(opcode::unresolved);
+    begin_reply(opcode::unresolved);
     bytes.append_number(static_cast<std::uint8_t>(errc::dead_target));
     put(from.address, bytes);
     return;
@@ -362,11 +362,16 @@ void node::on_lookup(const net::node_identity& from, wire::byte_reader& reader) 
     return position_in(descriptor, each) != descriptor.count;
   });
   if (descriptor.name == protocol && has_some) {
-    answer(opcode::resolved);
-    const std::lock_guard lock(mutex_);
-    bytes.append_varint(number_of(found->actor, descriptor));
+    begin_reply(opcode::resolved);
+    std::unique_lock lock(mutex_);
+    const auto [number, is_new] = export_actor(found->actor, descriptor);
+    lock.unlock();
+    if (is_new) {
+      watch(found->actor);
+    }
+    bytes.append_varint(number);
   } else {
-    answer(opcode::unresolved);
+    begin_reply(opcode::unresolved);
     bytes.append_number(static_cast<std::uint8_t>(errc::schema_mismatch));
   }
   put(from.address, bytes);

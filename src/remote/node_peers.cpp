@@ -21,6 +21,7 @@ void node::system_terminated() {
   {
     const std::lock_guard lock(mutex_);
     published_.clear();
+    published_paths_.clear();
     exports_.clear();
     export_numbers_.clear();
     held_.clear();
@@ -100,7 +101,7 @@ void node::give_up(const std::string& address, std::string_view reason) {
 void node::give_up_slowest() {
   std::pair<std::size_t, std::string> slowest;
   {
-    const std::lock_guard lock(mutex_);
+    const std::lock_guard lock(queues_mutex_);
     for (const auto& [address, queue] : queues_) {
       slowest = std::max(slowest, std::pair(queue->shared_bytes(), address));
     }
@@ -122,7 +123,7 @@ void node::forget_peer(const std::string& address) {
 // are handled in between.
 void node::contact_homes(const std::string& last) {
   constexpr int homes_a_step = 100;
-  const std::lock_guard lock(mutex_);
+  const std::lock_guard lock(queues_mutex_);
   auto next = queues_.upper_bound(last);
   for (int count = 0; count < homes_a_step && next != queues_.end(); ++count, ++next) {
     next->second->send_notices();
@@ -135,16 +136,17 @@ void node::contact_homes(const std::string& last) {
 
 std::size_t node::known_peers() {
   const std::lock_guard lock(mutex_);
+  const std::lock_guard queues_lock(queues_mutex_);
   return std::max({peers_.size(), incarnations_.size(), queues_.size(), lost_.size()});
 }
 
 void node::forget_gone_peers() {
   constexpr std::size_t changes_min = 256;
-  const std::lock_guard lock(mutex_);
   if (++peer_changes_ < std::max(changes_min, known_peers() / 2)) {
     return;
   }
   peer_changes_ = 0;
+  const std::lock_guard lock(mutex_);
   const auto is_gone = [this](const std::string& address) { return !endpoint_.is_known(address); };
   const auto is_of_gone = [&](const auto& each) { return is_gone(each.first); };
   inbound_.set_sender(nullptr);
@@ -160,6 +162,7 @@ void node::forget_gone_peers() {
     }
   }
   std::ranges::for_each(holders, [this](const std::string& each) { forget_holder(each); });
+  const std::lock_guard queues_lock(queues_mutex_);
   // Refs and replies may still use a queue, and it may contain messages for a new connection.
   std::erase_if(queues_, [&](const auto& each) {
     return is_of_gone(each) && each.second.use_count() == 1 && each.second->is_empty();

@@ -108,7 +108,7 @@ class node::remote_reply_route final : public wire::reply_route {
 
 void node::write_ref(wire::byte_buffer& to, const detail::actor_handle& actor,
                      const wire::protocol_descriptor& descriptor) {
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   const auto put_actor = [&to](const actor_address& address, std::string_view path) {
     write_text(to, address.node);
     to.append_number(address.incarnation);
@@ -120,8 +120,12 @@ void node::write_ref(wire::byte_buffer& to, const detail::actor_handle& actor,
     put_actor(remote->second->first, remote->second->second.path);
     return;
   }
-  const std::uint64_t number = number_of(actor, descriptor);
+  const auto [number, is_new] = export_actor(actor, descriptor);
   put_actor({self_.address, self_.incarnation, number}, exports_.at(number).path);
+  lock.unlock();
+  if (is_new) {
+    watch(actor);
+  }
 }
 
 detail::actor_handle node::read_ref(wire::byte_reader& from,
@@ -184,22 +188,19 @@ std::shared_ptr<wire::reply_route> node::inbound::read_reply_to(wire::byte_reade
                                               asker.incarnation, number);
 }
 
-std::uint64_t node::number_of(const detail::actor_handle& actor,
-                              const wire::protocol_descriptor& descriptor) {
+std::pair<std::uint64_t, bool> node::export_actor(const detail::actor_handle& actor,
+                                                  const wire::protocol_descriptor& descriptor) {
   std::vector<std::uint64_t>& known = export_numbers_[{actor.actor, actor.generation}];
   for (const std::uint64_t each : known) {
     const exported& entry = exports_.at(each);
     if (entry.descriptor == &descriptor && entry.to.table == actor.table) {
-      return each;
+      return {each, false};
     }
-  }
-  if (known.empty()) {
-    watcher_.tell(watch_export{any_ref(actor)});
   }
   const std::uint64_t number = numbers_.next();
   known.push_back(number);
   exports_.emplace(number, exported{actor, &descriptor, std::string(any_ref(actor).path().view())});
-  return number;
+  return {number, known.size() == 1};
 }
 
 // Returns the proxy of a remote actor, and creates it if there is none.
@@ -227,6 +228,8 @@ detail::actor_handle node::resolve_ref(const actor_address& address,
     throw limit_exceeded("it has sent refs to more than " + std::to_string(limits_.refs) +
                          " actors");
   }
+  // The worker adopts the proxy later, so subscribers of `actor_started` do not run under the lock.
+  const detail::non_worker_scope adopted_later;
   const detail::actor_handle made = descriptor.spawn_proxy(
       *this,
       std::make_shared<remote_actor_link>(*this, channel_to(address.node), address.incarnation,

@@ -263,4 +263,18 @@ TEST_CASE("remote/node: invalid messages are logged once a second") {
   CHECK(nodes.first_log.find(line, first + 1) == std::string::npos);
 }
 
+TEST_CASE("remote/node: the end of a named actor does not look at all other names") {
+  two_nodes nodes;
+  std::vector<actor_ref<Scale>> actors;
+  for (int count = 0; count < 30'000; ++count) {
+    actors.push_back(nodes.first.spawn(scale(), "scale" + std::to_string(count)));
+  }
+  nodes.pass(duration::milliseconds(100));
+  for (const auto& each : actors) {
+    each.tell(Quit{});
+  }
+
+  CHECK(cpu_seconds([&] { nodes.pass(duration::milliseconds(100)); }) < linear_seconds_max);
+}
+
 }  // namespace
