@@ -38,13 +38,19 @@ struct peer_host {
   std::size_t schema_bytes = 0;
   std::size_t refused_schemas = 0;
 
-  void add_schema(std::uint64_t fingerprint, peer_schema schema) {
+  /// Returns false, and stores nothing, if a new schema would exceed `bytes_max`.
+  [[nodiscard]] bool add_schema(std::uint64_t fingerprint, peer_schema schema,
+                                std::size_t bytes_max) {
     // Also bounds the number of schemas with short texts.
     constexpr std::size_t bytes_min = 100;
     const std::size_t size = bytes_min + schema.name.size() + schema.description.size();
+    if (schema_bytes + size > bytes_max) {
+      return schemas.contains(fingerprint);
+    }
     if (schemas.try_emplace(fingerprint, std::move(schema)).second) {
       schema_bytes += size;
     }
+    return true;
   }
 };
 

@@ -16,6 +16,10 @@ namespace casty::remote {
 
 namespace {
 
+constexpr std::size_t schema_name_bytes_max = 1U << 10;
+constexpr std::size_t schema_text_bytes_max = 16U << 10;
+constexpr std::size_t refused_schemas_max = 1000;  // for each peer
+
 byte_view rest_of(byte_view bytes, const wire::byte_reader& reader) {
   return bytes.subspan(reader.position());
 }
@@ -184,7 +188,8 @@ void node::refuse_message(const net::node_identity& from, std::uint64_t fingerpr
   if (theirs == sender.host->schemas.end()) {
     throw error(errc::corrupt, "a message of an unknown type");
   }
-  if (!sender.refused_schemas.insert(fingerprint).second) {
+  if (sender.refused_schemas.size() >= refused_schemas_max ||
+      !sender.refused_schemas.insert(fingerprint).second) {
     return;
   }
   constexpr std::size_t reports_max = 100;  // for each host, because each one is logged
@@ -213,8 +218,10 @@ void node::on_schema(const net::node_identity& from, wire::byte_reader& reader) 
   }
   known_peer& peer = peers_.at(from.address);
   peer.refused_schemas.erase(fingerprint);
-  peer.host->add_schema(fingerprint, {std::move(name), std::move(description)});
-  if (peer.host->schema_bytes > limits_.schema_bytes) {
+  // The texts only explain a refusal, which repeats them. Long ones would make it expensive.
+  name.resize(std::min(name.size(), schema_name_bytes_max));
+  description.resize(std::min(description.size(), schema_text_bytes_max));
+  if (!peer.host->add_schema(fingerprint, {name, description}, limits_.schema_bytes)) {
     throw limit_exceeded("its host has sent schemas of more than " +
                          std::to_string(limits_.schema_bytes) + " bytes");
   }

@@ -67,6 +67,9 @@ void node::on_dropped(const net::node_identity& from, wire::byte_reader& reader)
   }
   std::size_t count = 0;
   while (reader.left() != 0) {
+    if (count == reported_max) {
+      reader.throw_bad("too many dropped messages in one report");
+    }
     const actor_address to{from.address, from.incarnation, reader.read_varint()};
     lose_message(to, reader.read_number<std::uint64_t>(), dead_letter_reason::overflow);
     ++count;

@@ -99,6 +99,10 @@ void node::give_up(const std::string& address, std::string_view reason) {
 }
 
 void node::give_up_slowest() {
+  waiting_bytes_.is_exceeded = false;
+  if (waiting_bytes_.bytes <= waiting_bytes_.limit) {
+    return;  // a peer has taken its messages meanwhile, or was lost
+  }
   std::pair<std::size_t, std::string> slowest;
   {
     const std::lock_guard lock(queues_mutex_);
@@ -106,7 +110,6 @@ void node::give_up_slowest() {
       slowest = std::max(slowest, std::pair(queue->shared_bytes(), address));
     }
   }
-  waiting_bytes_.is_exceeded = false;
   if (slowest.first != 0) {
     give_up(slowest.second, too_many_bytes);
   }
@@ -188,8 +191,8 @@ void node::repeat_lookups(const std::string& address) {
 }
 
 void node::send_lookup(const std::string& address, const wire::byte_buffer& request) {
+  put(address, request);  // throws for an invalid address
   transport_.post([this, address] { endpoint_.add_chosen(address); });
-  put(address, request);
 }
 
 void node::fail_last_calls(const std::string& address) {

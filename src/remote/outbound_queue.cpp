@@ -287,7 +287,7 @@ outbound_queue::losses outbound_queue::forget(const net::lost_messages& unacknow
       [&](byte_view message) { sift(message, position++ < unacknowledged.unknown); });
   for_each_message(outgoing_.view().subspan(outgoing_bytes_),
                    [&](byte_view message) { sift(message, false); });
-  clear(outgoing_);
+  outgoing_ = wire::byte_buffer();
   outgoing_bytes_ = 0;
   std::vector<reply_to<bool>> waiters;
   {
@@ -302,6 +302,7 @@ outbound_queue::losses outbound_queue::forget(const net::lost_messages& unacknow
     has_overflowed_ = false;
     moved_bytes_ = 0;
     count_shared(0);
+    shared_.is_exceeded = false;  // this queue may end before its report of an overflow runs
     epoch_.fetch_add(1, std::memory_order_release);
     waiters.swap(writable_waiters_);
     is_scheduled_ = false;

@@ -16,9 +16,8 @@ void throw_without_bytes() {
 }
 
 void throw_colliding_keys() {
-  throw error(errc::bad_argument, "a hash table where more than " +
-                                      std::to_string(colliding_keys_max) +
-                                      " keys have the same hash value; hash all parts of the key");
+  throw error(errc::bad_argument,
+              "too many keys of a hash table have the same hash value; hash all parts of the key");
 }
 
 void throw_not_shareable() {

@@ -1,5 +1,6 @@
 // Messages of a peer that guesses the numbers of asks and actors.
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -67,6 +68,31 @@ TEST_CASE("remote/node: a request cannot name the ask of another node as its own
     CHECK(nodes.fabric.connections() == connections);
     CHECK(nodes.first_log.find("a reply_to of another node than the sender") != std::string::npos);
   }
+}
+
+TEST_CASE("remote/node: a reply with the right number counts only from the node that was asked") {
+  two_nodes nodes;
+  hostile_node asked(nodes, 1, "c:1");
+  hostile_node forger(nodes, 1, "d:1");
+  asked.peer.at.listen("c:1");
+  std::optional<actor_ref<Scale>> found;
+  nodes.first_node.lookup("/user/scale", "c:1", wire::detail::descriptor_of<Scale>(),
+                          std::make_unique<found_scale>(found));
+  nodes.pass(duration::milliseconds(100));
+  wire::byte_reader request(bytes_of(asked.peer.got["a:1"].at(0)).subspan(1));
+  wire::byte_buffer reply;
+  write_opcode(reply, opcode::resolved);
+  reply.append_number(std::uint64_t{1});
+  reply.append_varint(request.read_varint());
+  reply.append_varint(1);
+
+  forger.write(reply);
+  nodes.pass(duration::milliseconds(100));
+  CHECK(!found.has_value());
+
+  asked.write(reply);
+  nodes.pass(duration::milliseconds(100));
+  CHECK(found.has_value());
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 // Peers that make a node store more and more.
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,15 +27,18 @@ void check_ended(two_nodes& nodes, const hostile_node& third, std::string_view r
   CHECK(nodes.outcome_of(nodes.first.ask<Measure>(*nodes.found, std::string("text"))) == errc{});
 }
 
-void send_schemas(hostile_node& from, int count) {
-  for (int number = 0; number < count; ++number) {
-    const std::string description = "Flood{i64," + std::to_string(number) + "}";
-    wire::byte_buffer schema;
-    write_opcode(schema, opcode::schema);
-    schema.append_number(wire::fingerprint_of_text(description));
-    casty::remote::write_text(schema, "Flood");
-    casty::remote::write_text(schema, description);
-    from.write(schema);
+void send_schema(hostile_node& from, std::string_view name, std::string_view description) {
+  wire::byte_buffer schema;
+  write_opcode(schema, opcode::schema);
+  schema.append_number(wire::fingerprint_of_text(description));
+  casty::remote::write_text(schema, name);
+  casty::remote::write_text(schema, description);
+  from.write(schema);
+}
+
+void send_schemas(hostile_node& from, int count, int first = 0) {
+  for (int number = first; number < first + count; ++number) {
+    send_schema(from, "Flood", "Flood{i64," + std::to_string(number) + "}");
   }
 }
 
@@ -55,9 +59,54 @@ TEST_CASE("remote/node: all ports of a host share the limit of schemas") {
   CHECK(nodes.first_log.find(reason) == std::string::npos);
 
   hostile_node fourth(nodes, 1, "c:2");
-  send_schemas(fourth, 500);
+  send_schemas(fourth, 500, 500);
   check_ended(nodes, fourth, reason);
+
+  send_schemas(third, 500);  // the schema above the limit was not stored
+  nodes.pass(duration::milliseconds(100));
+  CHECK(third.peer.events.size() == 1);
 }
+
+TEST_CASE("remote/node: the refusal of a schema with long texts is short") {
+  two_nodes nodes;
+  hostile_node third(nodes);
+  nodes.first.spawn(scale(), "scale");
+  const std::string text(1'000'000, 'x');
+  wire::byte_buffer message;
+  write_opcode(message, opcode::tell);
+  message.append_number(std::uint64_t{1});
+  message.append_varint(third.find("/user/scale"));
+  message.append_number(wire::fingerprint_of_text(text));
+
+  send_schema(third, text, text);
+  third.write(message);
+  nodes.pass(duration::seconds(1));
+
+  const std::string& refusal = third.peer.got["a:1"].back();
+  CHECK(refusal.front() == static_cast<char>(opcode::schema_refused));
+  CHECK(refusal.size() < 20'000);
+}
+
+TEST_CASE("remote/node: a report of more dropped messages than a node would send is invalid") {
+  two_nodes nodes;
+  hostile_node third(nodes);
+  wire::byte_buffer report;
+  write_opcode(report, opcode::dropped);
+  report.append_number(std::uint64_t{1});
+  for (int count = 0; count < 5000; ++count) {
+    report.append_varint(1);
+    report.append_number(wire::fingerprint_of<Measure>);
+  }
+
+  third.write(report);
+  nodes.pass(duration::milliseconds(100));
+
+  CHECK(nodes.first_log.find("too many dropped messages") != std::string::npos);
+}
+
+// Otherwise one message could make a node spawn a million proxies at once.
+static_assert(!casty::detail::is_sendable<std::vector<actor_ref<Scale>>>);
+static_assert(!casty::detail::is_sendable<std::vector<std::optional<actor_ref<Scale>>>>);
 
 TEST_CASE("remote/node: a peer is disconnected if it sends refs to more actors than the limit") {
   two_nodes nodes({.refs = 100});

@@ -154,7 +154,10 @@ struct two_nodes {
 struct hostile_node {
   explicit hostile_node(two_nodes& between, std::uint64_t run = incarnation,
                         const std::string& address = "c:1")
-      : nodes(between), network(between.fabric, address), peer(network, address, run) {}
+      : nodes(between),
+        network(between.fabric, address),
+        peer(network, address, run),
+        self{address, run} {}
 
   void write(const wire::byte_buffer& bytes) { REQUIRE(peer.send("a:1", text_of(bytes.view()))); }
   /// Returns the number of a scale of the first node.
@@ -210,8 +213,8 @@ struct hostile_node {
     wire::byte_buffer request = begin_request<Fill>(scale, 2);
     request.append_number(bytes);
     request.append_number(static_cast<std::uint8_t>(wire::detail::reply_kind::ask));
-    casty::remote::write_text(request, "c:1");
-    request.append_number(incarnation);
+    casty::remote::write_text(request, self.address);
+    request.append_number(self.incarnation);
     request.append_varint(ask);
     write(request);
   }
@@ -231,6 +234,7 @@ struct hostile_node {
   two_nodes& nodes;
   casty::simulation::simulated_transport network;
   net_node peer;
+  casty::net::node_identity self;
 };
 
 }  // namespace support

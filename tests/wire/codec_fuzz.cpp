@@ -9,6 +9,8 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <unordered_map>
+#include <unordered_set>
 #include <variant>
 #include <vector>
 
@@ -46,6 +48,17 @@ struct Everything {
   Tree tree;
 };
 
+struct Link {
+  std::shared_ptr<Point> point;
+  std::shared_ptr<std::string> text;
+  std::vector<std::shared_ptr<Link>> next;
+};
+// Without a round trip: the order of the keys may differ.
+struct Tables {
+  std::unordered_set<std::uint16_t> keys;
+  std::unordered_map<std::string, std::shared_ptr<Point>> by_name;
+};
+
 void require(bool holds) {
   if (!holds) {
     std::abort();
@@ -78,6 +91,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const casty::byte_view bytes(reinterpret_cast<const std::byte*>(data), size);
   try_to([&] { check_round_trip(wire::decode<Everything>(bytes)); });
   try_to([&] { check_round_trip(wire::decode<Tree>(bytes)); });
+  try_to([&] { check_round_trip(wire::decode<Link>(bytes)); });
+  try_to([&] { (void)wire::decode<Tables>(bytes); });
   // Arbitrary text as the stored layout, which this type may extend.
   const std::size_t half = size / 2;
   const std::string_view layout(reinterpret_cast<const char*>(data), half);

@@ -6,6 +6,7 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <vector>
 
 #include <doctest/doctest.h>
 
@@ -85,6 +86,25 @@ TEST_CASE("wire/codec: bytes cannot make an object contain itself") {
                        "casty: corrupt: a shared_ptr refers to no object of its type that was read "
                        "before, at byte 10 of 10",
                        casty::error);
+}
+
+TEST_CASE("wire/codec: pointers to earlier objects count towards the limit of nesting") {
+  using links = std::vector<std::shared_ptr<Link>>;
+  constexpr std::uint32_t count = 1000;
+  links chain;
+  wire::byte_buffer bytes;
+  bytes.append_varint(count);
+  for (std::uint32_t number = 1; number <= count; ++number) {
+    chain.push_back(std::make_shared<Link>(Link{chain.empty() ? nullptr : chain.back()}));
+    bytes.append_number(number | 0x8000'0000U);  // a new object
+    bytes.append_varint(1);                      // with one field,
+    bytes.append_number(number - 1);             // which points to the previous object
+  }
+
+  CHECK_THROWS_WITH((void)wire::decode<links>(bytes.view()), doctest::Contains("nested too deep"));
+  CHECK(refusal<links>(chain) == "casty: bad_argument: a value nested deeper than 128 structs");
+  chain.resize(wire::nesting_max);
+  CHECK(refusal<links>(chain) == "");
 }
 
 }  // namespace

@@ -101,14 +101,14 @@ TEST_CASE("wire/hash_tables: keys that share a bucket by accident are separated"
   CHECK(reread<std::unordered_map<std::string, std::uint64_t>>(by_name) == by_name);
 }
 
-// Each hundred keys would make the table a fifth larger.
+// Each hundred keys would make the table twice as large.
 TEST_CASE("wire/hash_tables: keys that collide in each size of a table allocate few buckets") {
   std::unordered_set<std::uint64_t> victim;
   std::vector<std::uint64_t> keys;
   while (victim.bucket_count() < 10'000'000) {
     keys.push_back((keys.size() + 1) * victim.bucket_count());
     while (victim.bucket_size(victim.bucket(keys.back())) >= wire::colliding_keys_max) {
-      victim.rehash(victim.bucket_count() + 1);
+      victim.rehash(2 * victim.bucket_count());
     }
     victim.insert(keys.back());
   }
@@ -118,6 +118,24 @@ TEST_CASE("wire/hash_tables: keys that collide in each size of a table allocate 
   wire::encode(buffer, keys);
   CHECK(error_of([&] { (void)wire::decode<std::unordered_set<std::uint64_t>>(buffer.view()); }) ==
         casty::errc::corrupt);
+}
+
+TEST_CASE("wire/hash_tables: many collisions just below the limit of a bucket are refused") {
+  struct coarse_hash {
+    std::size_t operator()(std::uint64_t key) const noexcept { return key / 90; }
+  };
+  using coarse_set = std::unordered_set<std::uint64_t, coarse_hash, counted_equal>;
+  std::vector<std::uint64_t> distinct;
+  std::vector<std::uint64_t> repeated;
+  for (std::uint64_t key = 0; key < 20'000; ++key) {
+    distinct.push_back(key);
+    repeated.push_back(key % 180);
+  }
+
+  CHECK(error_of([&] { (void)reread<coarse_set>(distinct); }) == casty::errc::corrupt);
+  CHECK(error_of([&] { (void)reread<coarse_set>(repeated); }) == casty::errc::corrupt);
+  const coarse_set keys(distinct.begin(), distinct.end());
+  CHECK(error_of([&] { (void)reread<coarse_set>(keys); }) == casty::errc::bad_argument);
 }
 
 }  // namespace

@@ -41,7 +41,6 @@ inline constexpr unsigned nesting_max = 128;
 namespace detail {
 
 [[noreturn]] void throw_too_deep();
-[[noreturn]] void throw_without_bytes();
 [[noreturn]] void throw_not_shareable();
 [[noreturn]] void throw_other_fields(const byte_reader& reader, std::uint64_t stored,
                                      std::uint64_t known);
@@ -95,6 +94,9 @@ class output_archive : public cereal::OutputArchive<output_archive> {
                              : number == 0 || shared_->find(number) != nullptr;
     if (!fits) {
       detail::throw_not_shareable();
+    }
+    if (shared_->deepest() > nesting_max) {
+      detail::throw_too_deep();
     }
     return number;
   }
@@ -158,6 +160,9 @@ class input_archive : public cereal::InputArchive<input_archive> {
     if (found == nullptr) {
       value_.from.throw_bad("a shared_ptr refers to no object of its type that was read before");
     }
+    if (shared_->deepest() > nesting_max) {
+      value_.from.throw_bad("nested too deep");
+    }
     return *found;
   }
 
@@ -206,7 +211,7 @@ using wrapped = cereal::memory_detail::PtrWrapper<Pointer>;
 
 template <class Part>
 void prologue(output_archive& archive, const wrapped<const std::shared_ptr<Part>&>& /*pointer*/) {
-  archive.shared().begin<Part>();
+  archive.shared().begin<Part>(archive.value().depth);
 }
 template <class Part>
 void epilogue(output_archive& archive, const wrapped<const std::shared_ptr<Part>&>& /*pointer*/) {
@@ -214,7 +219,7 @@ void epilogue(output_archive& archive, const wrapped<const std::shared_ptr<Part>
 }
 template <class Part>
 void prologue(input_archive& archive, const wrapped<std::shared_ptr<Part>&>& /*pointer*/) {
-  archive.shared().begin<Part>();
+  archive.shared().begin<Part>(archive.value().depth);
 }
 template <class Part>
 void epilogue(input_archive& archive, const wrapped<std::shared_ptr<Part>&>& /*pointer*/) {
@@ -273,27 +278,6 @@ void load(input_archive& archive, cereal::BinaryData<Number>& data) {
   }
 }
 
-// Elements that take no bytes are rejected in both directions: otherwise a few bytes could announce
-// any number of elements.
-template <class Element>
-void save_element(output_archive& archive, const Element& element) {
-  archive(element);
-}
-template <class Key, class Value>
-void save_element(output_archive& archive, const std::pair<const Key, Value>& element) {
-  archive(element.first, element.second);
-}
-template <class Elements>
-void save_elements(output_archive& archive, const Elements& elements) {
-  archive.bytes().append_varint(elements.size());
-  const std::size_t start = archive.bytes().size();
-  for (const auto& each : elements) {
-    wire::save_element(archive, each);
-  }
-  if (archive.bytes().size() - start < elements.size()) [[unlikely]] {
-    detail::throw_without_bytes();
-  }
-}
 template <class Element, class Allocator>
   requires(!std::is_arithmetic_v<Element>)
 void save(output_archive& archive, const std::vector<Element, Allocator>& elements) {

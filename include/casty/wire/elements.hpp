@@ -1,11 +1,39 @@
 /// @file
-/// Reads the elements of lists and sorted containers.
+/// Writes and reads the elements of lists and sorted containers.
 #pragma once
 
 #include <cstddef>
 #include <utility>
 
 namespace casty::wire {
+
+namespace detail {
+
+[[noreturn]] void throw_without_bytes();
+
+}  // namespace detail
+
+// Elements that take no bytes are rejected in both directions: otherwise a few bytes could announce
+// any number of elements.
+template <class Archive, class Element>
+void save_element(Archive& archive, const Element& element) {
+  archive(element);
+}
+template <class Archive, class Key, class Value>
+void save_element(Archive& archive, const std::pair<const Key, Value>& element) {
+  archive(element.first, element.second);
+}
+template <class Archive, class Elements>
+void save_elements(Archive& archive, const Elements& elements) {
+  archive.bytes().append_varint(elements.size());
+  const std::size_t start = archive.bytes().size();
+  for (const auto& each : elements) {
+    wire::save_element(archive, each);
+  }
+  if (archive.bytes().size() - start < elements.size()) [[unlikely]] {
+    detail::throw_without_bytes();
+  }
+}
 
 // Reads element by element, so that memory is allocated only for elements that were read, not for
 // an announced count. Elements that take no bytes are rejected: nested lists of them could announce

@@ -6,6 +6,7 @@
 /// type here. It can be referred to only when it is complete, so an object cannot contain itself.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -21,17 +22,26 @@ inline char type_key = 0;
 
 class shared_objects {
  public:
-  // Called before and after a pointer to an object of type `Part`.
+  // Called before and after a pointer to an object of type `Part`. `depth` is the number of structs
+  // around the pointer.
   template <class Part>
-  void begin() {
-    open_.push_back({&type_key<std::remove_const_t<Part>>, nullptr});
+  void begin(unsigned depth) {
+    open_.push_back({&type_key<std::remove_const_t<Part>>, nullptr, depth, depth});
   }
   void end() noexcept {
-    if (open_.back().begun != nullptr) {
-      open_.back().begun->is_complete = true;
-    }
+    const expected ended = open_.back();
     open_.pop_back();
+    if (ended.begun != nullptr) {
+      ended.begun->is_complete = true;
+      ended.begun->height = ended.deepest - ended.depth;
+    }
+    if (!open_.empty()) {
+      open_.back().deepest = std::max(open_.back().deepest, ended.deepest);
+    }
   }
+  // After `find`: the depth of the deepest pointer, as if the found object were nested here.
+  // Pointers to earlier objects can form a long chain, whose destructors would overflow the stack.
+  [[nodiscard]] unsigned deepest() const noexcept { return open_.back().deepest; }
 
   // Called before the content of an object. Returns false if the number is already in use.
   [[nodiscard]] bool add(std::uint32_t number, std::shared_ptr<void> pointer) {
@@ -41,11 +51,15 @@ class shared_objects {
     return is_new;
   }
   // Returns null unless a complete object with this number exists, and has the expected type.
-  [[nodiscard]] const std::shared_ptr<void>* find(std::uint32_t number) const {
+  [[nodiscard]] const std::shared_ptr<void>* find(std::uint32_t number) {
     const auto found = objects_.find(number);
     const bool fits = found != objects_.end() && found->second.is_complete &&
                       found->second.type == open_.back().type;
-    return fits ? &found->second.pointer : nullptr;
+    if (!fits) {
+      return nullptr;
+    }
+    open_.back().deepest += found->second.height;
+    return &found->second.pointer;
   }
 
  private:
@@ -53,10 +67,13 @@ class shared_objects {
     std::shared_ptr<void> pointer;
     const void* type;
     bool is_complete = false;
+    unsigned height = 0;  // structs from this object to the deepest pointer that it leads to
   };
   struct expected {
     const void* type;
     object* begun;  // null if the object existed before
+    unsigned depth;
+    unsigned deepest;
   };
   std::map<std::uint32_t, object> objects_;
   std::vector<expected> open_;

@@ -282,10 +282,15 @@ void endpoint::end(connection& gone, std::string_view reason) {
   }
 }
 
+// A new timer would cancel the pending one. Under a flood of callers, none would ever expire.
 void endpoint::clear_later() {
+  if (clearing_ != nullptr) {
+    return;
+  }
   clearing_ = transport_.after(duration::seconds(0), [this] {
     gone_.clear();
     forgotten_.clear();
+    clearing_.reset();
   });
 }
 

@@ -127,6 +127,9 @@ std::unique_ptr<operation> name_resolver::resolve(const std::string& address,
 //
 // The lock keeps the owner alive while the thread posts the reply.
 bool name_resolver::start(const std::string& address) {
+  if (names_.size() >= names_max) {
+    std::erase_if(names_, [](const auto& each) { return !each.second.is_running; });
+  }
   if (names_.size() >= (found_.contains(address) ? 2 * names_max : names_max)) {
     return false;
   }
