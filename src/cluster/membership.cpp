@@ -118,6 +118,11 @@ void membership::send(member_id to, message_content content) {
   }
 }
 
+std::uint64_t membership::newest_at(const std::string& address) const {
+  const member* const found = state_ ? state_->find_address(address) : nullptr;
+  return std::max(quorum_.newest_at(address), found == nullptr ? 0 : found->node.incarnation);
+}
+
 void membership::handle(const tick& /*event*/) {}
 
 void membership::handle(const membership_message& event) {

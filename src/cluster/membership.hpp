@@ -189,6 +189,8 @@ class membership {
   [[nodiscard]] const gossip& records() const noexcept { return gossip_; }
   /// This node reports no silent members, because it may have the problem itself.
   [[nodiscard]] bool is_doubting() const noexcept { return watch_ && watch_->is_doubting(now_); }
+  /// The newest known incarnation at an address. Earlier ones cannot become members.
+  [[nodiscard]] std::uint64_t newest_at(const std::string& address) const;
   /// Log ids of voters that can never vote again.
   [[nodiscard]] std::vector<std::uint64_t> lost_voters() const {
     return quorum_.lost_among(log_.voters);

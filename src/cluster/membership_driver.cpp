@@ -13,7 +13,7 @@ namespace casty::cluster {
 namespace {
 
 // The first byte of each message.
-enum class message_kind : std::uint8_t { membership = 1, log = 2 };
+enum class message_kind : std::uint8_t { membership = 1, log = 2, outdated = 3 };
 
 // Small states and records are sent over the control lane, where a connection exists already.
 constexpr std::size_t control_bytes_max = 16 * 1024;
@@ -47,7 +47,7 @@ void membership_driver::start() {
 }
 
 // The log of the last incarnation is useless: this node was removed, or nobody continues it. After
-// a take-over, another log continues it.
+// a take-over, another log continues it. Only `continue_after` keeps it.
 void membership_driver::begin_again() {
   std::optional<consensus::stored_log> successor;
   storage_.reset();  // after a failure, it would keep the next one from opening the file
@@ -55,13 +55,15 @@ void membership_driver::begin_again() {
     storage_ = host_.open_storage();
     if (succession_) {
       successor = storage_->create({succession_->cluster_id, log_id_}, succession_->state);
+    } else if (keeps_log_) {
+      successor = storage_->load();
     }
   } catch (const error&) {
     restart_ = host_.after(storage_retry_interval, [this] { begin_again(); });
     return;
   }
-  succession_.reset();
-  begin(successor, successor.has_value());
+  keeps_log_ = false;
+  begin(successor, std::exchange(succession_, std::nullopt).has_value());
 }
 
 void membership_driver::begin(const std::optional<consensus::stored_log>& stored,
@@ -69,20 +71,18 @@ void membership_driver::begin(const std::optional<consensus::stored_log>& stored
   log_id_ = stored ? stored->identity.id : std::max<std::uint64_t>(host_.random(), 1);
   formation_settings first = settings_.first;
   first.epoch_base = std::max(first.epoch_base, epoch_base_);
-  membership_settings settings{
-      .self = {.address = settings_.address,
-               .incarnation =
-                   settings_.process_incarnation * incarnations_per_process + incarnations_++,
-               .log_id = log_id_,
-               .roles = settings_.roles,
-               .version = settings_.version},
-      .seed_nodes = founders_.addresses,
-      .first = first,
-      .strategies = settings_.strategies,
-      .founders_min = founders_.founders_min,
-      .excluded_founders = excluded_founders_,
-      .stored_cluster_id = stored ? stored->identity.cluster_id : 0,
-      .failures = failures_};
+  membership_settings settings{.self = {.address = settings_.address,
+                                        .incarnation = next_incarnation_++,
+                                        .log_id = log_id_,
+                                        .roles = settings_.roles,
+                                        .version = settings_.version},
+                               .seed_nodes = founders_.addresses,
+                               .first = first,
+                               .strategies = settings_.strategies,
+                               .founders_min = founders_.founders_min,
+                               .excluded_founders = excluded_founders_,
+                               .stored_cluster_id = stored ? stored->identity.cluster_id : 0,
+                               .failures = failures_};
   has_ended_ = false;
   wake_at_ = duration::max();
   log_status_ = {};
@@ -171,6 +171,8 @@ void membership_driver::handle(membership_output& output) {
   }
   if (output.ended) {
     end(*output.ended);
+  } else if (output.has_new_members && !has_ended_) {
+    continue_after(core_->newest_at(settings_.address));
   }
 }
 
@@ -335,6 +337,29 @@ void membership_driver::take_over() {
   end({end_reason::changed, duration()});
 }
 
+// Incarnations come from the wall clock. A node whose earlier process had its clock ahead would be
+// ignored until the time has caught up.
+void membership_driver::notify_if_outdated(const node_incarnation& sender) {
+  if (const std::uint64_t newest = core_->newest_at(sender.address); newest > sender.incarnation) {
+    wire::byte_buffer notice;
+    notice.append_number(static_cast<std::uint8_t>(message_kind::outdated));
+    notice.append_number(newest);
+    host_.send(sender.address, consensus::message_lane::control, notice.view());
+  }
+}
+
+// A notice about an incarnation of this process is only the reply to a late message. The step is
+// random, because an earlier process may have continued after the same incarnation.
+void membership_driver::continue_after(std::uint64_t incarnation) {
+  constexpr std::uint64_t step_max = std::uint64_t{1} << 32U;
+  if (core_->self() == 0 && incarnation >= next_incarnation_ &&
+      incarnation < UINT64_MAX - 2 * step_max) {
+    next_incarnation_ = incarnation + 1 + host_.random() % step_max;
+    keeps_log_ = log_ != nullptr;
+    end({end_reason::changed, duration()});
+  }
+}
+
 void membership_driver::receive(const std::string& from, byte_view message) {
   if (!core_ || has_ended_) {
     return;
@@ -346,7 +371,12 @@ void membership_driver::receive(const std::string& from, byte_view message) {
     if (received.from.address != from) {
       throw error(errc::corrupt, "a message of " + received.from.address + " came from " + from);
     }
+    notify_if_outdated(received.from);
     step(std::move(received));
+    return;
+  }
+  if (kind == message_kind::outdated) {
+    continue_after(reader.read_number<std::uint64_t>());
     return;
   }
   if (kind != message_kind::log) {

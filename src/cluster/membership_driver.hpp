@@ -142,6 +142,8 @@ class membership_driver final : private consensus::raft_host, private consensus:
 
   void begin(const std::optional<consensus::stored_log>& stored, bool is_candidate);
   void begin_again();
+  void notify_if_outdated(const node_incarnation& sender);
+  void continue_after(std::uint64_t incarnation);
   void step(membership_event event);
   void handle(membership_output& output);
   void start_log(const log_start& started);
@@ -167,7 +169,8 @@ class membership_driver final : private consensus::raft_host, private consensus:
     consensus::snapshot state;
   };
 
-  std::uint64_t incarnations_ = 0;
+  std::uint64_t next_incarnation_ = settings_.process_incarnation * incarnations_per_process;
+  bool keeps_log_ = false;  // the next incarnation continues the stored log
   founder_list founders_;
   std::vector<std::string> excluded_founders_;  // until this node has a cluster
   std::optional<succession> succession_;        // begins the next incarnation

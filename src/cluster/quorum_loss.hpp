@@ -34,6 +34,11 @@ class quorum_loss {
   /// This node has become a member, and so has applied the admission of all voters that are still
   /// members. From now on, an unknown voter is a former member, which can never lead again.
   void joined() noexcept { has_joined_ = true; }
+  /// The newest incarnation that was met at an address; 0 if there is none.
+  [[nodiscard]] std::uint64_t newest_at(const std::string& address) const {
+    const auto found = newest_.find(address);
+    return found == newest_.end() ? 0 : found->second.incarnation;
+  }
   /// A handshake or a message has shown this incarnation. The log id is 0 if it is unknown.
   ///
   /// @returns  False if a later incarnation is known.

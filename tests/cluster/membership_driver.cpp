@@ -59,6 +59,9 @@ class lonely_host final : public membership_host {
     now_ = end;
   }
   [[nodiscard]] const std::set<std::string>& contacted() const { return contacted_; }
+  [[nodiscard]] std::vector<std::vector<std::byte>> take_sent(const std::string& address) {
+    return std::exchange(sent_[address], {});
+  }
 
   [[nodiscard]] duration now() const override { return now_; }
   [[nodiscard]] std::unique_ptr<net::operation> after(duration span,
@@ -70,7 +73,8 @@ class lonely_host final : public membership_host {
   }
   [[nodiscard]] std::uint64_t random() override { return 1; }
   void send(const std::string& address, consensus::message_lane /*lane*/,
-            byte_view /*message*/) override {
+            byte_view message) override {
+    sent_[address].emplace_back(message.begin(), message.end());
     contacted_.insert(address);
   }
   [[nodiscard]] std::unique_ptr<consensus::raft_storage> open_storage() override {
@@ -95,6 +99,7 @@ class lonely_host final : public membership_host {
   duration now_ = duration::seconds(100);
   std::multimap<duration, std::weak_ptr<const std::function<void()>>> timers_;
   std::set<std::string> contacted_;
+  std::map<std::string, std::vector<std::vector<std::byte>>> sent_;
 };
 
 consensus::entry admission(std::uint64_t index, const node_description& admitted) {
@@ -284,6 +289,43 @@ TEST_CASE("cluster/membership_driver: invented logs do not fill the memory") {
 #ifndef CASTY_SANITIZED  // a sanitizer keeps memory that has been freed
   CHECK(support::resident_bytes() < bytes_before + logs * 30);
 #endif
+}
+
+TEST_CASE("cluster/membership_driver: a node joins after an earlier one had its clock ahead") {
+  constexpr std::uint64_t ahead = 1'000'000 * incarnations_per_process;
+  const cluster_state first(
+      {.cluster_id = 7,
+       .founders = {{.address = "one:1", .incarnation = 1, .log_id = 1},
+                    {.address = "two:1", .incarnation = ahead, .log_id = 2}}});
+  const auto log_of = [&](consensus::log_id id) {
+    consensus::stored_log log{{.cluster_id = 7, .id = id}, {.restarts = 1, .vote = {1, 1}}};
+    log.state.saved = {.index = first.get().index,
+                       .voters = {1},
+                       .state = std::make_shared<const std::vector<std::byte>>(first.snapshot())};
+    return log;
+  };
+  lonely_host first_host(log_of(1));
+  lonely_host second_host(log_of(2));
+  membership_driver leader({.address = "one:1", .process_incarnation = 2}, first_host);
+  membership_driver restarted({.address = "two:1", .process_incarnation = 2}, second_host);
+  leader.start();
+  restarted.start();
+
+  for (int step = 0; step < 1000; ++step) {
+    first_host.run(duration::milliseconds(10));
+    second_host.run(duration::milliseconds(10));
+    for (const auto& each : first_host.take_sent("two:1")) {
+      restarted.receive("one:1", each);
+    }
+    for (const auto& each : second_host.take_sent("one:1")) {
+      leader.receive("two:1", each);
+    }
+  }
+
+  const member* const joined = leader.core()->state()->find_address("two:1");
+  REQUIRE(joined != nullptr);
+  CHECK(joined->node.incarnation > ahead);
+  CHECK(joined->node.log_id == 2);
 }
 
 }  // namespace
