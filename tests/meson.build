@@ -172,6 +172,7 @@ unit_tests = {
   ),
   'sharding': files(
     'sharding/entity_ref_exactly_once.cpp',
+    'sharding/sharded_placement.cpp',
     'sharding/sharded_remembered.cpp',
     'sharding/shard_faults.cpp',
     'sharding/shard_peers.cpp',

@@ -14,11 +14,16 @@ namespace {
 constexpr std::uint64_t first_token = std::uint64_t{1} << 63U;
 
 shard_definition definition_of(const casty::detail::shard_type_options& type) {
-  return {.num_shards = type.num_shards, .protocol = type.protocol};
+  return {.num_shards = type.num_shards, .protocol = type.protocol, .pinned_to = type.pinned_to};
 }
 
 std::string text_of(const shard_definition& definition) {
-  return std::to_string(definition.num_shards) + " shards of " + definition.protocol;
+  std::string text = std::to_string(definition.num_shards) + " shards of " + definition.protocol;
+  const char* separator = " pinned to ";
+  for (const std::string& address : definition.pinned_to) {
+    text += std::exchange(separator, ", ") + address;
+  }
+  return text;
 }
 
 // A strategy that fails has no effect. Its first failure is logged.
@@ -59,6 +64,11 @@ void node_shards::open(const casty::detail::shard_type_options& type,
                                           text_of(known->second) + ", not for " + text_of(wanted));
     }
     observers_[type.name] = observer;
+  }
+  if (!type.pinned_to.empty()) {
+    log_.warning(
+        "pinned shards have no failover: while a node is down, its entities are unavailable",
+        {{"type", type.name}});
   }
   transport_.post([this, type, observer = std::move(observer)] {
     open_type& opened = types_[type.name];
@@ -161,7 +171,8 @@ void node_shards::update(const cluster_state& state, const std::string& name, op
     return;
   }
   if (type.refused != 0 && found->second.changed_at > type.refused &&
-      (found->second.users.empty() || found->second.definition == definition_of(type.options))) {
+      (may_redefine(found->second, definition_of(type.options)) ||
+       found->second.definition == definition_of(type.options))) {
     type.refused = 0;
     propose_use(name, type);
   }

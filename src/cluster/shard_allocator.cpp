@@ -91,6 +91,16 @@ std::vector<member_id> wanted_owners(const shard_strategies* strategies, const s
   return wanted;
 }
 
+// The member at the address to which a shard is pinned; 0 while it cannot receive the shard.
+member_id pinned_owner(const cluster_state& state, const shard_type& type, std::uint32_t shard) {
+  const std::vector<std::string>& addresses = type.definition.pinned_to;
+  const member* const found = state.find_address(addresses[shard % addresses.size()]);
+  return found != nullptr && can_receive(state, found->id) &&
+                 std::ranges::binary_search(type.hosts, found->id)
+             ? found->id
+             : 0;
+}
+
 // A type while its moves are planned: the shards of each member, as they will be.
 struct planned_type {
   const std::string& name;
@@ -121,7 +131,7 @@ class plan {
           planned.shards[type.rows[shard].owner].push_back(shard);
         }
       }
-      if (!planned.receivers.empty()) {
+      if (!planned.receivers.empty() && type.definition.pinned_to.empty()) {
         types_.push_back(std::move(planned));
       }
     }
@@ -242,7 +252,7 @@ bool can_hand_off_shards(const cluster_state& state, member_id leaving) {
   return std::ranges::any_of(state.get().shards, [&](const auto& each) {
     const shard_type& type = each.second;
     return std::ranges::find(type.rows, leaving, &shard_row::owner) != type.rows.end() &&
-           !receivers_of(state, type).empty();
+           type.definition.pinned_to.empty() && !receivers_of(state, type).empty();
   });
 }
 
@@ -278,11 +288,16 @@ std::vector<change> shard_allocator::assign(duration now, const cluster_state& s
       if (row.owner != 0 || (row.former_owner != 0 && !has_lease_ended(row.former_owner))) {
         continue;
       }
-      const member_id owner = !wanted.empty() && wanted[shard] != 0
-                                  ? wanted[shard]
-                                  : *std::ranges::min_element(receivers, {}, [&](member_id id) {
-                                      return std::tuple(owned[id], total[id], id);
-                                    });
+      member_id owner = wanted.empty() ? 0 : wanted[shard];
+      if (!type.definition.pinned_to.empty()) {
+        owner = pinned_owner(state, type, shard);
+      } else if (owner == 0) {
+        owner = *std::ranges::min_element(
+            receivers, {}, [&](member_id id) { return std::tuple(owned[id], total[id], id); });
+      }
+      if (owner == 0) {
+        continue;
+      }
       ++owned[owner];
       ++total[owner];
       assigned.changes.push_back({.shard = shard, .epoch = row.epoch, .owner = owner});

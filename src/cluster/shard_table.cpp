@@ -47,17 +47,35 @@ bool change_owners(shard_table& table, std::uint64_t index, std::uint64_t epoch,
 
 }  // namespace
 
+bool may_redefine(const shard_type& type, const shard_definition& wanted) noexcept {
+  const std::vector<std::string>& addresses = type.definition.pinned_to;
+  for (std::size_t shard = 0; shard < type.rows.size() && !addresses.empty(); ++shard) {
+    const bool stays =
+        wanted.num_shards == type.rows.size() && !wanted.pinned_to.empty() &&
+        wanted.pinned_to[shard % wanted.pinned_to.size()] == addresses[shard % addresses.size()];
+    if (type.rows[shard].epoch != 0 && !stays) {
+      return false;
+    }
+  }
+  return type.users.empty();
+}
+
 bool apply(shard_table& table, std::uint64_t index, member_id proposer, const use_shards& used) {
   const auto found = table.find(used.type);
   const bool is_new = found == table.end();
   const std::size_t shards = used.definition.num_shards;
   if (is_new || found->second.definition != used.definition) {
     const std::size_t replaced = is_new ? 0 : found->second.rows.size();
-    if ((!is_new && !found->second.users.empty()) || shards == 0 || shards > shards_of_a_type_max ||
-        count_shards(table) - replaced + shards > shards_max) {
+    if ((!is_new && !may_redefine(found->second, used.definition)) || shards == 0 ||
+        shards > shards_of_a_type_max || count_shards(table) - replaced + shards > shards_max) {
       return false;
     }
-    table[used.type] = {.definition = used.definition, .rows = std::vector<shard_row>(shards)};
+    shard_type& defined = table[used.type];
+    if (defined.definition.pinned_to.empty()) {
+      defined.rows.clear();
+    }
+    defined.definition = used.definition;
+    defined.rows.resize(shards);
   }
   shard_type& type = table[used.type];
   insert(type.users, proposer);

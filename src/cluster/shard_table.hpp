@@ -28,6 +28,7 @@ struct shard_row {
 struct shard_definition {
   std::uint32_t num_shards = 0;
   std::string protocol = {};
+  std::vector<std::string> pinned_to = {};  // addresses; empty: the shards move
 
   friend bool operator==(const shard_definition&, const shard_definition&) = default;
 };
@@ -41,6 +42,10 @@ struct shard_type {
 
   friend bool operator==(const shard_type&, const shard_type&) = default;
 };
+
+/// Whether a type may get another definition. It must have no users, and each pinned shard that
+/// ever had an owner must stay with its journal file.
+[[nodiscard]] bool may_redefine(const shard_type& type, const shard_definition& wanted) noexcept;
 
 using shard_table = std::map<std::string, shard_type>;
 

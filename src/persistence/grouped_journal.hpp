@@ -286,6 +286,11 @@ class grouped_journal final : public event_journal {
   void admit(const journal_writer& writer, reply_to<journal_status> done) override {
     if constexpr (requires(Store& store, const admit_request& request) { store.run(request); }) {
       writer_->put(std::move(done), admit_request{writer});
+    } else if (writer.may_move) {
+      done.tell(
+          {errc::bad_argument, "shard '" + writer.group +
+                                   "' can move to a node that cannot read this journal file; set "
+                                   "sharding_options::pinned_to, or use a journal in PostgreSQL"});
     } else {
       event_journal::admit(writer, std::move(done));
     }

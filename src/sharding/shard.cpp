@@ -320,7 +320,7 @@ void shard::begin_epoch(const shard_owner& owner) {
   if (is_owner() && former_owner == self_) {
     token_->epoch = epoch_;
   } else if (is_owner()) {
-    token_ = std::make_shared<fencing_token>(name_, epoch_, is_member_);
+    token_ = std::make_shared<fencing_token>(name_, epoch_, is_member_, may_move_);
     if (permanent_entity_ == nullptr && host_.keeps_list()) {
       host_.open_list();  // before the messages that have waited: they may add entities
     }

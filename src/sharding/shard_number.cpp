@@ -6,6 +6,7 @@
 #include "casty/core/error.hpp"
 #include "casty/sharding/detail/shard_region.hpp"
 #include "cluster/shard_table.hpp"
+#include "net/transport/host_and_port.hpp"
 
 // OpenSSL refuses MD5 in FIPS mode.
 #include <boost/uuid/detail/md5.hpp>
@@ -69,6 +70,14 @@ void check_shard_type(const shard_type_options& type) {
     throw error(errc::bad_argument, "num_shards of '" + type.name + "' is " +
                                         std::to_string(type.num_shards) + "; allowed are 1 to " +
                                         std::to_string(shards_of_a_type_max));
+  }
+  if (!type.pinned_to.empty() && (type.strategy || !type.role.empty())) {
+    throw error(
+        errc::bad_argument,
+        "pinned_to of '" + type.name + "' already places all shards; remove its role and strategy");
+  }
+  for (const std::string& address : type.pinned_to) {
+    (void)net::parts_of(address);
   }
 }
 

@@ -88,4 +88,19 @@ TEST_CASE("cluster/shard_table: is a part of the snapshot") {
   CHECK(cluster_state(casty::byte_view(state.snapshot())).get() == state.get());
 }
 
+TEST_CASE(
+    "cluster/shard_table: only pinned shards that never had an owner can change their address") {
+  shard_table table;
+  use_shards used = used_by_all();
+  used.definition.pinned_to = {"a:1", "b:1"};
+  REQUIRE(apply(table, 1, 1, used));
+  table.at(used.type).rows[0] = {.epoch = 1, .owner = 1};
+  remove_member(table, 2, 1);
+
+  used.definition.pinned_to = {"b:1", "a:1"};
+  CHECK(!apply(table, 3, 2, used));
+  used.definition.pinned_to = {"a:1", "c:1"};
+  CHECK(apply(table, 4, 2, used));
+}
+
 }  // namespace

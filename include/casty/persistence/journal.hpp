@@ -108,6 +108,8 @@ struct event_stream_page {
 struct journal_writer {
   std::string group;
   std::uint64_t epoch = 0;
+  /// The next writer may run on another node. A journal in a local file refuses such a writer.
+  bool may_move = false;
 };
 
 namespace detail {

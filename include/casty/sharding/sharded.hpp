@@ -11,6 +11,7 @@
 #include <string_view>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 #include "casty/actor.hpp"
 #include "casty/cluster/system.hpp"
@@ -36,6 +37,10 @@ struct sharding_options {
   /// Chooses the members for the shards. By default, all members have the same number of shards, or
   /// one more.
   shard_strategy strategy = {};
+  /// Addresses of nodes that each keep a fixed part of the shards, for a journal file on each node.
+  /// The shards never move: while a node is down, its entities are unavailable. Neither this list
+  /// nor `num_shards` may change later.
+  std::vector<std::string> pinned_to = {};
 };
 
 /// The entities of a type, as `behaviors::sharded` describes them.
@@ -127,7 +132,8 @@ sharded_ref<Protocol> clustered_actor_system::spawn(sharded_behavior<Protocol> e
          .num_shards = entities.options.num_shards,
          .protocol = std::string(meta::type_name<Protocol>),
          .role = entities.options.role,
-         .strategy = entities.options.strategy},
+         .strategy = entities.options.strategy,
+         .pinned_to = entities.options.pinned_to},
         {.make_entity = [make = std::move(entities.make_entity)](
                             const std::string& id,
                             const auto& shards) { return make(id, sharded_ref<Protocol>(shards)); },

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "casty/cluster/shard_strategy.hpp"
 
@@ -49,6 +50,7 @@ struct shard_type_options {
   std::string protocol = {};
   std::string role = {};  // only members with this role own shards; empty: all
   shard_strategy strategy = {};
+  std::vector<std::string> pinned_to = {};
 };
 
 /// @thread  Any.

@@ -170,7 +170,7 @@ class entity {
     });
   }
   [[nodiscard]] journal_writer writer() const {
-    return {token_->group, token_->epoch.load(std::memory_order_relaxed)};
+    return {token_->group, token_->epoch.load(std::memory_order_relaxed), token_->may_move};
   }
 
   template <class Message>

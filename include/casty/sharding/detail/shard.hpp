@@ -37,10 +37,11 @@ class shard {
   /// @param name              Identifies the shard in journals, which several clusters may share.
   /// @param permanent_entity  An entity that runs as long as this node owns the shard. Null: none.
   shard(shard_host& host, std::string name, const std::string* permanent_entity,
-        fencing_token::member_check is_member)
+        fencing_token::member_check is_member, bool may_move = true)
       : host_(host),
         name_(std::move(name)),
         is_member_(std::move(is_member)),
+        may_move_(may_move),
         entities_(host),
         peers_(host),
         requests_(host),
@@ -117,6 +118,7 @@ class shard {
   shard_host& host_;
   std::string name_;
   fencing_token::member_check is_member_;
+  bool may_move_;
   std::shared_ptr<fencing_token> token_;  // of the last time that this node became the owner
   shard_entities entities_;
   shard_peers peers_;

@@ -35,6 +35,7 @@ struct shard_type {
   std::string permanent_entity = {};
   bool has_permanent_entity = false;
   std::optional<journal> remember_in = {};
+  bool may_move = true;
   shard_directory* directory = nullptr;
 };
 
@@ -58,7 +59,8 @@ class shard_actor final : public shard_host {
             type_->has_permanent_entity ? &type_->permanent_entity : nullptr,
             [directory = type_->directory](std::uint64_t member) {
               return directory->is_member(member);
-            }),
+            },
+            type_->may_move),
         list_(ctx) {
     scan_later();
   }

@@ -71,6 +71,7 @@ template <class Protocol>
     clustered_actor_system& node, const shard_type_options& options, shard_type<Protocol> type) {
   detail::check_shard_type(options);
   type.name = options.name;
+  type.may_move = options.pinned_to.empty();
   type.directory = &detail::shards_of(node);
   const auto shards = std::make_shared<std::vector<actor_ref<shard_messages<Protocol>>>>();
   type.shards = shards;  // no entity starts before it is complete

@@ -1,0 +1,127 @@
+// The placement of shards: pinned to the nodes that have their journals, or chosen by a strategy.
+#include "casty/sharding/sharded.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <future>
+#include <map>
+#include <mutex>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+#include "casty/persistence/sqlite_journal.hpp"
+#include "casty/simulation.hpp"
+#include "support/folder.hpp"
+#include "support/loopback_members.hpp"
+#include "support/sharded_accounts.hpp"
+#include "support/simulated_members.hpp"
+
+namespace {
+
+namespace simulation = casty::simulation;
+using casty::duration;
+using support::Deposit;
+
+auto accounts_in(const casty::journal& journal, const std::vector<std::string>& addresses) {
+  return casty::behaviors::sharded(
+      [journal](const std::string& id) { return support::account(id, journal); },
+      {.num_shards = 10, .pinned_to = addresses});
+}
+
+struct State : support::shared_accounts {
+  std::map<unsigned, casty::journal> journals;
+  std::set<std::string> hosts;
+};
+
+// Alice is in shard 0, and therefore on node 1.
+void spawn(simulation::node& node, State& state) {
+  const auto own = state.journals.try_emplace(node.number(), casty::in_memory_journal()).first;
+  const std::vector<std::string> addresses{simulation::address_of(1), simulation::address_of(2)};
+  state.accounts.insert_or_assign(
+      node.number(), node.system().spawn(accounts_in(own->second, addresses), "accounts"));
+}
+
+TEST_CASE("sharding/sharded: a pinned shard waits for its node, and keeps its events") {
+  support::on_formed_clusters<State>(4, spawn, [](simulation::cluster& c, State& state) {
+    const auto alice = state.accounts.at(0)["alice"];
+    CHECK(c[0].system().ask<Deposit>(alice, 1).get() == 1);
+
+    for (const bool is_killed : {true, false}) {
+      is_killed ? c[1].kill() : c[1].stop();
+      c.run_for(duration::seconds(20));
+      auto balance = c[0].system().ask<support::GetBalance>(alice).within(duration::seconds(60));
+      c.run_for(duration::seconds(5));
+      CHECK(!balance.is_ready_within({}));
+      c[1].start();
+      CHECK(balance.get() == 1);
+    }
+  });
+}
+
+TEST_CASE("sharding/sharded: pinned entities find their SQLite files after all nodes restart") {
+  const support::folder folder;
+  const std::vector<std::string> addresses = support::free_addresses(2);
+  for (int run = 1; run <= 2; ++run) {
+    const auto nodes = support::form(addresses);
+    (void)nodes[1]->spawn(accounts_in(casty::sqlite_journal(folder.file("1")), addresses),
+                          "accounts");
+    const auto accounts = nodes[0]->spawn(
+        accounts_in(casty::sqlite_journal(folder.file("0")), addresses), "accounts");
+
+    for (int id = 0; id < 10; ++id) {
+      const auto account = accounts[std::to_string(id)];
+      CHECK(nodes[0]->ask<Deposit>(account, 1).within(duration::seconds(30)).get() == run);
+    }
+  }
+}
+
+TEST_CASE("sharding/sharded: a SQLite journal refuses entities whose shards can move") {
+  const support::folder folder;
+  std::promise<void> logged;
+  const std::future<void> log_line = logged.get_future();
+  std::once_flag once;
+  casty::cluster_options options = support::member_options(support::free_addresses(1), 0, 1);
+  options.log = casty::log_level::warning;
+  options.log_to = [&](const casty::log_line& line) {
+    for (const casty::log_field& each : line.fields) {
+      if (each.value.type() == casty::log_value::kind::text &&
+          each.value.text().find("set sharding_options::pinned_to") != std::string::npos) {
+        std::call_once(once, [&] { logged.set_value(); });
+      }
+    }
+  };
+  casty::clustered_actor_system node(options);
+  const auto accounts =
+      node.spawn(accounts_in(casty::sqlite_journal(folder.file("0")), {}), "accounts");
+
+  CHECK(!node.ask<Deposit>(accounts["alice"], 1).within(duration::seconds(1)).wait().has_value());
+  CHECK(log_line.wait_for(std::chrono::seconds(30)) == std::future_status::ready);
+}
+
+TEST_CASE("sharding/sharded: entities run on the member that the strategy chooses") {
+  const auto program = [](simulation::node& node, State& state) {
+    const auto account = [&state, address = std::string(node.address())](const std::string& id) {
+      state.hosts.insert(address);
+      return support::account(id, state.journal);
+    };
+    const auto youngest = [](const std::vector<casty::cluster_member>& members,
+                             const std::vector<std::uint64_t>& owners) {
+      return std::vector<std::uint64_t>(owners.size(), members.back().id);
+    };
+    const auto entities =
+        casty::behaviors::sharded(account, {.num_shards = 10, .strategy = youngest});
+    state.accounts.insert_or_assign(node.number(), node.system().spawn(entities, "accounts"));
+  };
+  support::on_formed_clusters<State>(3, program, [](simulation::cluster& c, State& state) {
+    for (int id = 0; id < 20; ++id) {
+      CHECK(c[0].system().ask<Deposit>(state.accounts.at(0)[std::to_string(id)], 1).get() == 1);
+    }
+
+    CHECK(state.hosts == std::set{c[0].system().members().back().address});
+  });
+}
+
+}  // namespace
