@@ -189,9 +189,12 @@ std::vector<std::string> admin::describe_shards() const {
       const auto moving = planned == moves.end()
                               ? std::ptrdiff_t{0}
                               : std::ranges::count(planned->second, name, &shard_move::type);
+      const std::string reason =
+          moving == 0 ? "" : reason_of_moves(state, driver_.strategies(), name, id);
       hosts.push_back(json_object({{"address", json_string(state.find(id)->node.address)},
                                    {"shards", owned_by(id)},
-                                   {"moving", std::to_string(moving)}}));
+                                   {"moving", std::to_string(moving)},
+                                   {"reason", json_string(reason)}}));
     }
     types.push_back(json_object({{"type", json_string(name)},
                                  {"protocol", json_string(type.definition.protocol)},

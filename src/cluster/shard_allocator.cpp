@@ -248,6 +248,14 @@ std::map<member_id, std::vector<shard_move>> plan_moves(const cluster_state& sta
   return plan(state, strategies).make();
 }
 
+std::string reason_of_moves(const cluster_state& state, const shard_strategies* strategies,
+                            const std::string& type, member_id owner) {
+  if (state.find(owner)->status == member_status::leaving) {
+    return "leaving";
+  }
+  return strategies != nullptr && strategies->contains(type) ? "strategy" : "rebalancing";
+}
+
 bool can_hand_off_shards(const cluster_state& state, member_id leaving) {
   return std::ranges::any_of(state.get().shards, [&](const auto& each) {
     const shard_type& type = each.second;

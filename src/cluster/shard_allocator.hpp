@@ -32,6 +32,11 @@ struct shard_move {
 [[nodiscard]] std::map<member_id, std::vector<shard_move>> plan_moves(
     const cluster_state& state, const shard_strategies* strategies);
 
+/// The reason for which `plan_moves` takes shards of a type from their owner, for operators.
+[[nodiscard]] std::string reason_of_moves(const cluster_state& state,
+                                          const shard_strategies* strategies,
+                                          const std::string& type, member_id owner);
+
 /// Whether a leaving member owns shards that another member can take.
 [[nodiscard]] bool can_hand_off_shards(const cluster_state& state, member_id leaving);
 

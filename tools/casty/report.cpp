@@ -84,7 +84,9 @@ void add_rows(std::vector<row>& rows, const json::object& type) {
   };
   for (const json::value& each : type.at("hosts").as_array()) {
     const json::object& host = each.as_object();
-    add(text(host, "address"), host.at("shards"), json::serialize(host.at("moving")));
+    const std::string reason = text(host, "reason");
+    add(text(host, "address"), host.at("shards"),
+        json::serialize(host.at("moving")) + (reason.empty() ? "" : " (" + reason + ")"));
   }
   if (const json::value& free = type.at("without_owner");
       json::value_to<std::uint64_t>(free) != 0) {
