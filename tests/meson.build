@@ -445,7 +445,7 @@ test(
 admin_node = executable(
   'admin_node',
   'cluster/admin_node.cpp',
-  cpp_args: casty_warnings,
+  cpp_args: [casty_warnings, libpq.found() ? '-DCASTY_HAS_POSTGRES' : []],
   include_directories: private,
   dependencies: casty_cluster_dep,
 )
@@ -458,13 +458,18 @@ test(
 )
 
 # Real processes on network namespaces.
-test(
-  'five_hosts',
-  python,
-  args: [files('cluster/five_hosts.py'), casty_tool, admin_node],
-  suite: 'processes',
-  timeout: 600,
-)
+if libpq.found() and postgres_tools.found()
+  test(
+    'five_hosts',
+    python,
+    args: [
+      files('cluster/five_hosts.py'), casty_tool, admin_node, fs.parent(postgres_tools.full_path()),
+    ],
+    suite: 'processes',
+    priority: 1,  # it mostly waits, so other tests can run meanwhile
+    timeout: 600,
+  )
+endif
 
 test(
   'half_open',
@@ -557,7 +562,7 @@ if cpp.get_id() == 'clang' and get_option('b_sanitize').contains('address') and 
     'wire/codec_fuzz.cpp': [],
     'testkit/faulty_disk_fuzz.cpp': [],
     'consensus/raft_codec_fuzz.cpp': [],
-    'consensus/raft_core_fuzz.cpp': [],
+    'consensus/raft_core_fuzz.cpp': ['-max_total_time=30'],
     'cluster/membership_fuzz.cpp': [],
     'remote/node_inbound_fuzz.cpp': slow_inputs,
     'net/peer/endpoint_fuzz.cpp': slow_inputs,

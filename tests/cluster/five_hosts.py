@@ -1,11 +1,15 @@
 #!/usr/bin/env python3
 """Five processes on five simulated hosts form a cluster, which survives crashes, cuts and pauses.
 
+All nodes keep asking event-sourced counters in PostgreSQL. Each test ends with a check that no
+acknowledged event was lost or doubled.
+
 Needs root, for network namespaces. Prints how long failures take to settle.
 
-usage: five_hosts.py CASTY NODE [TEST...]
+usage: five_hosts.py CASTY NODE POSTGRES_PROGRAMS [TEST...]
 """
 
+import collections
 import os
 import pathlib
 import signal
@@ -19,6 +23,9 @@ from casty_cli import CliTest, addresses_of, is_whole
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from hosts import Hosts  # noqa: E402
+from postgres_server import PostgresServer  # noqa: E402
+
+SERVER = None
 
 # Removal takes at most 5.5 s. The rest is for `casty cluster`, and for other programs on the machine.
 REMOVED_WITHIN = 8
@@ -33,6 +40,11 @@ def ids_of(status):
 class FiveHosts(CliTest):
     def setUp(self):
         super().setUp()
+        reset = SERVER.client("-c", "DROP SCHEMA IF EXISTS casty CASCADE")
+        subprocess.run(reset, check=True, capture_output=True)
+        self.history = self.runtime / "history"
+        self.environment["CASTY_TEST_HISTORY"] = str(self.history)
+        self.environment["CASTY_TEST_JOURNAL"] = SERVER.conninfo
         self.hosts = Hosts(5)
         self.hosts.__enter__()
         self.addCleanup(self.hosts.__exit__)
@@ -40,6 +52,29 @@ class FiveHosts(CliTest):
         for node in self.all:
             self.start(node, self.all)
         self.wait_until_whole(self.all)
+        self.wait_for_replies()
+
+    def wait_for_replies(self):
+        deadline = time.monotonic() + casty_cli.PATIENCE
+        while "-" in self.places(next(iter(self.nodes))):
+            self.assertLess(time.monotonic(), deadline)
+
+    def tearDown(self):
+        """A lost event or a second writer repeats a count. A doubled event exceeds the requests."""
+        self.hosts.heal()
+        self.wait_for_replies()
+        for node in self.all:
+            self.kill(node)
+        requests = collections.Counter()
+        counts = collections.defaultdict(set)
+        for entity, word in map(str.split, self.history.read_text().splitlines()):
+            if word == "sent":
+                requests[entity] += 1
+            else:
+                self.assertNotIn(word, counts[entity], f"entity {entity}")
+                self.assertLessEqual(int(word), requests[entity], f"entity {entity}")
+                counts[entity].add(word)
+        self.assertEqual(len(counts), 24)
 
     def start(self, address, seeds):
         data = str(self.runtime / address.replace(":", "-")) if self.IS_STORED else ""
@@ -84,6 +119,13 @@ class FiveHosts(CliTest):
     def leader(self):
         return self.status(self.all[0])["leader"]
 
+    def follower(self):
+        leader = self.leader()
+        return next(each for each in reversed(self.all) if each != leader)
+
+    def without(self, *nodes):
+        return [each for each in self.all if each not in nodes]
+
     def report(self, text, seconds):
         print(f"{text} after {seconds:.1f} s", file=sys.stderr)
 
@@ -100,6 +142,59 @@ class InMemory(FiveHosts):
         self.report("a killed leader was removed", seconds)
         self.assertNotEqual(status["leader"], leader)
         self.assertLess(seconds, REMOVED_WITHIN)
+
+    def test_the_entities_of_a_killed_member_continue_on_others(self):
+        killed = self.follower()
+        others = self.without(killed)
+        self.wait_for(killed, lambda status: casty_cli.shards(status).get(killed))
+        begun = time.monotonic()
+        self.kill(killed)
+        self.wait_until_served(others[0], others, begun)
+
+    def test_a_hand_off_completes_although_the_leader_is_killed(self):
+        leader, leaving = self.leader(), self.follower()
+        others = self.without(leader, leaving)
+        self.wait_for(leader, lambda status: all(member["votes"] for member in status["members"]))
+        self.wait_for(leader, lambda status: casty_cli.shards(status).get(leaving, 0) >= 2)
+        # The hand-off waits for entities that are writing, and these wait for the lock.
+        pipe = subprocess.PIPE
+        with subprocess.Popen(SERVER.client(), stdin=pipe, stdout=pipe, text=True) as client:
+            print("BEGIN; LOCK TABLE casty.events; SELECT 1;", file=client.stdin, flush=True)
+            client.stdout.readline()
+            self.assertEqual(set(self.places(leader)), {"-"})
+            self.nodes[leaving].terminate()
+            self.wait_for(leader, lambda _: "(leaving)" in self.casty("shards", "--node", leader).stdout)
+            begun = time.monotonic()
+            self.kill(leader)
+        self.wait_until_served(others[0], others, begun)
+        self.wait_until_whole(others)
+        self.kill(leaving)
+
+    def test_at_most_one_half_of_four_nodes_continues(self):
+        self.nodes[self.all[4]].terminate()
+        four = self.all[:4]
+        self.wait_until_whole(four)
+        self.kill(self.all[4])
+        status = self.wait_for(
+            four[0], lambda status: sum(member["votes"] for member in status["members"]) == 3
+        )
+        majority = [member["address"] for member in status["members"] if member["votes"]][:2]
+        minority = [each for each in four if each not in majority]
+        self.cut(minority, majority)
+        self.wait_until_idle(minority)
+        self.assertEqual(set(self.places(minority[0])), {"-"})
+        self.hosts.heal()
+        self.wait_until_whole(four)
+
+    def test_a_slow_leader_does_not_stop_the_entities_of_others(self):
+        slow = self.leader()
+        others = self.without(slow)
+        self.hosts.slow_down(self.all.index(slow) + 1, 12_500)
+        begun = served = time.monotonic()
+        while time.monotonic() - begun < 1.5 * SERVED_WITHIN:
+            if set(others) <= set(self.places(others[0])):
+                served = time.monotonic()
+            self.assertLess(time.monotonic() - served, SERVED_WITHIN)
 
     def test_a_node_that_restarts_at_once_is_a_new_member(self):
         earlier = ids_of(self.status(self.all[0]))[self.all[3]]
@@ -149,6 +244,17 @@ class InMemory(FiveHosts):
         self.hosts.heal()
         self.wait_until_whole(self.all)
 
+    def test_a_node_that_nobody_reaches_is_removed(self):
+        for host in range(1, 5):
+            self.hosts.cut(host, 5)
+        self.wait_until_whole(self.all[:4])
+        self.wait_until_idle(self.all[4:])
+
+    def test_a_link_that_is_broken_in_one_direction_removes_nobody(self):
+        source, target = (self.all.index(each) + 1 for each in self.without(self.leader())[-2:])
+        self.hosts.cut(source, target)
+        self.watch(11)
+
     def watch(self, seconds, each_second=lambda _: None):
         """Nobody may be removed meanwhile."""
         members = ids_of(self.status(self.all[0]))
@@ -161,6 +267,7 @@ class InMemory(FiveHosts):
     def test_a_broken_link_removes_nobody(self):
         self.cut(self.all[2:3], self.all[3:4])
         self.watch(15)
+        self.wait_until_served(self.all[0], self.all, time.monotonic())
 
     def test_an_unstable_link_removes_nobody(self):
         def change(second):
@@ -220,4 +327,8 @@ class Stored(FiveHosts):
 
 if __name__ == "__main__":
     casty_cli.CASTY, casty_cli.NODE = sys.argv[1:3]
-    unittest.main(argv=[sys.argv[0], *sys.argv[3:]])
+    SERVER = PostgresServer(sys.argv[3])
+    try:
+        unittest.main(argv=[sys.argv[0], *sys.argv[4:]])
+    finally:
+        SERVER.stop()

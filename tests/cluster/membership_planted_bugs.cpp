@@ -18,8 +18,8 @@ extern const std::span<const char* const> planted_bugs;
 namespace {
 
 // The first promise that a seed breaks; empty if there is none.
-std::string find_broken_promise() {
-  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+std::string find_broken_promise(std::uint64_t seeds) {
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     try {
       support::membership_world world(seed, support::options_of(seed));
       support::run_with_faults(world, seed);
@@ -31,10 +31,11 @@ std::string find_broken_promise() {
 }
 
 TEST_CASE("cluster/membership: each planted bug breaks a promise within 200 seeds") {
+  REQUIRE(find_broken_promise(10) == "");  // without a bug
   for (const std::string name : casty::cluster::planted_bugs) {
     CAPTURE(name);
     ++casty::cluster::planted_bug;
-    CHECK(find_broken_promise() != "");
+    CHECK(find_broken_promise(200) != "");
   }
 }
 

@@ -18,8 +18,8 @@ extern const std::span<const char* const> planted_bugs;
 namespace {
 
 // The first promise that a seed breaks; empty if there is none.
-std::string find_broken_promise() {
-  for (std::uint64_t seed = 1; seed <= 500; ++seed) {
+std::string find_broken_promise(std::uint64_t seeds) {
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     try {
       support::shard_world world(seed, {.has_skewed_clocks = true}, support::habits_of(seed));
       support::run_with_faults(world, seed);
@@ -31,10 +31,11 @@ std::string find_broken_promise() {
 }
 
 TEST_CASE("sharding/shard: each planted bug breaks a promise within 500 seeds") {
+  REQUIRE(find_broken_promise(10) == "");  // without a bug
   for (const std::string name : casty::sharding::planted_bugs) {
     CAPTURE(name);
     ++casty::sharding::planted_bug;
-    CHECK(find_broken_promise() != "");
+    CHECK(find_broken_promise(500) != "");
   }
 }
 

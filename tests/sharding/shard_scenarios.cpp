@@ -110,23 +110,41 @@ void let_two_write(shard_world& world) {
   }
 }
 
+void settle(shard_world& world) {
+  require(world.members.runs_until([&] { return world.members.is_whole() && world.is_balanced(); },
+                                   duration::seconds(60), duration::milliseconds(100)),
+          "the shards are not spread evenly");
+}
+
+// Updates some or all of the nodes, one after the other, and then restores their version.
+void update_and_roll_back(shard_world& world) {
+  const std::size_t updated = 1 + world.members.pick(5);
+  for (const char* version : {"2", ""}) {
+    world.members.set_version(version);
+    for (std::size_t at = 0; at < updated; ++at) {
+      world.leave(at);
+      require(
+          world.members.runs_until([&] { return !world.members.runs(at); }, duration::seconds(30)),
+          "a member does not leave");
+      world.members.start(at);
+      settle(world);
+    }
+  }
+  require(world.checks.failed_asks() == 0, "an ask fails because of a rolling update");
+  require(world.checks.dead_letters() == 0, "a rolling update loses messages");
+}
+
 void grow_and_shrink(shard_world& world) {
-  const auto settle = [&] {
-    require(
-        world.members.runs_until([&] { return world.members.is_whole() && world.is_balanced(); },
-                                 duration::seconds(60), duration::milliseconds(100)),
-        "the shards are not spread evenly");
-  };
   for (std::size_t at = 5; at < world.members.size(); ++at) {
     world.members.start_after(at, support::up_to(world.members, 3000));
   }
   world.members.run(duration::seconds(3));
-  settle();
+  settle(world);
   for (std::size_t at = 5; at < world.members.size(); ++at) {
     world.leave(at);
     world.members.run(support::up_to(world.members, 200));
   }
-  settle();
+  settle(world);
   require(world.checks.releases <= 3 * world.habits.shards, "shards move too often");
   require(world.checks.failed_asks() == 0, "an ask fails because of a planned change");
   require(world.checks.dead_letters() == 0, "a planned change loses messages");
@@ -146,7 +164,7 @@ void send_to_lost_shards(shard_world& world) {
   const std::set<std::uint32_t> own = world.entities_of(cut);
   world.members.isolate(cut);
   world.members.run(lease_max);
-  for (int count = 0; count < 15'000 && !own.empty(); ++count) {
+  for (int count = 0; count < 100'000 && !own.empty(); ++count) {
     world.process_at(cut)->send(*own.begin(), false);
   }
   world.members.run(duration::milliseconds(10));
@@ -197,6 +215,9 @@ const std::vector<scenario> scenarios{
      grow_and_shrink,
      {.shards = 40, .entities = 40, .send_interval = duration::milliseconds(50)},
      {.nodes = 20, .has_skewed_clocks = true}},
+    {"30: a rolling update, and its rollback",
+     update_and_roll_back,
+     {.send_interval = duration::milliseconds(50)}},
     {"31: an entity fails at each start", fail_entity},
     {"32: many messages for shards without owner", send_to_lost_shards},
     {"33: messages arrive while entities are passivated",

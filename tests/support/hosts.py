@@ -74,6 +74,10 @@ class Hosts:
         """Drops all packets from `source` to `target`, but not in the other direction."""
         self.nft(target, f"add rule ip cuts in ip saddr {self.address(source)} drop")
 
+    def slow_down(self, host, bytes_per_second):
+        """Drops the packets for a host that exceed this rate."""
+        self.nft(host, f"add rule ip cuts in limit rate over {bytes_per_second} bytes/second drop")
+
     def heal(self):
         for host in range(1, self.count + 1):
             self.nft(host, "flush chain ip cuts in")

@@ -67,6 +67,8 @@ class membership_world final : public member_process::surroundings {
   ~membership_world() = default;
 
   void set_faults(const faults& chosen) { faults_ = chosen; }
+  // For the members that start from now on.
+  void set_version(const std::string& version) { version_ = version; }
 
   // Runs all that happens in a span of time.
   void run(duration span) {
@@ -117,7 +119,10 @@ class membership_world final : public member_process::surroundings {
       home.log_id = log_homes_.size();
     }
     cluster::membership_settings settings{
-        .self = {.address = address(at), .incarnation = ++incarnations_, .log_id = home.log_id},
+        .self = {.address = address(at),
+                 .incarnation = ++incarnations_,
+                 .log_id = home.log_id,
+                 .version = version_},
         .first = {.epoch_base = 1024 * (home.seconds + 1), .timing = options_.timing},
         .stored_cluster_id = is_stored ? home.disk->log->identity.cluster_id : 0,
         .failures = home.failures};
@@ -476,6 +481,7 @@ class membership_world final : public member_process::surroundings {
   options options_;
   application* application_;
   faults faults_;
+  std::string version_;
   duration now_ = {};
   std::vector<machine> machines_;
   std::vector<moved_process> moved_;

@@ -36,6 +36,10 @@ class PostgresServer:
         command = [self.programs / program, *arguments]
         subprocess.run(command, check=True, user=self.user, cwd="/", stdout=subprocess.DEVNULL, timeout=PATIENCE)
 
+    def client(self, *arguments):
+        """The command line of psql for this server."""
+        return [self.programs / "psql", "--quiet", "--tuples-only", *arguments, self.conninfo]
+
     def stop(self):
         self.run("pg_ctl", "-D", self.data, "-m", "immediate", "-w", "stop")
         self.folder.cleanup()
