@@ -107,6 +107,11 @@ void add_run(CLI::App& app, run_options& run, raw_journal& journal) {
       ->check(CLI::Range(1U, nodes_max))
       ->type_name("N");
   sub->add_flag("--kill-one", run.kills_one, "Kill one of the nodes half-way, and start it again");
+  sub->add_option("--kill-at", run.kill_percent,
+                  "Kill it after this part of the file (default: 50)")
+      ->check(CLI::Range(1, 90))
+      ->needs("--kill-one")
+      ->type_name("PERCENT");
   add_journal(*sub, journal, "; memory for\nwhat is no regular file)");
   sub->add_flag("--fresh", run.fresh,
                 "Begin anew, and keep a journal that is there under a numbered name");

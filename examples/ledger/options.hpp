@@ -28,6 +28,7 @@ struct run_options {
   bool fresh = false;
   unsigned nodes = 0;  // 0: settles the file in this process, without a cluster
   bool kills_one = false;
+  int kill_percent = 50;
   bool in_cluster = false;  // this process is a node; another one continues if it ends
 };
 

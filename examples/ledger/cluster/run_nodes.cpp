@@ -173,7 +173,7 @@ class cluster_run {
       if (message == file_settled) {
         is_settled_ = true;
         reader_ = index;
-      } else if (options_.kills_one && !killed_ && is_half_way(message)) {
+      } else if (options_.kills_one && !killed_ && is_kill_due(message)) {
         kill_one();
       }
     }
@@ -183,11 +183,11 @@ class cluster_run {
     }
   }
 
-  [[nodiscard]] static bool is_half_way(const std::string& message) {
+  [[nodiscard]] bool is_kill_due(const std::string& message) const {
     const int percent = message.starts_with(progress_begin)
                             ? std::atoi(message.c_str() + progress_begin.size())
                             : 0;
-    return percent >= 50 && percent < 100;
+    return percent >= options_.kill_percent && percent < 100;
   }
 
   void kill_one() {
