@@ -80,7 +80,10 @@ postgres_examples = {}
 if libpq.found()
   postgres_dependencies = {'18_postgres.cpp': casty_core_dep}
   if libcrypto.found() and libssl.found()
-    postgres_dependencies += {'25_task_queue.cpp': casty_cluster_dep}
+    postgres_dependencies += {
+      '25_task_queue.cpp': casty_cluster_dep,
+      '26_durable_entities.cpp': casty_cluster_dep,
+    }
   endif
   foreach program, dependency : postgres_dependencies
     postgres_examples += {
