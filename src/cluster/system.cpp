@@ -27,7 +27,7 @@ namespace casty {
 namespace {
 
 struct protocol_table {
-  std::mutex guard;
+  std::mutex mutex;
   std::map<const void*, const wire::protocol_descriptor*> by_key;
 };
 
@@ -41,14 +41,14 @@ protocol_table& protocols() {
 
 const wire::protocol_descriptor* detail::description_of(const void* protocol) {
   protocol_table& table = protocols();
-  const std::lock_guard lock(table.guard);
+  const std::lock_guard lock(table.mutex);
   const auto found = table.by_key.find(protocol);
   return found == table.by_key.end() ? nullptr : found->second;
 }
 
 cluster::known_protocol cluster::find_protocol(std::string_view name) {
   protocol_table& table = protocols();
-  const std::lock_guard lock(table.guard);
+  const std::lock_guard lock(table.mutex);
   const auto found = std::ranges::find_if(
       table.by_key, [&](const auto& each) { return each.second->name == name; });
   return found == table.by_key.end() ? known_protocol()
@@ -57,7 +57,7 @@ cluster::known_protocol cluster::find_protocol(std::string_view name) {
 
 void detail::describe_protocol(const void* protocol, const wire::protocol_descriptor& card) {
   protocol_table& table = protocols();
-  const std::lock_guard lock(table.guard);
+  const std::lock_guard lock(table.mutex);
   table.by_key.insert_or_assign(protocol, &card);
 }
 
@@ -332,8 +332,8 @@ template <>
 inline constexpr std::string_view detail::request_name<barrier_passed> = "barrier";
 template <>
 inline constexpr detail::reply_operations
-    detail::answer_operations<barrier_passed, barrier_passed> = [] {
-      reply_operations operations = answer_operations<barrier_passed>;
+    detail::reply_operations_of<barrier_passed, barrier_passed> = [] {
+      reply_operations operations = reply_operations_of<barrier_passed>;
       operations.request = request_name<barrier_passed>;
       operations.bytes += lookup_target_bytes;
       operations.chain = detail::chain_of(operations.bytes);

@@ -16,7 +16,7 @@ namespace {
 constexpr std::uint32_t tables_max = 1U << 16;
 
 struct registry {
-  std::mutex guard;
+  std::mutex mutex;
   std::map<std::vector<std::uint16_t>, std::uint32_t> numbers;
   std::uint32_t used = 1;  // 0: nothing to translate
 };
@@ -44,7 +44,7 @@ std::uint32_t intern_table(std::uint32_t table, const std::uint16_t* step, unsig
     }
   }
   registry& known = tables();
-  const std::lock_guard lock(known.guard);
+  const std::lock_guard lock(known.mutex);
   const auto [entry, is_new] = known.numbers.try_emplace(std::move(whole), known.used);
   if (is_new) {
     if (known.used == tables_max) {

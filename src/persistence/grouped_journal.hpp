@@ -91,10 +91,9 @@ class group_writer {
   explicit group_writer(std::size_t group_max, const Arguments&... arguments)
       : group_max_(std::max<std::size_t>(group_max, 1)), store_(arguments...) {}
 
-  template <class Answer, class Request>
-  void put(reply_to<Answer> done, Request request) {
-    auto made =
-        std::make_unique<operation_of<Answer, Request>>(std::move(done), std::move(request));
+  template <class Reply, class Request>
+  void put(reply_to<Reply> done, Request request) {
+    auto made = std::make_unique<operation_of<Reply, Request>>(std::move(done), std::move(request));
     bool was_empty = false;
     {
       const std::lock_guard lock(mutex_);
@@ -146,14 +145,14 @@ class group_writer {
     virtual void send(Store& store) = 0;
     virtual void run(Store& store) = 0;
     // Called after the transaction.
-    virtual void answer() = 0;
+    virtual void reply() = 0;
     virtual void refuse(const journal_status& status) = 0;
   };
 
-  template <class Answer, class Request>
+  template <class Reply, class Request>
   class operation_of final : public operation {
    public:
-    operation_of(reply_to<Answer> done, Request request)
+    operation_of(reply_to<Reply> done, Request request)
         : done_(std::move(done)), request_(std::move(request)) {}
 
     void prepare(Store& store) override {
@@ -166,14 +165,14 @@ class group_writer {
         store.send(request_);
       }
     }
-    void run(Store& store) override { answer_ = store.run(request_); }
-    void answer() override { done_.tell(std::move(answer_)); }
-    void refuse(const journal_status& status) override { done_.tell(refusal<Answer>(status)); }
+    void run(Store& store) override { reply_ = store.run(request_); }
+    void reply() override { done_.tell(std::move(reply_)); }
+    void refuse(const journal_status& status) override { done_.tell(refusal<Reply>(status)); }
 
    private:
-    reply_to<Answer> done_;
+    reply_to<Reply> done_;
     Request request_;
-    Answer answer_;
+    Reply reply_;
   };
   using batch = std::vector<std::unique_ptr<operation>>;
 
@@ -213,7 +212,7 @@ class group_writer {
       return undo(failed);
     }
     for (const auto& each : operations) {
-      each->answer();
+      each->reply();
     }
     if constexpr (requires { store_.after_commit(); }) {
       try {

@@ -25,7 +25,7 @@ struct kept_label {
 };
 
 struct label_table {
-  std::mutex guard;
+  std::mutex mutex;
   std::unordered_multimap<std::uint64_t, std::unique_ptr<kept_label>> by_fingerprint;
 };
 
@@ -38,7 +38,7 @@ const wire::type_label* keep(const wire::type_label& label) {
   const std::uint64_t hash = wire::fingerprint_of_text(label.name) ^
                              wire::fingerprint_of_text(label.description) ^ label.version;
   label_table& table = labels();
-  const std::lock_guard lock(table.guard);
+  const std::lock_guard lock(table.mutex);
   const auto [first, last] = table.by_fingerprint.equal_range(hash);
   for (auto each = first; each != last; ++each) {
     const wire::type_label& known = each->second->label;

@@ -63,11 +63,11 @@ class memory_journal final : public event_journal {
         if (size_before < kept.last()) {
           const auto first = kept.events.begin() + static_cast<long>(size_before - kept.deleted);
           const auto count = std::min<std::uint64_t>(most, kept.last() - size_before);
-          detail::page_budget room;
+          detail::page_budget budget;
           page.first = size_before + 1;
           page.events.assign(first, std::find_if(first, first + static_cast<long>(count),
-                                                 [&room](const stored_value& each) {
-                                                   return !room.takes(each.bytes.size());
+                                                 [&budget](const stored_value& each) {
+                                                   return !budget.takes(each.bytes.size());
                                                  }));
         }
       }
@@ -99,15 +99,15 @@ class memory_journal final : public event_journal {
   }
 
   void load_snapshot(std::string_view entity, reply_to<snapshot_result> done) override {
-    snapshot_result answer;
+    snapshot_result reply;
     {
       const std::lock_guard lock(mutex_);
       const auto found = entities_.find(entity);
       if (found != entities_.end() && !found->second.snapshots.empty()) {
-        answer.newest = found->second.snapshots.back();
+        reply.newest = found->second.snapshots.back();
       }
     }
-    done.tell(std::move(answer));
+    done.tell(std::move(reply));
   }
 
   void delete_to(std::string_view entity, std::uint64_t sequence,
@@ -146,7 +146,7 @@ class memory_journal final : public event_journal {
     event_stream_page page;
     {
       const std::lock_guard lock(mutex_);
-      detail::page_budget room;
+      detail::page_budget budget;
       for (auto at = std::ranges::upper_bound(places_, previous, {}, &place::position);
            at != places_.end() && page.events.size() < most; ++at) {
         const auto& [name, entity] = *at->entity;
@@ -155,7 +155,7 @@ class memory_journal final : public event_journal {
           continue;
         }
         const stored_value& event = entity.events[sequence - entity.deleted - 1];
-        if (!room.takes(event.bytes.size())) {
+        if (!budget.takes(event.bytes.size())) {
           break;
         }
         page.events.push_back({at->position, name, sequence, event});

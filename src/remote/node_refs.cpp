@@ -20,10 +20,10 @@ constexpr std::size_t path_bytes_max = 1024;
 
 class node::remote_actor_link final : public wire::remote_actor {
  public:
-  remote_actor_link(node& node, std::shared_ptr<outbound_queue> way, std::uint64_t run,
+  remote_actor_link(node& node, std::shared_ptr<outbound_queue> queue, std::uint64_t run,
                     std::uint64_t number)
       : node_(node),
-        queue_(std::move(way)),
+        queue_(std::move(queue)),
         addressee_(queue_->addressee_for(run)),
         number_(number) {}
 
@@ -72,9 +72,9 @@ class node::remote_actor_link final : public wire::remote_actor {
 
 class node::remote_reply_route final : public wire::reply_route {
  public:
-  remote_reply_route(node& owner, std::shared_ptr<outbound_queue> way, std::uint64_t run,
+  remote_reply_route(node& owner, std::shared_ptr<outbound_queue> queue, std::uint64_t run,
                      std::uint64_t number)
-      : owner_(owner), queue_(std::move(way)), incarnation_(run), number_(number) {}
+      : owner_(owner), queue_(std::move(queue)), incarnation_(run), number_(number) {}
 
   void begin(wire::message_writer& to) override {
     to.begin(owner_, queue_->address(), incarnation_);

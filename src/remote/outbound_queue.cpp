@@ -140,12 +140,12 @@ bool outbound_queue::announce_schema(const wire::message_descriptor& descriptor)
   if (!is_first) {
     return known->second;
   }
-  wire::byte_buffer layout;
-  write_opcode(layout, opcode::schema);
-  layout.append_number(descriptor.fingerprint);
-  write_text(layout, descriptor.name);
-  write_text(layout, descriptor.description);
-  (void)append(layout.view());
+  wire::byte_buffer schema;
+  write_opcode(schema, opcode::schema);
+  schema.append_number(descriptor.fingerprint);
+  write_text(schema, descriptor.name);
+  write_text(schema, descriptor.description);
+  (void)append(schema.view());
   return true;
 }
 

@@ -21,58 +21,58 @@ class disk_journal final : public event_journal {
   void persist(std::string_view entity, std::uint64_t previous, std::vector<stored_value> events,
                reply_to<journal_status> done) override {
     ask(true, std::move(done),
-        [kept = kept_, name = std::string(entity), previous, all = std::move(events)](auto answer) {
-          kept->persist(name, previous, all, std::move(answer));
+        [kept = kept_, name = std::string(entity), previous, all = std::move(events)](auto reply) {
+          kept->persist(name, previous, all, std::move(reply));
         });
   }
   void load(std::string_view entity, std::uint64_t previous, std::size_t most,
             reply_to<event_page> done) override {
     ask(false, std::move(done),
-        [kept = kept_, name = std::string(entity), previous, most](auto answer) {
-          kept->load(name, previous, most, std::move(answer));
+        [kept = kept_, name = std::string(entity), previous, most](auto reply) {
+          kept->load(name, previous, most, std::move(reply));
         });
   }
   void save_snapshot(std::string_view entity, stored_snapshot snapshot, std::uint32_t keep,
                      reply_to<journal_status> done) override {
     ask(true, std::move(done),
-        [kept = kept_, name = std::string(entity), made = std::move(snapshot), keep](auto answer) {
-          kept->save_snapshot(name, made, keep, std::move(answer));
+        [kept = kept_, name = std::string(entity), made = std::move(snapshot), keep](auto reply) {
+          kept->save_snapshot(name, made, keep, std::move(reply));
         });
   }
   void load_snapshot(std::string_view entity, reply_to<snapshot_result> done) override {
-    ask(false, std::move(done), [kept = kept_, name = std::string(entity)](auto answer) {
-      kept->load_snapshot(name, std::move(answer));
+    ask(false, std::move(done), [kept = kept_, name = std::string(entity)](auto reply) {
+      kept->load_snapshot(name, std::move(reply));
     });
   }
   void delete_to(std::string_view entity, std::uint64_t sequence,
                  reply_to<journal_status> done) override {
-    ask(true, std::move(done), [kept = kept_, name = std::string(entity), sequence](auto answer) {
-      kept->delete_to(name, sequence, std::move(answer));
+    ask(true, std::move(done), [kept = kept_, name = std::string(entity), sequence](auto reply) {
+      kept->delete_to(name, sequence, std::move(reply));
     });
   }
   void entities(std::string_view previous, std::size_t most, reply_to<entity_page> done) override {
-    ask(false, std::move(done), [kept = kept_, name = std::string(previous), most](auto answer) {
-      kept->entities(name, most, std::move(answer));
+    ask(false, std::move(done), [kept = kept_, name = std::string(previous), most](auto reply) {
+      kept->entities(name, most, std::move(reply));
     });
   }
   void read(std::uint64_t previous, std::size_t most, reply_to<event_stream_page> done) override {
-    ask(false, std::move(done), [kept = kept_, previous, most](auto answer) {
-      kept->read(previous, most, std::move(answer));
+    ask(false, std::move(done), [kept = kept_, previous, most](auto reply) {
+      kept->read(previous, most, std::move(reply));
     });
   }
 
  private:
-  // `act`: (reply_to<Answer>) -> void. Its reply may be ignored.
-  template <class Answer, class Act>
-  void ask(bool writes, reply_to<Answer> done, Act act) {
+  // `act`: (reply_to<Reply>) -> void. Its reply may be ignored.
+  template <class Reply, class Act>
+  void ask(bool writes, reply_to<Reply> done, Act act) {
     if (process_ != disk_.process_) {
       return;  // the process that has opened the journal is dead
     }
     disk_.begin({.happens = [act = std::move(act), done](
-                                bool is_told) { act(is_told ? done : reply_to<Answer>(ignored)); },
+                                bool is_told) { act(is_told ? done : reply_to<Reply>(ignored)); },
                  .fails =
                      [done](const journal_status& status) {
-                       done.tell(casty::detail::refusal<Answer>(status));
+                       done.tell(casty::detail::refusal<Reply>(status));
                      },
                  .writes = writes},
                 owner_);

@@ -167,7 +167,7 @@ void fabric::write(const shared_connection& connection, int end, byte_view bytes
   watch(connection, end);
   move(connection, 1 - end);
   if (local.unacknowledged > window) {
-    local.waits_for_room = true;
+    local.waits_for_permit = true;
     return;
   }
   world_.post(
@@ -271,8 +271,8 @@ void fabric::acknowledge(const shared_connection& connection, int end, std::size
   }
   local.unacknowledged -= count;
   local.progress = world_.now();
-  if (local.waits_for_room && local.unacknowledged <= window) {
-    local.waits_for_room = false;
+  if (local.waits_for_permit && local.unacknowledged <= window) {
+    local.waits_for_permit = false;
     world_.at(
         world_.now(),
         [connection, end] {

@@ -54,7 +54,7 @@ struct stream_end {
   bool has_received = false;
   std::size_t unacknowledged = 0;  // bytes that were written here
   duration progress = {};          // when `unacknowledged` was last reduced
-  bool waits_for_room = false;
+  bool waits_for_permit = false;
   bool is_watched = false;
 };
 

@@ -149,12 +149,12 @@ void check_options(const fault_options& options, unsigned nodes) {
 class drawing {
  public:
   drawing(std::uint64_t seed, unsigned nodes, const fault_options& options)
-      : chance_(seed ^ 0xFA017), nodes_(nodes), options_(options) {}
+      : generator_(seed ^ 0xFA017), nodes_(nodes), options_(options) {}
 
   [[nodiscard]] std::vector<fault_kind> mix() {
     std::vector<fault_kind> kinds;
     for (const fault_kind each : options_.kinds) {
-      if (chance_.next() % 2 == 0) {
+      if (generator_.next() % 2 == 0) {
         kinds.push_back(each);
       }
     }
@@ -182,7 +182,7 @@ class drawing {
            (!ends ||
             std::ranges::find(options_.spared, fault.nodes.front()) == options_.spared.end());
   }
-  [[nodiscard]] std::uint64_t below(std::uint64_t bound) { return chance_.next() % bound; }
+  [[nodiscard]] std::uint64_t below(std::uint64_t bound) { return generator_.next() % bound; }
   [[nodiscard]] duration below(duration bound) {
     return duration::nanoseconds(static_cast<std::int64_t>(
         below(static_cast<std::uint64_t>(std::max<std::int64_t>(bound.count(), 1)))));
@@ -193,7 +193,7 @@ class drawing {
   [[nodiscard]] std::vector<unsigned> some_nodes() {
     std::vector<unsigned> nodes;
     for (unsigned each = 0; each < nodes_; ++each) {
-      if (chance_.next() % 2 == 0) {
+      if (generator_.next() % 2 == 0) {
         nodes.push_back(each);
       }
     }
@@ -225,7 +225,7 @@ class drawing {
     }
   }
 
-  seeded_random chance_;
+  seeded_random generator_;
   unsigned nodes_;
   const fault_options& options_;
 };

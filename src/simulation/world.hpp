@@ -38,14 +38,16 @@ inline constexpr process_number nobody = 0;
 /// @thread  One.
 class world {
  public:
-  explicit world(std::uint64_t seed) noexcept : chance_(seed) {}
+  explicit world(std::uint64_t seed) noexcept : generator_(seed) {}
   world(const world&) = delete;
   world& operator=(const world&) = delete;
 
   [[nodiscard]] duration now() const noexcept { return now_; }
-  [[nodiscard]] std::uint64_t random() noexcept { return chance_.next(); }
+  [[nodiscard]] std::uint64_t random() noexcept { return generator_.next(); }
   /// Uniform below `bound`, which is not 0.
-  [[nodiscard]] std::uint64_t below(std::uint64_t bound) noexcept { return chance_.next() % bound; }
+  [[nodiscard]] std::uint64_t below(std::uint64_t bound) noexcept {
+    return generator_.next() % bound;
+  }
   [[nodiscard]] duration below(duration bound) noexcept {
     return duration::nanoseconds(
         static_cast<std::int64_t>(below(static_cast<std::uint64_t>(bound.count()))));
@@ -130,7 +132,7 @@ class world {
   void run_event();
   void take_turn();
 
-  testkit::seeded_random chance_;
+  testkit::seeded_random generator_;
   duration now_ = duration::seconds(1);
   std::vector<event> events_;  // a heap
   std::uint64_t last_number_ = 0;

@@ -64,20 +64,20 @@ class blocking_journal {
         [&](auto done) { journal_->read(previous, most, std::move(done)); });
   }
 
-  template <class Answer, class Begin>
-  [[nodiscard]] future<Answer> begin(Begin begin) {
+  template <class Reply, class Begin>
+  [[nodiscard]] future<Reply> begin(Begin begin) {
     casty::detail::ask_state* block =
-        casty::detail::open_ask_for<Answer>(casty::detail::services_of(system_));
-    auto made = casty::detail::ask_access::make<future<Answer>>(block);
-    begin(casty::detail::reply_access::make<Answer>(block));
+        casty::detail::open_ask_for<Reply>(casty::detail::services_of(system_));
+    auto made = casty::detail::ask_access::make<future<Reply>>(block);
+    begin(casty::detail::reply_access::make<Reply>(block));
     return std::move(made).within(duration::seconds(60));
   }
   [[nodiscard]] journal& inner() noexcept { return journal_; }
 
  private:
-  template <class Answer, class Begin>
-  [[nodiscard]] Answer ask(Begin begin_request) {
-    return begin<Answer>(std::move(begin_request)).get();
+  template <class Reply, class Begin>
+  [[nodiscard]] Reply ask(Begin begin_request) {
+    return begin<Reply>(std::move(begin_request)).get();
   }
 
   actor_system system_;

@@ -46,7 +46,7 @@ struct file {
 struct faulty_disk::content {
   explicit content(std::uint64_t seed) : random(seed) {}
 
-  std::mutex guard;
+  std::mutex mutex;
   std::string name;
   sqlite3_vfs vfs = {};
   std::map<std::string, file> files;
@@ -77,7 +77,7 @@ struct open_file : sqlite3_file {
 }
 
 int read(sqlite3_file* handle, void* to, int count, sqlite3_int64 offset) {
-  const std::lock_guard lock(opened(handle).owner->guard);
+  const std::lock_guard lock(opened(handle).owner->mutex);
   const std::string& text = opened(handle).content->cached;
   if (opened(handle).owner->has_lost_power) {
     return SQLITE_IOERR_READ;
@@ -92,7 +92,7 @@ int read(sqlite3_file* handle, void* to, int count, sqlite3_int64 offset) {
 
 int write(sqlite3_file* handle, const void* from, int count, sqlite3_int64 offset) {
   disk& disk = *opened(handle).owner;
-  const std::lock_guard lock(disk.guard);
+  const std::lock_guard lock(disk.mutex);
   ++disk.writes;
   disk.has_lost_power = disk.has_lost_power || disk::count_down(disk.power_loss_at);
   disk.is_full = disk.is_full || disk::count_down(disk.full_at);
@@ -107,7 +107,7 @@ int write(sqlite3_file* handle, const void* from, int count, sqlite3_int64 offse
 }
 
 int truncate(sqlite3_file* handle, sqlite3_int64 size) {
-  const std::lock_guard lock(opened(handle).owner->guard);
+  const std::lock_guard lock(opened(handle).owner->mutex);
   if (opened(handle).owner->has_lost_power) {
     return SQLITE_IOERR_TRUNCATE;
   }
@@ -119,7 +119,7 @@ int truncate(sqlite3_file* handle, sqlite3_int64 size) {
 
 int sync(sqlite3_file* handle, int) {
   disk& disk = *opened(handle).owner;
-  const std::lock_guard lock(disk.guard);
+  const std::lock_guard lock(disk.mutex);
   file& file = *opened(handle).content;
   ++disk.syncs;
   disk.has_lost_power = disk.has_lost_power || disk::count_down(disk.power_loss_at);
@@ -138,7 +138,7 @@ int sync(sqlite3_file* handle, int) {
 }
 
 int size_of(sqlite3_file* handle, sqlite3_int64* size) {
-  const std::lock_guard lock(opened(handle).owner->guard);
+  const std::lock_guard lock(opened(handle).owner->mutex);
   *size = static_cast<sqlite3_int64>(opened(handle).content->cached.size());
   return SQLITE_OK;
 }
@@ -171,7 +171,7 @@ const sqlite3_io_methods methods = {
 
 int open(sqlite3_vfs* vfs, const char* path, sqlite3_file* handle, int flags, int* flags_out) {
   disk& disk = disk_of(vfs);
-  const std::lock_guard lock(disk.guard);
+  const std::lock_guard lock(disk.mutex);
   auto& made = opened(handle);
   made.pMethods = &methods;
   made.owner = &disk;
@@ -184,7 +184,7 @@ int open(sqlite3_vfs* vfs, const char* path, sqlite3_file* handle, int flags, in
 
 int remove(sqlite3_vfs* vfs, const char* path, int) {
   disk& disk = disk_of(vfs);
-  const std::lock_guard lock(disk.guard);
+  const std::lock_guard lock(disk.mutex);
   if (disk.has_lost_power) {
     return SQLITE_IOERR_DELETE;
   }
@@ -193,13 +193,13 @@ int remove(sqlite3_vfs* vfs, const char* path, int) {
 
 int is_there(sqlite3_vfs* vfs, const char* path, int, int* found) {
   disk& disk = disk_of(vfs);
-  const std::lock_guard lock(disk.guard);
+  const std::lock_guard lock(disk.mutex);
   *found = disk.files.contains(path) ? 1 : 0;
   return SQLITE_OK;
 }
 
-int whole_path(sqlite3_vfs*, const char* path, int room, char* to) {
-  ::sqlite3_snprintf(room, to, "%s", path);
+int whole_path(sqlite3_vfs*, const char* path, int capacity, char* to) {
+  ::sqlite3_snprintf(capacity, to, "%s", path);
   return SQLITE_OK;
 }
 
@@ -220,7 +220,7 @@ faulty_disk::faulty_disk(std::uint64_t seed) : content_(std::make_unique<content
   content_->vfs.xFullPathname = &whole_path;
   content_->vfs.xRandomness = [](sqlite3_vfs* vfs, int count, char* to) {
     disk& disk = disk_of(vfs);
-    const std::lock_guard lock(disk.guard);
+    const std::lock_guard lock(disk.mutex);
     for (int each = 0; each < count; ++each) {
       to[each] = static_cast<char>(disk.random.next());
     }
@@ -236,22 +236,22 @@ journal faulty_disk::open() {
 }
 
 void faulty_disk::fill_up_at(std::uint64_t count) {
-  const std::lock_guard lock(content_->guard);
+  const std::lock_guard lock(content_->mutex);
   content_->full_at = count;
 }
 
 void faulty_disk::fail_sync_at(std::uint64_t count) {
-  const std::lock_guard lock(content_->guard);
+  const std::lock_guard lock(content_->mutex);
   content_->no_sync_at = count;
 }
 
 void faulty_disk::lose_power_at(std::uint64_t count) {
-  const std::lock_guard lock(content_->guard);
+  const std::lock_guard lock(content_->mutex);
   content_->power_loss_at = count;
 }
 
 void faulty_disk::repair() {
-  const std::lock_guard lock(content_->guard);
+  const std::lock_guard lock(content_->mutex);
   for (auto& [path, file] : content_->files) {
     for (const change& each : file.unsynced) {
       const std::uint64_t drawn = content_->random.next();
@@ -268,12 +268,12 @@ void faulty_disk::repair() {
 }
 
 std::string faulty_disk::image() const {
-  const std::lock_guard lock(content_->guard);
+  const std::lock_guard lock(content_->mutex);
   return content_->files["journal.sqlite"].durable;
 }
 
 void faulty_disk::restore(std::string image) {
-  const std::lock_guard lock(content_->guard);
+  const std::lock_guard lock(content_->mutex);
   content_->files.clear();
   file& file = content_->files["journal.sqlite"];
   file.cached = image;
@@ -281,12 +281,12 @@ void faulty_disk::restore(std::string image) {
 }
 
 std::uint64_t faulty_disk::writes() const noexcept {
-  const std::lock_guard lock(content_->guard);
+  const std::lock_guard lock(content_->mutex);
   return content_->writes;
 }
 
 std::uint64_t faulty_disk::syncs() const noexcept {
-  const std::lock_guard lock(content_->guard);
+  const std::lock_guard lock(content_->mutex);
   return content_->syncs;
 }
 

@@ -48,7 +48,7 @@ void list_moving(const casty::detail::worker& worker, std::vector<any_ref>& acto
   using namespace casty::detail;
   list_moving(worker.outgoing(), actors);
   for (envelope* each = worker.inbox->newest(); each != nullptr; each = each->next) {
-    if (each->kind == envelope_kind::control && each->tag == tag_of(system_message::migrate)) {
+    if (each->kind == envelope_kind::system && each->tag == tag_of(system_message::migrate)) {
       list_moving(payload_of<migrated_actors>(each).first, actors);
     }
   }
@@ -77,7 +77,7 @@ bool stepped_scheduler::step() noexcept {
   if (loops_ == nullptr) {
     return false;
   }
-  const auto first = workers_ == 1 ? 0U : static_cast<unsigned>(chance_.next() % workers_);
+  const auto first = workers_ == 1 ? 0U : static_cast<unsigned>(generator_.next() % workers_);
   for (unsigned each = 0; each < workers_; ++each) {
     if (loops_->step((first + each) % workers_)) {
       return true;
@@ -193,7 +193,7 @@ bool seeded_scheduler::run_while(bool (*goes_on)(void*), void* argument, duratio
 }
 
 scheduler::turn stepped_scheduler::choose(unsigned runnable) noexcept {
-  const std::uint64_t drawn = chance_.next();
+  const std::uint64_t drawn = generator_.next();
   turn chosen;
   chosen.actor = static_cast<unsigned>((drawn >> 32) % runnable);
   chosen.messages = (drawn & 1) != 0 ? 1 + static_cast<unsigned>((drawn >> 1) % 8) : UINT32_MAX;
@@ -213,7 +213,7 @@ std::string test_system::busy_actors() const {
                              const casty::detail::envelope* next) {
     const any_ref ref(casty::detail::handle_of(actor));
     std::string text(ref.path().view());
-    if (next != nullptr && next->kind != casty::detail::envelope_kind::control) {
+    if (next != nullptr && next->kind != casty::detail::envelope_kind::system) {
       text += " (" + std::string(next->operations->name) + ')';
     }
     if (names.size() < shown && std::find(names.begin(), names.end(), text) == names.end()) {

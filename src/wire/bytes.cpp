@@ -30,14 +30,14 @@ void byte_buffer::grow(std::size_t count) {
   if (count > SIZE_MAX / 2 - used) {
     throw std::bad_alloc();
   }
-  const std::size_t room = std::max({least, used + count, used * 2});
-  void* grown = std::realloc(begin_, room);
+  const std::size_t capacity = std::max({least, used + count, used * 2});
+  void* grown = std::realloc(begin_, capacity);
   if (grown == nullptr) {
     throw std::bad_alloc();
   }
   begin_ = static_cast<unsigned char*>(grown);
   end_ = begin_ + used;
-  capacity_ = begin_ + room;
+  capacity_ = begin_ + capacity;
 }
 
 std::uint64_t byte_reader::read_long_varint() {

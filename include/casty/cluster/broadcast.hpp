@@ -23,9 +23,9 @@
 namespace casty {
 
 /// The result of an ask to all members. It names each member by its address.
-template <class Answer>
+template <class Reply>
 struct broadcast_replies {
-  std::map<std::string, Answer> replies = {};
+  std::map<std::string, Reply> replies = {};
   std::map<std::string, std::string> missing = {};  ///< why there is no reply
 };
 
@@ -239,8 +239,8 @@ template <class Protocol>
 }
 
 // The text of the error with which an ask has failed.
-template <class Answer>
-[[nodiscard]] std::string reason_of(const result<Answer>& failed) {
+template <class Reply>
+[[nodiscard]] std::string reason_of(const result<Reply>& failed) {
   try {
     (void)failed.value();
   } catch (const error& reason) {
@@ -257,9 +257,9 @@ using kept_field =
 template <class Protocol, class Message, class... Fields>
 class broadcast_request_of final : public broadcast_request<Protocol> {
  public:
-  using answer = reply_of<Message>;
+  using reply_type = reply_of<Message>;
 
-  explicit broadcast_request_of(reply_to<broadcast_replies<answer>> asker, Fields... fields)
+  explicit broadcast_request_of(reply_to<broadcast_replies<reply_type>> asker, Fields... fields)
       : asker_(std::move(asker)), fields_(std::move(fields)...) {}
 
   void send(broadcaster_context<Protocol>& ctx, const std::string& member,
@@ -268,7 +268,7 @@ class broadcast_request_of final : public broadcast_request<Protocol> {
         [&](const Fields&... each) { return ctx.template ask<Message>(actor, Fields(each)...); },
         fields_);
     ctx.pipe_to_self(std::move(asked).within(duration::max()),
-                     [this, member, self](result<answer> reply) {
+                     [this, member, self](result<reply_type> reply) {
                        if (this->asked.erase(member) != 0 && reply) {
                          replies_.replies.emplace(member, *std::move(reply));
                        } else if (!reply) {
@@ -283,9 +283,9 @@ class broadcast_request_of final : public broadcast_request<Protocol> {
   void finish() override { asker_.tell(std::move(replies_)); }
 
  private:
-  reply_to<broadcast_replies<answer>> asker_;
+  reply_to<broadcast_replies<reply_type>> asker_;
   std::tuple<Fields...> fields_;
-  broadcast_replies<answer> replies_;
+  broadcast_replies<reply_type> replies_;
 };
 
 }  // namespace detail
@@ -313,8 +313,8 @@ class broadcast_ref {
 };
 
 /// The pending replies of all members. At the timeout, it completes with those that have arrived.
-template <class Answer>
-class [[nodiscard]] broadcast_ask : public future<broadcast_replies<Answer>> {
+template <class Reply>
+class [[nodiscard]] broadcast_ask : public future<broadcast_replies<Reply>> {
  public:
   /// Sets the timeout, counted from now; the default is 5 s.
   broadcast_ask within(duration timeout) && {
@@ -324,9 +324,8 @@ class [[nodiscard]] broadcast_ask : public future<broadcast_replies<Answer>> {
 
  private:
   friend class clustered_actor_system;
-  broadcast_ask(future<broadcast_replies<Answer>> replies,
-                std::function<void(duration)> set_timeout)
-      : future<broadcast_replies<Answer>>(std::move(replies).within(duration::max())),
+  broadcast_ask(future<broadcast_replies<Reply>> replies, std::function<void(duration)> set_timeout)
+      : future<broadcast_replies<Reply>>(std::move(replies).within(duration::max())),
         set_timeout_(std::move(set_timeout)) {}
 
   std::function<void(duration)> set_timeout_;
@@ -352,17 +351,17 @@ broadcast_ref<Protocol> clustered_actor_system::spawn(broadcasted_behavior<Proto
 template <class Message, class Protocol, class... Fields>
 broadcast_ask<reply_of<Message>> clustered_actor_system::ask(
     const broadcast_ref<Protocol>& everywhere, Fields... fields) {
-  using answer = reply_of<Message>;
+  using reply_type = reply_of<Message>;
   using request_type =
       detail::broadcast_request_of<Protocol, Message, detail::kept_field<Fields>...>;
   detail::ask_state* const block =
-      detail::open_ask_for<broadcast_replies<answer>, Message>(inside());
-  auto replies = detail::ask_access::make<future<broadcast_replies<answer>>>(block);
+      detail::open_ask_for<broadcast_replies<reply_type>, Message>(inside());
+  auto replies = detail::ask_access::make<future<broadcast_replies<reply_type>>>(block);
   const detail::shared_request<Protocol> started = std::make_shared<request_type>(
-      detail::reply_access::make<broadcast_replies<answer>>(block), std::move(fields)...);
+      detail::reply_access::make<broadcast_replies<reply_type>>(block), std::move(fields)...);
   const actor_ref<detail::broadcaster<Protocol>> broadcaster = everywhere.broadcaster_;
   broadcaster.tell(detail::broadcast_start<Protocol>{started});
-  return broadcast_ask<answer>(
+  return broadcast_ask<reply_type>(
       std::move(replies), [broadcaster, pending = std::weak_ptr(started)](duration timeout) {
         if (auto request = pending.lock()) {
           broadcaster.tell(detail::broadcast_timeout<Protocol>{std::move(request), timeout});

@@ -118,13 +118,14 @@ inline constexpr std::string_view request_name<lookup_of<Protocol>>{lookup_text<
                                                                     lookup_text<Protocol>.size()};
 
 template <class Protocol>
-inline constexpr reply_operations answer_operations<actor_ref<Protocol>, lookup_of<Protocol>> = [] {
-  reply_operations operations = answer_operations<actor_ref<Protocol>>;
-  operations.request = request_name<lookup_of<Protocol>>;
-  operations.bytes += lookup_target_bytes;
-  operations.chain = detail::chain_of(operations.bytes);
-  return operations;
-}();
+inline constexpr reply_operations reply_operations_of<actor_ref<Protocol>, lookup_of<Protocol>> =
+    [] {
+      reply_operations operations = reply_operations_of<actor_ref<Protocol>>;
+      operations.request = request_name<lookup_of<Protocol>>;
+      operations.bytes += lookup_target_bytes;
+      operations.chain = detail::chain_of(operations.bytes);
+      return operations;
+    }();
 
 template <class Protocol>
 class lookup_request_of final : public lookup_request {
@@ -186,7 +187,7 @@ struct barrier_passed {};
 // See casty/cluster/broadcast.hpp.
 template <class Protocol>
 class broadcast_ref;
-template <class Answer>
+template <class Reply>
 class broadcast_ask;
 template <class Protocol>
 struct broadcasted_behavior;

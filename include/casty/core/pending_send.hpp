@@ -92,7 +92,7 @@ class [[nodiscard]] pending_send {
       if (!detail::try_acquire_permit(to_)) {
         return false;
       }
-      message_->flags = detail::envelope::has_room;
+      message_->flags = detail::envelope::has_permit;
     }
     detail::post(std::exchange(message_, nullptr));
     return true;

@@ -105,11 +105,11 @@ class actor_ref {
       if (!detail::try_acquire_permit(to_)) {
         return false;
       }
-      detail::permit_guard room(&to_);
+      detail::permit_guard permit(&to_);
       detail::envelope* prepared =
           seal<Bare>([&](void* storage) { ::new (storage) Bare(std::forward<Message>(message)); });
-      room.to = nullptr;
-      prepared->flags = detail::envelope::has_room;
+      permit.to = nullptr;
+      prepared->flags = detail::envelope::has_permit;
       detail::post_message(to_, prepared);
     } else {
       tell(std::forward<Message>(message));
@@ -202,7 +202,7 @@ struct ref_access {
         [&](void* storage) { ::new (storage) Message(std::move(message)); });
   }
   template <class Message>
-  static void answer(const actor_handle& to, Message&& message) {
+  static void reply(const actor_handle& to, Message&& message) {
     post_message(to, seal<Message>(to, std::move(message)));
   }
   template <class Message, class Protocol>

@@ -21,7 +21,7 @@ struct reply_access;
 /// Diagnostic for a reply that its type may not be able to hold, such as an `std::int64_t` for a
 /// `reply_to<int>`, or a pointer for a `reply_to<bool>`. Convert the value, or change the type of
 /// the reply.
-template <class Answer, class Value>
+template <class Reply, class Value>
 struct value_may_not_fit_the_reply;
 
 /// Takes the place of a `reply_to` when the sender of a request does not need the reply.
@@ -37,9 +37,9 @@ inline constexpr ignored_t ignored{};
 /// copy is destroyed without a reply, the ask fails with `errc::no_reply`. An actor takes every
 /// reply, in order. Both rules also apply between nodes.
 ///
-/// @tparam Answer  The type of the reply.
+/// @tparam Reply  The type of the reply.
 /// @thread         Different threads may use different copies.
-template <class Answer>
+template <class Reply>
 class reply_to {
  public:
   /// Discards the reply.
@@ -47,9 +47,9 @@ class reply_to {
 
   /// Sends the reply to `actor`, as an ordinary message that its protocol accepts.
   template <class Protocol>
-    requires accepts<Protocol, Answer>
+    requires accepts<Protocol, Reply>
   reply_to(const actor_ref<Protocol>& actor) {
-    const detail::actor_handle to = detail::ref_access::get(actor_ref<Answer>(actor));
+    const detail::actor_handle to = detail::ref_access::get(actor_ref<Reply>(actor));
     to_ = to.actor;
     generation_ = to.generation;
     table_ = to.table;
@@ -57,7 +57,7 @@ class reply_to {
 
   reply_to(const reply_to& other) noexcept : reply_to(other.to_, other.generation_, other.table_) {
     if (table_ == of_ask) {
-      detail::add_claim(block());
+      detail::add_reference(block());
     }
   }
   reply_to(reply_to&& other) noexcept : reply_to(other.to_, other.generation_, other.table_) {
@@ -74,7 +74,7 @@ class reply_to {
   }
   ~reply_to() {
     if (table_ == of_ask) {
-      detail::drop_claim(block());
+      detail::drop_reference(block());
     }
   }
 
@@ -83,33 +83,33 @@ class reply_to {
   ///
   /// The replies of an event-sourced actor to a command are sent after the events of the command
   /// have become durable.
-  void tell(Answer answer) const {
+  void tell(Reply reply) const {
     if (table_ == of_ask) {
       table_ = spent;
       detail::ask_state* const asker = block();
       to_ = asker->home;
-      give(asker, std::move(answer));
+      give(asker, std::move(reply));
     } else if (table_ == spent) {
       detail::refuse_reply(static_cast<detail::worker_inbox*>(to_),
-                           detail::answer_operations<Answer>);
+                           detail::reply_operations_of<Reply>);
     } else if (table_ != nobody) {
       const detail::actor_handle to{static_cast<detail::cell*>(to_), generation_, table_};
       detail::post_reply(to.actor, to.generation,
-                         detail::ref_access::seal<Answer>(to, std::move(answer)));
+                         detail::ref_access::seal<Reply>(to, std::move(reply)));
     }
   }
   /// Sends a value that converts to a number. It must not narrow, as in `ref.tell<Deposit>(100)`.
   template <class Value>
-    requires(std::is_arithmetic_v<Answer> && std::is_convertible_v<Value, Answer> &&
-             !std::is_same_v<std::remove_cvref_t<Value>, Answer>)
+    requires(std::is_arithmetic_v<Reply> && std::is_convertible_v<Value, Reply> &&
+             !std::is_same_v<std::remove_cvref_t<Value>, Reply>)
   void tell(Value&& value) const {
     using number = detail::field_number<reply_to, Value>;
-    if constexpr (detail::is_number<Value> && std::is_convertible_v<number, Answer>) {
-      tell(static_cast<Answer>(number{value}));
-    } else if constexpr (!detail::is_number<Value> && requires { Answer{std::declval<Value>()}; }) {
-      tell(Answer{std::forward<Value>(value)});
+    if constexpr (detail::is_number<Value> && std::is_convertible_v<number, Reply>) {
+      tell(static_cast<Reply>(number{value}));
+    } else if constexpr (!detail::is_number<Value> && requires { Reply{std::declval<Value>()}; }) {
+      tell(Reply{std::forward<Value>(value)});
     } else {
-      value_may_not_fit_the_reply<Answer, std::remove_cvref_t<Value>>::see();
+      value_may_not_fit_the_reply<Reply, std::remove_cvref_t<Value>>::see();
     }
   }
 
@@ -128,16 +128,16 @@ class reply_to {
     return static_cast<detail::ask_state*>(to_);
   }
 
-  static void give(detail::ask_state* to, Answer&& answer) {
-    if (!detail::begin_reply(to, detail::answer_operations<Answer>)) {
+  static void give(detail::ask_state* to, Reply&& reply) {
+    if (!detail::begin_reply(to, detail::reply_operations_of<Reply>)) {
       return;
     }
-    void* storage = &detail::stored_reply<Answer>(to);
-    if constexpr (std::is_nothrow_move_constructible_v<Answer>) {
-      ::new (storage) Answer(std::move(answer));
+    void* storage = &detail::stored_reply<Reply>(to);
+    if constexpr (std::is_nothrow_move_constructible_v<Reply>) {
+      ::new (storage) Reply(std::move(reply));
     } else {
       try {
-        ::new (storage) Answer(std::move(answer));
+        ::new (storage) Reply(std::move(reply));
       } catch (...) {
         detail::finish_reply(to, errc::no_reply);
         throw;
@@ -154,37 +154,37 @@ class reply_to {
 namespace detail {
 
 struct reply_access {
-  template <class Answer>
-  [[nodiscard]] static reply_to<Answer> make(ask_state* ask) noexcept {
-    return reply_to<Answer>(ask, 0, reply_to<Answer>::of_ask);
+  template <class Reply>
+  [[nodiscard]] static reply_to<Reply> make(ask_state* ask) noexcept {
+    return reply_to<Reply>(ask, 0, reply_to<Reply>::of_ask);
   }
   // Fails the ask. Does nothing if the reply does not go to an ask.
-  template <class Answer>
-  static void fail(const reply_to<Answer>& asker, errc error) noexcept {
-    if (asker.table_ == reply_to<Answer>::of_ask) {
-      asker.table_ = reply_to<Answer>::spent;
+  template <class Reply>
+  static void fail(const reply_to<Reply>& asker, errc error) noexcept {
+    if (asker.table_ == reply_to<Reply>::of_ask) {
+      asker.table_ = reply_to<Reply>::spent;
       ask_state* const block = asker.block();
       asker.to_ = block->home;
-      if (begin_reply(block, answer_operations<Answer>)) {
+      if (begin_reply(block, reply_operations_of<Reply>)) {
         finish_reply(block, error);
       }
     }
   }
   // The actor that receives the replies; null for an ask and for `ignored`.
-  template <class Answer>
-  [[nodiscard]] static actor_handle actor_of(const reply_to<Answer>& to) noexcept {
-    return to.table_ < reply_to<Answer>::spent
+  template <class Reply>
+  [[nodiscard]] static actor_handle actor_of(const reply_to<Reply>& to) noexcept {
+    return to.table_ < reply_to<Reply>::spent
                ? actor_handle{static_cast<cell*>(to.to_), to.generation_, to.table_}
                : actor_handle{};
   }
   // The ask that waits for the reply. Null if the reply goes elsewhere, or was given.
-  template <class Answer>
-  [[nodiscard]] static ask_state* ask_of(const reply_to<Answer>& to) noexcept {
-    return to.table_ == reply_to<Answer>::of_ask ? to.block() : nullptr;
+  template <class Reply>
+  [[nodiscard]] static ask_state* ask_of(const reply_to<Reply>& to) noexcept {
+    return to.table_ == reply_to<Reply>::of_ask ? to.block() : nullptr;
   }
-  template <class Answer>
-  [[nodiscard]] static bool is_ignored(const reply_to<Answer>& to) noexcept {
-    return to.table_ == reply_to<Answer>::nobody;
+  template <class Reply>
+  [[nodiscard]] static bool is_ignored(const reply_to<Reply>& to) noexcept {
+    return to.table_ == reply_to<Reply>::nobody;
   }
 };
 

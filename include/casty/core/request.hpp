@@ -166,7 +166,7 @@ class any_reply {
   explicit any_reply(ask_state* ask = nullptr) noexcept : ask_(ask) {}
   template <class Answer>
   operator reply_to<Answer>() const noexcept {
-    add_claim(ask_);
+    add_reference(ask_);
     return reply_access::make<Answer>(ask_);
   }
 
@@ -185,16 +185,16 @@ inline constexpr bool takes_reply = std::is_invocable_v<Make&, any_reply>;
 
 // The reply type of a refused ask. It converts to any type, so that the user gets one error about
 // the ask, and not another one about the use of the reply.
-struct no_answer {
+struct no_reply_type {
   template <class Type>
   operator Type() const;
 };
 template <class Message>
-struct answer_or_none {
-  using type = no_answer;
+struct reply_or_none {
+  using type = no_reply_type;
 };
 template <request Message>
-struct answer_or_none<Message> {
+struct reply_or_none<Message> {
   using type = reply_of<Message>;
 };
 

@@ -115,14 +115,14 @@ struct journal_writer {
 namespace detail {
 
 [[nodiscard]] inline journal_status& status_in(journal_status& status) noexcept { return status; }
-template <class Answer>
-[[nodiscard]] journal_status& status_in(Answer& reply) noexcept {
+template <class Reply>
+[[nodiscard]] journal_status& status_in(Reply& reply) noexcept {
   return reply.status;
 }
 // A reply that contains only an error.
-template <class Answer>
-[[nodiscard]] Answer refusal(journal_status status) {
-  Answer none;
+template <class Reply>
+[[nodiscard]] Reply refusal(journal_status status) {
+  Reply none;
   detail::status_in(none) = std::move(status);
   return none;
 }

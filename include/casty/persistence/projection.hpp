@@ -84,9 +84,9 @@ class projector {
           detail::ask_journal<event_stream_page>(self_, [this](reply_to<event_stream_page> done) {
             parts_->journal->read(position_, events_a_page, std::move(done));
           });
-      result<event_stream_page> answer = co_await pending_reply;
+      result<event_stream_page> reply = co_await pending_reply;
       const bool is_all =
-          take_page(settled_answer(std::move(answer), {"", position_, "reading events"}));
+          take_page(settled_reply(std::move(reply), {"", position_, "reading events"}));
       wait_ = {};
       if (is_all) {
         ctx.timers().once("more", projection_step{}, parts_->every);

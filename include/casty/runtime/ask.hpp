@@ -19,9 +19,9 @@ inline constexpr duration ask_timeout = duration::seconds(5);
 
 // Creates the state of an ask, with one reference for the `reply_to` of the request. `receiver` is
 // used only in error texts.
-[[nodiscard]] ask_state* open_ask(cell* asker, const reply_operations& answer,
+[[nodiscard]] ask_state* open_ask(cell* asker, const reply_operations& operations,
                                   const actor_handle& receiver = {});
-[[nodiscard]] ask_state* open_ask(system_services* system, const reply_operations& answer,
+[[nodiscard]] ask_state* open_ask(system_services* system, const reply_operations& operations,
                                   const actor_handle& receiver = {});
 
 void set_timeout(ask_state* block, duration timeout) noexcept;
@@ -54,17 +54,17 @@ void pipe_future(ask_state* block, cell* self, pipe* mapping);
 // Logs the current exception, which a callback has thrown.
 void report_callback(const ask_state* ask) noexcept;
 
-template <class Answer>
-[[nodiscard]] result<Answer> take_answer(ask_state* block, const ask_failure& failure) {
+template <class Reply>
+[[nodiscard]] result<Reply> take_reply_value(ask_state* block, const ask_failure& failure) {
   if (failure.code == errc{}) {
-    return std::move(detail::stored_reply<Answer>(block));
+    return std::move(detail::stored_reply<Reply>(block));
   }
   return failure;
 }
-template <class Answer>
-[[nodiscard]] result<Answer> take_answer(ask_state* block, errc failure) {
+template <class Reply>
+[[nodiscard]] result<Reply> take_reply_value(ask_state* block, errc failure) {
   if (failure == errc{}) {
-    return std::move(detail::stored_reply<Answer>(block));
+    return std::move(detail::stored_reply<Reply>(block));
   }
   return detail::failure_of(block, failure);
 }
@@ -98,7 +98,7 @@ class ask_handle {
 
 // The awaiter of an ask. `co_await` returns the reply, or with `outcome()` a result. Not an
 // aggregate, because g++ 12 destroys aggregate awaiters twice.
-template <class Answer, bool Throws, bool OfThread>
+template <class Reply, bool Throws, bool OfThread>
 class ask_awaiter {
  public:
   explicit ask_awaiter(ask_state* block) noexcept : handle_(block) {}
@@ -123,9 +123,9 @@ class ask_awaiter {
       if (failure != errc{}) {
         throw_error(detail::failure_of(block, failure));
       }
-      return Answer(std::move(detail::stored_reply<Answer>(block)));
+      return Reply(std::move(detail::stored_reply<Reply>(block)));
     } else {
-      return detail::take_answer<Answer>(block, failure);
+      return detail::take_reply_value<Reply>(block, failure);
     }
   }
 
@@ -143,7 +143,7 @@ struct ask_access;
 /// a dead letter.
 ///
 /// @thread  The actor that asked.
-template <class Answer>
+template <class Reply>
 class [[nodiscard]] pending {
  public:
   /// Sets the timeout, counted from now; the default is 5 s. The ask then fails with
@@ -156,7 +156,7 @@ class [[nodiscard]] pending {
   /// Awaits a `result` instead of a reply or an exception.
   [[nodiscard]] auto outcome() {
     (void)handle_.checked();
-    return detail::ask_awaiter<Answer, false, false>(handle_.release());
+    return detail::ask_awaiter<Reply, false, false>(handle_.release());
   }
 
   /// Suspends the handler until the reply arrives. To ask several actors in parallel, store the
@@ -166,13 +166,13 @@ class [[nodiscard]] pending {
   ///          no other message while it waits.
   [[nodiscard]] auto operator co_await() {
     (void)handle_.checked();
-    return detail::ask_awaiter<Answer, true, false>(handle_.release());
+    return detail::ask_awaiter<Reply, true, false>(handle_.release());
   }
 
-  template <class GetBlocksTheActorUseCoAwaitOrPipeToSelf = Answer>
-  Answer get() = delete;
-  template <class GetBlocksTheActorUseCoAwaitOrPipeToSelf = Answer>
-  result<Answer> wait() = delete;
+  template <class GetBlocksTheActorUseCoAwaitOrPipeToSelf = Reply>
+  Reply get() = delete;
+  template <class GetBlocksTheActorUseCoAwaitOrPipeToSelf = Reply>
+  result<Reply> wait() = delete;
 
  private:
   friend detail::ask_access;
@@ -186,7 +186,7 @@ class [[nodiscard]] pending {
 /// future discards the reply.
 ///
 /// @thread  Any, one at a time.
-template <class Answer>
+template <class Reply>
 class [[nodiscard]] future {
  public:
   /// Sets the timeout, counted from now; the default is 5 s. The ask then fails with
@@ -200,14 +200,14 @@ class [[nodiscard]] future {
   /// @throws  `casty::error` with timeout, no_reply, dead_target, mailbox_full or
   ///          system_terminated. With would_block on a thread that runs actors; the reply can then
   ///          still be awaited.
-  Answer get() {
+  Reply get() {
     detail::ask_state* block = handle_.checked();
     const errc failure = detail::wait_for_reply(block);
     const detail::ask_handle taken(std::move(handle_));
     if (failure != errc{}) {
       detail::throw_error(detail::failure_of(block, failure));
     }
-    return Answer(std::move(detail::stored_reply<Answer>(block)));
+    return Reply(std::move(detail::stored_reply<Reply>(block)));
   }
 
   /// Blocks until the ask has ended, with a reply or an error, but no longer than `longest`.
@@ -218,14 +218,14 @@ class [[nodiscard]] future {
   }
 
   /// Like `get`, but returns errors as a value. Throws only would_block and already_taken.
-  result<Answer> wait() {
+  result<Reply> wait() {
     detail::ask_state* block = handle_.checked();
     const errc failure = detail::wait_for_reply(block);
     const detail::ask_handle taken(std::move(handle_));
-    return detail::take_answer<Answer>(block, failure);
+    return detail::take_reply_value<Reply>(block, failure);
   }
 
-  /// Calls `callback(result<Answer>)` once. The callback runs on the thread that replies, or on the
+  /// Calls `callback(result<Reply>)` once. The callback runs on the thread that replies, or on the
   /// calling thread if the ask has already ended. After a timeout it runs on the thread of the
   /// system's timers, and delays them. Therefore it must not block. An exception from the callback
   /// is logged.
@@ -240,7 +240,7 @@ class [[nodiscard]] future {
       const detail::ask_handle taken(ended);
       auto* call = static_cast<Callback*>(ended->waiting);
       try {
-        (*call)(detail::take_answer<Answer>(ended, failure));
+        (*call)(detail::take_reply_value<Reply>(ended, failure));
       } catch (...) {
         detail::report_callback(ended);
       }
@@ -252,13 +252,13 @@ class [[nodiscard]] future {
   /// Awaits a `result` instead of a reply or an exception. Only for coroutine handlers.
   [[nodiscard]] auto outcome() {
     (void)handle_.checked();
-    return detail::ask_awaiter<Answer, false, true>(handle_.release());
+    return detail::ask_awaiter<Reply, false, true>(handle_.release());
   }
 
   /// Suspends a coroutine handler until the reply arrives.
   [[nodiscard]] auto operator co_await() {
     (void)handle_.checked();
-    return detail::ask_awaiter<Answer, true, true>(handle_.release());
+    return detail::ask_awaiter<Reply, true, true>(handle_.release());
   }
 
  private:
@@ -282,12 +282,12 @@ struct ask_access {
   }
 };
 
-template <class Answer, class Request = void, class Asker>
+template <class Reply, class Request = void, class Asker>
 [[nodiscard]] ask_state* open_ask_for(Asker* asker, const actor_handle& receiver = {}) {
-  static_assert(alignof(Answer) <= block_unit,
-                "casty::reply_to: an answer is aligned to more than 64 bytes; keep the "
+  static_assert(alignof(Reply) <= block_unit,
+                "casty::reply_to: a reply is aligned to more than 64 bytes; keep the "
                 "over-aligned part behind a pointer");
-  return detail::open_ask(asker, answer_operations<Answer, Request>, receiver);
+  return detail::open_ask(asker, reply_operations_of<Reply, Request>, receiver);
 }
 
 struct wake_up {};
@@ -313,20 +313,20 @@ class [[nodiscard]] sleeping {
 
 // The result type of an ask that does not compile.
 template <template <class> class Ask, class Message>
-using refused = Ask<typename answer_or_none<Message>::type>;
+using refused = Ask<typename reply_or_none<Message>::type>;
 
 // Constructs the request in its envelope, and sends it.
 template <template <class> class Ask, class Message, class Asker, class Protocol, class... Fields>
   requires(!has_uncountable_fields<Message>)
 [[nodiscard]] auto ask_with_fields(Asker* asker, const actor_ref<Protocol>& ref,
                                    Fields&&... fields) {
-  using answer = reply_of<Message>;
+  using reply_type = reply_of<Message>;
   constexpr unsigned leading = reply_at<Message>;
   constexpr unsigned trailing = sizeof...(Fields);
   const actor_handle& to = ref_access::get(ref);
-  ask_state* block = detail::open_ask_for<answer, Message>(asker, to);
-  awaitable_with<Ask<answer>, Fields...> made = ask_access::make<Ask<answer>>(block);
-  reply_to<answer> reply = reply_access::make<answer>(block);
+  ask_state* block = detail::open_ask_for<reply_type, Message>(asker, to);
+  awaitable_with<Ask<reply_type>, Fields...> made = ask_access::make<Ask<reply_type>>(block);
+  reply_to<reply_type> reply = reply_access::make<reply_type>(block);
   if constexpr (trailing < leading) {
     fields_before_reply_to_are_missing<Message>::look_at_its_declaration();
   } else {
@@ -359,14 +359,14 @@ template <template <class> class Ask, class Message, class... Arguments>
 template <template <class> class Ask, class Asker, class Protocol, class Make>
 [[nodiscard]] auto ask_with_lambda(Asker* asker, const actor_ref<Protocol>& ref, Make& make) {
   using message = std::invoke_result_t<Make&, any_reply>;
-  using answer = typename answer_or_none<message>::type;
+  using reply_type = typename reply_or_none<message>::type;
   if constexpr (has_uncountable_fields<message>) {
     return detail::ask_with_fields<Ask, message>();
   } else if constexpr (can_ask<message, Protocol>) {
     const actor_handle& to = ref_access::get(ref);
-    ask_state* block = detail::open_ask_for<answer, message>(asker, to);
-    awaitable_with<Ask<answer>, Make> made = ask_access::make<Ask<answer>>(block);
-    const reply_to<answer> first = reply_access::make<answer>(block);
+    ask_state* block = detail::open_ask_for<reply_type, message>(asker, to);
+    awaitable_with<Ask<reply_type>, Make> made = ask_access::make<Ask<reply_type>>(block);
+    const reply_to<reply_type> first = reply_access::make<reply_type>(block);
     detail::post_message(
         to, detail::seal_with<message>(to, ref_access::tag<message>(ref), [&](void* storage) {
           ::new (storage) message(make(any_reply(block)));
@@ -374,7 +374,7 @@ template <template <class> class Ask, class Asker, class Protocol, class Make>
     return made;
   } else {
     lambda_makes_no_request_of<Protocol, message>::see();
-    return ask_access::make<Ask<answer>>(nullptr);
+    return ask_access::make<Ask<reply_type>>(nullptr);
   }
 }
 

@@ -19,7 +19,7 @@ class actor_system;
 
 // diagnostic
 /// Diagnostic for a `pipe_to_self` whose mapper cannot be called with the result.
-template <class Answer>
+template <class Reply>
 struct mapper_must_take_a_result_of;
 // diagnostic
 /// Diagnostic for a `pipe_to_self` whose mapper returns a type that the actor does not accept.
@@ -63,17 +63,17 @@ void unwatch(cell* watcher, const actor_handle& watched);
 void stash(cell* actor, envelope* message);
 void unstash_all(cell* actor) noexcept;
 
-template <class Protocol, class Answer, class Mapper>
+template <class Protocol, class Reply, class Mapper>
 struct mapped_pipe : pipe {
   explicit mapped_pipe(Mapper map) : pipe{&make_message, &destroy_pipe}, mapper(std::move(map)) {}
 
   static envelope* make_message(pipe* self, const actor_handle& to, ask_state* block,
                                 const ask_failure& failure) {
-    using message = std::remove_cvref_t<std::invoke_result_t<Mapper&, result<Answer>>>;
+    using message = std::remove_cvref_t<std::invoke_result_t<Mapper&, result<Reply>>>;
     constexpr auto tag = static_cast<std::uint16_t>(meta::index_of<messages_of<Protocol>, message>);
     auto& mapper = static_cast<mapped_pipe*>(self)->mapper;
     return detail::seal_with<message>(to, tag, [&](void* storage) {
-      ::new (storage) message(mapper(detail::take_answer<Answer>(block, failure)));
+      ::new (storage) message(mapper(detail::take_reply_value<Reply>(block, failure)));
     });
   }
   static void destroy_pipe(pipe* self) noexcept {
@@ -91,15 +91,15 @@ struct mapped_pipe : pipe {
   Mapper mapper;
 };
 
-template <class Protocol, class Answer, class Mapper>
+template <class Protocol, class Reply, class Mapper>
 [[nodiscard]] pipe* make_pipe(Mapper mapper) {
-  if constexpr (!std::is_invocable_v<Mapper&, result<Answer>>) {
-    mapper_must_take_a_result_of<Answer>::see();
+  if constexpr (!std::is_invocable_v<Mapper&, result<Reply>>) {
+    mapper_must_take_a_result_of<Reply>::see();
     return nullptr;
   } else {
-    using made = std::remove_cvref_t<std::invoke_result_t<Mapper&, result<Answer>>>;
+    using made = std::remove_cvref_t<std::invoke_result_t<Mapper&, result<Reply>>>;
     if constexpr (accepts<Protocol, made>) {
-      return mapped_pipe<Protocol, Answer, Mapper>::create(std::move(mapper));
+      return mapped_pipe<Protocol, Reply, Mapper>::create(std::move(mapper));
     } else {
       mapper_must_give_a_message_of<Protocol, made>::see();
       return nullptr;
@@ -228,7 +228,7 @@ class actor_context {
   template <class MessageNeedsExactlyOneReplyTo, template <class> class Ref, class Other,
             class... Fields>
     requires detail::asks_no_request<MessageNeedsExactlyOneReplyTo, Other>
-  pending<detail::no_answer> ask(const Ref<Other>& ref, Fields&&...) = delete;
+  pending<detail::no_reply_type> ask(const Ref<Other>& ref, Fields&&...) = delete;
   template <class RequestNotInProtocol, template <class> class Ref, class Other, class... Fields>
     requires(!accepts<Other, RequestNotInProtocol>)
   detail::refused<pending, RequestNotInProtocol> ask(const Ref<Other>& ref, Fields&&...) = delete;
@@ -259,18 +259,18 @@ class actor_context {
 
   /// Turns a pending reply into a message to this actor:
   ///
-  ///     (result<Answer>) -> a message of Protocol
+  ///     (result<Reply>) -> a message of Protocol
   ///
   /// The mapper runs on the actor's thread, between other messages. The actor does not wait for the
   /// reply.
-  template <class Answer, class Mapper>
-  void pipe_to_self(pending<Answer> pending_reply, Mapper mapper) {
-    detail::pipe* mapping = detail::make_pipe<Protocol, Answer>(std::move(mapper));
+  template <class Reply, class Mapper>
+  void pipe_to_self(pending<Reply> pending_reply, Mapper mapper) {
+    detail::pipe* mapping = detail::make_pipe<Protocol, Reply>(std::move(mapper));
     detail::pipe_reply(detail::ask_access::take(pending_reply), mapping);
   }
-  template <class Answer, class Mapper>
-  void pipe_to_self(future<Answer> pending_reply, Mapper mapper) {
-    detail::pipe* mapping = detail::make_pipe<Protocol, Answer>(std::move(mapper));
+  template <class Reply, class Mapper>
+  void pipe_to_self(future<Reply> pending_reply, Mapper mapper) {
+    detail::pipe* mapping = detail::make_pipe<Protocol, Reply>(std::move(mapper));
     detail::pipe_future(detail::ask_access::take(pending_reply), actor_, mapping);
   }
 

@@ -129,7 +129,7 @@ class event_stream {
     const detail::actor_handle subscriber = detail::ref_access::get(actor_ref<Event>(actor));
     return add<Event>(
         [subscriber](const Event& event) {
-          detail::ref_access::answer<Event>(subscriber, Event(event));
+          detail::ref_access::reply<Event>(subscriber, Event(event));
         },
         subscriber);
   }

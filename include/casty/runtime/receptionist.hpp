@@ -73,7 +73,7 @@ void subscribe_service(system_services* system, const shared<key_record>& key,
 void unsubscribe_service(system_services* system, const shared<key_record>& key,
                          const actor_handle& to);
 void find_services(system_services* system, const shared<key_record>& key, ask_state* ask,
-                   reply_listing answer);
+                   reply_listing reply);
 
 struct service_access;
 
@@ -171,10 +171,10 @@ struct service_access {
   }
   template <class Protocol>
   static void tell(const actor_handle& to, const shared<snapshot>& shown) {
-    ref_access::answer<listing<Protocol>>(to, listing<Protocol>(shown));
+    ref_access::reply<listing<Protocol>>(to, listing<Protocol>(shown));
   }
   template <class Protocol>
-  static void answer(ask_state* to, const shared<snapshot>& shown) {
+  static void reply(ask_state* to, const shared<snapshot>& shown) {
     reply_access::make<listing<Protocol>>(to).tell(listing<Protocol>(shown));
   }
 };
@@ -233,7 +233,7 @@ class receptionist {
     detail::ask_state* ask = detail::open_ask_for<listing<Protocol>>(system_);
     auto made = detail::ask_access::make<future<listing<Protocol>>>(ask);
     detail::find_services(system_, detail::service_access::get(key), ask,
-                          &detail::service_access::answer<Protocol>);
+                          &detail::service_access::reply<Protocol>);
     return made;
   }
 

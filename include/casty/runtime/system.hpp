@@ -116,7 +116,7 @@ class actor_system {
   template <class MessageNeedsExactlyOneReplyTo, template <class> class Ref, class Protocol,
             class... Fields>
     requires detail::asks_no_request<MessageNeedsExactlyOneReplyTo, Protocol>
-  future<detail::no_answer> ask(const Ref<Protocol>& ref, Fields&&...) = delete;
+  future<detail::no_reply_type> ask(const Ref<Protocol>& ref, Fields&&...) = delete;
   template <class RequestNotInProtocol, template <class> class Ref, class Protocol, class... Fields>
     requires(!accepts<Protocol, RequestNotInProtocol>)
   detail::refused<future, RequestNotInProtocol> ask(const Ref<Protocol>& ref, Fields&&...) = delete;

@@ -68,13 +68,13 @@ template <class Message, class Build>
 template <template <class> class Ask, class Message, class Asker, class Send, class... Fields>
 [[nodiscard]] auto ask_entity(Asker* asker, const actor_handle& shard, const Send& send,
                               Fields&&... fields) {
-  using answer = reply_of<Message>;
+  using reply_type = reply_of<Message>;
   constexpr unsigned leading = reply_at<Message>;
   constexpr unsigned trailing = sizeof...(Fields);
   static_assert(trailing >= leading, "casty: fields before the reply_to are missing");
-  ask_state* const block = detail::open_ask_for<answer, Message>(asker, shard);
-  awaitable_with<Ask<answer>, Fields...> made = ask_access::make<Ask<answer>>(block);
-  reply_to<answer> reply = reply_access::make<answer>(block);
+  ask_state* const block = detail::open_ask_for<reply_type, Message>(asker, shard);
+  awaitable_with<Ask<reply_type>, Fields...> made = ask_access::make<Ask<reply_type>>(block);
+  reply_to<reply_type> reply = reply_access::make<reply_type>(block);
   meta::argument_pack<std::make_integer_sequence<unsigned, trailing>, Fields...> pack{
       {std::forward<Fields>(fields)}...};
   send(block, detail::built<Message>([&](void* storage) {

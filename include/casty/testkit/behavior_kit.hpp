@@ -143,19 +143,19 @@ class behavior_kit : public detail::kit_base {
   /// while the reply is pending, at most 5 s.
   template <class Message, class... Fields>
     requires casty::detail::can_ask<Message, Protocol>
-  result<typename casty::detail::answer_or_none<Message>::type> ask(Fields&&... fields) {
-    auto answer = system().template ask<Message>(self_, std::forward<Fields>(fields)...).wait();
+  result<typename casty::detail::reply_or_none<Message>::type> ask(Fields&&... fields) {
+    auto reply = system().template ask<Message>(self_, std::forward<Fields>(fields)...).wait();
     come_to_rest();
-    return answer;
+    return reply;
   }
   // diagnostic
   template <class MessageNeedsExactlyOneReplyTo, class... Fields>
     requires casty::detail::asks_no_request<MessageNeedsExactlyOneReplyTo, Protocol>
-  result<casty::detail::no_answer> ask(Fields&&...) = delete;
+  result<casty::detail::no_reply_type> ask(Fields&&...) = delete;
   // diagnostic
   template <class RequestNotInProtocol, class... Fields>
     requires(!accepts<Protocol, RequestNotInProtocol>)
-  result<casty::detail::no_answer> ask(Fields&&...) = delete;
+  result<casty::detail::no_reply_type> ask(Fields&&...) = delete;
 
   /// Lets virtual time pass, and runs each timer when it expires.
   behavior_kit& advance(duration span) {

@@ -159,9 +159,9 @@ class probe : public detail::probe_base {
   operator actor_ref<Part>() const {
     return ref_;
   }
-  template <class Answer>
-    requires accepts<Protocol, Answer>
-  operator reply_to<Answer>() const {
+  template <class Reply>
+    requires accepts<Protocol, Reply>
+  operator reply_to<Reply>() const {
     return ref_;
   }
 

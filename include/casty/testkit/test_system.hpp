@@ -39,8 +39,8 @@ class seeded_random final : public random {
 /// classes implement waiting and the passage of time.
 class stepped_scheduler : public scheduler {
  public:
-  stepped_scheduler(seeded_random& chance, unsigned workers) noexcept
-      : chance_(chance), workers_(workers) {}
+  stepped_scheduler(seeded_random& generator, unsigned workers) noexcept
+      : generator_(generator), workers_(workers) {}
 
   [[nodiscard]] unsigned workers() const noexcept override { return workers_; }
   void start(worker_loop& loops) override { loops_ = &loops; }
@@ -59,7 +59,7 @@ class stepped_scheduler : public scheduler {
   [[nodiscard]] bool all_idle() const noexcept;
 
  private:
-  seeded_random& chance_;
+  seeded_random& generator_;
   unsigned workers_;
   worker_loop* loops_ = nullptr;
 };
@@ -75,8 +75,8 @@ class seeded_scheduler final : public stepped_scheduler {
   /// After this number of turns without an advance of the time, an actor is considered never idle.
   static constexpr unsigned turns_max = 1'000'000;
 
-  seeded_scheduler(manual_clock& time, seeded_random& chance, unsigned workers = 1) noexcept
-      : stepped_scheduler(chance, workers), time_(time) {}
+  seeded_scheduler(manual_clock& time, seeded_random& generator, unsigned workers = 1) noexcept
+      : stepped_scheduler(generator, workers), time_(time) {}
 
   bool stop(duration until) noexcept override;
   bool wait(const std::uint32_t& word, std::uint32_t value, duration until) noexcept override;

@@ -117,8 +117,8 @@ template <class Part, class Allocator>
 inline constexpr bool makes_its_parts<std::vector<Part, Allocator>> = can_be_made<Part>;
 template <class Part>
 inline constexpr bool makes_its_parts<std::optional<Part>> = can_be_made<Part>;
-template <class Answer>
-inline constexpr bool makes_its_parts<reply_to<Answer>> = true;
+template <class Reply>
+inline constexpr bool makes_its_parts<reply_to<Reply>> = true;
 template <class Type>
 inline constexpr bool has_empty_parts = true;
 template <class... Parts>

@@ -31,9 +31,9 @@ channel& endpoint::channel_to(const std::string& address, lane lane) {
 
 bool endpoint::send(const std::string& address, lane lane, byte_view message) {
   channel& to = channel_to(address, lane);
-  const bool has_room = to.put(message);
+  const bool has_permit = to.put(message);
   to.send();
-  return has_room;
+  return has_permit;
 }
 
 std::size_t endpoint::send_all(const std::string& address, lane lane, byte_view messages) {

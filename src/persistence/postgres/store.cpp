@@ -513,13 +513,13 @@ void store::send(const detail::find_request& request) {
 }
 
 snapshot_result store::run(const detail::find_request&) {
-  snapshot_result answer;
+  snapshot_result reply;
   const rows found = server_->receive();
   if (found.count() != 0) {
-    answer.newest =
+    reply.newest =
         stored_snapshot{static_cast<std::uint64_t>(found.number(0, 0)), value_in(found, 0, 1, 2)};
   }
-  return answer;
+  return reply;
 }
 
 void store::send(const detail::delete_request& request) {

@@ -277,8 +277,8 @@ event_page store::run(const detail::load_request& request) {
   };
   std::vector<row_of_event> rows;
   execution row = sql_->events.bind(known->id, stored_bound(previous), stored_bound(most));
-  detail::page_budget room;
-  while (row.step() && room.takes(row.bytes(2).size())) {
+  detail::page_budget budget;
+  while (row.step() && budget.takes(row.bytes(2).size())) {
     const auto sequence = static_cast<std::uint64_t>(row.number(0));
     page.first = rows.empty() ? sequence : page.first;
     if (sequence != page.first + rows.size()) {
@@ -308,17 +308,17 @@ journal_status store::run(const detail::save_request& request) {
 }
 
 snapshot_result store::run(const detail::find_request& request) {
-  snapshot_result answer;
+  snapshot_result reply;
   const known_entity* entity = find(request.entity);
   if (entity == nullptr) {
-    return answer;
+    return reply;
   }
   execution row = sql_->newest_snapshot.bind(entity->id);
   if (row.step()) {
     const auto sequence = static_cast<std::uint64_t>(row.number(0));
-    answer.newest = stored_snapshot{sequence, value_in(row, type_at(row.number(1)), 2)};
+    reply.newest = stored_snapshot{sequence, value_in(row, type_at(row.number(1)), 2)};
   }
-  return answer;
+  return reply;
 }
 
 journal_status store::run(const detail::delete_request& request) {
@@ -333,8 +333,8 @@ journal_status store::run(const detail::delete_request& request) {
 event_stream_page store::run(const detail::read_request& request) {
   event_stream_page page;
   execution row = sql_->select_all.bind(stored_bound(request.previous), stored_bound(request.most));
-  detail::page_budget room;
-  while (row.step() && room.takes(row.bytes(4).size())) {
+  detail::page_budget budget;
+  while (row.step() && budget.takes(row.bytes(4).size())) {
     const stored_type& type = type_at(row.number(3));
     page.events.push_back({static_cast<std::uint64_t>(row.number(0)), std::string(row.text(1)),
                            static_cast<std::uint64_t>(row.number(2)), value_in(row, type, 4)});

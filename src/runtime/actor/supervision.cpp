@@ -29,7 +29,7 @@ bool counts_restart(interceptor& interceptor, const supervision& strategy, std::
 
 // Returns the delay before the next restart, and counts this restart for the delay after it.
 duration next_delay(interceptor& interceptor, const restart_backoff& backoff,
-                    random& chance) noexcept {
+                    random& generator) noexcept {
   if (backoff.min.count() <= 0) {
     return {};
   }
@@ -40,7 +40,7 @@ duration next_delay(interceptor& interceptor, const restart_backoff& backoff,
   }
   ++interceptor.streak;
   constexpr double all_numbers = 18446744073709551616.0;
-  const double part = static_cast<double>(chance.next()) / all_numbers;
+  const double part = static_cast<double>(generator.next()) / all_numbers;
   wait = std::min(wait, most) * (1 + std::clamp(backoff.jitter, 0.0, 1.0) * part);
   return duration::nanoseconds(static_cast<std::int64_t>(std::min(wait, 9e18)));
 }

@@ -269,13 +269,13 @@ envelope* worker::unwrap(cell* actor, envelope* queued) {
     return nullptr;
   }
   envelope* message = nullptr;
-  if (queued->kind == envelope_kind::control && queued->tag == tag_of(system_message::timer)) {
+  if (queued->kind == envelope_kind::system && queued->tag == tag_of(system_message::timer)) {
     message = unwrap_timer(actor, payload_of<expired_timer>(queued));
     free_envelope(queued);
-  } else if (queued->kind == envelope_kind::control &&
+  } else if (queued->kind == envelope_kind::system &&
              queued->tag == tag_of(system_message::stop_when_idle)) {
     begin_idle_stop(actor, queued);
-  } else if (queued->kind == envelope_kind::control &&
+  } else if (queued->kind == envelope_kind::system &&
              queued->tag == tag_of(system_message::identified_request)) {
     message = unwrap_identified(actor, queued);
   } else {

@@ -66,7 +66,7 @@ constinit trim_threshold<block_traits> thresholds[pooled_units];
 // Slabs without memory behind them, which can be used again for blocks of any size. They stay
 // mapped until the process ends, because a thread with a stale pointer may still read them.
 struct slab_table {
-  std::mutex guard;
+  std::mutex mutex;
   std::vector<void*> unused;
   std::size_t mapped = 0;
 };
@@ -89,7 +89,7 @@ void map_region(slab_table& table) {
 // Returns the address of the first block.
 unsigned char* take_slab(std::size_t size) {
   slab_table& table = slabs();
-  const std::lock_guard lock(table.guard);
+  const std::lock_guard lock(table.mutex);
   if (table.unused.empty()) {
     map_region(table);
   }
@@ -104,7 +104,7 @@ unsigned char* take_slab(std::size_t size) {
 void release_slab(slab& idle) noexcept {
   ::madvise(&idle, slab_bytes, MADV_DONTNEED);
   slab_table& table = slabs();
-  const std::lock_guard lock(table.guard);
+  const std::lock_guard lock(table.mutex);
   table.unused.push_back(&idle);
 }
 

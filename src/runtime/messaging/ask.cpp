@@ -99,19 +99,19 @@ void cancel_timeout(ask_state* block) noexcept {
   }
 }
 
-ask_state* open_ask(cell* asker, const reply_operations& answer, const actor_handle& receiver) {
+ask_state* open_ask(cell* asker, const reply_operations& operations, const actor_handle& receiver) {
   worker& worker = *worker::current();
   (void)rare_data_of(asker);  // allocates the extension, which awaiting and piping use
   // Futures and pipes write the fields that only they use. All other fields are written once here,
   // so that the compiler combines the writes of neighbouring fields. Reading these fields back at
   // once would be slow.
-  auto* block = ::new (allocate_block(answer.bytes)) ask_state;
+  auto* block = ::new (allocate_block(operations.bytes)) ask_state;
   block->head.actor = asker;
   block->head.generation = load(asker->generation);
   block->head.tag = pack_timeout(ask_timeout);
   block->head.kind = envelope_kind::reply;
   block->head.flags = 0;
-  block->head.operations = &answer;
+  block->head.operations = &operations;
   block->ref_count = 1;
   block->holders = 1;
   block->asked_generation = receiver.generation;
@@ -272,7 +272,7 @@ void end_by_timeout(worker& worker, ask_state* block) noexcept {
 
 void abandon_piped(cell* actor) noexcept {
   while (pipe* mapper = actor->rare->piped) {
-    if (mapper->holder->kind == envelope_kind::control) {
+    if (mapper->holder->kind == envelope_kind::system) {
       payload_of<piped_end>(mapper->holder).mapper = nullptr;
     } else {
       ask_state* block = ask_of(mapper->holder);
@@ -324,9 +324,9 @@ piped_end::~piped_end() {
   }
 }
 
-bool refuse_second_answer(ask_state* block, const message_operations& answer) noexcept {
-  refuse_reply(block->home, answer);
-  drop_claim(block);
+bool refuse_second_reply(ask_state* block, const message_operations& operations) noexcept {
+  refuse_reply(block->home, operations);
+  drop_reference(block);
   return false;
 }
 
@@ -375,11 +375,11 @@ void send_reply(ask_state* block, errc failure) noexcept {
   }
 }
 
-void add_claim(ask_state* block) noexcept {
+void add_reference(ask_state* block) noexcept {
   __atomic_fetch_add(&block->ref_count, 1, __ATOMIC_RELAXED);
 }
 
-void drop_claim(ask_state* block) noexcept {
+void drop_reference(ask_state* block) noexcept {
   CASTY_ASSERT(__atomic_load_n(&block->ref_count, __ATOMIC_ACQUIRE) != 0,
                "each copy of a reply_to is dropped once");
   if (!was_last_reference(block)) {
@@ -404,12 +404,12 @@ void reply_to_dead_letters(ask_state* block) noexcept {
   }
 }
 
-void refuse_reply(worker_inbox* home, const message_operations& answer) noexcept {
+void refuse_reply(worker_inbox* home, const message_operations& operations) noexcept {
   if (worker* worker = worker::current()) {
-    count_refused(*worker, answer.name);
+    count_refused(*worker, operations.name);
   } else {
     send_to(*home, make_system_message<refused_reply>(system_message::refused, actor_handle{},
-                                                      answer.name));
+                                                      operations.name));
   }
 }
 

@@ -81,7 +81,7 @@ struct future_timeout {
 };
 
 // Opens an ask of a thread, with one reference for the `reply_to`. The system may have terminated.
-[[nodiscard]] ask_state* open_future(worker_inbox& home, const reply_operations& answer,
+[[nodiscard]] ask_state* open_future(worker_inbox& home, const reply_operations& operations,
                                      duration deadline, const actor_handle& receiver = {});
 // Changes the timeout of an actor's ask, on the worker that keeps the timeout: the actor has
 // migrated.

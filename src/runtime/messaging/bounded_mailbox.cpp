@@ -46,7 +46,7 @@ constexpr std::size_t chunks_max = std::size_t{1} << (32 - chunk_bits);
 permit_counter* chunks[chunks_max];
 
 struct permit_table {
-  std::mutex guard;
+  std::mutex mutex;
   std::vector<std::uint32_t> free;
   std::uint32_t used = 1;  // 0: no counter
   std::uint32_t last_ticket = 0;
@@ -64,7 +64,7 @@ permit_counter& counter_at(std::uint32_t number) noexcept {
 
 std::uint32_t take_counter(std::uint32_t capacity) {
   permit_table& table = permits();
-  const std::lock_guard lock(table.guard);
+  const std::lock_guard lock(table.mutex);
   std::uint32_t number = 0;
   if (!table.free.empty()) {
     number = table.free.back();
@@ -90,7 +90,7 @@ std::uint32_t take_counter(std::uint32_t capacity) {
 
 void give_back_counter(std::uint32_t number) noexcept {
   permit_table& table = permits();
-  const std::lock_guard lock(table.guard);
+  const std::lock_guard lock(table.mutex);
   table.free.push_back(number);
 }
 
@@ -146,14 +146,14 @@ struct accepted {};
 constexpr errc accepted_code = errc::no_reply;
 
 void resume_sender(ask_state* sender, errc failure) noexcept {
-  if (begin_reply(sender, answer_operations<accepted>)) {
+  if (begin_reply(sender, reply_operations_of<accepted>)) {
     send_reply(sender, failure);
   }
 }
 
 void accept(worker& worker, blocked_send& waiting) noexcept {
   envelope* message = std::exchange(waiting.message, nullptr);
-  message->flags |= envelope::has_room;
+  message->flags |= envelope::has_permit;
   worker.deliver(message);
   resume_sender(std::exchange(waiting.sender, nullptr), accepted_code);
 }
@@ -283,7 +283,7 @@ bool acquire_permit(worker& worker, cell* actor, envelope* message, envelope*& d
     return true;
   }
   if (bound.overflow == overflow::backpressure) {
-    if ((message->flags & envelope::has_room) == 0 &&
+    if ((message->flags & envelope::has_permit) == 0 &&
         reserve(handle_of(actor)) != permit_state::reserved) {
       log_overflow(worker.system, handle_of(actor));
       return false;
@@ -349,12 +349,12 @@ bool try_acquire_permit(const actor_handle& to) noexcept {
 void prepare_message(const actor_handle& to, envelope* open) {
   open->tag = translate(to.table, open->tag);
   if ((to.table & may_be_full) != 0) {
-    open->flags = try_acquire_permit(to) ? envelope::has_room : envelope::found_full;
+    open->flags = try_acquire_permit(to) ? envelope::has_permit : envelope::found_full;
   }
 }
 
 void withdraw_message(const actor_handle& to, envelope* open) noexcept {
-  if ((open->flags & envelope::has_room) != 0) {
+  if ((open->flags & envelope::has_permit) != 0) {
     release_permit(to);
   }
   free_envelope(open);
@@ -379,7 +379,7 @@ ask_state* block_until_permit(envelope* message, std::coroutine_handle<> waiting
     discard(message);
     throw error(errc::mailbox_full, "an actor cannot wait for capacity in its own mailbox");
   }
-  ask_state* block = open_ask(worker.running, answer_operations<accepted>);
+  ask_state* block = open_ask(worker.running, reply_operations_of<accepted>);
   cancel_timeout(block);  // a blocked send has no timeout
   (void)await_reply(block, waiting);
   post(make_system_message<blocked_send>(system_message::blocked_send,
@@ -413,7 +413,7 @@ void block_until_permit(envelope* message, void* callback,
                         void (*then)(void* callback, errc failure)) {
   auto* end = ::new (allocate_block(sizeof(blocked_send_end))) blocked_send_end{callback, then};
   ask_state* block =
-      open_future(*home_of(message->actor), answer_operations<accepted>, duration::max());
+      open_future(*home_of(message->actor), reply_operations_of<accepted>, duration::max());
   on_reply(block, end, &end_callback_send);
   post(make_system_message<blocked_send>(system_message::blocked_send,
                                          {message->actor, message->generation, 0}, message, block));

@@ -95,9 +95,9 @@ void drop_system_message(envelope* message) noexcept {
 
 }  // namespace
 
-bool tells_of_loss(const envelope* sealed) noexcept {
-  return sealed->operations == &operations_of<dead_letter> ||
-         sealed->operations == &operations_of<unhandled_message>;
+bool tells_of_loss(const envelope* message) noexcept {
+  return message->operations == &operations_of<dead_letter> ||
+         message->operations == &operations_of<unhandled_message>;
 }
 
 errc drop_error() noexcept { return current_drop_error; }
@@ -105,7 +105,7 @@ errc drop_error() noexcept { return current_drop_error; }
 void to_dead_letters(system_services* system, envelope* message,
                      dead_letter_reason reason) noexcept {
   const std::string_view name = message->operations->name;
-  if (system != nullptr && message->kind != envelope_kind::control && !tells_of_loss(message)) {
+  if (system != nullptr && message->kind != envelope_kind::system && !tells_of_loss(message)) {
     const actor_handle to{message->actor, message->generation, 0};
     const dead_letter event{name, reason, any_ref(to)};
     log_dead_letter(*system, event, to);
@@ -129,7 +129,7 @@ void drop_unsent(envelope* message, dead_letter_reason reason) noexcept {
 }
 
 void undeliverable(worker_inbox& closed, system_services* system, envelope* message) noexcept {
-  if (message->kind == envelope_kind::reply || message->kind == envelope_kind::control) {
+  if (message->kind == envelope_kind::reply || message->kind == envelope_kind::system) {
     drop_system_message(message);
   } else {
     closed.refused.fetch_add(1, std::memory_order_relaxed);

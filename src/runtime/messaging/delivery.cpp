@@ -13,8 +13,8 @@ namespace casty::detail {
 
 namespace {
 
-[[nodiscard]] bool is_for_mailbox(const envelope* sealed) noexcept {
-  return sealed->kind == envelope_kind::message || sealed->kind == envelope_kind::watched_end;
+[[nodiscard]] bool is_for_mailbox(const envelope* message) noexcept {
+  return message->kind == envelope_kind::message || message->kind == envelope_kind::watched_end;
 }
 
 // The memory of the actor's cell was returned to the operating system, so the actor's worker is
@@ -32,22 +32,22 @@ void post_to_released_cell(envelope* message) noexcept {
 
 // True if the actor has ended. Another system may own the cell by now, so the sender's worker
 // counts the dead letter.
-[[nodiscard]] bool has_ended_for(const envelope* sealed) noexcept {
-  return current_worker != nullptr && sealed->kind == envelope_kind::message &&
-         load(sealed->actor->generation) != sealed->generation;
+[[nodiscard]] bool has_ended_for(const envelope* message) noexcept {
+  return current_worker != nullptr && message->kind == envelope_kind::message &&
+         load(message->actor->generation) != message->generation;
 }
 
 }  // namespace
 
 worker_inbox* make_inbox(system_services* system, worker* owner, unsigned number) {
   // Never freed. The list lets leak checkers reach the inboxes.
-  static std::mutex guard;
+  static std::mutex mutex;
   static auto* const inboxes = new std::vector<std::unique_ptr<worker_inbox>>;
   auto made = std::make_unique<worker_inbox>();
   made->system = system;
   made->owner = owner;
   made->number = number;
-  const std::lock_guard lock(guard);
+  const std::lock_guard lock(mutex);
   return inboxes->emplace_back(std::move(made)).get();
 }
 
@@ -95,7 +95,7 @@ void worker::drain_inbox() noexcept {
   while (message != nullptr) {
     envelope* next = message->next;
     if ((message->flags & envelope::from_outside) == 0) {
-      ++away.taken_in;
+      ++exchanged.received;
     }
     if (message->actor != nullptr && load(message->actor->owner) == on_its_way_to(*inbox))
         [[unlikely]] {
@@ -216,7 +216,7 @@ void post_reply(cell* actor, std::uint32_t generation, envelope* message) noexce
 }
 
 void worker::to_dead_letters(envelope* message, dead_letter_reason reason) noexcept {
-  if (message->kind == envelope_kind::control) {
+  if (message->kind == envelope_kind::system) {
     // A timer, or an ask that has failed. Nothing is lost: it has not become a message yet.
     ++handled;
     discard(message);

@@ -21,7 +21,7 @@ void send_by(worker_inbox& to, envelope* message, std::int64_t due) noexcept;
 [[nodiscard]] inline bool push_to(worker_inbox& to, envelope* message) noexcept {
   worker* worker = worker::current();
   if (worker != nullptr && &worker->system == __atomic_load_n(&to.system, __ATOMIC_ACQUIRE)) {
-    ++worker->away.sent_away;
+    ++worker->exchanged.sent;
     message->flags &= envelope::mailbox_flags;
   } else {
     message->flags |= envelope::from_outside;

@@ -95,15 +95,15 @@ void call_then(ask_state* block, errc failure) noexcept {
 
 }  // namespace
 
-ask_state* open_future(worker_inbox& home, const reply_operations& answer, duration deadline,
+ask_state* open_future(worker_inbox& home, const reply_operations& operations, duration deadline,
                        const actor_handle& receiver) {
-  auto* block = static_cast<ask_state*>(allocate_block(answer.bytes));
+  auto* block = static_cast<ask_state*>(allocate_block(operations.bytes));
   ::new (block) ask_state{};
   block->head.actor = receiver.actor;
   block->head.generation = receiver.generation;
   block->head.tag = pack_timeout(ask_timeout);
   block->head.kind = envelope_kind::reply;
-  block->head.operations = &answer;
+  block->head.operations = &operations;
   block->ref_count = 1;
   block->holders = 2;
   block->of_thread = true;
@@ -112,9 +112,9 @@ ask_state* open_future(worker_inbox& home, const reply_operations& answer, durat
   return block;
 }
 
-ask_state* open_ask(system_services* system, const reply_operations& answer,
+ask_state* open_ask(system_services* system, const reply_operations& operations,
                     const actor_handle& receiver) {
-  return open_future(*system->first_inbox, answer, system->now() + ask_timeout, receiver);
+  return open_future(*system->first_inbox, operations, system->now() + ask_timeout, receiver);
 }
 
 bool answered(const ask_state* block) noexcept { return state_of(block) == done; }

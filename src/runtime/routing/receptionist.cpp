@@ -88,10 +88,10 @@ class listing_reply {
   listing_reply& operator=(listing_reply&&) = delete;
   ~listing_reply() {
     if (to_ != nullptr) {
-      drop_claim(to_);
+      drop_reference(to_);
     }
   }
-  void answer(const shared<snapshot>& shown) && {
+  void reply(const shared<snapshot>& shown) && {
     reply_function_(std::exchange(to_, nullptr), shown);
   }
 
@@ -401,7 +401,7 @@ void register_of_services::remove(const remove_subscriber& m) {
 
 void register_of_services::show(context& ctx, show_services&& m) {
   named_service& service = known(m.key);
-  std::move(m.from).answer(snapshot_of(ctx, service));
+  std::move(m.from).reply(snapshot_of(ctx, service));
   forget_if_unused(service);
 }
 
@@ -516,8 +516,8 @@ void unsubscribe_service(system_services* system, const shared<key_record>& key,
 }
 
 void find_services(system_services* system, const shared<key_record>& key, ask_state* ask,
-                   reply_listing answer) {
-  listing_reply from(ask, answer);
+                   reply_listing reply) {
+  listing_reply from(ask, reply);
   receptionist_of(system).tell<show_services>(key, std::move(from));
 }
 

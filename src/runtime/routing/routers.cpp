@@ -138,7 +138,7 @@ router::send_outcome router::offer(worker& worker, envelope* message,
     if (!try_acquire_permit(to)) {
       return send_outcome::full;
     }
-    flags = envelope::has_room;
+    flags = envelope::has_permit;
   }
   message->flags = flags;
   message->tag = to.table == 0 ? message->tag : translate(to.table, message->tag);

@@ -352,7 +352,7 @@ void worker::deliver_early_messages() noexcept {
         continue;
       }
       any = true;
-      const bool is_counted = (message->flags & envelope::has_room) != 0 &&
+      const bool is_counted = (message->flags & envelope::has_permit) != 0 &&
                               (actor->flags & (bounded | ending)) == bounded;
       if (message->kind == envelope_kind::message && !is_counted &&
           load(actor->generation) == message->generation) {

@@ -23,13 +23,13 @@ struct count_request {
 };
 struct count_call : worker_call {
   count_call(std::shared_ptr<count_request> asked, std::size_t position)
-      : worker_call{&count_call::answer}, request(std::move(asked)), worker(position) {}
+      : worker_call{&count_call::reply}, request(std::move(asked)), worker(position) {}
 
-  static void answer(detail::worker& worker, cell* /*actor*/, worker_call& call) noexcept {
+  static void reply(detail::worker& worker, cell* /*actor*/, worker_call& call) noexcept {
     const auto& self = static_cast<count_call&>(call);
     const std::uint64_t waiting =
         worker.left_to_do() - messages_of_sleepers(worker, self.request->sleep_limit);
-    self.request->counts[self.worker] = {waiting, worker.away.sent_away, worker.away.taken_in};
+    self.request->counts[self.worker] = {waiting, worker.exchanged.sent, worker.exchanged.received};
     if (self.request->left.fetch_sub(1, std::memory_order_acq_rel) == 1) {
       worker.system.platform.scheduler->notify(word_of(self.request->left));
     }
@@ -216,7 +216,7 @@ bool worker_pool::is_quiet(duration until, duration sleep_limit) {
     std::uint64_t in_transit = 0;
     for (const worker_count& each : request->counts) {
       waiting += each.waiting;
-      in_transit += each.sent_away - each.taken_in;
+      in_transit += each.sent - each.received;
     }
     if (waiting != 0 || in_transit != 0 || (look == 1 && previous_counts != request->counts)) {
       return false;
@@ -227,7 +227,7 @@ bool worker_pool::is_quiet(duration until, duration sleep_limit) {
 }
 
 // The worker of the timers ends last, because callbacks of futures wait there while actors stop.
-void worker_pool::shut_down_workers(const std::vector<worker*>& all_workers,
+void worker_pool::terminate_workers(const std::vector<worker*>& all_workers,
                                     duration until) noexcept {
   worker* keeper = nullptr;
   for (worker* each : all_workers) {

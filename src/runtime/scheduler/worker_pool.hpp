@@ -50,7 +50,7 @@ struct worker_pool : system_services, worker_loop {
   /// Whether no message was queued, handled or on its way at some moment during the call. Messages
   /// for handlers that sleep beyond `sleep_limit` do not count.
   [[nodiscard]] bool is_quiet(duration until, duration sleep_limit);
-  void shut_down_workers(const std::vector<worker*>& all_workers, duration until) noexcept;
+  void terminate_workers(const std::vector<worker*>& all_workers, duration until) noexcept;
 
   std::vector<std::unique_ptr<worker>> workers;
   // Workers of blocking actors, and the worker of the timers. Workers do not end while the lock is

@@ -134,8 +134,8 @@ std::atomic<stderr_writer*> current_writer = nullptr;
 
 // A child process has the memory of its parent, but not the thread.
 [[nodiscard]] stderr_writer& start_writer() {
-  static std::mutex guard;
-  const std::lock_guard lock(guard);
+  static std::mutex mutex;
+  const std::lock_guard lock(mutex);
   if (stderr_writer* const started = writer_of_this_process()) {
     return *started;
   }

@@ -157,28 +157,6 @@ struct actor_key_hash {
   }
 };
 
-// Allocates from the block pool. For containers that change with each message.
-template <class Thing>
-struct block_allocator {
-  using value_type = Thing;
-
-  block_allocator() noexcept = default;
-  template <class Other>
-  block_allocator(const block_allocator<Other>&) noexcept {}
-  [[nodiscard]] Thing* allocate(std::size_t count) {
-    return static_cast<Thing*>(count == 1 ? allocate_block(sizeof(Thing))
-                                          : ::operator new(count * sizeof(Thing)));
-  }
-  void deallocate(Thing* things, std::size_t count) noexcept {
-    if (count == 1) {
-      free_block(things, sizeof(Thing));
-    } else {
-      ::operator delete(things);
-    }
-  }
-  friend bool operator==(const block_allocator&, const block_allocator&) noexcept { return true; }
-};
-
 // A suspended handler: its coroutine, and the message that it handles.
 struct waiting_handler {
   envelope* message = nullptr;

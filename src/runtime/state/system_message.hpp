@@ -59,7 +59,7 @@ template <class Payload, class... From>
   envelope* message = seal_with<Payload>(to, static_cast<std::uint16_t>(kind), [&](void* storage) {
     ::new (storage) Payload{std::forward<From>(from)...};
   });
-  message->kind = envelope_kind::control;
+  message->kind = envelope_kind::system;
   return message;
 }
 

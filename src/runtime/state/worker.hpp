@@ -27,9 +27,9 @@ struct worker;
 
 // The counters that a drain reads from each worker.
 struct worker_count {
-  std::uint64_t waiting = 0;    // unfinished messages, plus one if an actor has something to do
-  std::uint64_t sent_away = 0;  // to other workers
-  std::uint64_t taken_in = 0;   // from other workers
+  std::uint64_t waiting = 0;   // unfinished messages, plus one if an actor has something to do
+  std::uint64_t sent = 0;      // to other workers
+  std::uint64_t received = 0;  // from other workers
 
   friend bool operator==(const worker_count&, const worker_count&) = default;
 };
@@ -185,8 +185,8 @@ struct worker {
   counter handled;
   counter dead;
   counter dead_by_reason[dead_letter_reasons];
-  counter stashed;    // messages that are stashed now
-  worker_count away;  // `waiting` unused
+  counter stashed;         // messages that are stashed now
+  worker_count exchanged;  // `waiting` unused
 
   // Actors that wait for their turns.
   [[nodiscard]] const run_queue& runnable() const noexcept { return runnable_; }

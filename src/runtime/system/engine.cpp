@@ -129,7 +129,7 @@ bool engine::terminate(duration deadline) {
     terminated.store(true, std::memory_order_release);
   }
   const std::vector<worker*> current = all_workers();
-  shut_down_workers(current, until);
+  terminate_workers(current, until);
   const bool in_time = platform.scheduler->stop(until);
   if (link != nullptr) {
     link->system_terminated();

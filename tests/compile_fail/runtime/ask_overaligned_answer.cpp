@@ -1,4 +1,4 @@
-// expect: casty::reply_to: an answer is aligned to more than 64 bytes
+// expect: casty::reply_to: a reply is aligned to more than 64 bytes
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

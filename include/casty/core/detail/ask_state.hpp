@@ -83,34 +83,35 @@ inline constexpr std::string_view request_name = meta::type_name<Request>;
 template <>
 inline constexpr std::string_view request_name<void> = {};
 
-template <class Answer>
-inline constexpr std::uint32_t answer_offset =
-    (sizeof(ask_state) + alignof(Answer) - 1) / alignof(Answer) * alignof(Answer);
+template <class Reply>
+inline constexpr std::uint32_t reply_offset =
+    (sizeof(ask_state) + alignof(Reply) - 1) / alignof(Reply) * alignof(Reply);
 
-template <class Answer>
-inline constexpr std::uint32_t answer_bytes =
-    (answer_offset<Answer> + static_cast<std::uint32_t>(sizeof(Answer)) + block_unit - 1) /
+template <class Reply>
+inline constexpr std::uint32_t reply_bytes =
+    (reply_offset<Reply> + static_cast<std::uint32_t>(sizeof(Reply)) + block_unit - 1) /
     block_unit * block_unit;
 
-template <class Answer, class Request = void>
-inline constexpr reply_operations answer_operations{
-    {std::is_trivially_destructible_v<Answer> ? nullptr : &destroy_message<Answer>,
-     answer_offset<Answer>, answer_bytes<Answer>, detail::chain_of(answer_bytes<Answer>),
-     meta::type_name<Answer>},
+template <class Reply, class Request = void>
+inline constexpr reply_operations reply_operations_of{
+    {std::is_trivially_destructible_v<Reply> ? nullptr : &destroy_message<Reply>,
+     reply_offset<Reply>, reply_bytes<Reply>, detail::chain_of(reply_bytes<Reply>),
+     meta::type_name<Reply>},
     request_name<Request>};
 
-template <class Answer>
-[[nodiscard]] Answer& stored_reply(ask_state* block) noexcept {
+template <class Reply>
+[[nodiscard]] Reply& stored_reply(ask_state* block) noexcept {
   return *std::launder(
-      reinterpret_cast<Answer*>(reinterpret_cast<unsigned char*>(block) + answer_offset<Answer>));
+      reinterpret_cast<Reply*>(reinterpret_cast<unsigned char*>(block) + reply_offset<Reply>));
 }
 
 // Makes the second reply a dead letter. Always returns false.
-[[nodiscard]] bool refuse_second_answer(ask_state* block,
-                                        const message_operations& answer) noexcept;
+[[nodiscard]] bool refuse_second_reply(ask_state* block,
+                                       const message_operations& operations) noexcept;
 // Acquires the right to reply. Returns true for the first reply through any copy. Otherwise the
 // reply becomes a dead letter, and the function returns false.
-[[nodiscard]] inline bool begin_reply(ask_state* block, const message_operations& answer) noexcept {
+[[nodiscard]] inline bool begin_reply(ask_state* block,
+                                      const message_operations& operations) noexcept {
   std::uint8_t previous = 0;
   if (__atomic_load_n(&block->ref_count, __ATOMIC_ACQUIRE) == 1) {
     previous = __atomic_load_n(&block->answered, __ATOMIC_ACQUIRE);
@@ -118,7 +119,7 @@ template <class Answer>
   } else {
     previous = __atomic_exchange_n(&block->answered, std::uint8_t{1}, __ATOMIC_ACQ_REL);
   }
-  return previous == 0 || refuse_second_answer(block, answer);
+  return previous == 0 || refuse_second_reply(block, operations);
 }
 // Sends the reply, or the failure, to the asker, and releases the caller's reference. If the
 // replying actor defers its replies, the reply is sent later: see deferred_replies.hpp.
@@ -127,9 +128,9 @@ void finish_reply(ask_state* block, errc failure) noexcept;
 // replies.
 void post_reply(cell* actor, std::uint32_t generation, envelope* message) noexcept;
 // Count the copies of a reply_to. If the last copy is dropped without a reply, the ask fails.
-void add_claim(ask_state* block) noexcept;
-void drop_claim(ask_state* block) noexcept;
+void add_reference(ask_state* block) noexcept;
+void drop_reference(ask_state* block) noexcept;
 // Makes a reply without a waiting asker a dead letter.
-void refuse_reply(worker_inbox* home, const message_operations& answer) noexcept;
+void refuse_reply(worker_inbox* home, const message_operations& operations) noexcept;
 
 }  // namespace casty::detail

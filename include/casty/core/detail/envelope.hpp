@@ -44,7 +44,7 @@ enum class envelope_kind : std::uint8_t {
   counted,      // a message in a bounded mailbox
   watched_end,  // a `terminated` message, which is dropped if its watcher has unwatched
   reply,        // the head of an ask, with the reply or the failure
-  control,      // a system message
+  system,       // a system message
 };
 
 struct message_operations {
@@ -65,10 +65,10 @@ struct envelope {
   const message_operations* operations;
 
   static constexpr std::uint8_t from_outside = 1;  // sent by a thread that does not run actors
-  static constexpr std::uint8_t has_room = 2;      // the sender has acquired a permit for it
+  static constexpr std::uint8_t has_permit = 2;    // the sender has acquired a permit for it
   static constexpr std::uint8_t passes_bound = 4;  // accepted by a full mailbox, not counted
   static constexpr std::uint8_t found_full = 8;    // the sender has found the mailbox full
-  static constexpr std::uint8_t mailbox_flags = has_room | passes_bound;
+  static constexpr std::uint8_t mailbox_flags = has_permit | passes_bound;
 };
 
 template <class Message>

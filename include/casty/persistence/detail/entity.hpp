@@ -68,15 +68,15 @@ class entity {
       auto pending_reply = ask<journal_status>([this](reply_to<journal_status> done) {
         parts_->journal->admit(writer(), std::move(done));
       });
-      result<journal_status> answer = co_await pending_reply;
-      (void)settled(std::move(answer), "becoming its writer");
+      result<journal_status> reply = co_await pending_reply;
+      (void)settled(std::move(reply), "becoming its writer");
     }
     if constexpr (wire::serializable<state_type>) {
       auto pending_reply = ask<snapshot_result>([this](reply_to<snapshot_result> done) {
         parts_->journal->load_snapshot(parts_->entity_id, std::move(done));
       });
-      result<snapshot_result> answer = co_await pending_reply;
-      const snapshot_result found = settled(std::move(answer), "loading a snapshot");
+      result<snapshot_result> reply = co_await pending_reply;
+      const snapshot_result found = settled(std::move(reply), "loading a snapshot");
       if (found.newest) {
         auto restoring = restore(*found.newest);
         co_await restoring;
@@ -90,8 +90,8 @@ class entity {
       auto pending_reply = ask<event_page>([this](reply_to<event_page> done) {
         parts_->journal->load(parts_->entity_id, sequence_, events_a_page, std::move(done));
       });
-      result<event_page> answer = co_await pending_reply;
-      goes_on = replay(settled(std::move(answer), "loading events"));
+      result<event_page> reply = co_await pending_reply;
+      goes_on = replay(settled(std::move(reply), "loading events"));
     }
     is_current_ = true;
   }
@@ -106,7 +106,7 @@ class entity {
     if (request.has_id() && requests_.settle(request, &message, *token_)) {
       co_return outcome::same;
     }
-    const ask_claim asked(request.has_id() ? request.operations().ask_of(&message) : nullptr);
+    const ask_reference asked(request.has_id() ? request.operations().ask_of(&message) : nullptr);
     deferred_replies hold(self_);
     effect_type made(outcome::same);
     if constexpr (is_task<decltype(call(message))>) {
@@ -127,10 +127,10 @@ class entity {
       const std::size_t count = records.size();
       hold.off();  // on this thread, the journal may also send replies to other actors
       auto pending_reply = ask_to_persist(records);
-      result<journal_status> answer = co_await pending_reply;
-      if (!answer || answer->failed()) {
+      result<journal_status> reply = co_await pending_reply;
+      if (!reply || reply->failed()) {
         hold.refuse(errc::persist_failed);
-        (void)settled(std::move(answer), "persisting events");
+        (void)settled(std::move(reply), "persisting events");
       }
       sequence_ += count;
       is_current_ = true;
@@ -150,13 +150,13 @@ class entity {
   }
 
  private:
-  template <class Answer, class Begin>
+  template <class Reply, class Begin>
   [[nodiscard]] auto ask(Begin begin) {
-    return detail::ask_journal<Answer>(self_, std::move(begin));
+    return detail::ask_journal<Reply>(self_, std::move(begin));
   }
-  template <class Answer>
-  [[nodiscard]] Answer settled(result<Answer>&& answer, std::string_view doing) {
-    return detail::settled_answer(std::move(answer), {parts_->entity_id, sequence_, doing});
+  template <class Reply>
+  [[nodiscard]] Reply settled(result<Reply>&& reply, std::string_view doing) {
+    return detail::settled_reply(std::move(reply), {parts_->entity_id, sequence_, doing});
   }
 
   [[nodiscard]] auto ask_to_persist(std::vector<stored_value>& records) {
@@ -246,8 +246,8 @@ class entity {
       auto pending_reply = ask<event_page>([this](reply_to<event_page> done) {
         parts_->journal->load(parts_->entity_id, 0, 1, std::move(done));
       });
-      result<event_page> answer = co_await pending_reply;
-      const event_page page = settled(std::move(answer), "loading the first event");
+      result<event_page> reply = co_await pending_reply;
+      const event_page page = settled(std::move(reply), "loading the first event");
       if (page.first == 1 && !page.events.empty() && page.last >= snapshot.sequence) {
         detail::log_ignored(ctx_.log(), outdated(snapshot));
         co_return;
@@ -285,10 +285,10 @@ class entity {
         token_ == nullptr ? std::vector<stored_value>() : requests_.stored(*token_);
     if (const std::size_t count = records.size(); count != 0) {
       auto pending_reply = ask_to_persist(records);
-      result<journal_status> answer = co_await pending_reply;
-      if (!answer || answer->failed()) {
+      result<journal_status> reply = co_await pending_reply;
+      if (!reply || reply->failed()) {
         is_current_ = false;  // some records may have been written
-        after_snapshot(answer, sequence);
+        after_snapshot(reply, sequence);
         co_return;
       }
       sequence_ += count;
@@ -297,15 +297,15 @@ class entity {
       parts_->journal->save_snapshot(parts_->entity_id, {sequence, stored_value::of(state_)},
                                      std::max(parts_->snapshots.keep, 1U), std::move(done));
     });
-    result<journal_status> answer = co_await pending_reply;
-    after_snapshot(answer, sequence);
+    result<journal_status> reply = co_await pending_reply;
+    after_snapshot(reply, sequence);
   }
   // If saving fails, the entity continues: all its events are in the journal.
-  void after_snapshot(const result<journal_status>& answer, std::uint64_t sequence) {
+  void after_snapshot(const result<journal_status>& reply, std::uint64_t sequence) {
     last_snapshot_ = sequence_;
-    if (!answer || answer->failed()) {
+    if (!reply || reply->failed()) {
       detail::log_snapshot_failure(ctx_.log(), {parts_->entity_id, sequence_, "saving a snapshot"},
-                                   answer ? answer->detail : to_string(answer.error()));
+                                   reply ? reply->detail : to_string(reply.error()));
       return;
     }
     // Other processes may have saved older snapshots, whose number is unknown. So only the newest

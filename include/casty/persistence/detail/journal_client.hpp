@@ -49,34 +49,34 @@ void log_defaulted(const logger& log, const outdated_snapshot& snapshot);
 
 // Timeout of a journal operation. After it, the actor fails, because it does not know whether the
 // events were written.
-inline constexpr duration journal_patience = duration::seconds(60);
+inline constexpr duration journal_timeout = duration::seconds(60);
 inline constexpr std::size_t events_a_page = 1024;
 
 // Sends a request to a journal, and returns an awaiter for the reply. The journal may reply from
 // any thread. An exception from the journal also becomes a reply.
-template <class Answer, class Begin>
+template <class Reply, class Begin>
 [[nodiscard]] auto ask_journal(cell* self, Begin begin) {
-  ask_state* block = detail::open_ask_for<Answer>(self);
-  pending<Answer> pending_reply = ask_access::make<pending<Answer>>(block);
-  const reply_to<Answer> done = reply_access::make<Answer>(block);
+  ask_state* block = detail::open_ask_for<Reply>(self);
+  pending<Reply> pending_reply = ask_access::make<pending<Reply>>(block);
+  const reply_to<Reply> done = reply_access::make<Reply>(block);
   try {
     begin(done);
   } catch (const std::exception& thrown) {
-    done.tell(detail::refusal<Answer>({errc::unavailable, thrown.what()}));
+    done.tell(detail::refusal<Reply>({errc::unavailable, thrown.what()}));
   }
-  return std::move(pending_reply).within(journal_patience).outcome();
+  return std::move(pending_reply).within(journal_timeout).outcome();
 }
 
 // Returns the reply, or throws if the journal has failed.
-template <class Answer>
-[[nodiscard]] Answer settled_answer(result<Answer>&& answer, const journal_use& journal) {
-  if (!answer) {
-    detail::throw_journal_failure(journal, errc::unavailable, casty::to_string(answer.error()));
+template <class Reply>
+[[nodiscard]] Reply settled_reply(result<Reply>&& reply, const journal_use& journal) {
+  if (!reply) {
+    detail::throw_journal_failure(journal, errc::unavailable, casty::to_string(reply.error()));
   }
-  if (const journal_status& status = detail::status_in(*answer); status.failed()) {
+  if (const journal_status& status = detail::status_in(*reply); status.failed()) {
     throw_journal_failure(journal, status.failure, status.detail);
   }
-  return std::move(*answer);
+  return std::move(*reply);
 }
 
 // True if the event has the stored name now, or had it in the past.

@@ -51,18 +51,18 @@ class request_scope {
 };
 
 /// Keeps an ask while it exists.
-class ask_claim {
+class ask_reference {
  public:
-  explicit ask_claim(ask_state* ask) noexcept : ask_(ask) {
+  explicit ask_reference(ask_state* ask) noexcept : ask_(ask) {
     if (ask_ != nullptr) {
-      add_claim(ask_);
+      add_reference(ask_);
     }
   }
-  ask_claim(const ask_claim&) = delete;
-  ask_claim& operator=(const ask_claim&) = delete;
-  ~ask_claim() {
+  ask_reference(const ask_reference&) = delete;
+  ask_reference& operator=(const ask_reference&) = delete;
+  ~ask_reference() {
     if (ask_ != nullptr) {
-      drop_claim(ask_);
+      drop_reference(ask_);
     }
   }
   [[nodiscard]] ask_state* get() const noexcept { return ask_; }

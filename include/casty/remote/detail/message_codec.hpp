@@ -21,11 +21,11 @@ namespace detail {
 
 template <class Protocol>
 [[nodiscard]] const protocol_descriptor& descriptor_of() noexcept;
-template <class Answer>
-[[nodiscard]] std::unique_ptr<pending_reply> keep_reply_to(const reply_to<Answer>& asker);
-template <class Answer>
-[[nodiscard]] reply_to<Answer> make_remote_reply_to(ref_resolver& refs,
-                                                    std::shared_ptr<reply_route> route);
+template <class Reply>
+[[nodiscard]] std::unique_ptr<pending_reply> keep_reply_to(const reply_to<Reply>& asker);
+template <class Reply>
+[[nodiscard]] reply_to<Reply> make_remote_reply_to(ref_resolver& refs,
+                                                   std::shared_ptr<reply_route> route);
 
 // @throws  `casty::error` if the pointer is null. This is the case in a journal, for example, which
 //          cannot store refs.
@@ -69,17 +69,17 @@ struct maker<actor_ref<Protocol>> {
         checked(from.refs()).read_ref(from.bytes(), detail::descriptor_of<Protocol>()));
   }
 };
-template <class Answer>
-struct maker<reply_to<Answer>> {
-  static reply_to<Answer> make(input_archive& from) {
+template <class Reply>
+struct maker<reply_to<Reply>> {
+  static reply_to<Reply> make(input_archive& from) {
     ref_resolver& refs = checked(from.refs());
     switch (read_reply_kind(from.bytes())) {
       case reply_kind::ignored:
         return ignored;
       case reply_kind::actor:
-        return maker<actor_ref<Answer>>::make(from);
+        return maker<actor_ref<Reply>>::make(from);
       default:
-        return detail::make_remote_reply_to<Answer>(refs, refs.read_reply_to(from.bytes()));
+        return detail::make_remote_reply_to<Reply>(refs, refs.read_reply_to(from.bytes()));
     }
   }
 };
@@ -95,8 +95,8 @@ void save(output_archive& archive, const actor_ref<Protocol>& ref) {
       .write_ref(archive.bytes(), casty::detail::ref_access::get(ref),
                  detail::descriptor_of<Protocol>());
 }
-template <class Answer>
-void save(output_archive& archive, const reply_to<Answer>& to) {
+template <class Reply>
+void save(output_archive& archive, const reply_to<Reply>& to) {
   using casty::detail::reply_access;
   using detail::reply_kind;
   message_writer& message = detail::checked(archive.message());
@@ -106,7 +106,7 @@ void save(output_archive& archive, const reply_to<Answer>& to) {
                                                          : reply_kind::ask;
   archive.bytes().append_number(static_cast<std::uint8_t>(kind));
   if (kind == reply_kind::actor) {
-    message.refs().write_ref(archive.bytes(), actor, detail::descriptor_of<Answer>());
+    message.refs().write_ref(archive.bytes(), actor, detail::descriptor_of<Reply>());
   } else if (kind == reply_kind::ask) {
     message.refs().write_reply_to(message, detail::keep_reply_to(to));
   }

@@ -171,12 +171,12 @@ const protocol_descriptor& descriptor_of() noexcept {
   return descriptors_of<Protocol, messages_of<Protocol>>::card;
 }
 
-template <class Answer>
+template <class Reply>
 class pending_reply_of final : public pending_reply {
  public:
-  explicit pending_reply_of(const reply_to<Answer>& asker) : asker_(asker) {}
+  explicit pending_reply_of(const reply_to<Reply>& asker) : asker_(asker) {}
   void take(byte_view bytes, ref_resolver& refs) override {
-    asker_.tell(wire::decode_message<Answer>(bytes, refs));
+    asker_.tell(wire::decode_message<Reply>(bytes, refs));
   }
   void fail(errc error) override { casty::detail::reply_access::fail(asker_, error); }
   [[nodiscard]] const casty::detail::ask_state* ask() const noexcept override {
@@ -184,12 +184,12 @@ class pending_reply_of final : public pending_reply {
   }
 
  private:
-  reply_to<Answer> asker_;
+  reply_to<Reply> asker_;
 };
 
-template <class Answer>
-std::unique_ptr<pending_reply> keep_reply_to(const reply_to<Answer>& asker) {
-  return std::make_unique<pending_reply_of<Answer>>(asker);
+template <class Reply>
+std::unique_ptr<pending_reply> keep_reply_to(const reply_to<Reply>& asker) {
+  return std::make_unique<pending_reply_of<Reply>>(asker);
 }
 
 // Fails an ask whose reply cannot be sent, with the code of the current exception, and logs the
@@ -197,14 +197,14 @@ std::unique_ptr<pending_reply> keep_reply_to(const reply_to<Answer>& asker) {
 void refuse_reply(ref_resolver& refs, reply_route& route, std::string_view type) noexcept;
 
 // The thread that replies also sends the reply to the other node.
-template <class Answer>
-reply_to<Answer> make_remote_reply_to(ref_resolver& refs, std::shared_ptr<reply_route> route) {
-  casty::detail::ask_state* block = casty::detail::open_ask_for<Answer>(refs.system());
-  auto answered = casty::detail::ask_access::make<future<Answer>>(block);
-  reply_to<Answer> asker = casty::detail::reply_access::make<Answer>(block);
+template <class Reply>
+reply_to<Reply> make_remote_reply_to(ref_resolver& refs, std::shared_ptr<reply_route> route) {
+  casty::detail::ask_state* block = casty::detail::open_ask_for<Reply>(refs.system());
+  auto answered = casty::detail::ask_access::make<future<Reply>>(block);
+  reply_to<Reply> asker = casty::detail::reply_access::make<Reply>(block);
   std::move(answered)
       .within(duration::max())
-      .then([&refs, route = std::move(route)](result<Answer> reply) {
+      .then([&refs, route = std::move(route)](result<Reply> reply) {
         if (!reply) {
           route->fail(reply.error());
           return;
@@ -215,7 +215,7 @@ reply_to<Answer> make_remote_reply_to(ref_resolver& refs, std::shared_ptr<reply_
           wire::write_message(writer, *reply);
           route->send(writer.bytes().view());
         } catch (...) {
-          refuse_reply(refs, *route, title_of<Answer>);
+          refuse_reply(refs, *route, title_of<Reply>);
         }
       });
   return asker;

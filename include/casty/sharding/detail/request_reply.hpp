@@ -31,17 +31,17 @@ template <class Message>
 
 template <class Message>
 struct request_reply {
-  using answer = reply_of<Message>;
+  using reply_type = reply_of<Message>;
 
-  [[nodiscard]] static const reply_to<answer>& in(const void* request) noexcept {
+  [[nodiscard]] static const reply_to<reply_type>& in(const void* request) noexcept {
     return detail::reply_field(*static_cast<const Message*>(request));
   }
   static ask_state* ask_of(const void* request) { return reply_access::ask_of(in(request)); }
   static stored_value reply_in(ask_state* answered) {
-    return stored_value::of(detail::stored_reply<answer>(answered));
+    return stored_value::of(detail::stored_reply<reply_type>(answered));
   }
   static void reply(const void* request, const stored_value& stored) {
-    in(request).tell(wire::decode_stored<answer>(stored.type.label(), stored.bytes));
+    in(request).tell(wire::decode_stored<reply_type>(stored.type.label(), stored.bytes));
   }
   static void fail(const void* request, errc failure) { reply_access::fail(in(request), failure); }
 

@@ -82,15 +82,15 @@ class shard_actor final : public shard_host {
   template <class Message>
   void attempt(const shard_header& header, const std::string& entity, const Message& request,
                duration timeout) {
-    using answer = reply_of<Message>;
-    ask_state* const block = detail::open_ask_for<answer, Message>(self().actor);
+    using reply_type = reply_of<Message>;
+    ask_state* const block = detail::open_ask_for<reply_type, Message>(self().actor);
     detail::set_timeout(block, timeout);
-    auto asked = ask_access::make<pending<answer>>(block);
+    auto asked = ask_access::make<pending<reply_type>>(block);
     routed<Message> sent{header, entity, request};
-    detail::reply_field(sent.message) = reply_access::make<answer>(block);
+    detail::reply_field(sent.message) = reply_access::make<reply_type>(block);
     ctx_.pipe_to_self(
         std::move(asked),
-        [number = header.request, asker = detail::reply_field(request)](result<answer> reply) {
+        [number = header.request, asker = detail::reply_field(request)](result<reply_type> reply) {
           if (reply) {
             asker.tell(std::move(*reply));
           }

@@ -132,18 +132,18 @@ struct shape<actor_ref<Protocol>> {
   using protocol = Protocol;
   using parts = meta::type_list<>;
 };
-template <class Answer>
-struct shape<reply_to<Answer>> {
+template <class Reply>
+struct shape<reply_to<Reply>> {
   static constexpr std::string_view keyword = "reply";
-  using parts = meta::type_list<Answer>;
+  using parts = meta::type_list<Reply>;
 };
 
 template <class Type>
 inline constexpr bool is_address = false;
 template <class Protocol>
 inline constexpr bool is_address<actor_ref<Protocol>> = true;
-template <class Answer>
-inline constexpr bool is_address<reply_to<Answer>> = true;
+template <class Reply>
+inline constexpr bool is_address<reply_to<Reply>> = true;
 
 template <class Type>
 concept shaped = !shape<Type>::keyword.empty();
