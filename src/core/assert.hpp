@@ -1,5 +1,5 @@
 /// @file
-/// Checks of invariants: in debug, test and sanitizer builds, but not in release builds.
+/// Checks of invariants: in debug and sanitizer builds, including their simulations.
 #pragma once
 
 #include <cassert>

@@ -293,6 +293,7 @@ bool acquire_permit(worker& worker, cell* actor, envelope* message, envelope*& d
   } else if (bound.overflow == overflow::drop_new) {
     return false;
   } else {
+    CASTY_ASSERT(bound.overflow == overflow::drop_oldest, "each overflow policy has a branch");
     displaced = actor->mail.take_first(
         [](const envelope* each) { return each->kind == envelope_kind::counted; });
   }

@@ -22,6 +22,7 @@
 #include <span>
 #include <utility>
 
+#include "core/assert.hpp"
 #include "runtime/actor/interceptors.hpp"
 #include "runtime/actor/timers.hpp"
 #include "runtime/messaging/delivery.hpp"
@@ -311,6 +312,8 @@ void worker::finish_migration() noexcept {
 void worker::receive_actors(cell* first) noexcept {
   has_requested_work_ = false;
   for (cell* actor = first; actor != nullptr; actor = actor->run_next) {
+    CASTY_ASSERT(load(actor->owner) == on_its_way_to(*inbox),
+                 "senders use the new inbox before the actor arrives");
     attach_timers(*this, actor);
     if (actor->parent == nullptr) {
       link_sibling(actor, first_top);

@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "casty/core/detail/envelope.hpp"
+#include "core/assert.hpp"
 
 namespace casty::detail {
 
@@ -63,6 +64,7 @@ struct alignas(64) worker_inbox {
     if (seen == nullptr) {
       return nullptr;
     }
+    CASTY_ASSERT(seen != closed(), "a worker takes nothing after it has closed its inbox");
     __builtin_prefetch(seen);  // loads the envelope while the list is taken
     return oldest_first(head.exchange(nullptr, std::memory_order_acquire));
   }
