@@ -56,6 +56,7 @@ bench_programs = [
   'savina/thread_ring.cpp',
   'savina/trapezoid.cpp',
   'savina/unbalanced_cobwebbed_tree.cpp',
+  'soak/random_load.cpp',
 ]
 
 bench_main = static_library(
@@ -98,7 +99,7 @@ foreach program : bench_programs
     dependencies: [casty_core_dep, cluster_dep, benchmark_dep, sqlite, libpq],
   )
   bench_executables += bench
-  benchmark(name, bench, suite: 'bench', timeout: 600)
+  benchmark(name, bench, suite: 'bench', timeout: 900)
   test('bench ' + name, bench, args: '--tiny', suite: 'bench', timeout: 120)
 endforeach
 

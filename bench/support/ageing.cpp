@@ -54,28 +54,31 @@ casty::behavior<Player> player(const players& actors) {
 
 }  // namespace
 
-void age_memory() {
-  const auto count = static_cast<std::size_t>(size(100'000, 100));
-  constexpr int rounds = 3;
+void run_random_round(casty::actor_system& system, std::int64_t count, std::minstd_rand& random) {
   constexpr int hops = 10;
+  players actors;
+  for (std::int64_t each = 0; each < count; ++each) {
+    actors.push_back(system.spawn(player(actors)));
+  }
+  for (const auto& each : actors) {
+    each.tell(Hop{random(), hops});
+    each.tell(Heavy{random(), hops, {}});
+  }
+  require(system.drain(patience), "the players do not come to rest");
+  players ending = actors;
+  std::shuffle(ending.begin(), ending.end(), random);
+  for (const auto& each : ending) {
+    system.stop(each);
+  }
+  require(system.drain(patience), "the players do not stop");
+}
+
+void age_memory() {
+  constexpr int rounds = 3;
   std::minstd_rand random(1);
   casty::actor_system system({.name = "ageing", .workers = 2, .log = casty::log_level::warning});
   for (int round = 0; round < rounds; ++round) {
-    players actors;
-    for (std::size_t each = 0; each < count; ++each) {
-      actors.push_back(system.spawn(player(actors)));
-    }
-    for (const auto& each : actors) {
-      each.tell(Hop{random(), hops});
-      each.tell(Heavy{random(), hops, {}});
-    }
-    require(system.drain(patience), "the players do not come to rest");
-    players ending = actors;
-    std::shuffle(ending.begin(), ending.end(), random);
-    for (const auto& each : ending) {
-      system.stop(each);
-    }
-    require(system.drain(patience), "the players do not stop");
+    run_random_round(system, size(100'000, 100), random);
   }
 }
 

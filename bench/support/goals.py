@@ -6,6 +6,7 @@ import statistics
 PATH = "Messages on one worker"
 CORES = "Two cores; L is the time in which a cache line moves between them"
 FAR = "Two processes"
+ENTITIES = "Sharded entities, relative to plain actors"
 SIMULATED = "Simulated clusters"
 KEPT = "Serialization and journals"
 BUILD = "Compile time and error messages"
@@ -22,6 +23,7 @@ class Goal:
     at_least: float | None = None
     minus: str = ""           # a figure that is subtracted
     over: str = ""            # a figure by which it is divided
+    allowance: float = 0      # nanoseconds that are subtracted first
     scale: float = 1          # converts to the unit of the goal
     unit: str = "ns"
     no_allocations: bool = False
@@ -89,6 +91,15 @@ def two_processes():
         yield Goal(FAR, f"one-way tell, {workers} w", f"remote_tell/workers:{workers}", 333)
     yield Goal(FAR, "bare TCP, a round trip", "bare_tcp_ping_pong", scale=1e-3, unit="us")
     yield Goal(FAR, "bare TCP, one way", "bare_tcp_tell")
+
+
+def entities():
+    # Finding a local entity may take 30 ns.
+    for operation, limit in (("tell", 2), ("ask", 1.5)):
+        yield Goal(ENTITIES, f"{operation} on the same node, less 30 ns", f"{operation}_entity", limit,
+                   over=f"{operation}_actor", allowance=30, unit="x")
+    yield Goal(ENTITIES, "ask on another node", "ask_remote_entity", 1.2, over="ask_remote_actor",
+               unit="x")
 
 
 def simulated():
@@ -171,7 +182,7 @@ def beside_rivals():
 
 
 def all_goals():
-    return [*message_path(), *aged(), *two_cores(), *two_processes(), *simulated(),
+    return [*message_path(), *aged(), *two_cores(), *two_processes(), *entities(), *simulated(),
             *bytes_and_journals(), *build_cost(), *beside_rivals()]
 
 
@@ -181,7 +192,7 @@ SAVINA = "counting|skynet|fork_join_throughput|chameneos|big|bank_transaction"
 
 def values_of(goal, figures):
     """The measured values for a goal, in its unit; empty if there are none."""
-    values = figures.get(goal.bench, [])
+    values = [each - goal.allowance for each in figures.get(goal.bench, [])]
     if goal.minus or goal.over:
         other = figures.get(goal.minus or goal.over)
         if not other:
