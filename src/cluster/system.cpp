@@ -55,10 +55,10 @@ cluster::known_protocol cluster::find_protocol(std::string_view name) {
                                      : known_protocol{found->first, found->second};
 }
 
-void detail::describe_protocol(const void* protocol, const wire::protocol_descriptor& card) {
+void detail::describe_protocol(const void* protocol, const wire::protocol_descriptor& descriptor) {
   protocol_table& table = protocols();
   const std::lock_guard lock(table.mutex);
-  table.by_key.insert_or_assign(protocol, &card);
+  table.by_key.insert_or_assign(protocol, &descriptor);
 }
 
 namespace {

@@ -80,7 +80,7 @@ int connect_to(const std::string& address) {
 // Returns their number.
 std::uint64_t call_again_and_again(const std::string& address, const std::string& first_bytes,
                                    const std::atomic<bool>& ends) {
-  std::vector<int> open(200, -1);
+  std::vector<int> open(400, -1);
   std::uint64_t count = 0;
   for (; !ends; ++count) {
     int& oldest = open[count % open.size()];
@@ -122,13 +122,16 @@ class hostile_peer {
     }
     return number;
   }
-  // Begins a message to the scale of the node.
-  void begin_request(byte_buffer& to, std::uint64_t fingerprint) {
+  [[nodiscard]] std::uint64_t incarnation_of_node() {
     if (scale_ == 0) {
       look_up();
     }
+    return peer_.runs.at(address_);
+  }
+  // Begins a message to the scale of the node.
+  void begin_request(byte_buffer& to, std::uint64_t fingerprint) {
     write_opcode(to, opcode::tell);
-    to.append_number(peer_.runs.at(address_));
+    to.append_number(incarnation_of_node());
     to.append_varint(scale_);
     to.append_number(fingerprint);
     to.append_varint(2);  // the number of fields
@@ -158,7 +161,7 @@ class hostile_peer {
   const std::atomic<bool>& ends_;
   casty::net::tcp_transport network_;
   std::string own_ = (network_.bind("127.0.0.1:0"), network_.listens_at());
-  net_node peer_{network_, own_, casty::net::new_incarnation()};
+  net_node peer_{network_, own_, 1};
   std::uint64_t scale_ = 0;
 };
 
@@ -241,6 +244,18 @@ TEST_CASE("remote/node: a peer that floods the node does not disturb another one
     casty::remote::write_text(message, "/user/unknown" + std::to_string(number));
     casty::remote::write_text(message, "Scale");
     message.append_varint(0);
+  });
+  flood("schemas", 200, [](hostile_peer&, byte_buffer& message, std::uint64_t number) {
+    const std::string description = "Flood{i64," + std::to_string(number) + "}";
+    write_opcode(message, opcode::schema);
+    message.append_number(wire::fingerprint_of_text(description));
+    casty::remote::write_text(message, "Flood");
+    casty::remote::write_text(message, description);
+  });
+  flood("forged replies", 100, [](hostile_peer& peer, byte_buffer& message, std::uint64_t number) {
+    write_opcode(message, opcode::reply);
+    message.append_number(peer.incarnation_of_node());
+    message.append_varint(number);
   });
   flood("refs", 1000, [](hostile_peer& peer, byte_buffer& message, std::uint64_t number) {
     peer.begin_request(message, wire::fingerprint_of<Measure>);

@@ -38,8 +38,8 @@ namespace detail {
 
 template <class Field>
 inline constexpr bool is_reply_to = false;
-template <class Answer>
-inline constexpr bool is_reply_to<reply_to<Answer>> = true;
+template <class Value>
+inline constexpr bool is_reply_to<reply_to<Value>> = true;
 
 // Initializes every field except a reply_to.
 struct other_value {
@@ -164,10 +164,10 @@ void build_request(void* storage, std::integer_sequence<unsigned, Before...>,
 class any_reply {
  public:
   explicit any_reply(ask_state* ask = nullptr) noexcept : ask_(ask) {}
-  template <class Answer>
-  operator reply_to<Answer>() const noexcept {
+  template <class Value>
+  operator reply_to<Value>() const noexcept {
     add_reference(ask_);
-    return reply_access::make<Answer>(ask_);
+    return reply_access::make<Value>(ask_);
   }
 
  private:

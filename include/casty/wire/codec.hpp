@@ -38,9 +38,9 @@ concept bears_a_name = derived_layout<Type> || (std::is_class_v<Type> && !shaped
 
 // The title of numbers and containers is their description, because they have no name.
 template <class Type>
-inline constexpr std::string_view title_of = description_of<Type>;
+inline constexpr std::string_view label_name_of = description_of<Type>;
 template <bears_a_name Type>
-inline constexpr std::string_view title_of<Type> = name_of<Type>;
+inline constexpr std::string_view label_name_of<Type> = name_of<Type>;
 
 template <class Archive>
 [[nodiscard]] Archive& archive_of_thread() {
@@ -91,11 +91,11 @@ template <class Type>
     archive.begin(from, missing);
     archive(value);
     if (archive.bytes().left() != 0) [[unlikely]] {
-      detail::throw_left_over(detail::title_of<Type>, archive.bytes().position(),
+      detail::throw_left_over(detail::label_name_of<Type>, archive.bytes().position(),
                               archive.bytes().left());
     }
   } catch (const cereal::Exception& failed) {
-    detail::throw_corrupt(title_of<Type>, failed.what());
+    detail::throw_corrupt(label_name_of<Type>, failed.what());
   }
   return value;
 }
@@ -103,7 +103,7 @@ template <class Type>
 }  // namespace detail
 
 template <serializable Type>
-inline constexpr type_label label_of{detail::title_of<Type>, version_of<Type>,
+inline constexpr type_label label_of{detail::label_name_of<Type>, version_of<Type>,
                                      description_of<Type>};
 
 /// True if bytes with the name `name` contain a `Type`, in its current or an earlier version.
@@ -112,7 +112,7 @@ template <serializable Type>
   if constexpr (detail::bears_a_name<Type>) {
     return wire::is_called<Type>(name);
   } else {
-    return name == detail::title_of<Type>;
+    return name == detail::label_name_of<Type>;
   }
 }
 
@@ -149,7 +149,7 @@ void encode(byte_buffer& to, const Type& value) {
       archive(value);
     } catch (const cereal::Exception& failed) {
       to.truncate(start);
-      detail::throw_not_encoded(detail::title_of<Type>, failed.what());
+      detail::throw_not_encoded(detail::label_name_of<Type>, failed.what());
     } catch (...) {
       to.truncate(start);
       throw;

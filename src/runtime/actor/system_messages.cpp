@@ -9,7 +9,7 @@
 
 namespace casty::detail {
 
-void worker::shut_down() noexcept {
+void worker::terminate() noexcept {
   shutting_down = true;
   for (std::uint32_t next = first_top; next != 0; next = cell_at(next)->next_sibling) {
     request_stop(cell_at(next));
@@ -67,8 +67,8 @@ void worker::handle_worker_message(envelope* message) noexcept {
     case system_message::change_timeout:
       detail::change_timeout(*this, payload_of<changed_timeout>(message));
       break;
-    case system_message::shut_down:
-      shut_down();
+    case system_message::terminate:
+      terminate();
       break;
     default:
       break;

@@ -52,7 +52,7 @@ void worker_pool::start_workers() {
     // Some threads may run already.
     for (const auto& each : workers) {
       send_to(*each->inbox,
-              make_system_message<nothing>(system_message::shut_down, actor_handle{}));
+              make_system_message<nothing>(system_message::terminate, actor_handle{}));
     }
     platform.scheduler->stop(duration::max());
     throw;
@@ -235,7 +235,7 @@ void worker_pool::terminate_workers(const std::vector<worker*>& all_workers,
       keeper = each;
     } else {
       send_to(*each->inbox,
-              make_system_message<nothing>(system_message::shut_down, actor_handle{}));
+              make_system_message<nothing>(system_message::terminate, actor_handle{}));
     }
   }
   if (keeper == nullptr) {
@@ -245,7 +245,7 @@ void worker_pool::terminate_workers(const std::vector<worker*>& all_workers,
        seen + 1 < all_workers.size() && platform.scheduler->wait(word_of(ended_), seen, until);
        seen = ended_.load(std::memory_order_acquire)) {
   }
-  send_to(*keeper->inbox, make_system_message<nothing>(system_message::shut_down, actor_handle{}));
+  send_to(*keeper->inbox, make_system_message<nothing>(system_message::terminate, actor_handle{}));
 }
 
 }  // namespace casty::detail

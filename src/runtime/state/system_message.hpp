@@ -45,7 +45,7 @@ enum class system_message : std::uint16_t {
   identified_request,    // a message with an id: see identified_request.hpp
   set_timer,             // starts a timer of the system
   cancel_timer,
-  shut_down,  // stops all actors of the worker
+  terminate,  // stops all actors of the worker
 };
 
 [[nodiscard]] constexpr std::uint16_t tag_of(system_message kind) noexcept {

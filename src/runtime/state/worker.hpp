@@ -212,7 +212,7 @@ struct worker {
   void handle_system_message(envelope* message) noexcept;
   void handle_actor_message(cell* actor, envelope* message) noexcept;
   void handle_worker_message(envelope* message) noexcept;
-  void shut_down() noexcept;
+  void terminate() noexcept;
   [[nodiscard]] bool expire() noexcept;
   void wait_for_work() noexcept;
   void set_in_io_callback(bool is_outside) noexcept;

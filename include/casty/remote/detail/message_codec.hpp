@@ -138,7 +138,7 @@ void write_message(message_writer& to, const Type& value) {
       archive.begin(to.bytes(), &to);
       archive(value);
     } catch (const cereal::Exception& failed) {
-      detail::throw_not_encoded(detail::title_of<Type>, failed.what());
+      detail::throw_not_encoded(detail::label_name_of<Type>, failed.what());
     }
   } catch (...) {
     to.end();
@@ -157,12 +157,12 @@ template <sendable Type>
     archive.begin(from, missing_fields::refused, &refs);
     Type value = detail::maker<Type>::make(archive);
     if (archive.bytes().left() != 0) [[unlikely]] {
-      detail::throw_left_over(detail::title_of<Type>, archive.bytes().position(),
+      detail::throw_left_over(detail::label_name_of<Type>, archive.bytes().position(),
                               archive.bytes().left());
     }
     return value;
   } catch (const cereal::Exception& failed) {
-    detail::throw_corrupt(detail::title_of<Type>, failed.what());
+    detail::throw_corrupt(detail::label_name_of<Type>, failed.what());
   }
 }
 

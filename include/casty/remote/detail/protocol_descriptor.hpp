@@ -57,7 +57,7 @@ void deliver(const casty::detail::actor_handle& to, unsigned position, byte_view
 
 template <class Message>
 inline constexpr message_descriptor message_descriptor_of{
-    title_of<Message>, description_of<Message>, fingerprint_of<Message>, &deliver<Message>};
+    label_name_of<Message>, description_of<Message>, fingerprint_of<Message>, &deliver<Message>};
 
 // The state of a proxy: a local actor that forwards its messages to an actor on another node.
 struct proxy_state {
@@ -162,13 +162,13 @@ struct descriptors_of;
 template <class Protocol, class... Messages>
 struct descriptors_of<Protocol, meta::type_list<Messages...>> {
   static constexpr message_descriptor messages[] = {message_descriptor_of<Messages>...};
-  static constexpr protocol_descriptor card{title_of<Protocol>, messages, sizeof...(Messages),
-                                            &spawn_proxy<Protocol>};
+  static constexpr protocol_descriptor descriptor{label_name_of<Protocol>, messages,
+                                                  sizeof...(Messages), &spawn_proxy<Protocol>};
 };
 
 template <class Protocol>
 const protocol_descriptor& descriptor_of() noexcept {
-  return descriptors_of<Protocol, messages_of<Protocol>>::card;
+  return descriptors_of<Protocol, messages_of<Protocol>>::descriptor;
 }
 
 template <class Reply>
@@ -215,7 +215,7 @@ reply_to<Reply> make_remote_reply_to(ref_resolver& refs, std::shared_ptr<reply_r
           wire::write_message(writer, *reply);
           route->send(writer.bytes().view());
         } catch (...) {
-          refuse_reply(refs, *route, title_of<Reply>);
+          refuse_reply(refs, *route, label_name_of<Reply>);
         }
       });
   return asker;

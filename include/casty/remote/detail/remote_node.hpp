@@ -12,7 +12,7 @@ namespace casty::detail {
 /// Registers the descriptor of a protocol, so that nodes can receive its messages. `protocol` is
 /// the address of its `protocol_key`.
 /// @thread  Any, also before `main`.
-void describe_protocol(const void* protocol, const wire::protocol_descriptor& card);
+void describe_protocol(const void* protocol, const wire::protocol_descriptor& descriptor);
 /// Null if the protocol was not registered.
 [[nodiscard]] const wire::protocol_descriptor* description_of(const void* protocol);
 
