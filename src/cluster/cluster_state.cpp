@@ -11,6 +11,12 @@ namespace casty::cluster {
 
 namespace {
 
+// Logs in a `data_dir` may be from an earlier version, whose structs had fewer fields.
+template <class Type>
+Type decode_stored(byte_view bytes) {
+  return wire::detail::decode_with<Type>(bytes, wire::missing_fields::defaulted);
+}
+
 template <class Value>
 std::vector<std::byte> to_bytes(const Value& value) {
   wire::byte_buffer buffer;
@@ -38,7 +44,7 @@ std::vector<node_incarnation> identities(const std::vector<node_description>& no
 
 std::vector<std::byte> encode(const command& proposed) { return to_bytes(proposed); }
 
-command decode_command(byte_view bytes) { return wire::decode<command>(bytes); }
+command decode_command(byte_view bytes) { return decode_stored<command>(bytes); }
 
 // One command while it is applied. Each `apply` returns the result of a change.
 struct cluster_state::application {
@@ -205,7 +211,7 @@ cluster_state::cluster_state(const first_state& first) {
   }
 }
 
-cluster_state::cluster_state(byte_view snapshot) : content_(wire::decode<content>(snapshot)) {
+cluster_state::cluster_state(byte_view snapshot) : content_(decode_stored<content>(snapshot)) {
   const bool is_consistent = std::ranges::all_of(content_.members, [&](const auto& each) {
     return each.first == each.second.id && each.first <= content_.index &&
            is_within_limits(each.second.node);
