@@ -34,6 +34,14 @@ struct broken_hash {
 using hostile_set = std::unordered_set<std::uint64_t, broken_hash, counted_equal>;
 using hostile_map = std::unordered_map<std::uint64_t, bool, broken_hash, counted_equal>;
 
+struct with_multiset {
+  template <class Archive>
+  void serialize(Archive& archive) {
+    archive(keys);
+  }
+  std::unordered_multiset<std::uint64_t> keys;
+};
+
 // Sets and maps have the same bytes, whether they are ordered or not.
 template <class Read, class Written>
 Read reread(const Written& value) {
@@ -107,7 +115,7 @@ TEST_CASE("wire/hash_tables: keys that collide in each size of a table allocate 
   std::vector<std::uint64_t> keys;
   while (victim.bucket_count() < 10'000'000) {
     keys.push_back((keys.size() + 1) * victim.bucket_count());
-    while (victim.bucket_size(victim.bucket(keys.back())) >= wire::colliding_keys_max) {
+    while (victim.bucket_size(victim.bucket(keys.back())) >= wire::bucket_keys_max) {
       victim.rehash(2 * victim.bucket_count());
     }
     victim.insert(keys.back());
@@ -122,20 +130,28 @@ TEST_CASE("wire/hash_tables: keys that collide in each size of a table allocate 
 
 TEST_CASE("wire/hash_tables: many collisions just below the limit of a bucket are refused") {
   struct coarse_hash {
-    std::size_t operator()(std::uint64_t key) const noexcept { return key / 90; }
+    std::size_t operator()(std::uint64_t key) const noexcept { return key / 49; }
   };
   using coarse_set = std::unordered_set<std::uint64_t, coarse_hash, counted_equal>;
   std::vector<std::uint64_t> distinct;
   std::vector<std::uint64_t> repeated;
-  for (std::uint64_t key = 0; key < 20'000; ++key) {
+  for (std::uint64_t key = 0; key < 50'000; ++key) {
     distinct.push_back(key);
-    repeated.push_back(key % 180);
+    repeated.push_back(key % 49);
   }
 
   CHECK(error_of([&] { (void)reread<coarse_set>(distinct); }) == casty::errc::corrupt);
   CHECK(error_of([&] { (void)reread<coarse_set>(repeated); }) == casty::errc::corrupt);
   const coarse_set keys(distinct.begin(), distinct.end());
   CHECK(error_of([&] { (void)reread<coarse_set>(keys); }) == casty::errc::bad_argument);
+}
+
+TEST_CASE("wire/hash_tables: tables with repeated keys have the same limits") {
+  std::vector<std::uint64_t> keys(10);
+  CHECK(reread<with_multiset>(keys).keys.size() == 10);
+
+  keys.resize(20'000);
+  CHECK(error_of([&] { (void)reread<with_multiset>(keys); }) == casty::errc::corrupt);
 }
 
 }  // namespace

@@ -299,24 +299,12 @@ template <class Key, class Less, class Allocator>
 void save(output_archive& archive, const std::multiset<Key, Less, Allocator>& elements) {
   wire::save_elements(archive, elements);
 }
-template <class Key, class Hash, class Equal, class Allocator>
-void save(output_archive& archive,
-          const std::unordered_set<Key, Hash, Equal, Allocator>& elements) {
-  detail::check_collisions(elements);
-  wire::save_elements(archive, elements);
-}
 template <class Key, class Value, class Less, class Allocator>
 void save(output_archive& archive, const std::map<Key, Value, Less, Allocator>& elements) {
   wire::save_elements(archive, elements);
 }
 template <class Key, class Value, class Less, class Allocator>
 void save(output_archive& archive, const std::multimap<Key, Value, Less, Allocator>& elements) {
-  wire::save_elements(archive, elements);
-}
-template <class Key, class Value, class Hash, class Equal, class Allocator>
-void save(output_archive& archive,
-          const std::unordered_map<Key, Value, Hash, Equal, Allocator>& elements) {
-  detail::check_collisions(elements);
   wire::save_elements(archive, elements);
 }
 template <class Element, class Allocator>
@@ -339,15 +327,6 @@ void load(input_archive& archive, std::multiset<Key, Less, Allocator>& elements)
 template <class Key, class Value, class Less, class Allocator>
 void load(input_archive& archive, std::multimap<Key, Value, Less, Allocator>& elements) {
   wire::load_sorted<std::pair<Key, Value>>(archive, elements);
-}
-template <class Key, class Hash, class Equal, class Allocator>
-void load(input_archive& archive, std::unordered_set<Key, Hash, Equal, Allocator>& elements) {
-  detail::load_table(archive, elements);
-}
-template <class Key, class Value, class Hash, class Equal, class Allocator>
-void load(input_archive& archive,
-          std::unordered_map<Key, Value, Hash, Equal, Allocator>& elements) {
-  detail::load_table(archive, elements);
 }
 // Like the function of cereal, but rejects a count that exceeds the remaining bytes.
 template <class Number, class Allocator>

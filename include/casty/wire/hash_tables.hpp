@@ -6,6 +6,8 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <unordered_map>
+#include <unordered_set>
 #include <utility>
 #include <vector>
 
@@ -14,15 +16,17 @@
 
 namespace casty::wire {
 
-/// Keys with the same hash value in one table, at most: what has more is refused by both sides.
-/// With a fair hash function, the longest of a million buckets has about ten.
-inline constexpr std::size_t colliding_keys_max = 100;
+/// The most keys with the same hash value in a table that is written.
+inline constexpr std::size_t colliding_keys_max = 50;
+/// The most keys in a bucket of a table that is read. With a fair hash function, the longest of a
+/// million buckets has about ten.
+inline constexpr std::size_t bucket_keys_max = 2 * colliding_keys_max;
 
 namespace detail {
 
 [[noreturn]] void throw_colliding_keys();
 
-// Many buckets just below `colliding_keys_max` are slow, too. So the pairs of keys that share a
+// Many buckets just below their limit are slow, too. So the pairs of keys that share a
 // bucket are limited: to this number, plus a few for each key.
 inline constexpr std::size_t free_collisions = 100'000;
 inline constexpr std::size_t collisions_a_key_max = 8;
@@ -71,32 +75,46 @@ struct collision_budget {
   bool is_renewed = false;
 };
 
-// Before a key is added. Keys with different hash values may share a bucket by accident, as the
-// multiples of a prime do; another number of buckets separates them. That number is limited:
-// with keys that collide on purpose, a small message could allocate gigabytes.
+// Keys with different hash values may share a bucket by accident, as the multiples of a prime do.
+// More buckets separate them. Their number is limited: with keys that collide on purpose, a small
+// message could allocate gigabytes.
+template <class Table>
+void add_buckets(const byte_reader& reader, Table& table) {
+  constexpr std::size_t buckets_a_key_max = 8;
+  if (table.bucket_count() / buckets_a_key_max >= table.size()) {
+    reader.throw_bad("too many keys of a hash table collide");
+  }
+  table.rehash(2 * table.bucket_count());
+}
+
+// Called before a key is added.
 template <class Table>
 void limit_collisions(const byte_reader& reader, Table& table, const typename Table::key_type& key,
                       collision_budget& budget) {
-  if (table.size() < colliding_keys_max) {
+  if (table.size() < bucket_keys_max) {
     return;
   }
-  constexpr std::size_t buckets_a_key_max = 8;
-  while (true) {
-    const std::size_t collisions = table.bucket_size(table.bucket(key));
-    budget.spent += collisions;
-    const bool is_spent = budget.spent > budget.limit;
-    if (collisions < colliding_keys_max && !is_spent) {
-      return;
-    }
-    if (table.bucket_count() / buckets_a_key_max >= table.size() ||
-        (is_spent && budget.is_renewed)) {
+  while (table.bucket_size(table.bucket(key)) >= bucket_keys_max) {
+    detail::add_buckets(reader, table);
+  }
+  budget.spent += table.bucket_size(table.bucket(key));
+  if (budget.spent > budget.limit) {
+    if (budget.is_renewed) {
       reader.throw_bad("too many keys of a hash table collide");
     }
-    if (is_spent) {
-      budget = {.limit = budget.limit, .is_renewed = true};
-    }
-    table.rehash(2 * table.bucket_count());
+    budget = {.limit = budget.limit, .is_renewed = true};
+    detail::add_buckets(reader, table);
   }
+}
+
+template <class Table>
+[[nodiscard]] bool has_long_bucket(const Table& table) {
+  for (std::size_t bucket = 0; bucket < table.bucket_count(); ++bucket) {
+    if (table.bucket_size(bucket) > bucket_keys_max) {
+      return true;
+    }
+  }
+  return false;
 }
 
 template <class Archive, class Table>
@@ -105,20 +123,74 @@ void load_table(Archive& archive, Table& table) {
   const std::size_t count = byte_reader(archive.bytes()).read_count();
   collision_budget budget{free_collisions + collisions_a_key_max * count};
   wire::load_each(archive, [&] {
+    const std::size_t size = table.size();
     typename Table::key_type key;
+    archive(key);
+    detail::limit_collisions(archive.bytes(), table, key, budget);
     if constexpr (requires { typename Table::mapped_type; }) {
       typename Table::mapped_type value;
-      archive(key, value);
-      detail::limit_collisions(archive.bytes(), table, key, budget);
+      archive(value);
       table.emplace(std::move(key), std::move(value));
     } else {
-      archive(key);
-      detail::limit_collisions(archive.bytes(), table, key, budget);
       table.insert(std::move(key));
     }
+    if (table.size() == size) {
+      archive.bytes().throw_bad("a hash table repeats a key");
+    }
   });
+  // The last growth of the table may have moved earlier keys into one bucket.
+  while (table.size() > bucket_keys_max && detail::has_long_bucket(table)) {
+    detail::add_buckets(archive.bytes(), table);
+  }
 }
 
 }  // namespace detail
+
+class input_archive;
+class output_archive;
+
+// These overloads replace the functions of cereal.
+template <class Key, class Hash, class Equal, class Allocator>
+void save(output_archive& archive,
+          const std::unordered_set<Key, Hash, Equal, Allocator>& elements) {
+  detail::check_collisions(elements);
+  wire::save_elements(archive, elements);
+}
+template <class Key, class Value, class Hash, class Equal, class Allocator>
+void save(output_archive& archive,
+          const std::unordered_map<Key, Value, Hash, Equal, Allocator>& elements) {
+  detail::check_collisions(elements);
+  wire::save_elements(archive, elements);
+}
+template <class Key, class Hash, class Equal, class Allocator>
+void load(input_archive& archive, std::unordered_set<Key, Hash, Equal, Allocator>& elements) {
+  detail::load_table(archive, elements);
+}
+template <class Key, class Value, class Hash, class Equal, class Allocator>
+void load(input_archive& archive,
+          std::unordered_map<Key, Value, Hash, Equal, Allocator>& elements) {
+  detail::load_table(archive, elements);
+}
+template <class Key, class Hash, class Equal, class Allocator>
+void save(output_archive& archive,
+          const std::unordered_multiset<Key, Hash, Equal, Allocator>& elements) {
+  detail::check_collisions(elements);
+  wire::save_elements(archive, elements);
+}
+template <class Key, class Hash, class Equal, class Allocator>
+void load(input_archive& archive, std::unordered_multiset<Key, Hash, Equal, Allocator>& elements) {
+  detail::load_table(archive, elements);
+}
+template <class Key, class Value, class Hash, class Equal, class Allocator>
+void save(output_archive& archive,
+          const std::unordered_multimap<Key, Value, Hash, Equal, Allocator>& elements) {
+  detail::check_collisions(elements);
+  wire::save_elements(archive, elements);
+}
+template <class Key, class Value, class Hash, class Equal, class Allocator>
+void load(input_archive& archive,
+          std::unordered_multimap<Key, Value, Hash, Equal, Allocator>& elements) {
+  detail::load_table(archive, elements);
+}
 
 }  // namespace casty::wire
