@@ -18,6 +18,9 @@ namespace casty::remote {
 /// connection is closed, and the peer counts as lost.
 struct peer_limits {
   std::size_t refs = 1'000'000;  ///< to remote actors, from all peers on one host
+  /// Refs and `reply_to`s in one message, whose decoding delays all other peers. Only the message
+  /// is refused.
+  std::size_t refs_a_message = 20'000;
   /// Texts that describe messages. All peers on one host share this limit.
   std::size_t schema_bytes = 16U << 20;
   /// Replies and notifications that the peer does not take.
@@ -59,6 +62,7 @@ struct known_peer {
   std::uint64_t number = 0;
   std::shared_ptr<peer_host> host;
   std::set<std::uint64_t> refused_schemas = {};
+  bool has_reported_loss = false;  // on its current connection
 };
 
 }  // namespace casty::remote

@@ -8,6 +8,7 @@
 #include "casty/remote/events.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "remote/opcodes.hpp"
+#include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/system/engine.hpp"
 
@@ -106,6 +107,16 @@ std::optional<node::published> node::published_at(std::string_view path) {
   return {};
 }
 
+// A connected peer may never reply. Called when the table has doubled, like `take_expired_asks`.
+std::vector<node::pending_lookup> node::take_expired_lookups(duration now) {
+  std::vector<pending_lookup> expired = pending_lookups_.take_all([&](const pending_lookup& each) {
+    const detail::ask_state* const ask = each.requester->ask();
+    return ask != nullptr && now - each.asked_at > detail::timeout_of(ask);
+  });
+  pending_lookups_max_ = std::max(pending_asks_min, 2 * pending_lookups_.size());
+  return expired;
+}
+
 // A lookup at the node itself does not use the network.
 void node::lookup(std::string_view path, std::string_view address,
                   const wire::protocol_descriptor& descriptor,
@@ -120,7 +131,12 @@ void node::lookup(std::string_view path, std::string_view address,
     return;
   }
   try {
+    std::vector<pending_lookup> expired;  // destroyed without the lock
+    const duration now = detail::services_of(system_)->now();
     const std::lock_guard lock(mutex_);
+    if (pending_lookups_.size() >= pending_lookups_max_) {
+      expired = take_expired_lookups(now);
+    }
     const std::uint64_t number = numbers_.next();
     wire::byte_buffer request;
     write_opcode(request, opcode::lookup);
@@ -134,7 +150,7 @@ void node::lookup(std::string_view path, std::string_view address,
     send_lookup(std::string(address), request);
     pending_lookups_.add(number,
                          pending_lookup{std::string(address), std::string(path), &descriptor,
-                                        std::move(pending), std::move(request)});
+                                        std::move(pending), std::move(request), now});
   } catch (const error& failed) {
     pending->fail(failed.code());
   }

@@ -186,6 +186,7 @@ class node final : public detail::remote_node,
     const wire::protocol_descriptor* descriptor;
     std::unique_ptr<detail::lookup_request> requester;
     wire::byte_buffer request;
+    duration asked_at;
     // The node is lost. It is contacted once more, because it may have restarted since the last
     // attempt.
     bool is_last_call = false;
@@ -222,6 +223,7 @@ class node final : public detail::remote_node,
 
     [[nodiscard]] detail::actor_handle read_ref(
         wire::byte_reader& from, const wire::protocol_descriptor& descriptor) override {
+      count_ref();
       return node_.read_ref(from, descriptor, sender_);
     }
     [[nodiscard]] std::shared_ptr<wire::reply_route> read_reply_to(
@@ -232,11 +234,15 @@ class node final : public detail::remote_node,
     }
     void dropped(const wire::message_origin& origin, std::uint64_t fingerprint) noexcept override;
     void set_receiver(std::uint64_t actor) noexcept { receiver_ = actor; }
+    void begin_message() noexcept { refs_ = 0; }
 
    private:
+    void count_ref();
+
     node& node_;
     const known_peer* sender_ = nullptr;  // of the message that was received last
     std::uint64_t receiver_ = 0;
+    std::size_t refs_ = 0;  // in the current message
   };
 
   // net::endpoint_events
@@ -298,6 +304,7 @@ class node final : public detail::remote_node,
     return reader.read_number<std::uint64_t>() == self_.incarnation;
   }
   [[nodiscard]] std::vector<pending_ask> take_expired_asks(duration now);
+  [[nodiscard]] std::vector<pending_lookup> take_expired_lookups(duration now);
   // Returns the number of a local actor, and true if the actor had no number before. The caller
   // holds `mutex_`, and calls `watch` for a new actor after unlocking.
   [[nodiscard]] std::pair<std::uint64_t, bool> export_actor(
@@ -364,6 +371,7 @@ class node final : public detail::remote_node,
   static constexpr std::size_t pending_asks_min = 1000;
   std::size_t pending_asks_max_ = pending_asks_min;  // then those that have timed out are removed
   pending_table<pending_lookup> pending_lookups_;
+  std::size_t pending_lookups_max_ = pending_asks_min;
   std::map<std::string, published, std::less<>> published_;  // by path
   std::map<cell_key, std::string> published_paths_;
   std::map<std::string, known_incarnations> incarnations_;  // by address

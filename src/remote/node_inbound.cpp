@@ -53,6 +53,7 @@ void node::message(const net::node_identity& from, net::lane lane, byte_view byt
     forget_gone_peers();
     inbound_.set_sender(&add_peer(from));
   }
+  inbound_.begin_message();
   try {
     const byte_view asks = split_asks(bytes);
     try {
@@ -232,9 +233,9 @@ void node::on_schema_refused(const net::node_identity& from, wire::byte_reader& 
     return;
   }
   const auto fingerprint = reader.read_number<std::uint64_t>();
-  const std::string name = read_text(reader);
-  const std::string ours = read_text(reader);
-  const std::string theirs = read_text(reader);
+  const std::string name = read_text(reader).substr(0, schema_name_bytes_max);
+  const std::string ours = read_text(reader).substr(0, schema_text_bytes_max);
+  const std::string theirs = read_text(reader).substr(0, schema_text_bytes_max);
   if (channel_to(from.address)->refuse_schema(fingerprint)) {
     report(system_, schema_mismatch::of(from.address, name, ours, theirs));
   }
@@ -253,7 +254,9 @@ void node::on_peer_lost(const net::node_identity& from, wire::byte_reader& reade
     return;
   }
   end_incarnations(from.address, 0);
-  repeat_lookups(from.address);
+  if (!std::exchange(peers_.at(from.address).has_reported_loss, true)) {
+    repeat_lookups(from.address);
+  }
   system_.event_stream().publish(node_lost{from.address});
 }
 

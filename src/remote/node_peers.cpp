@@ -213,6 +213,9 @@ void node::authenticated(const net::node_identity& peer, net::lane lane) {
   if (lane != net::lane::user) {
     return;
   }
+  if (const auto known = peers_.find(peer.address); known != peers_.end()) {
+    known->second.has_reported_loss = false;
+  }
   channel_to(peer.address)->send_notices();
   if (has_terminated_) {
     send_goodbye(peer);

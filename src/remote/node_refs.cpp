@@ -176,9 +176,17 @@ std::shared_ptr<wire::reply_route> node::read_reply_to(wire::byte_reader& from) 
   from.throw_bad("a reply_to without a sender");
 }
 
+void node::inbound::count_ref() {
+  if (const std::size_t limit = node_.limits_.refs_a_message; ++refs_ > limit) {
+    throw error(errc::too_large, "a message contains more than " + std::to_string(limit) +
+                                     " refs; send it in parts");
+  }
+}
+
 // A node that passes on a `reply_to` also passes on the reply. So the ask must belong to the sender
 // of the message. Otherwise the sender could make this node forge a reply.
 std::shared_ptr<wire::reply_route> node::inbound::read_reply_to(wire::byte_reader& from) {
+  count_ref();
   const net::node_identity asker{read_text(from), from.read_number<std::uint64_t>()};
   const std::uint64_t number = from.read_varint();
   if (asker != sender_->identity) {

@@ -1,7 +1,7 @@
 // Peers that make a node store more and more.
 #include <cstddef>
 #include <cstdint>
-#include <optional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -104,9 +104,50 @@ TEST_CASE("remote/node: a report of more dropped messages than a node would send
   CHECK(nodes.first_log.find("too many dropped messages") != std::string::npos);
 }
 
-// Otherwise one message could make a node spawn a million proxies at once.
-static_assert(!casty::detail::is_sendable<std::vector<actor_ref<Scale>>>);
-static_assert(!casty::detail::is_sendable<std::vector<std::optional<actor_ref<Scale>>>>);
+TEST_CASE("remote/node: a message with more refs than the limit is refused") {
+  using Scales = std::vector<actor_ref<Scale>>;
+  two_nodes nodes({.refs_a_message = 10});
+  std::vector<std::size_t> sizes;
+  const auto receiver = nodes.first.spawn(behaviors::receive<Scales>([&](const Scales& scales) {
+    sizes.push_back(scales.size());
+    return behaviors::same;
+  }));
+  const auto& descriptor = wire::detail::descriptor_of<Scales>();
+  wire::byte_buffer bytes;
+  nodes.first_node.write_ref(bytes, casty::detail::ref_access::get(receiver), descriptor);
+  wire::byte_reader reader(bytes.view());
+  const auto remote =
+      casty::detail::ref_access::make<Scales>(nodes.second_node.read_ref(reader, descriptor));
+
+  for (const std::size_t count : {10U, 11U, 9U}) {
+    remote.tell(Scales(count, nodes.scale_there));
+  }
+  nodes.pass(duration::milliseconds(100));
+
+  CHECK(sizes == std::vector<std::size_t>{10, 9});
+  CHECK(nodes.first_log.find("more than 10 refs") != std::string::npos);
+}
+
+TEST_CASE("remote/node: lookups that a peer ignores leave the table after their timeout") {
+  struct Find {
+    casty::reply_to<actor_ref<Scale>> reply_to;
+  };
+  two_nodes nodes;
+  hostile_node third(nodes);
+  third.peer.at.listen("c:1");
+  const auto finder = nodes.first.spawn(behaviors::receive<Find>([&](const Find& m) {
+    nodes.first_node.lookup("/user/scale", "c:1", wire::detail::descriptor_of<Scale>(),
+                            std::make_unique<casty::detail::lookup_request_of<Scale>>(m.reply_to));
+    return behaviors::same;
+  }));
+
+  for (int count = 0; count < 1500; ++count) {
+    const auto found = nodes.first.ask<Find>(finder).within(duration::milliseconds(10));
+    nodes.pass(duration::milliseconds(2));
+  }
+
+  CHECK(nodes.first_node.owed() < 1000);
+}
 
 TEST_CASE("remote/node: a peer is disconnected if it sends refs to more actors than the limit") {
   two_nodes nodes({.refs = 100});

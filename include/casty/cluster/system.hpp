@@ -135,6 +135,9 @@ class lookup_request_of final : public lookup_request {
     asker_.tell(ref_access::make<Protocol>(actor));
   }
   void fail(errc error) override { reply_access::fail(asker_, error); }
+  [[nodiscard]] const ask_state* ask() const noexcept override {
+    return reply_access::ask_of(asker_);
+  }
 
  private:
   reply_to<actor_ref<Protocol>> asker_;

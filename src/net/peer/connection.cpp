@@ -207,6 +207,14 @@ void connection::take(const frame& got) {
   }
 }
 
+void connection::check_host_limit() const {
+  if (endpoint_.is_at_limit(source_)) {
+    throw error(errc::unavailable, "its host " + source_ + " has " +
+                                       std::to_string(endpoint_.options().connections_a_host_max) +
+                                       " connections");
+  }
+}
+
 void connection::take_from_called(const frame& got) {
   if (!calling_->take(got, out_)) {
     return;
@@ -214,6 +222,9 @@ void connection::take_from_called(const frame& got) {
   if (calling_->refused()) {
     refuse(channel_->address(), *calling_->refused());
     return;
+  }
+  if (!endpoint_.is_chosen(channel_->address())) {
+    check_host_limit();
   }
   become_known(*calling_->peer());
   calling_.reset();
@@ -234,11 +245,7 @@ void connection::take_from_caller(const frame& got) {
     refuse(peer.address, *called_->refused());
     return;
   }
-  if (endpoint_.is_at_limit(source_)) {
-    throw error(errc::unavailable, "its host " + source_ + " has " +
-                                       std::to_string(endpoint_.options().connections_a_host_max) +
-                                       " connections");
-  }
+  check_host_limit();
   acks_ = endpoint_.accept_peer(*this, *called_->peer());
   if (acks_ == nullptr) {
     throw error(errc::corrupt, "a later session of the peer is known");

@@ -71,6 +71,7 @@ class connection final : private stream_events {
 
   // These functions append frames to `out_`.
   void take(const frame& got);
+  void check_host_limit() const;
   void take_from_called(const frame& got);
   void take_from_caller(const frame& got);
   void take_message(byte_view body);

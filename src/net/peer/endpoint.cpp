@@ -96,10 +96,11 @@ void endpoint::give_up(const std::string& address, lane lane, std::string_view r
 
 std::vector<node_identity> endpoint::connected_peers(std::optional<lane> lane) const {
   std::vector<node_identity> peers;
+  std::set<std::pair<std::string_view, std::uint64_t>> seen;
   for (const auto& each : connections_) {
     const std::optional<authenticated_peer>& met = each->peer();
     if (met && (!lane || met->lane == *lane) &&
-        std::ranges::find(peers, met->peer) == peers.end()) {
+        seen.emplace(met->peer.address, met->peer.incarnation).second) {
       peers.push_back(met->peer);
     }
   }
@@ -176,9 +177,11 @@ const connection* endpoint::least_likely_peer(const std::vector<const connection
   return candidates[transport_.random() % candidates.size()];
 }
 
+// Connections of this node count, too, because a peer can make it call any port of the host.
 bool endpoint::is_at_limit(const std::string& host) const noexcept {
   const auto count = std::ranges::count_if(connections_, [&](const auto& each) {
-    return each->is_inbound() && each->peer().has_value() && each->source() == host;
+    return each->peer().has_value() && each->source() == host &&
+           (each->is_inbound() || !is_chosen(each->peer()->peer.address));
   });
   return static_cast<std::size_t>(count) >= options_.connections_a_host_max;
 }

@@ -156,4 +156,22 @@ TEST_CASE("net/peer/endpoint: a refused sender can go on after a reset of the co
   }
 }
 
+TEST_CASE("net/peer/endpoint: calls count towards the limit of a host, except chosen ones") {
+  world simulation(1);
+  fabric network(simulation);
+  listening_node b(network, "b:1", {.connections_a_host_max = 2});
+  b.node.at.add_chosen("a:4");
+  std::deque<listening_node> peers;
+
+  for (const std::string address : {"a:1", "a:2", "a:3", "a:4"}) {
+    peers.emplace_back(network, address);
+    REQUIRE(b.node.send(address, "hello"));
+    simulation.run_for(duration::milliseconds(100));
+  }
+
+  CHECK(peers[1].node.got.size() == 1);
+  CHECK(peers[2].node.got.empty());
+  CHECK(peers[3].node.got.size() == 1);
+}
+
 }  // namespace

@@ -16,12 +16,16 @@ void describe_protocol(const void* protocol, const wire::protocol_descriptor& de
 /// Null if the protocol was not registered.
 [[nodiscard]] const wire::protocol_descriptor* description_of(const void* protocol);
 
+struct ask_state;
+
 /// A pending lookup of an actor on another node.
 class lookup_request {
  public:
   virtual ~lookup_request() = default;
   virtual void resolved(const actor_handle& actor) = 0;
   virtual void fail(errc error) = 0;
+  /// The ask whose timeout applies to the lookup. Null if there is none.
+  [[nodiscard]] virtual const ask_state* ask() const noexcept { return nullptr; }
 };
 
 /// @thread  Any.
