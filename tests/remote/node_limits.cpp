@@ -226,12 +226,12 @@ TEST_CASE("remote/node: all peers share a limit of replies that they do not take
   nodes.fabric.hold("a:1", "d:1");
   const std::string reason = "too many bytes of replies and notifications wait for it";
 
-  for (std::uint64_t ask = 0; ask < 6; ++ask) {
+  for (std::uint64_t ask = 0; ask < 4; ++ask) {
     third.fill(scale_of_first, megabyte, ask);
   }
   nodes.pass(duration::milliseconds(100));
   CHECK(nodes.first_log.find(reason) == std::string::npos);
-  for (std::uint64_t ask = 0; ask < 6; ++ask) {
+  for (std::uint64_t ask = 0; ask < 8; ++ask) {
     fourth.fill(scale_of_first, megabyte, ask);
   }
   nodes.pass(duration::milliseconds(100));

@@ -123,9 +123,9 @@ void update_and_roll_back(shard_world& world) {
     world.members.set_version(version);
     for (std::size_t at = 0; at < updated; ++at) {
       world.leave(at);
-      require(
-          world.members.runs_until([&] { return !world.members.runs(at); }, duration::seconds(30)),
-          "a member does not leave");
+      require(world.members.runs_until([&] { return world.process_at(at) == nullptr; },
+                                       duration::seconds(30)),
+              "a member does not leave");
       world.members.start(at);
       settle(world);
     }

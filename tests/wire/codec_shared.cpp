@@ -31,6 +31,9 @@ struct NumberAndText {
 struct Link {
   std::shared_ptr<Link> next;
 };
+struct Links {
+  std::vector<std::shared_ptr<Link>> links;
+};
 
 template <class Read, class Written>
 Read reread(const Written& value) {
@@ -89,10 +92,10 @@ TEST_CASE("wire/codec: bytes cannot make an object contain itself") {
 }
 
 TEST_CASE("wire/codec: pointers to earlier objects count towards the limit of nesting") {
-  using links = std::vector<std::shared_ptr<Link>>;
   constexpr std::uint32_t count = 1000;
-  links chain;
+  std::vector<std::shared_ptr<Link>> chain;
   wire::byte_buffer bytes;
+  bytes.append_varint(1);
   bytes.append_varint(count);
   for (std::uint32_t number = 1; number <= count; ++number) {
     chain.push_back(std::make_shared<Link>(Link{chain.empty() ? nullptr : chain.back()}));
@@ -101,10 +104,11 @@ TEST_CASE("wire/codec: pointers to earlier objects count towards the limit of ne
     bytes.append_number(number - 1);             // which points to the previous object
   }
 
-  CHECK_THROWS_WITH((void)wire::decode<links>(bytes.view()), doctest::Contains("nested too deep"));
-  CHECK(refusal<links>(chain) == "casty: bad_argument: a value nested deeper than 128 structs");
-  chain.resize(wire::nesting_max);
-  CHECK(refusal<links>(chain) == "");
+  CHECK_THROWS_WITH((void)wire::decode<Links>(bytes.view()), doctest::Contains("nested too deep"));
+  CHECK(refusal<Links>(Links{chain}) ==
+        "casty: bad_argument: a value nested deeper than 128 structs");
+  chain.resize(wire::nesting_max - 1);
+  CHECK(refusal<Links>(Links{chain}) == "");
 }
 
 }  // namespace
