@@ -40,6 +40,7 @@ core_sources = [
   'runtime/memory/trim.cpp',
   'runtime/messaging/ask.cpp',
   'runtime/messaging/ask_errors.cpp',
+  'runtime/messaging/ask_timeouts.cpp',
   'runtime/messaging/bounded_mailbox.cpp',
   'runtime/messaging/dead_letters.cpp',
   'runtime/messaging/deferred_replies.cpp',

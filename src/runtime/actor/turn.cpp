@@ -61,15 +61,15 @@ template <bool Traced>
 }
 
 // Runs the turn of an actor that has messages and nothing else to do. It handles the messages that
-// are in the mailbox now, or as many as it can within a millisecond.
+// are in the mailbox now, or as many as it can within a millisecond. False if that time is over.
 template <bool Traced>
-[[gnu::always_inline]] inline void worker::run_turn(cell* actor, unsigned messages) noexcept {
+[[gnu::always_inline]] inline bool worker::run_turn(cell* actor, unsigned messages) noexcept {
   CASTY_ASSERT(current_worker == this, "an actor runs on the thread of its worker");
   CASTY_ASSERT((actor->flags & unadopted) == 0, "an actor runs after its worker has adopted it");
   store(running, actor);
   if ((actor->flags & (needs_attention | bounded)) != 0) [[unlikely]] {
     run_slow_turn(actor, messages);
-    return;
+    return !is_turn_over();
   }
   // The remaining messages of the turn: from `first` to `last`.
   envelope* const last = actor->mail.take_all();
@@ -92,7 +92,7 @@ template <bool Traced>
         }
       }
       invoke_handler<Traced>(actor, message);
-      if (is_turn_over()) [[unlikely]] {
+      if (first == nullptr || is_turn_over()) {
         break;
       }
     }
@@ -109,7 +109,7 @@ template <bool Traced>
     } else {
       append_runnable(actor);
     }
-    return;
+    return true;
   }
   envelope_queue left;
   if (first != nullptr) {
@@ -123,14 +123,14 @@ template <bool Traced>
     actor->flags &= static_cast<std::uint16_t>(~scheduled);
   }
   finish_slow_turn(actor, left);
+  return !is_turn_over();
 }
 
 unsigned worker::run_turns(unsigned turns) noexcept {
   unsigned turns_run = 0;
   while (turns_run < turns && !runnable_.empty()) {
-    run_turn<false>(runnable_.take_first(), UINT32_MAX);
     ++turns_run;
-    if (is_turn_over()) [[unlikely]] {
+    if (!run_turn<false>(runnable_.take_first(), UINT32_MAX)) [[unlikely]] {
       break;
     }
   }
@@ -353,10 +353,14 @@ bool worker::run_pending_transitions(cell* actor) {
   return (actor->flags & needs_attention) == 0;
 }
 
-void worker::resume(cell* actor) {
+[[gnu::always_inline]] inline void worker::resume(cell* actor) {
   rare_data& rare = *actor->rare;
-  for (std::size_t next = 0; next < rare.resume.size(); ++next) {
-    // Resumed coroutines stay in the list until all are resumed, so that positions stay valid.
+  // Resumed coroutines stay in the list until all are resumed, so that positions stay valid. There
+  // is usually one, which does not enter the loop.
+  if (const std::coroutine_handle<> first = rare.resume.take(0)) [[likely]] {
+    first.resume();
+  }
+  for (std::size_t next = 1; next < rare.resume.size(); ++next) {
     if (const std::coroutine_handle<> handle = rare.resume.take(next)) {
       handle.resume();
     }

@@ -60,6 +60,24 @@ void go_on(worker& worker, cell* actor, std::coroutine_handle<> handle) noexcept
          __atomic_fetch_sub(&block->ref_count, 1, __ATOMIC_ACQ_REL) == 1;
 }
 
+// All cases of `await_reply`. Not inlined: the common case needs no stack frame.
+[[gnu::noinline]] bool await_reply_slowly(ask_state* block, std::coroutine_handle<> waiting) {
+  worker& worker = *worker::current();
+  const bool asks_itself = block->receiver == worker.running &&
+                           block->asked_generation == load(worker.running->generation);
+  if (asks_itself) {
+    return false;
+  }
+  if (block->phase == ask_phase::expired) {
+    go_on(worker, worker.running, waiting);
+    return true;
+  }
+  block->phase = ask_phase::awaited;
+  block->waiting = waiting.address();
+  send_awaited(block);
+  return true;
+}
+
 // The asker has moved to another worker. Not inlined: the common case needs fewer registers.
 [[gnu::noinline]] void cancel_timeout_elsewhere(ask_state* block) noexcept {
   send_to(*block->home, make_system_message<changed_timeout>(system_message::change_timeout,
@@ -67,25 +85,6 @@ void go_on(worker& worker, cell* actor, std::coroutine_handle<> handle) noexcept
 }
 
 }  // namespace
-
-changed_timeout::changed_timeout(ask_state* ask, duration span) noexcept
-    : block(ask), timeout(span) {
-  add_holder(block);
-}
-
-changed_timeout::~changed_timeout() { release_holder(block); }
-
-forwarded_timeout::forwarded_timeout(ask_state* ask) noexcept : block(ask) { add_holder(block); }
-
-forwarded_timeout::~forwarded_timeout() { release_holder(block); }
-
-void change_timeout(worker& worker, const changed_timeout& change) noexcept {
-  timer_wheel::cancel(change.block->timer);
-  if (change.timeout.count() != 0) {
-    change.block->timer.due = (worker.system.now() + change.timeout).count();
-    worker.ask_timeouts.set(change.block->timer);
-  }
-}
 
 void cancel_timeout(ask_state* block) noexcept {
   if (!block->has_timeout) {
@@ -102,10 +101,15 @@ void cancel_timeout(ask_state* block) noexcept {
 ask_state* open_ask(cell* asker, const reply_operations& operations, const actor_handle& receiver) {
   worker& worker = *worker::current();
   (void)rare_data_of(asker);  // allocates the extension, which awaiting and piping use
+  // With a constant size, the allocation need not wait for the load of `operations.bytes`.
+  constexpr std::uint32_t usual_bytes = reply_bytes<std::int64_t>;
+  void* const storage = __builtin_expect(operations.bytes == usual_bytes, 1)
+                            ? allocate_block(usual_bytes)
+                            : allocate_block(operations.bytes);
   // Futures and pipes write the fields that only they use. All other fields are written once here,
   // so that the compiler combines the writes of neighbouring fields. Reading these fields back at
   // once would be slow.
-  auto* block = ::new (allocate_block(operations.bytes)) ask_state;
+  auto* block = ::new (storage) ask_state;
   block->head.actor = asker;
   block->head.generation = load(asker->generation);
   block->head.tag = pack_timeout(ask_timeout);
@@ -128,28 +132,6 @@ ask_state* open_ask(cell* asker, const reply_operations& operations, const actor
   return block;
 }
 
-void set_timeout(ask_state* block, duration timeout) noexcept {
-  __atomic_store_n(&block->head.tag, pack_timeout(timeout), __ATOMIC_RELAXED);
-  if (block->of_thread) {
-    if (const system_services* system = system_of(*block->home)) {
-      block->timer.due = (system->now() + timeout).count();
-    }
-    return;
-  }
-  if (!block->has_timeout) {
-    return;
-  }
-  if (block->home == current_inbox) [[likely]] {
-    timer_wheel::cancel(block->timer);
-    block->timer.due = timeout.count();
-    worker::current()->ask_timeouts.set_span(block->timer);
-  } else {
-    send_to(*block->home, make_system_message<changed_timeout>(
-                              system_message::change_timeout, actor_handle{}, block,
-                              std::max(timeout, duration::nanoseconds(1))));
-  }
-}
-
 void destroy_reply(ask_state* block) noexcept {
   if (has_reply(block) && block->head.operations->destroy != nullptr) {
     block->head.operations->destroy(payload_address(&block->head));
@@ -164,10 +146,10 @@ void release_holder(ask_state* block) noexcept {
   }
 }
 
-void let_go(ask_state* block) noexcept {
-  if (block->of_thread) {
+[[gnu::flatten]] void let_go(ask_state* block) noexcept {
+  if (block->of_thread) [[unlikely]] {
     release_future(block);
-  } else if (block->phase == ask_phase::ready) {
+  } else if (block->phase == ask_phase::ready) [[likely]] {
     destroy_reply(block);
     release_holder(block);
   } else {
@@ -177,19 +159,13 @@ void let_go(ask_state* block) noexcept {
 }
 
 bool await_reply(ask_state* block, std::coroutine_handle<> waiting) {
-  worker& worker = *worker::current();
-  const bool asks_itself = block->receiver == worker.running &&
-                           block->asked_generation == load(worker.running->generation);
-  if (asks_itself) [[unlikely]] {
-    return false;
-  }
-  if (block->phase == ask_phase::expired) {
-    go_on(worker, worker.running, waiting);
-    return true;
+  const cell* const running = worker::current()->running;
+  if (running == nullptr || block->receiver == running || block->phase == ask_phase::expired ||
+      (running->flags & defers_replies) != 0) [[unlikely]] {
+    return await_reply_slowly(block, waiting);
   }
   block->phase = ask_phase::awaited;
   block->waiting = waiting.address();
-  send_awaited(block);
   return true;
 }
 
@@ -221,7 +197,7 @@ void pipe_reply(ask_state* block, pipe* mapper) noexcept {
 void deliver_reply(worker& worker, ask_state* block) noexcept {
   cell* actor = block->head.actor;
   const ask_phase phase = block->phase;
-  if (phase == ask_phase::expired || phase == ask_phase::abandoned) {
+  if (phase == ask_phase::expired || phase == ask_phase::abandoned) [[unlikely]] {
     reply_to_dead_letters(block);
     destroy_reply(block);
     if (phase == ask_phase::expired) {
@@ -235,7 +211,7 @@ void deliver_reply(worker& worker, ask_state* block) noexcept {
   }
   cancel_timeout(block);
   block->phase = ask_phase::ready;
-  if (phase == ask_phase::awaited && lives(block)) {
+  if (phase == ask_phase::awaited && lives(block)) [[likely]] {
     go_on(worker, actor, std::coroutine_handle<>::from_address(block->waiting));
   } else if (phase == ask_phase::piped) {
     worker.enqueue(actor, &block->head);
@@ -330,7 +306,8 @@ bool refuse_second_reply(ask_state* block, const message_operations& operations)
   return false;
 }
 
-void finish_reply(ask_state* block, errc failure) noexcept {
+// Flattened into one function, like `let_go`, because each ask takes this path.
+[[gnu::flatten]] void finish_reply(ask_state* block, errc failure) noexcept {
   cell* holder = holding_actor();
   if (holder != nullptr && !is_awaited_by(holder, block)) [[unlikely]] {
     block->failure = failure;
@@ -362,7 +339,7 @@ void send_reply(ask_state* block, errc failure) noexcept {
   }
   // The block needs a holder while the reply is on its way. The references share one holder. The
   // last reference hands this holder over to the reply. An earlier reference adds another holder.
-  if (__atomic_load_n(&block->ref_count, __ATOMIC_ACQUIRE) != 1) {
+  if (__atomic_load_n(&block->ref_count, __ATOMIC_ACQUIRE) != 1) [[unlikely]] {
     add_holder(block);
     if (__atomic_fetch_sub(&block->ref_count, 1, __ATOMIC_ACQ_REL) == 1) {
       release_holder(block);
@@ -404,7 +381,8 @@ void reply_to_dead_letters(ask_state* block) noexcept {
   }
 }
 
-void refuse_reply(worker_inbox* home, const message_operations& operations) noexcept {
+[[gnu::noinline]] void refuse_reply(worker_inbox* home,
+                                    const message_operations& operations) noexcept {
   if (worker* worker = worker::current()) {
     count_refused(*worker, operations.name);
   } else {

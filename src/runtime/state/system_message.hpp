@@ -107,12 +107,8 @@ struct migrated_actors {
 inline void free_envelope(envelope* message) noexcept {
   free_block(message, message->operations->bytes);
 }
-// The same for the path that runs once a message, by the thread that owns `chains`. Calls
-// `free_block` if the chain is full, or if the thread or the size has no pool.
-[[gnu::always_inline]] inline void free_envelope_here(free_chain<idle_block>* chains,
-                                                      envelope* message) noexcept {
-  auto& chain = *reinterpret_cast<free_chain<idle_block>*>(
-      reinterpret_cast<unsigned char*>(chains) + message->operations->chain);
+[[gnu::always_inline]] inline void free_envelope_to(free_chain<idle_block>& chain,
+                                                    envelope* message) noexcept {
   if (chain.count >= things_kept_max - 1) [[unlikely]] {
     free_envelope(message);
     return;
@@ -121,6 +117,21 @@ inline void free_envelope(envelope* message) noexcept {
   idle->next = chain.first;
   chain.first = idle;
   ++chain.count;
+}
+// `free_envelope` for the path that runs once a message, by the thread that owns `chains`. Calls
+// `free_block` if the chain is full, or if the thread or the size has no pool.
+[[gnu::always_inline]] inline void free_envelope_here(free_chain<idle_block>* chains,
+                                                      envelope* message) noexcept {
+  // Most messages take one unit, and most asks two. The processor predicts these branches, so the
+  // accesses to the list need not wait for the two loads of `offset`: see `bench_ping_pong`.
+  const std::uint32_t offset = message->operations->chain;
+  if (offset == chain_of(block_unit)) [[likely]] {
+    free_envelope_to(chains[0], message);
+  } else if (offset == chain_of(2 * block_unit)) {
+    free_envelope_to(chains[1], message);
+  } else {
+    free_envelope_to(chains[offset / sizeof(*chains)], message);
+  }
 }
 // The same for any thread.
 inline void free_envelope_quickly(envelope* message) noexcept {

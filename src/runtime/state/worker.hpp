@@ -243,7 +243,7 @@ struct worker {
   [[nodiscard]] unsigned run_turns(unsigned turns) noexcept;
   void run_chosen_turn() noexcept;
   template <bool Traced>
-  void run_turn(cell* actor, unsigned messages) noexcept;
+  bool run_turn(cell* actor, unsigned messages) noexcept;
   [[gnu::noinline]] void run_slow_turn(cell* actor, unsigned messages) noexcept;
   void finish_slow_turn(cell* actor, envelope_queue& turn) noexcept;
   void end_turn(cell* actor) noexcept;
@@ -350,7 +350,10 @@ class no_turn {
 // The actor whose turn it is on this thread, if its replies are held; else null.
 [[nodiscard]] inline cell* holding_actor() noexcept {
   cell* running = current_worker == nullptr ? nullptr : current_worker->running;
-  return running != nullptr && (running->flags & defers_replies) != 0 ? running : nullptr;
+  if (running != nullptr && (running->flags & defers_replies) != 0) [[unlikely]] {
+    return running;
+  }
+  return nullptr;
 }
 
 // Discards an actor that no worker has adopted, and none will adopt.
