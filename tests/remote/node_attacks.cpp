@@ -143,7 +143,7 @@ class hostile_peer {
     byte_buffer request;
     write_opcode(request, opcode::lookup);
     request.append_varint(1);
-    casty::remote::write_text(request, "/user/scale");
+    casty::remote::write_text(request, "/user/target");
     casty::remote::write_text(request, wire::detail::descriptor_of<Scale>().name);
     request.append_varint(1);
     request.append_number(wire::fingerprint_of<Measure>);
@@ -178,6 +178,8 @@ using attack =
 bool withstands_once(const std::string& name, const attack& attack, std::size_t mebibytes_max) {
   casty::clustered_actor_system attacked(options_of_node());
   attacked.spawn(scale(), "scale");
+  // A peer can keep any actor busy with valid requests, so the attacker does not get the same one.
+  attacked.spawn(scale(), "target", {.dispatcher = casty::dispatcher::blocking});
   casty::clustered_actor_system friendly(options_of_node());
   const auto found = friendly.lookup<Scale>("/user/scale", attacked.address()).wait().value();
   const double usual = median_ask(friendly, found);
