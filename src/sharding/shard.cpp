@@ -155,6 +155,13 @@ void shard::route(parcel_ptr parcel, bool was_kept) {
     keep(early_, std::move(parcel));
     return;
   }
+  // A message for an earlier process at this address may come from a member that was removed before
+  // this one joined, and is therefore not in `removed_`.
+  if (const auto addressee = owners_.find(header.epoch);
+      addressee != owners_.end() && addressee->second != self_ && !is_member_(header.origin)) {
+    drop(std::move(parcel), dead_letter_reason::peer_lost);
+    return;
+  }
   if (parcel->flush == 0 && !was_kept) {
     const std::pair sender(header.epoch, header.origin);
     if (!header.is_forwarded) {
