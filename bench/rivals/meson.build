@@ -1,8 +1,10 @@
 # The same benchmarks for other libraries. Each program is built if its library is found: CAF and
 # SObjectizer under -Drivals=PREFIX or in the system, Erlang in the system.
 rival_cmake = []
+rival_libraries = []
 foreach prefix : get_option('rivals')
   rival_cmake += '-DCMAKE_PREFIX_PATH=' + prefix
+  rival_libraries += prefix / 'lib'
 endforeach
 
 rivals = {}
@@ -62,6 +64,7 @@ foreach rival, parts : rivals
     parts[1],
     include_directories: include_directories('..'),
     dependencies: [parts[0], threads],
+    build_rpath: ':'.join(rival_libraries),
   )
   rival_programs += program
   foreach workers : ['1', '2']
