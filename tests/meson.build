@@ -310,7 +310,7 @@ foreach suite, sources : unit_tests
             ? ['optimization=0'] : [],
       ),
       suite: suite,
-      timeout: 120,
+      timeout: suite in ['membership', 'sharding'] ? 300 : 120,  # hundreds of simulated clusters
     )
   endif
 endforeach
