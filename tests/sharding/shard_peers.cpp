@@ -45,7 +45,7 @@ struct searched_addresses final : casty::detail::shard_host {
 
 TEST_CASE("sharding/shard_peers: no member can divert the messages to the owner of a shard") {
   searched_addresses searched;
-  casty::detail::shard shard(searched, "account/1", nullptr, nullptr);
+  casty::detail::shard shard(searched, "account/1", nullptr, [](std::uint64_t) { return true; });
   shard.self_changed(1, 7);
   shard.owner_changed({.epoch = 5, .member = 2, .address = "b:1"});
 

@@ -194,6 +194,7 @@ class shard_process final : public simulated_shard::parent {
     send({.entity = entity, .sender = sender, .number = 1}, true, std::move(ended));
   }
   [[nodiscard]] bool has_lease() const noexcept override { return table_.has_lease(); }
+  [[nodiscard]] bool is_member(std::uint64_t member) override { return table_.is_member(member); }
   [[nodiscard]] const std::string& address() const override { return address_; }
   [[nodiscard]] std::uint32_t next_incarnation() override { return world_.next_incarnation(); }
 

@@ -53,6 +53,7 @@ class simulated_shard final : public casty::detail::shard_host, public shard_ent
     virtual void reply(message_id message) = 0;
     virtual void ask(std::uint32_t entity, std::function<void()> ended) = 0;
     [[nodiscard]] virtual bool has_lease() const noexcept = 0;
+    [[nodiscard]] virtual bool is_member(std::uint64_t member) = 0;
     [[nodiscard]] virtual const std::string& address() const = 0;
     [[nodiscard]] virtual bool has_ended() const = 0;
     [[nodiscard]] virtual std::uint32_t next_incarnation() = 0;
@@ -64,7 +65,8 @@ class simulated_shard final : public casty::detail::shard_host, public shard_ent
   simulated_shard(shard_surroundings& world, shard_process& process, parent& node,
                   std::uint32_t number)
       : world_(world), process_(process), node_(node), number_(number) {
-    logic_.emplace(*this, std::to_string(number), nullptr, nullptr);
+    logic_.emplace(*this, std::to_string(number), nullptr,
+                   [this](std::uint64_t member) { return node_.is_member(member); });
     scan_later();
   }
   simulated_shard(const simulated_shard&) = delete;
