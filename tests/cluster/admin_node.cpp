@@ -123,7 +123,7 @@ int main(int argument_count, char** arguments) {
       node.spawn(load(node, entities), "load", {.dispatcher = casty::dispatcher::blocking})
           .tell(AskAll{});
     }
-    std::_Exit(node.run_until_signal() ? 0 : 1);  // the thread still uses the node
+    return node.run_until_signal() ? 0 : 1;
   } catch (const std::exception& failed) {
     std::fprintf(stderr, "%s\n", failed.what());
     return 1;
