@@ -514,6 +514,7 @@ if libcrypto.found() and libssl.found() and not sanitized
       dependencies: [casty_cluster_dep, doctest],
     ),
     suite: 'slow',
+    is_parallel: false,  # 100 nodes need both cores
     timeout: 900,
   )
   test(
