@@ -32,6 +32,13 @@ struct resting_world final : casty::clock, casty::scheduler {
   std::vector<std::int64_t> rests;  // until when, in seconds
   std::atomic<bool> has_rested{false};
 
+  // The worker begins only now. Otherwise it could rest before the test has set its callbacks.
+  void run_until_rested() {
+    may_run_ = true;
+    may_run_.notify_all();
+    has_rested.wait(false);
+  }
+
   [[nodiscard]] duration now() const noexcept override {
     if (at_look && casty::detail::worker::current() != nullptr) {
       at_look();
@@ -40,7 +47,10 @@ struct resting_world final : casty::clock, casty::scheduler {
   }
   [[nodiscard]] unsigned workers() const noexcept override { return 1; }
   void start(casty::worker_loop& loops) override {
-    thread_ = std::thread([&loops] { loops.run(0); });
+    thread_ = std::thread([this, &loops] {
+      may_run_.wait(false);
+      loops.run(0);
+    });
   }
   bool stop(duration) noexcept override {
     thread_.join();
@@ -76,6 +86,7 @@ struct resting_world final : casty::clock, casty::scheduler {
  private:
   std::atomic<std::int64_t> now_{0};  // in nanoseconds
   std::atomic<bool> woken_{false};
+  std::atomic<bool> may_run_{false};
   std::thread thread_;
 };
 
@@ -124,7 +135,7 @@ TEST_CASE(
   world.tick = [&actor] { actor.tell(Tick{}); };
 
   actor.tell(Tick{});
-  world.has_rested.wait(false);
+  world.run_until_rested();
 
   CHECK(told_at == 5);
   CHECK(came_at - told_at <= 1);
@@ -147,7 +158,7 @@ TEST_CASE("runtime/scheduler/worker_idle: memory of messages to stopped actors i
   world.ticks_left = 1;
 
   actor.tell(Tick{});
-  world.has_rested.wait(false);
+  world.run_until_rested();
 
   CHECK(system.counts().dead == 1);
   CHECK(world.rests.size() > rests_before);
@@ -163,7 +174,7 @@ TEST_CASE(
 
   system.schedule("late", actor, Tick{}, duration::seconds(100));
   actor.tell(Tick{});
-  world.has_rested.wait(false);
+  world.run_until_rested();
 
   CHECK(system.counts().dead == 1);
   CHECK(world.rests.back() > 100);
@@ -182,7 +193,7 @@ TEST_CASE(
   world.ticks_left = 8;
 
   actor.tell(Tick{});
-  world.has_rested.wait(false);
+  world.run_until_rested();
 
   CHECK(world.rests == std::vector<std::int64_t>{1, 3, 7, 15, 31, 63, 123, 183, 243});
 }
