@@ -309,7 +309,7 @@ void admin::remove(const std::string& id) {
     refuse("a node does not remove itself, it leaves");
   }
   if (!core->has_leader()) {
-    refuse("the cluster has no leader, and nobody else can remove a member");
+    refuse("the cluster has no leader, and only the leader can remove a member");
   }
   driver_.ask_to_leave(removed);
 }

@@ -93,9 +93,9 @@ bool formation::receive(duration now, const formation_message& received) {
   return !listed().contains(sender);
 }
 
-void formation::incarnation_met(const node_incarnation& met) {
-  std::uint64_t& newest = met_[met.address];
-  newest = std::max(newest, met.incarnation);
+void formation::incarnation_met(const node_incarnation& peer) {
+  std::uint64_t& newest = incarnations_[peer.address];
+  newest = std::max(newest, peer.incarnation);
 }
 
 bool formation::is_current(duration now, const std::string& founder) const noexcept {
@@ -103,7 +103,7 @@ bool formation::is_current(duration now, const std::string& founder) const noexc
     return true;
   }
   const auto found = received_.find(founder);
-  const auto newest = met_.find(founder);
+  const auto newest = incarnations_.find(founder);
   return found != received_.end() && now - found->second.received_at < current_for &&
          found->second.message.node.incarnation >= newest->second;
 }
@@ -160,7 +160,7 @@ void formation::forget_others(duration now) {
   std::erase_if(received_, [&](const auto& each) {
     return !founders.contains(each.first) && now - each.second.received_at >= current_for;
   });
-  std::erase_if(met_, [&](const auto& each) {
+  std::erase_if(incarnations_, [&](const auto& each) {
     return !founders.contains(each.first) && !received_.contains(each.first);
   });
 }

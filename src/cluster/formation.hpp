@@ -54,7 +54,7 @@ class formation {
   ///           Without a reply, only founders get the message of this node.
   bool receive(duration now, const formation_message& received);
   /// A later incarnation of a founder invalidates the messages of its earlier ones.
-  void incarnation_met(const node_incarnation& met);
+  void incarnation_met(const node_incarnation& peer);
   /// A node with a cluster has replied. This node then joins that cluster, and does not form
   /// another one.
   void cluster_met(duration now) noexcept { cluster_met_at_ = now; }
@@ -68,7 +68,7 @@ class formation {
   /// Founders without a recent message, for the log.
   [[nodiscard]] std::vector<std::string> missing(duration now) const;
   /// Nodes that it remembers, for tests.
-  [[nodiscard]] std::size_t known_nodes() const noexcept { return met_.size(); }
+  [[nodiscard]] std::size_t known_nodes() const noexcept { return incarnations_.size(); }
 
  private:
   struct received_message {
@@ -87,7 +87,7 @@ class formation {
   std::uint32_t founders_min_;
   duration started_at_;
   std::map<std::string, received_message> received_;
-  std::map<std::string, std::uint64_t> met_;  // the newest incarnation of each address
+  std::map<std::string, std::uint64_t> incarnations_;  // the newest incarnation of each address
   std::optional<duration> cluster_met_at_;
   std::optional<first_state> confirmed_;
 };

@@ -99,7 +99,7 @@ void gossip::replace(const std::string& key, std::optional<std::string> value) {
   forget_deletions(own);
 }
 
-// A member that has missed a forgotten deletion gets all records anew. A faulty member can send
+// A member that has missed a forgotten deletion gets all records again. A faulty member can send
 // many deletions at once, so this must take linear time.
 void gossip::forget_deletions(written& known) {
   std::vector<std::uint64_t> versions;
@@ -184,15 +184,15 @@ gossip_records gossip::missing(member_id writer, const written& known, std::uint
 gossip::reply gossip::receive(const gossip_versions& received) const {
   reply result;
   for (const auto& [writer, known] : written_) {
-    const auto theirs = received.versions.find(writer);
-    const std::uint64_t base = theirs == received.versions.end() ? 0 : theirs->second;
+    const auto peer_version = received.versions.find(writer);
+    const std::uint64_t base = peer_version == received.versions.end() ? 0 : peer_version->second;
     if (known.version > base) {
       result.records.push_back(missing(writer, known, base));
     }
   }
-  const bool lacks_any = std::ranges::any_of(received.versions, [&](const auto& theirs) {
-    const auto known = written_.find(theirs.first);
-    return theirs.second > (known == written_.end() ? 0 : known->second.version);
+  const bool lacks_any = std::ranges::any_of(received.versions, [&](const auto& peer_version) {
+    const auto known = written_.find(peer_version.first);
+    return peer_version.second > (known == written_.end() ? 0 : known->second.version);
   });
   if (lacks_any && !received.is_reply) {
     result.versions = versions();

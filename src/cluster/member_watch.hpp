@@ -48,7 +48,7 @@ class member_watch {
   /// @param is_lapsing  This member has trouble with renewing its own lease.
   /// @returns           Whether the reports have changed: they should reach the leader now.
   [[nodiscard]] bool update(duration now, bool is_lapsing);
-  /// This member may be the one with the problem: it begins anew, and reports nothing for a while.
+  /// This member may itself be faulty: it restarts its watch, and reports nothing for a while.
   void doubt(duration now);
   [[nodiscard]] bool is_doubting(duration now) const noexcept { return now < doubts_until_; }
 

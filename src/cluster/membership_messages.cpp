@@ -16,7 +16,7 @@ membership_message decode_message(byte_view bytes) {
   auto message = wire::decode<membership_message>(bytes);
   const auto* const forming = std::get_if<formation_message>(&message.content);
   if (forming != nullptr && !is_valid(forming->settings.timing)) {
-    throw error(errc::corrupt, "a node wants to form a cluster with impossible timeouts");
+    throw error(errc::corrupt, "a node proposes a cluster with invalid timeouts");
   }
   return message;
 }

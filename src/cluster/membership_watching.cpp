@@ -156,7 +156,7 @@ void membership::send_heartbeats() {
     }
     return;
   }
-  // Without a leader, this node must find out who can still vote.
+  // Without a leader, this node must find out which members can still vote.
   for (const std::string& address : possible_members()) {
     send(address, own);
   }

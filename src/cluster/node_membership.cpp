@@ -13,7 +13,7 @@ namespace casty::cluster {
 
 namespace {
 
-constexpr duration look_interval = duration::seconds(10);
+constexpr duration maintenance_interval = duration::seconds(10);
 constexpr duration lookup_interval = duration::seconds(1);
 constexpr duration unused_max = duration::seconds(30);              // then a connection is closed
 constexpr duration barrier_interval = duration::milliseconds(100);  // at which timeouts are checked
@@ -71,7 +71,7 @@ node_membership::node_membership(actor_system& system, remote::node& node,
   node_.set_receiver(*this);
   driver_.set_founders(seeds_.founders());
   driver_.start();
-  look_after();
+  run_maintenance();
   if (!seeds_.names().empty()) {
     look_up_seeds(0);
   }
@@ -114,7 +114,7 @@ void node_membership::set_members(std::vector<cluster_member> members) {
 void node_membership::look_up_seeds(std::size_t done) {
   if (done < seeds_.names().size() && driver_.is_forming()) {
     const std::string& name = seeds_.names()[done];
-    looking_up_ = transport_.resolve(
+    seed_lookup_ = transport_.resolve(
         name, [this, &name, done](const std::vector<std::string>& found, std::string_view reason) {
           seeds_.resolved(name, found, reason);
           look_up_seeds(done + 1);
@@ -124,13 +124,13 @@ void node_membership::look_up_seeds(std::size_t done) {
   if (seeds_.is_complete()) {
     driver_.set_founders(seeds_.founders());
   }
-  looking_up_ = transport_.after(lookup_interval, [this] { look_up_seeds(0); });
+  seed_lookup_ = transport_.after(lookup_interval, [this] { look_up_seeds(0); });
 }
 
 // Logs the reason why no cluster forms, and closes unused connections.
-void node_membership::look_after() {
+void node_membership::run_maintenance() {
   const duration now = transport_.now();
-  if (looking_ != nullptr && driver_.is_forming()) {
+  if (maintenance_timer_ != nullptr && driver_.is_forming()) {
     if (const std::string problem = seeds_.problem(); !problem.empty()) {
       system_.log().warning("no cluster can form yet", {{"reason", problem}});
     }
@@ -145,7 +145,7 @@ void node_membership::look_after() {
     }
     return is_unused;
   });
-  looking_ = transport_.after(look_interval, [this] { look_after(); });
+  maintenance_timer_ = transport_.after(maintenance_interval, [this] { run_maintenance(); });
 }
 
 void node_membership::send(const std::string& address, consensus::message_lane lane,
@@ -209,7 +209,7 @@ void node_membership::happened(const cluster_event& event) {
     return;
   }
   const cluster_member subject = describe(changed->subject);
-  // A member that leaves in order says goodbye when its actors have stopped.
+  // A member that leaves gracefully sends `goodbye` when its actors have stopped.
   if (changed->kind == member_event_kind::removed &&
       changed->subject.status != member_status::leaving) {
     node_.node_removed(subject.address,
@@ -285,7 +285,7 @@ void node_membership::ended(const ending& reason) {
       text = "the other members could not reach this node";
       break;
     case end_reason::gave_up:
-      text = "the cluster can have no leader any more, or has met an older one";
+      text = "the cluster can no longer elect a leader, or has found an older cluster";
       break;
     case end_reason::corrupt:
       text = "the agreed log cannot be used: " + reason.detail;

@@ -84,7 +84,7 @@ class node_membership final : private membership_host, private remote::cluster_m
   void refs_ended(const std::string& address) override;
 
   void set_members(std::vector<cluster_member> members);
-  void look_after();
+  void run_maintenance();
   void look_up_seeds(std::size_t done);
   void update_barriers();
 
@@ -94,8 +94,8 @@ class node_membership final : private membership_host, private remote::cluster_m
   std::string data_dir_;
   bool is_terminating_ = false;
   std::map<std::string, duration> sent_at_;  // the last message to each address
-  std::unique_ptr<net::operation> looking_;
-  std::unique_ptr<net::operation> looking_up_;
+  std::unique_ptr<net::operation> maintenance_timer_;
+  std::unique_ptr<net::operation> seed_lookup_;
   std::unique_ptr<net::operation> barrier_timer_;
 
   mutable std::mutex mutex_;

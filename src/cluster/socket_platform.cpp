@@ -71,8 +71,8 @@ std::unique_ptr<net::operation> socket_platform::serve_locally(
   return std::make_unique<net::local_server>(tcp_.loop(), name, std::move(reply));
 }
 
-void socket_platform::wait_until(const std::function<bool()>& done, duration longest) {
-  waiting_thread waiting{done, tcp_.now() + longest};
+void socket_platform::wait_until(const std::function<bool()>& done, duration timeout) {
+  waiting_thread waiting{done, tcp_.now() + timeout};
   tcp_.post([&] { poll(waiting); });
   waiting.ended.get_future().wait();
 }

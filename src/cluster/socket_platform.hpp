@@ -32,7 +32,7 @@ class socket_platform final : public remote::node_platform {
       const std::string& name, std::function<std::string(std::string_view request)> reply) override;
   void start() override { running_.emplace(tcp_); }
   void stop() noexcept override { running_.reset(); }
-  void wait_until(const std::function<bool()>& done, duration longest) override;
+  void wait_until(const std::function<bool()>& done, duration timeout) override;
 
  private:
   struct waiting_thread;

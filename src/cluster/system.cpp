@@ -170,30 +170,30 @@ cluster_options cluster_options_of(const shared_configuration& from) {
     return {};
   }
   const configuration& config = *from.get();
-  const cluster_settings& said = config.cluster;
+  const cluster_settings& section = config.cluster;
   cluster_options made;
   made.name = config.system.name;
-  made.host = said.host;
-  made.port = static_cast<std::uint16_t>(said.port);
-  made.advertise = said.advertise.value_or("");
-  made.secret = said.secret.value_or("");
-  made.previous_secret = said.previous_secret.value_or("");
-  if (said.tls.ca && said.tls.certificate && said.tls.key) {
-    made.tls =
-        tls_files{*said.tls.ca, *said.tls.certificate, *said.tls.key, said.tls.crl.value_or("")};
+  made.host = section.host;
+  made.port = static_cast<std::uint16_t>(section.port);
+  made.advertise = section.advertise.value_or("");
+  made.secret = section.secret.value_or("");
+  made.previous_secret = section.previous_secret.value_or("");
+  if (section.tls.ca && section.tls.certificate && section.tls.key) {
+    made.tls = tls_files{*section.tls.ca, *section.tls.certificate, *section.tls.key,
+                         section.tls.crl.value_or("")};
   }
-  made.insecure = said.insecure;
-  made.address_map = said.address_map;
+  made.insecure = section.insecure;
+  made.address_map = section.address_map;
   made.unreachable_timeout =
-      duration::nanoseconds(static_cast<std::int64_t>(said.unreachable_timeout_seconds * 1e9));
-  made.seed_nodes = said.seed_nodes;
-  made.roles = said.roles;
-  made.version = said.version.value_or("");
-  made.required_quorum = said.required_quorum;
+      duration::nanoseconds(static_cast<std::int64_t>(section.unreachable_timeout_seconds * 1e9));
+  made.seed_nodes = section.seed_nodes;
+  made.roles = section.roles;
+  made.version = section.version.value_or("");
+  made.required_quorum = section.required_quorum;
   made.start_timeout =
-      duration::nanoseconds(static_cast<std::int64_t>(said.start_timeout_seconds * 1e9));
-  made.data_dir = said.data_dir.value_or("");
-  made.profile = said.profile;
+      duration::nanoseconds(static_cast<std::int64_t>(section.start_timeout_seconds * 1e9));
+  made.data_dir = section.data_dir.value_or("");
+  made.profile = section.profile;
   made.config = from;
   return made;
 }

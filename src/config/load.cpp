@@ -115,12 +115,13 @@ class reader {
       section.refuse_unknown();
     }
   }
-  void knows(std::string_view key) { known_.push_back(key); }
+  void allow_key(std::string_view key) { known_.push_back(key); }
   // The table under `key`, if there is one.
   const toml::table* table(std::string_view key) {
     const toml::node* node = from_.get(key);
     if (node != nullptr && !node->is_table()) {
-      complain(*node, in_quotes(key) + place() + " is " + kind_of(*node) + "; it must be a table");
+      report_problem(*node,
+                     in_quotes(key) + place() + " is " + kind_of(*node) + "; it must be a table");
       return nullptr;
     }
     return node == nullptr ? nullptr : node->as_table();
@@ -133,7 +134,7 @@ class reader {
       problems_.push_back({key.source().begin, unknown_key(path_, key.str(), known_)});
     }
   }
-  void complain(const toml::node& node, std::string text) {
+  void report_problem(const toml::node& node, std::string text) {
     problems_.push_back({node.source().begin, std::move(text)});
   }
 
@@ -142,16 +143,17 @@ class reader {
     return path_.empty() ? std::string() : " in [" + path_ + "]";
   }
   void complain_of_type(std::string_view key, const toml::node& node, const std::string& text) {
-    complain(node, in_quotes(key) + place() + " is " + kind_of(node) + "; it must be " + text);
+    report_problem(node,
+                   in_quotes(key) + place() + " is " + kind_of(node) + "; it must be " + text);
   }
   void complain_of_element(std::string_view key, const toml::node& element) {
-    complain(element, "a value in " + in_quotes(key) + place() + " is " + kind_of(element) +
-                          "; it must be a string");
+    report_problem(element, "a value in " + in_quotes(key) + place() + " is " + kind_of(element) +
+                                "; it must be a string");
   }
   void complain_of_range(std::string_view key, const toml::node& node, double number,
                          const limits& limits) {
-    complain(node, in_quotes(key) + place() + " must be from " + text_of(limits.least) + " to " +
-                       text_of(limits.most) + " (is " + text_of(number) + ")");
+    report_problem(node, in_quotes(key) + place() + " must be from " + text_of(limits.least) +
+                             " to " + text_of(limits.most) + " (is " + text_of(number) + ")");
   }
   // The error for a string that should be "host:port".
   static std::string bad_address(std::string_view key, std::string_view text) {
@@ -194,12 +196,12 @@ class reader {
     if (!text) {
       complain_of_type(key, node, "a string");
     } else if (text->empty()) {
-      complain(node, in_quotes(key) + place() + " is empty");
+      report_problem(node, in_quotes(key) + place() + " is empty");
     } else if (key == "advertise" && !is_address(*text)) {
-      complain(node, bad_address(key, *text));
+      report_problem(node, bad_address(key, *text));
     } else if (key == "name" && (text->size() > 127 || !is_system_name(*text))) {
-      complain(node,
-               in_quotes(key) + place() + " must be at most 127 letters, digits, '-', '_', '.'");
+      report_problem(
+          node, in_quotes(key) + place() + " must be at most 127 letters, digits, '-', '_', '.'");
     } else {
       field = *text;
     }
@@ -221,9 +223,9 @@ class reader {
       if (!text) {
         complain_of_element(key, each);
       } else if (key == "seed_nodes" && !is_address(*text)) {
-        complain(each, bad_address(key, *text));
+        report_problem(each, bad_address(key, *text));
       } else if (text->empty()) {
-        complain(each, in_quotes(key) + place() + " contains an empty string");
+        report_problem(each, in_quotes(key) + place() + " contains an empty string");
       } else {
         field.push_back(*text);
       }
@@ -243,7 +245,7 @@ class reader {
       } else if (!text) {
         complain_of_element(key, to);
       } else if (!is_address(*text)) {
-        complain(to, bad_address(key, *text));
+        report_problem(to, bad_address(key, *text));
       } else {
         field.insert_or_assign(std::string(from.str()), *text);
       }
@@ -258,8 +260,8 @@ class reader {
     if (!text) {
       complain_of_type(key, node, "one of " + listed(entries));
     } else if (found == entries.end()) {
-      complain(node, in_quotes(*text) + " is not a valid " + std::string(key) + place() +
-                         "; it must be one of " + listed(entries));
+      report_problem(node, in_quotes(*text) + " is not a valid " + std::string(key) + place() +
+                               "; it must be one of " + listed(entries));
     } else {
       field = static_cast<Enum>(words<Enum>::first + (found - entries.begin()));
     }
@@ -388,7 +390,7 @@ configuration parse_config(std::string_view text, std::string_view file) {
   if (const toml::node* tls = whole.at_path("cluster.tls").node()) {
     detail::check_files(*tls, made.cluster.tls, problems);
   }
-  top.knows("actors");
+  top.allow_key("actors");
   if (const toml::table* actors = top.table("actors")) {
     detail::read_actors(*actors, made, problems);
   }

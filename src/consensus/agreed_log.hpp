@@ -45,7 +45,7 @@ struct log_member {
 /// Receives the log of one member. The cluster state implements it.
 class agreed_log_events {
  public:
-  /// Another member wants to append this command, and this one leads.
+  /// Another member has proposed this command to this member, the leader.
   ///
   /// @throws  `casty::error`, if the command cannot be applied, or names another proposer. Then it
   ///          does not get into the log, where it would end all members.

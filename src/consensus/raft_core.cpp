@@ -210,9 +210,9 @@ bool raft_core::may_lead() const noexcept {
   return is_among(log_.voters()) || (change > committed_ && is_among(log_.voters_at(change - 1)));
 }
 
-bool raft_core::is_majority(const std::set<log_id>& some) const noexcept {
+bool raft_core::is_majority(const std::set<log_id>& ids) const noexcept {
   const log_ids& voters = log_.voters();
-  const auto count = std::ranges::count_if(voters, [&](log_id id) { return some.contains(id); });
+  const auto count = std::ranges::count_if(voters, [&](log_id id) { return ids.contains(id); });
   return static_cast<std::size_t>(count) > voters.size() / 2;
 }
 

@@ -98,7 +98,7 @@ class raft_core {
   [[nodiscard]] bool is_plausible(std::uint64_t term) const noexcept;
   [[nodiscard]] bool is_among(const log_ids& voters) const noexcept;
   [[nodiscard]] bool may_lead() const noexcept;
-  [[nodiscard]] bool is_majority(const std::set<log_id>& some) const noexcept;
+  [[nodiscard]] bool is_majority(const std::set<log_id>& ids) const noexcept;
   [[nodiscard]] bool has_promised() const noexcept;
   void set_election_timer() noexcept;
   [[nodiscard]] duration learner_deadline() const noexcept;
@@ -138,7 +138,7 @@ class raft_core {
   void change_voters();
   [[nodiscard]] bool has_replies(const planned_change& change) const noexcept;
   void begin_to_resign();
-  void hand_over();
+  void transfer_leadership();
 
   // Commands, see raft_proposals.cpp.
   void send_proposals();

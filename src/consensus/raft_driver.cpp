@@ -121,7 +121,7 @@ void raft_driver::handle_outputs() {
     events_.restore(output.restore->index, *output.restore->state);
   }
   for (const entry& each : output.committed) {
-    hand_on(each);
+    report_committed(each);
   }
   for (const proposal_outcome& each : output.outcomes) {
     const auto found = proposals_.find(each.request);
@@ -132,7 +132,7 @@ void raft_driver::handle_outputs() {
   leadership_ = present;
 }
 
-void raft_driver::hand_on(const entry& committed) {
+void raft_driver::report_committed(const entry& committed) {
   if (committed.kind == entry_kind::term_start) {
     events_.term_started(committed.index, committed.term, committed.proposer);
     return;

@@ -68,7 +68,7 @@ class raft_driver final : public agreed_log {
  private:
   void step(raft_event event);
   void handle_outputs();
-  void hand_on(const entry& committed);
+  void report_committed(const entry& committed);
   void finish_write(std::uint64_t number, const error* failure);
   void send(const raft_message& message);
   void send_waiting_messages(std::uint64_t durable);

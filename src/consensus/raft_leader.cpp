@@ -76,10 +76,10 @@ void raft_core::lead() {
     }
   }
   change_voters();
-  hand_over();
+  transfer_leadership();
 }
 
-// A leader that cannot commit must let others be elected (6.2). Its heartbeats would go on while
+// A leader that cannot commit must let others be elected (6.2). Its heartbeats would continue while
 // its disk hangs.
 bool raft_core::is_stuck() const noexcept {
   const duration timeout = settings_.timing.election_timeout_min;
@@ -208,7 +208,7 @@ void raft_core::take(const raft_message& message, const append_reply& reply) {
   if (planned_change_ || std::ranges::find(voters, message.from) != voters.end()) {
     change_voters();
   }
-  hand_over();
+  transfer_leadership();
 }
 
 void raft_core::take(const raft_message& message, const install_reply& reply) {
@@ -314,14 +314,14 @@ void raft_core::begin_to_resign() {
   if (!is_resigning_ && (log_.voters().size() > 1 || !is_among(log_.voters()))) {
     is_resigning_ = true;
     resigned_at_ = now_;
-    hand_over();
+    transfer_leadership();
   }
 }
 
 // The lease has already ended. One voter with the whole log starts an election at once (3.10).
 // After a while, this may also be a voter that is leaving, because no command is accepted before
 // the election.
-void raft_core::hand_over() {
+void raft_core::transfer_leadership() {
   if (role_ != role::leader || !is_resigning_) {
     return;
   }

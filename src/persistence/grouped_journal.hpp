@@ -45,7 +45,7 @@ struct admit_request {
 struct load_request {
   std::string entity;
   std::uint64_t previous;
-  std::size_t most;
+  std::size_t count_max;
 };
 struct save_request {
   std::string entity;
@@ -61,11 +61,11 @@ struct delete_request {
 };
 struct list_request {
   std::string previous;
-  std::size_t most;
+  std::size_t count_max;
 };
 struct read_request {
   std::uint64_t previous;
-  std::size_t most;
+  std::size_t count_max;
 };
 
 /// The queue of operations, and the loop of the thread that empties it. The thread shares
@@ -82,7 +82,7 @@ struct read_request {
 ///                  `run`. For stores on a server.
 ///                - `after_commit()` is called after all replies were sent. If it throws, the
 ///                  journal refuses all later operations.
-///                - `is_away()` is true while the server cannot be reached. Then a journal that is
+///                - `is_down()` is true while the server cannot be reached. Then a journal that is
 ///                  being destroyed makes no further attempts.
 template <class Store>
 class group_writer {
@@ -236,8 +236,8 @@ class group_writer {
     journal_status status = status_of(failure);
     const auto* failed = dynamic_cast<const store_failure*>(&failure);
     bool is_final = failed != nullptr && failed->is_final();
-    if constexpr (requires { store_.is_away(); }) {
-      is_final = is_final || (store_.is_away() && has_ended());
+    if constexpr (requires { store_.is_down(); }) {
+      is_final = is_final || (store_.is_down() && has_ended());
     }
     if (is_final) {
       is_broken_ = status;
@@ -299,9 +299,9 @@ class grouped_journal final : public event_journal {
     writer_->put(std::move(done),
                  append_request{std::string(entity), previous, std::move(events), writer});
   }
-  void load(std::string_view entity, std::uint64_t previous, std::size_t most,
+  void load(std::string_view entity, std::uint64_t previous, std::size_t count_max,
             reply_to<event_page> done) override {
-    writer_->put(std::move(done), load_request{std::string(entity), previous, most});
+    writer_->put(std::move(done), load_request{std::string(entity), previous, count_max});
   }
   void save_snapshot(std::string_view entity, stored_snapshot snapshot, std::uint32_t keep,
                      reply_to<journal_status> done) override {
@@ -317,11 +317,13 @@ class grouped_journal final : public event_journal {
                  reply_to<journal_status> done) override {
     writer_->put(std::move(done), delete_request{std::string(entity), sequence});
   }
-  void entities(std::string_view previous, std::size_t most, reply_to<entity_page> done) override {
-    writer_->put(std::move(done), list_request{std::string(previous), most});
+  void entities(std::string_view previous, std::size_t count_max,
+                reply_to<entity_page> done) override {
+    writer_->put(std::move(done), list_request{std::string(previous), count_max});
   }
-  void read(std::uint64_t previous, std::size_t most, reply_to<event_stream_page> done) override {
-    writer_->put(std::move(done), read_request{previous, most});
+  void read(std::uint64_t previous, std::size_t count_max,
+            reply_to<event_stream_page> done) override {
+    writer_->put(std::move(done), read_request{previous, count_max});
   }
 
  private:

@@ -51,7 +51,7 @@ class memory_journal final : public event_journal {
     done.tell(append(&writer, entity, previous, events));
   }
 
-  void load(std::string_view entity, std::uint64_t previous, std::size_t most,
+  void load(std::string_view entity, std::uint64_t previous, std::size_t count_max,
             reply_to<event_page> done) override {
     event_page page;
     {
@@ -62,7 +62,7 @@ class memory_journal final : public event_journal {
         const std::uint64_t size_before = std::max(previous, kept.deleted);
         if (size_before < kept.last()) {
           const auto first = kept.events.begin() + static_cast<long>(size_before - kept.deleted);
-          const auto count = std::min<std::uint64_t>(most, kept.last() - size_before);
+          const auto count = std::min<std::uint64_t>(count_max, kept.last() - size_before);
           detail::page_budget budget;
           page.first = size_before + 1;
           page.events.assign(first, std::find_if(first, first + static_cast<long>(count),
@@ -129,12 +129,13 @@ class memory_journal final : public event_journal {
     done.tell({});
   }
 
-  void entities(std::string_view previous, std::size_t most, reply_to<entity_page> done) override {
+  void entities(std::string_view previous, std::size_t count_max,
+                reply_to<entity_page> done) override {
     entity_page page;
     {
       const std::lock_guard lock(mutex_);
       for (auto each = entities_.upper_bound(previous);
-           each != entities_.end() && page.entities.size() < most; ++each) {
+           each != entities_.end() && page.entities.size() < count_max; ++each) {
         if (each->second.last() != 0) {
           page.entities.push_back(each->first);
         }
@@ -142,13 +143,14 @@ class memory_journal final : public event_journal {
     }
     done.tell(std::move(page));
   }
-  void read(std::uint64_t previous, std::size_t most, reply_to<event_stream_page> done) override {
+  void read(std::uint64_t previous, std::size_t count_max,
+            reply_to<event_stream_page> done) override {
     event_stream_page page;
     {
       const std::lock_guard lock(mutex_);
       detail::page_budget budget;
       for (auto at = std::ranges::upper_bound(places_, previous, {}, &place::position);
-           at != places_.end() && page.events.size() < most; ++at) {
+           at != places_.end() && page.events.size() < count_max; ++at) {
         const auto& [name, entity] = *at->entity;
         const std::uint64_t sequence = at->sequence;
         if (sequence <= entity.deleted) {

@@ -193,11 +193,12 @@ std::shared_ptr<outbound_queue> node::channel_to(const std::string& address) {
       .first->second;
 }
 
-void node::notify_down(const net::node_identity& holder, std::uint64_t run, std::uint64_t number) {
+void node::notify_down(const net::node_identity& holder, std::uint64_t incarnation,
+                       std::uint64_t number) {
   wire::byte_buffer bytes;
   write_opcode(bytes, opcode::down);
   bytes.append_number(holder.incarnation);
-  bytes.append_number(run);
+  bytes.append_number(incarnation);
   bytes.append_varint(number);
   put(holder.address, bytes);
 }

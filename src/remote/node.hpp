@@ -258,7 +258,7 @@ class node final : public detail::remote_node,
   void send_goodbyes();
   void send_goodbye(const net::node_identity& peer);
   // Ends everything that belongs to other incarnations of the sender.
-  void meet(const net::node_identity& from);
+  void record_incarnation(const net::node_identity& from);
   [[nodiscard]] known_peer& add_peer(const net::node_identity& from);
   // Closes the connection to a peer that causes too much work or memory. The peer counts as lost.
   void give_up(const std::string& address, std::string_view reason);
@@ -328,8 +328,9 @@ class node final : public detail::remote_node,
   }
   [[nodiscard]] std::shared_ptr<outbound_queue> channel_to(const std::string& address);
   void actor_ended(const detail::actor_handle& actor);
-  // `run` is the incarnation of this node to which the actor belonged.
-  void notify_down(const net::node_identity& holder, std::uint64_t run, std::uint64_t number);
+  // The actor belonged to the given incarnation of this node.
+  void notify_down(const net::node_identity& holder, std::uint64_t incarnation,
+                   std::uint64_t number);
   // Ends proxies, asks and watches of a node, except those of one incarnation. 0: ends all.
   void end_incarnations(const std::string& address, std::uint64_t kept);
   void forget_holder(const std::string& address);

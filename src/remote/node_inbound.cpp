@@ -49,7 +49,7 @@ void node::message(const net::node_identity& from, net::lane lane, byte_view byt
     return;
   }
   if (inbound_.sender() == nullptr || inbound_.sender()->identity != from) {
-    meet(from);
+    record_incarnation(from);
     forget_gone_peers();
     inbound_.set_sender(&add_peer(from));
   }
@@ -92,7 +92,7 @@ void node::log_invalid(std::string_view text, const std::string& address, std::s
   }
 }
 
-void node::meet(const net::node_identity& from) {
+void node::record_incarnation(const net::node_identity& from) {
   {
     const std::lock_guard lock(mutex_);
     known_incarnations& known = incarnations_[from.address];
@@ -305,16 +305,16 @@ void node::on_no_reply(const net::node_identity& from, wire::byte_reader& reader
 
 // An actor of an earlier incarnation has ended, too.
 void node::on_monitor(const net::node_identity& from, wire::byte_reader& reader) {
-  const auto run = reader.read_number<std::uint64_t>();
+  const auto incarnation = reader.read_number<std::uint64_t>();
   const std::uint64_t number = reader.read_varint();
   const std::lock_guard lock(mutex_);
   if (const auto found = exports_.find(number);
-      run == self_.incarnation && found != exports_.end()) {
+      incarnation == self_.incarnation && found != exports_.end()) {
     found->second.holders.insert(from.address);
     held_[from.address].insert(number);
     return;
   }
-  notify_down(from, run, number);
+  notify_down(from, incarnation, number);
 }
 
 void node::on_down(const net::node_identity& from, wire::byte_reader& reader) {

@@ -47,12 +47,12 @@ void node::send_drops() {
       continue;
     }
     for (std::span<const dropped_message> left = found->second; !left.empty();) {
-      const auto some = left.first(std::min(left.size(), reported_max));
-      left = left.subspan(some.size());
+      const auto batch = left.first(std::min(left.size(), reported_max));
+      left = left.subspan(batch.size());
       wire::byte_buffer bytes;
       write_opcode(bytes, opcode::dropped);
       bytes.append_number(peer.identity.incarnation);
-      for (const dropped_message& each : some) {
+      for (const dropped_message& each : batch) {
         bytes.append_varint(each.actor);
         bytes.append_number(each.fingerprint);
       }

@@ -38,9 +38,9 @@ class node_platform {
   /// Starts the network, which reports events until `stop`.
   virtual void start() = 0;
   virtual void stop() noexcept = 0;
-  /// Calls `done` on the network's thread until it returns true, or until the time `longest` has
+  /// Calls `done` on the network's thread until it returns true, or until `timeout` has
   /// passed.
-  virtual void wait_until(const std::function<bool()>& done, duration longest) = 0;
+  virtual void wait_until(const std::function<bool()>& done, duration timeout) = 0;
 };
 
 }  // namespace casty::remote

@@ -20,11 +20,11 @@ constexpr std::size_t path_bytes_max = 1024;
 
 class node::remote_actor_link final : public wire::remote_actor {
  public:
-  remote_actor_link(node& node, std::shared_ptr<outbound_queue> queue, std::uint64_t run,
+  remote_actor_link(node& node, std::shared_ptr<outbound_queue> queue, std::uint64_t incarnation,
                     std::uint64_t number)
       : node_(node),
         queue_(std::move(queue)),
-        addressee_(queue_->addressee_for(run)),
+        addressee_(queue_->addressee_for(incarnation)),
         number_(number) {}
 
   bool begin(wire::message_writer& to, const wire::message_descriptor& descriptor) override {
@@ -72,9 +72,9 @@ class node::remote_actor_link final : public wire::remote_actor {
 
 class node::remote_reply_route final : public wire::reply_route {
  public:
-  remote_reply_route(node& owner, std::shared_ptr<outbound_queue> queue, std::uint64_t run,
+  remote_reply_route(node& owner, std::shared_ptr<outbound_queue> queue, std::uint64_t incarnation,
                      std::uint64_t number)
-      : owner_(owner), queue_(std::move(queue)), incarnation_(run), number_(number) {}
+      : owner_(owner), queue_(std::move(queue)), incarnation_(incarnation), number_(number) {}
 
   void begin(wire::message_writer& to) override {
     to.begin(owner_, queue_->address(), incarnation_);
@@ -275,7 +275,7 @@ detail::actor_handle node::resolve_local_ref(std::uint64_t number,
   for (unsigned at = 0; at < descriptor.count; ++at) {
     const unsigned position = position_in(whole, descriptor.messages[at].fingerprint);
     if (position == whole.count) {
-      throw error(errc::corrupt, "a ref to " + std::string(whole.name) + " came back as one to " +
+      throw error(errc::corrupt, "a ref to " + std::string(whole.name) + " came back as a ref to " +
                                      std::string(descriptor.name));
     }
     step.push_back(static_cast<std::uint16_t>(position));

@@ -61,10 +61,10 @@ wire::byte_buffer loss_notice_for(const net::peer_session& last) {
   return with_length;
 }
 
-// Returns whether an unacknowledged message is still useful for incarnation `run` of its node.
+// Returns whether an unacknowledged message is still useful for this incarnation of its node.
 // Messages to actors arrive at most once; all others may arrive twice. Lookups are repeated by the
 // node itself.
-bool is_for(std::uint64_t run, byte_view message, bool may_have_arrived) {
+bool is_for(std::uint64_t incarnation, byte_view message, bool may_have_arrived) {
   switch (kind_of(message)) {
     case opcode::lookup:
       return false;
@@ -76,7 +76,7 @@ bool is_for(std::uint64_t run, byte_view message, bool may_have_arrived) {
       }
       [[fallthrough]];
     default:
-      return wire::byte_reader(message.subspan(1)).read_number<std::uint64_t>() == run;
+      return wire::byte_reader(message.subspan(1)).read_number<std::uint64_t>() == incarnation;
   }
 }
 
@@ -91,15 +91,15 @@ outbound_queue::outbound_queue(net::endpoint& endpoint, std::string address,
       shared_(shared),
       on_overflow_(std::move(on_overflow)) {}
 
-outbound_queue::addressee outbound_queue::addressee_for(std::uint64_t run) {
+outbound_queue::addressee outbound_queue::addressee_for(std::uint64_t incarnation) {
   const std::lock_guard lock(mutex_);
-  return {run, losses_};
+  return {incarnation, losses_};
 }
 
-wire::send_result outbound_queue::enqueue(byte_view message, const addressee& for_whom) {
+wire::send_result outbound_queue::enqueue(byte_view message, const addressee& recipient) {
   check_size(message);
   const std::lock_guard lock(mutex_);
-  if (for_whom.losses != losses_ && for_whom.incarnation != incarnation_) {
+  if (recipient.losses != losses_ && recipient.incarnation != incarnation_) {
     return wire::send_result::unreachable;
   }
   if (waiting_.size() != 0 && waiting_.size() + message.size() > bytes_max) {
@@ -175,7 +175,7 @@ void outbound_queue::count_shared(std::size_t waiting) {
   }
   shared_.bytes += bytes - std::exchange(shared_bytes_, bytes);
   if (shared_.bytes > shared_.limit && !shared_.is_exceeded.exchange(true)) {
-    endpoint_.on().post([self = weak_from_this(), &shared = shared_] {
+    endpoint_.used_transport().post([self = weak_from_this(), &shared = shared_] {
       if (!self.expired()) {
         shared.on_overflow();
       }
@@ -189,7 +189,7 @@ bool outbound_queue::append(byte_view message) {
   }
   if (waiting_.size() + moved_bytes_ > waiting_max_) {
     has_overflowed_ = true;
-    endpoint_.on().post([self = weak_from_this()] {
+    endpoint_.used_transport().post([self = weak_from_this()] {
       if (const std::shared_ptr<outbound_queue> queue = self.lock()) {
         queue->on_overflow_();
       }
@@ -219,7 +219,7 @@ void outbound_queue::send_notices() {
 
 void outbound_queue::drain_soon() {
   if (!std::exchange(is_scheduled_, true)) {
-    endpoint_.on().post([self = weak_from_this()] {
+    endpoint_.used_transport().post([self = weak_from_this()] {
       if (const std::shared_ptr<outbound_queue> queue = self.lock()) {
         queue->drain();
       }
@@ -266,11 +266,11 @@ void outbound_queue::drain() {
 }
 
 outbound_queue::losses outbound_queue::forget(const net::lost_messages& unacknowledged) {
-  const std::uint64_t run = unacknowledged.incarnation;
+  const std::uint64_t incarnation = unacknowledged.incarnation;
   losses lost;
   wire::byte_buffer kept;
   const auto sift = [&](byte_view message, bool may_have_arrived) {
-    if (run != 0 && is_for(run, message, may_have_arrived)) {
+    if (incarnation != 0 && is_for(incarnation, message, may_have_arrived)) {
       append_with_length(kept, message);
       return;
     }
@@ -295,9 +295,9 @@ outbound_queue::losses outbound_queue::forget(const net::lost_messages& unacknow
     for_each_message(waiting_.view(), [&](byte_view message) { sift(message, false); });
     waiting_ = std::move(kept);
     notices_ = loss_notice_for(unacknowledged.last);
-    is_connected_ = run != 0;
+    is_connected_ = incarnation != 0;
     ++losses_;
-    incarnation_ = run;
+    incarnation_ = incarnation;
     is_taken_.clear();
     has_overflowed_ = false;
     moved_bytes_ = 0;

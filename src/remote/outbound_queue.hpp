@@ -51,12 +51,12 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
     std::uint64_t incarnation = 0;
     std::uint64_t losses = 0;
   };
-  [[nodiscard]] addressee addressee_for(std::uint64_t run);
+  [[nodiscard]] addressee addressee_for(std::uint64_t incarnation);
 
   /// An empty queue accepts one message of any size.
   ///
   /// @throws  `casty::error` with too_large, if the message exceeds the limit of frames.
-  [[nodiscard]] wire::send_result enqueue(byte_view message, const addressee& for_whom);
+  [[nodiscard]] wire::send_result enqueue(byte_view message, const addressee& recipient);
   /// For short messages that must not wait for capacity.
   ///
   /// @throws  Like `enqueue`.

@@ -75,7 +75,7 @@ void refuse_reply(ref_resolver& refs, reply_route& route, std::string_view type)
   route.fail(code_of_caught());
 }
 
-directive go_on(const std::exception_ptr& /*failure*/) { return directive::resume; }
+directive always_resume(const std::exception_ptr& /*failure*/) { return directive::resume; }
 
 spawn_options proxy_options() {
   return {.mailbox = {.capacity = proxy_capacity, .overflow = overflow::backpressure},

@@ -501,7 +501,7 @@ void shard::woken(shard_timer timer) {
         host_.wake_after(shard_timer::retry, retry_interval);
       }
       entities_.continue_stopping();
-      peers_.look_again();
+      peers_.retry_lookups();
       deliver_kept();
       start_listed();
       break;

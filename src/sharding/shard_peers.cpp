@@ -7,7 +7,7 @@ namespace casty::detail {
 namespace {
 
 // The other node may not use the type yet.
-constexpr duration look_again_after = duration::milliseconds(50);
+constexpr duration lookup_retry_delay = duration::milliseconds(50);
 
 }  // namespace
 
@@ -54,7 +54,7 @@ void shard_peers::found(std::uint64_t member, const actor_handle& actor) {
   searched->second.is_looking = false;
   searched->second.actor = actor;
   if (actor.actor == nullptr) {
-    host_.wake_after(shard_timer::retry, look_again_after);
+    host_.wake_after(shard_timer::retry, lookup_retry_delay);
     return;
   }
   for (const parcel_ptr& each : std::exchange(searched->second.waiting, {})) {
@@ -69,7 +69,7 @@ void shard_peers::lost(std::uint64_t member, const actor_handle& actor) noexcept
   }
 }
 
-void shard_peers::look_again() {
+void shard_peers::retry_lookups() {
   for (auto& [member, each] : peers_) {
     if (!each.waiting.empty()) {
       look_up(member, each);

@@ -37,7 +37,7 @@ void shard_requests::start(std::unique_ptr<repeated_request> request, std::uint6
 }
 
 // The first number is computed from the epoch of the shard, which also grows when the cluster is
-// founded anew. So new numbers are greater than the numbers in journals, although members get the
+// founded again. So new numbers are greater than the numbers in journals, although members get the
 // same ids again.
 void shard_requests::begin_waiting(std::uint64_t epoch) {
   while (!waiting_.empty() && epoch != 0 && open_.size() < open_max) {

@@ -21,15 +21,14 @@ class disk_journal final : public event_journal {
   void persist(std::string_view entity, std::uint64_t previous, std::vector<stored_value> events,
                reply_to<journal_status> done) override {
     ask(true, std::move(done),
-        [kept = kept_, name = std::string(entity), previous, all = std::move(events)](auto reply) {
-          kept->persist(name, previous, all, std::move(reply));
-        });
+        [kept = kept_, name = std::string(entity), previous, batch = std::move(events)](
+            auto reply) { kept->persist(name, previous, batch, std::move(reply)); });
   }
-  void load(std::string_view entity, std::uint64_t previous, std::size_t most,
+  void load(std::string_view entity, std::uint64_t previous, std::size_t count_max,
             reply_to<event_page> done) override {
     ask(false, std::move(done),
-        [kept = kept_, name = std::string(entity), previous, most](auto reply) {
-          kept->load(name, previous, most, std::move(reply));
+        [kept = kept_, name = std::string(entity), previous, count_max](auto reply) {
+          kept->load(name, previous, count_max, std::move(reply));
         });
   }
   void save_snapshot(std::string_view entity, stored_snapshot snapshot, std::uint32_t keep,
@@ -50,14 +49,17 @@ class disk_journal final : public event_journal {
       kept->delete_to(name, sequence, std::move(reply));
     });
   }
-  void entities(std::string_view previous, std::size_t most, reply_to<entity_page> done) override {
-    ask(false, std::move(done), [kept = kept_, name = std::string(previous), most](auto reply) {
-      kept->entities(name, most, std::move(reply));
-    });
+  void entities(std::string_view previous, std::size_t count_max,
+                reply_to<entity_page> done) override {
+    ask(false, std::move(done),
+        [kept = kept_, name = std::string(previous), count_max](auto reply) {
+          kept->entities(name, count_max, std::move(reply));
+        });
   }
-  void read(std::uint64_t previous, std::size_t most, reply_to<event_stream_page> done) override {
-    ask(false, std::move(done), [kept = kept_, previous, most](auto reply) {
-      kept->read(previous, most, std::move(reply));
+  void read(std::uint64_t previous, std::size_t count_max,
+            reply_to<event_stream_page> done) override {
+    ask(false, std::move(done), [kept = kept_, previous, count_max](auto reply) {
+      kept->read(previous, count_max, std::move(reply));
     });
   }
 
@@ -68,14 +70,15 @@ class disk_journal final : public event_journal {
     if (process_ != disk_.process_) {
       return;  // the process that has opened the journal is dead
     }
-    disk_.begin({.happens = [act = std::move(act), done](
-                                bool is_told) { act(is_told ? done : reply_to<Reply>(ignored)); },
-                 .fails =
-                     [done](const journal_status& status) {
-                       done.tell(casty::detail::refusal<Reply>(status));
-                     },
-                 .writes = writes},
-                owner_);
+    disk_.begin(
+        {.happens = [act = std::move(act), done](
+                        bool sends_reply) { act(sends_reply ? done : reply_to<Reply>(ignored)); },
+         .fails =
+             [done](const journal_status& status) {
+               done.tell(casty::detail::refusal<Reply>(status));
+             },
+         .writes = writes},
+        owner_);
   }
 
   disk& disk_;
@@ -93,8 +96,8 @@ journal disk::open(std::string_view name, process_number process) {
 }
 
 void disk::begin(operation operation, process_number process) {
-  under_way_.push_back(std::move(operation));
-  if (under_way_.size() == 1) {
+  in_flight_.push_back(std::move(operation));
+  if (in_flight_.size() == 1) {
     finish_first(process);
   }
 }
@@ -105,8 +108,8 @@ void disk::finish_first(process_number owner) {
     if (process != process_) {
       return;
     }
-    const operation first = std::move(under_way_.front());
-    under_way_.pop_front();
+    const operation first = std::move(in_flight_.front());
+    in_flight_.pop_front();
     const bool is_refused =
         first.writes && (state_ == disk_state::failing || state_ == disk_state::full);
     if (!is_refused) {
@@ -120,7 +123,7 @@ void disk::finish_first(process_number owner) {
       first.fails({errc::unavailable, "input/output error"});
     }
     world_.wake(owner);
-    if (!under_way_.empty()) {
+    if (!in_flight_.empty()) {
       finish_first(owner);
     }
   });
@@ -133,13 +136,13 @@ duration disk::takes() {
 
 void disk::end_process() {
   ++process_;
-  const std::uint64_t written = world_.below(under_way_.size() + 1);
+  const std::uint64_t written = world_.below(in_flight_.size() + 1);
   for (std::uint64_t each = 0; each < written; ++each) {
-    if (!under_way_[each].writes || state_ != disk_state::full) {
-      under_way_[each].happens(false);
+    if (!in_flight_[each].writes || state_ != disk_state::full) {
+      in_flight_[each].happens(false);
     }
   }
-  under_way_.clear();
+  in_flight_.clear();
 }
 
 }  // namespace casty::simulation

@@ -37,8 +37,8 @@ class disk {
   friend class disk_journal;
 
   struct operation {
-    // Runs the operation on the stored journal. Replies only if `is_told`.
-    std::function<void(bool is_told)> happens;
+    // Runs the operation on the stored journal. Replies only if `sends_reply`.
+    std::function<void(bool sends_reply)> happens;
     std::function<void(const journal_status& status)> fails;
     bool writes;
   };
@@ -50,7 +50,7 @@ class disk {
   world& world_;
   disk_state state_ = disk_state::good;
   std::map<std::string, journal, std::less<>> kept_;
-  std::deque<operation> under_way_;
+  std::deque<operation> in_flight_;
   std::uint64_t process_ = 0;  // the number of the current process
 };
 

@@ -16,7 +16,7 @@ class drifting_clock final : public clock {
       : world_(world), since_(world.now()), base_(begins_at) {}
 
   [[nodiscard]] duration now() const noexcept override {
-    return is_apart_ ? base_ : base_ + scaled(world_.now() - since_, drift_);
+    return is_detached_ ? base_ : base_ + scaled(world_.now() - since_, drift_);
   }
   /// The first time of the world at which this clock shows `local`.
   [[nodiscard]] duration in_world(duration local) const noexcept {
@@ -39,9 +39,9 @@ class drifting_clock final : public clock {
     drift_ = millionths;
   }
   /// Stops the clock, except for `set`. For a node that has left the world.
-  void stand_apart() noexcept {
+  void detach_from_world() noexcept {
     base_ = now();
-    is_apart_ = true;
+    is_detached_ = true;
   }
   void set(duration to) noexcept { base_ = to > base_ ? to : base_; }
 
@@ -59,7 +59,7 @@ class drifting_clock final : public clock {
   duration since_;
   duration base_;
   std::int32_t drift_ = 0;
-  bool is_apart_ = false;
+  bool is_detached_ = false;
 };
 
 }  // namespace casty::simulation

@@ -30,8 +30,8 @@ duration written_at(const stream_end& to, std::size_t count) {
 }
 
 void take_coming(stream_end& to, std::size_t count) {
-  to.arrived.append(to.coming, 0, count);
-  to.coming.erase(0, count);
+  to.arrived.append(to.in_transit, 0, count);
+  to.in_transit.erase(0, count);
   while (count != 0) {
     written& first = to.when_written.front();
     const std::size_t taken = std::min(count, first.bytes);
@@ -158,7 +158,7 @@ void fabric::write(const shared_connection& connection, int end, byte_view bytes
     return;
   }
   stream_end& remote = connection->ends[1 - end];
-  remote.coming.append(reinterpret_cast<const char*>(bytes.data()), bytes.size());
+  remote.in_transit.append(reinterpret_cast<const char*>(bytes.data()), bytes.size());
   remote.when_written.push_back({world_.now(), bytes.size()});
   if (local.unacknowledged == 0) {
     local.progress = world_.now();
@@ -191,9 +191,9 @@ void fabric::close(const shared_connection& connection, int end) {
 // Moves bytes to the receiver in pieces, in order. The last piece is empty, and ends the stream.
 void fabric::move(const shared_connection& connection, int end) {
   stream_end& to = connection->ends[end];
-  const bool is_last = connection->ends[1 - end].is_closed && to.coming.empty();
+  const bool is_last = connection->ends[1 - end].is_closed && to.in_transit.empty();
   if (to.is_moving || connection->is_reset || connection->is_half_open || to.is_closed ||
-      connection->ends[1 - end].is_torn || (to.coming.empty() && !is_last) ||
+      connection->ends[1 - end].is_torn || (to.in_transit.empty() && !is_last) ||
       to.arrived.size() > window) {
     return;
   }
@@ -203,7 +203,7 @@ void fabric::move(const shared_connection& connection, int end) {
   const std::size_t most = link.bytes_per_second == 0
                                ? piece_most
                                : std::max<std::size_t>(link.bytes_per_second / 10, 1);
-  const std::size_t count = is_last ? 0 : 1 + world_.below(std::min(to.coming.size(), most));
+  const std::size_t count = is_last ? 0 : 1 + world_.below(std::min(to.in_transit.size(), most));
   duration time = world_.now();
   if (link.bytes_per_second != 0) {
     const auto takes = static_cast<std::int64_t>(count * 1'000'000'000 / link.bytes_per_second);
@@ -234,7 +234,7 @@ void fabric::arrive(const shared_connection& connection, int end, std::size_t co
     tell_closed(connection, end, "it is closed by the other side");
     return;
   }
-  world_.trace(std::hash<std::string_view>()(std::string_view(to.coming).substr(0, count)));
+  world_.trace(std::hash<std::string_view>()(std::string_view(to.in_transit).substr(0, count)));
   take_coming(to, count);
   acknowledge(connection, 1 - end, count);
   if (world_.is_paused(to.process) || to.is_reading || to.events == nullptr) {
@@ -404,12 +404,12 @@ void fabric::unplug(const std::string& address) {
 
 void fabric::mend(const std::string& from, const std::string& to) {
   --between(from, to).cuts;
-  go_on();
+  retry_stalled();
 }
 
 void fabric::release(const std::string& from, const std::string& to) {
   --between(from, to).holds;
-  go_on();
+  retry_stalled();
 }
 
 void fabric::heal() {
@@ -417,10 +417,10 @@ void fabric::heal() {
     each = {};
   }
   unplugged_.clear();
-  go_on();
+  retry_stalled();
 }
 
-void fabric::go_on() {
+void fabric::retry_stalled() {
   for (std::function<void()>& each : std::exchange(stalled_, {})) {
     world_.at(world_.now() + world_.below(sent_again_after), std::move(each));
   }

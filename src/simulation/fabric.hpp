@@ -45,9 +45,9 @@ struct stream_end {
   net::stream_events* events = nullptr;
   bool is_closed = false;  // by its process
   duration closed_at = {};
-  bool is_torn = false;     // its process has died, and the bytes on their way from there are lost
-  std::string coming = {};  // bytes on their way to this end
-  std::deque<written> when_written = {};  // of the bytes in `coming`
+  bool is_torn = false;  // its process has died, and the bytes on their way from there are lost
+  std::string in_transit = {};            // bytes on their way to this end
+  std::deque<written> when_written = {};  // of the bytes in `in_transit`
   std::string arrived = {};               // bytes that were not read yet
   bool is_moving = false;
   bool is_reading = false;
@@ -77,7 +77,7 @@ class fabric {
   // Scheduled events refer to the fabric.
   ~fabric() { world_.drop_events(); }
 
-  [[nodiscard]] world& all() noexcept { return world_; }
+  [[nodiscard]] world& simulated_world() noexcept { return world_; }
 
   // For transports.
   void listen(const std::string& address, process_number process, taker called);
@@ -152,7 +152,7 @@ class fabric {
   void reset(const shared_connection& connection);
   // Calls `again` when links have changed.
   void stall(std::function<void()> again) { stalled_.push_back(std::move(again)); }
-  void go_on();
+  void retry_stalled();
   [[nodiscard]] std::vector<shared_connection> open_between(const std::string& from,
                                                             const std::string& to);
 

@@ -29,7 +29,7 @@ std::string side_of(const std::vector<unsigned>& nodes) {
   return text;
 }
 
-std::string what_happens(const fault& fault) {
+std::string fault_description(const fault& fault) {
   const std::string first = fault.nodes.empty() ? "nobody" : name_of(fault.nodes.front());
   const std::string last = fault.nodes.empty() ? "nobody" : name_of(fault.nodes.back());
   switch (fault.kind) {
@@ -250,20 +250,20 @@ void check_fault(const fault& fault, unsigned nodes) {
   demand(fault.at >= duration{}, kind + ": at " + seconds(fault.at) + ", before the run");
   demand(fault.lasts >= duration{}, kind + ": lasts " + seconds(fault.lasts));
   demand(!is_momentary(fault.kind) || fault.lasts == duration{},
-         kind + ": connections are made anew, it does not last");
+         kind + ": this fault does not last; leave 'lasts' at 0");
 }
 
 void check_mended(const fault& fault, unsigned nodes) {
   demand(static_cast<unsigned>(fault.kind) < fault_kinds, "unknown kind of fault");
   check_nodes(fault, nodes);
   demand(!is_momentary(fault.kind),
-         to_string(fault.kind) + std::string(": connections are made anew, it is not mended"));
+         to_string(fault.kind) + std::string(": a momentary fault cannot be mended"));
 }
 
 const char* to_string(fault_kind kind) noexcept { return names[static_cast<unsigned>(kind)]; }
 
 std::string to_string(const fault& fault) {
-  return seconds(fault.at) + ": " + what_happens(fault) +
+  return seconds(fault.at) + ": " + fault_description(fault) +
          (is_momentary(fault.kind) || fault.lasts == duration{} ? ""
                                                                 : ", for " + seconds(fault.lasts));
 }

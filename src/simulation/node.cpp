@@ -34,7 +34,7 @@ node_process::node_process(detail::run_state& run, const std::string& address)
   settled.workers = 0;  // the scheduler determines it
   settled.advertise.clear();
   if (settled.log == log_level::as_configured) {
-    settled.log = run.is_told ? log_level::warning : log_level::off;
+    settled.log = run.is_verbose ? log_level::warning : log_level::off;
   }
   system = std::make_unique<simulated_system>(
       settled, runs,

@@ -11,7 +11,7 @@ constexpr std::uint64_t habit_most = 1000;  // turns
 void node_scheduler::leave() noexcept {
   if (!has_left_) {
     has_left_ = true;
-    time_.stand_apart();
+    time_.detach_from_world();
     world_.remove(number_);
   }
 }
@@ -37,7 +37,7 @@ bool node_scheduler::stop(duration until) noexcept {
 bool node_scheduler::wait(const std::uint32_t& word, std::uint32_t value, duration until) noexcept {
   const auto unchanged = [&] { return __atomic_load_n(&word, __ATOMIC_ACQUIRE) == value; };
   const bool is_endless = until == duration::max();
-  const duration end = is_endless ? world_.now() + longest_wait : time_.in_world(until);
+  const duration end = is_endless ? world_.now() + wait_max : time_.in_world(until);
   world_.wake(number_);
   while (unchanged()) {
     if (has_left_) {
@@ -56,15 +56,15 @@ bool node_scheduler::wait(const std::uint32_t& word, std::uint32_t value, durati
 scheduler::turn node_scheduler::choose(unsigned runnable) noexcept {
   if (is_adversarial_ && left_-- == 0) {
     const std::uint64_t drawn = source.next();
-    habit_ = static_cast<habit>(drawn % 3);
+    pick_policy_ = static_cast<pick_policy>(drawn % 3);
     left_ = (drawn >> 8) % habit_most;
   }
-  switch (habit_) {
-    case habit::newest:
+  switch (pick_policy_) {
+    case pick_policy::newest:
       return {runnable - 1, 1};
-    case habit::oldest:
+    case pick_policy::oldest:
       return {};
-    case habit::anybody:
+    case pick_policy::any:
       break;
   }
   return stepped_scheduler::choose(runnable);

@@ -20,7 +20,7 @@ class node_scheduler final : private node_random,
                              public process {
  public:
   /// The limit for waits without a deadline.
-  static constexpr duration longest_wait = duration::seconds(3600);
+  static constexpr duration wait_max = duration::seconds(3600);
 
   node_scheduler(world& world, duration begins_at, unsigned workers, bool is_adversarial)
       : node_random{testkit::seeded_random(world.random())},
@@ -55,7 +55,7 @@ class node_scheduler final : private node_random,
   bool has_left_ = false;
   process_number number_;
   // For adversarial turns: how the scheduler chooses, and for how many more turns.
-  enum class habit : std::uint8_t { newest, oldest, anybody } habit_ = habit::anybody;
+  enum class pick_policy : std::uint8_t { newest, oldest, any } pick_policy_ = pick_policy::any;
   std::uint64_t left_ = 0;
 };
 

@@ -53,11 +53,11 @@ using chosen = std::vector<std::size_t>;  // indices of faults in the plan
 class running {
  public:
   running(const options& options, const std::function<play()>& begin, std::uint64_t seed,
-          bool is_told)
+          bool is_verbose)
       : options_(options),
         begin_(begin),
         seed_(seed),
-        is_told_(is_told),
+        is_verbose_(is_verbose),
         plan_(draw_faults(seed, options.nodes, options.length, options.faults)) {}
 
   /// @throws  `casty::error` with bad_argument if an index is out of range.
@@ -69,7 +69,7 @@ class running {
   /// so on.
   /// @source  Zeller & Hildebrandt 2002, "Simplifying and isolating failure-inducing input".
   [[nodiscard]] chosen fewest(chosen faults, const failure& original) const;
-  [[nodiscard]] std::string told(const chosen& faults) const;
+  [[nodiscard]] std::string report_text(const chosen& faults) const;
 
  private:
   void tell(const run_state& failed, const chosen& faults) const;
@@ -77,7 +77,7 @@ class running {
   const options& options_;
   const std::function<play()>& begin_;
   std::uint64_t seed_;
-  bool is_told_;
+  bool is_verbose_;
   std::vector<fault> plan_;
 };
 
@@ -112,18 +112,18 @@ void running::tell(const run_state& failed, const chosen& faults) const {
 
 outcome running::once(const chosen& faults, bool is_first) const {
   const play made = begin_();
-  std::vector<fault> to_come;
+  std::vector<fault> planned_faults;
   for (const std::size_t each : faults) {
-    to_come.push_back(plan_[each]);
+    planned_faults.push_back(plan_[each]);
   }
   outcome end;
-  run_state parts(options_, seed_, std::move(to_come));
+  run_state parts(options_, seed_, std::move(planned_faults));
   parts.program = made.program;
-  parts.is_told = is_first && is_told_;
+  parts.is_verbose = is_first && is_verbose_;
   if (is_first) {
     parts.clockwork.when_failed([&] { tell(parts, faults); });
   }
-  parts.clockwork.after_each_step([&parts] { parts.look_at_checks(); });
+  parts.clockwork.after_each_step([&parts] { parts.evaluate_checks(); });
   cluster nodes(parts);
   try {
     for (const auto& each : parts.nodes) {
@@ -179,7 +179,7 @@ chosen running::fewest(chosen faults, const failure& original) const {
   return faults;
 }
 
-std::string running::told(const chosen& faults) const {
+std::string running::report_text(const chosen& faults) const {
   std::string text = "\n  " + std::to_string(faults.size()) + " of its " +
                      std::to_string(plan_.size()) + " faults are enough for that";
   for (const std::size_t each : faults) {
@@ -203,7 +203,7 @@ std::optional<chosen> faults_in(const char* variable) {
     if (!number) {
       throw error(errc::bad_argument, std::string(variable) + "=\"" + value +
                                           "\" in the environment is neither a list of numbers "
-                                          "such as 3,8 nor none");
+                                          "such as 3,8 nor 'none'");
     }
     numbers.insert(*number);
     at = end + 1;
@@ -236,7 +236,7 @@ void add(report& to, const outcome& result, unsigned runs) {
   }
 }
 
-std::string told(const std::optional<failure>& failure) {
+std::string report_text(const std::optional<failure>& failure) {
   return failure ? failure->text + ", after " + seconds(failure->time) : "no failure";
 }
 
@@ -248,7 +248,8 @@ void expect_same(const outcome& first, const outcome& second, std::uint64_t seed
   }
   std::string text = "two runs with the same seed differ: something does not depend on the seed";
   if (first.failed || second.failed) {
-    text += "\n  first: " + told(first.failed) + "\n  then: " + told(second.failed) + "\n ";
+    text += "\n  first: " + report_text(first.failed) + "\n  then: " + report_text(second.failed) +
+            "\n ";
   }
   throw failing(text, seed, first.failed ? first.failed->time : first.simulated);
 }
@@ -267,7 +268,7 @@ void run_seed(const options& options, const std::function<play()>& begin, std::u
   }
   const chosen few = environment.faults ? faults : runs.fewest(faults, *end.failed);
   const testkit::unexpected found =
-      failing(end.failed->text + runs.told(few), seed, end.failed->time);
+      failing(end.failed->text + runs.report_text(few), seed, end.failed->time);
   if (end.failed->thrown) {
     std::fprintf(stderr, "%s\n", found.what());
     std::rethrow_exception(end.failed->thrown);

@@ -29,7 +29,8 @@ void add(actor_system::message_counts& to, const actor_system::message_counts& c
 
 }  // namespace
 
-run_state::run_state(const options& settings, std::uint64_t from_seed, std::vector<fault> to_come)
+run_state::run_state(const options& settings, std::uint64_t from_seed,
+                     std::vector<fault> planned_faults)
     : settings(settings),
       seed(from_seed),
       clockwork(from_seed),
@@ -37,7 +38,7 @@ run_state::run_state(const options& settings, std::uint64_t from_seed, std::vect
       for_tests(from_seed + 1),
       begun_at(clockwork.now()),
       is_adversarial(is_adversarial_in(settings, clockwork)),
-      plan(std::move(to_come)) {
+      plan(std::move(planned_faults)) {
   network.lose(settings.faults.packet_loss);
   for (unsigned each = 0; each < settings.nodes; ++each) {
     nodes.push_back(std::make_unique<node>(*this, each));
@@ -52,7 +53,7 @@ run_state::~run_state() {
 }
 
 void run_state::tell(const std::string& text) const {
-  if (is_told) {
+  if (is_verbose) {
     casty::detail::flush_log(duration::seconds(1));  // the lines before
     std::fprintf(stderr, "casty::simulation: %s\n", text.c_str());
   }
@@ -66,16 +67,16 @@ void run_state::reap_stopped() {
   }
 }
 
-void run_state::look_at_checks() {
+void run_state::evaluate_checks() {
   try {
     for (const check& each : always) {
-      if (!clockwork.look_at(each.name, each.holds)) {
+      if (!clockwork.evaluate(each.name, each.holds)) {
         clockwork.fail("\"" + each.name + "\" does not hold any more");
         return;
       }
     }
     std::erase_if(sometimes, [this](const check& each) {
-      return clockwork.look_at(each.name, each.holds) && (reached.insert(each.name), true);
+      return clockwork.evaluate(each.name, each.holds) && (reached.insert(each.name), true);
     });
   } catch (...) {
     fail_by("thrown by a check");

@@ -24,7 +24,7 @@ namespace casty::simulation {
 // The platform of a process in a simulated node.
 class simulated_platform final : public casty::remote::node_platform {
  public:
-  // How a program on the machine of the node asks it.
+  // Handles requests from programs on the node's machine.
   using local_requests = std::function<std::string(std::string_view request)>;
 
   simulated_platform(world& world, const node_scheduler& runs, simulated_transport& transport,
@@ -47,8 +47,8 @@ class simulated_platform final : public casty::remote::node_platform {
   }
   void start() override {}
   void stop() noexcept override {}
-  void wait_until(const std::function<bool()>& done, duration longest) override {
-    const duration end = world_.now() + longest;
+  void wait_until(const std::function<bool()>& done, duration timeout) override {
+    const duration end = world_.now() + timeout;
     while (!runs_.has_left() && !done() && world_.step(end)) {
     }
   }
@@ -103,7 +103,7 @@ struct node::run_state {
 namespace detail {
 
 struct run_state {
-  run_state(const options& settings, std::uint64_t from_seed, std::vector<fault> to_come);
+  run_state(const options& settings, std::uint64_t from_seed, std::vector<fault> planned_faults);
   run_state(const run_state&) = delete;
   run_state& operator=(const run_state&) = delete;
   ~run_state();
@@ -123,7 +123,7 @@ struct run_state {
 
   /// Terminates the systems of dead processes. Not while a caller may still wait in one.
   void reap_stopped();
-  void look_at_checks();
+  void evaluate_checks();
   /// Fails the run with the exception that is being handled. An exception that is not a
   /// `std::exception`, such as those of test frameworks, is kept for the caller of the run.
   void fail_by(const std::string& thrower);
@@ -164,7 +164,7 @@ struct run_state {
   std::set<std::string> reached;
   unsigned begun[fault_kinds] = {};
   std::uint64_t last_run = 0;
-  bool is_told = false;  // prints what happens to stderr
+  bool is_verbose = false;  // prints what happens to stderr
 
  private:
   // Ends a fault and restores the state before it, unless the state has changed since.

@@ -61,9 +61,9 @@ std::unique_ptr<net::operation> simulated_transport::after(duration span,
                                                            std::function<void()> then) {
   auto held = std::make_shared<std::function<void()>>(std::move(then));
   if (!has_ended_) {
-    const duration time =
-        time_ == nullptr ? fabric_.all().now() + span : time_->in_world(time_->now() + span);
-    fabric_.all().at(
+    const duration time = time_ == nullptr ? fabric_.simulated_world().now() + span
+                                           : time_->in_world(time_->now() + span);
+    fabric_.simulated_world().at(
         time,
         [waits = std::weak_ptr(held)] {
           if (const auto due = waits.lock()) {
@@ -80,7 +80,7 @@ void simulated_transport::post(std::function<void()> task) {
     return;
   }
   calls_->push_back(std::move(task));
-  fabric_.all().post(
+  fabric_.simulated_world().post(
       [waiting = std::weak_ptr(calls_)] {
         if (const auto left = waiting.lock(); left != nullptr && !left->empty()) {
           const std::function<void()> next = std::move(left->front());
@@ -92,7 +92,7 @@ void simulated_transport::post(std::function<void()> task) {
 }
 
 duration simulated_transport::now() const {
-  return time_ == nullptr ? fabric_.all().now() : time_->now();
+  return time_ == nullptr ? fabric_.simulated_world().now() : time_->now();
 }
 
 void simulated_transport::end(bool with_machine) {

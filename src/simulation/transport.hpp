@@ -37,7 +37,7 @@ class simulated_transport final : public net::transport {
                                                       std::function<void()> then) override;
   void post(std::function<void()> task) override;
   [[nodiscard]] duration now() const override;
-  [[nodiscard]] std::uint64_t random() override { return fabric_.all().random(); }
+  [[nodiscard]] std::uint64_t random() override { return fabric_.simulated_world().random(); }
 
   /// Called when the process has died. The operating system closes its connections; if the whole
   /// machine is gone, nothing does. From now on nothing is sent or received.

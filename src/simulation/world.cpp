@@ -79,7 +79,7 @@ void world::fail(const std::string& reason, std::exception_ptr thrown) {
   }
 }
 
-bool world::look_at(const std::string& name, const std::function<bool()>& holds) {
+bool world::evaluate(const std::string& name, const std::function<bool()>& holds) {
   struct looking {
     const std::string*& error;
     ~looking() { error = nullptr; }

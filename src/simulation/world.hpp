@@ -86,15 +86,15 @@ class world {
   }
 
   /// Called after each step, until the run has failed.
-  void after_each_step(std::function<void()> look) { after_each_ = std::move(look); }
+  void after_each_step(std::function<void()> observer) { after_each_ = std::move(observer); }
   /// Returns the result of the check `name`.
-  [[nodiscard]] bool look_at(const std::string& name, const std::function<bool()>& holds);
+  [[nodiscard]] bool evaluate(const std::string& name, const std::function<bool()>& holds);
 
   /// Keeps the first reason and its time. The world continues to run, because code that waits for
   /// an event in a loop of its own does not notice the failure.
   void fail(const std::string& reason, std::exception_ptr thrown = {});
   /// Called at the first failure.
-  void when_failed(std::function<void()> say) { when_failed_ = std::move(say); }
+  void when_failed(std::function<void()> reporter) { when_failed_ = std::move(reporter); }
   [[nodiscard]] bool has_failed() const noexcept { return !failure_.empty(); }
   [[nodiscard]] const std::string& failure() const noexcept { return failure_; }
   [[nodiscard]] duration failed_at() const noexcept { return failed_at_; }

@@ -109,7 +109,7 @@ kit_base::~kit_base() {
 
 void kit_base::begin(const any_ref& actor) {
   recorder_ = std::make_unique<effect_recorder>(system_, actor);
-  come_to_rest();
+  run_until_idle();
 }
 
 bool kit_base::is_alive() const noexcept { return recorder_->is_alive(); }
@@ -127,15 +127,15 @@ void kit_base::demand_alive(std::string_view message) const {
   }
 }
 
-void kit_base::come_to_rest() { system_.run(); }
+void kit_base::run_until_idle() { system_.run(); }
 
 void kit_base::refuse_next(const std::string& wanted) const {
-  std::string came;
+  std::string actual;
   for (const effect& each : effects()) {
-    came += (came.empty() ? "" : ", then ") + to_string(each);
+    actual += (actual.empty() ? "" : ", then ") + to_string(each);
   }
   system_.fail("expected " + wanted + ", but " +
-               (came.empty() ? "there is no further one" : "this comes: " + came));
+               (actual.empty() ? "there is no further effect" : "found: " + actual));
 }
 
 void kit_base::expect_no_effects() const {

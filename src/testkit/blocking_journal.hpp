@@ -36,9 +36,9 @@ class blocking_journal {
     });
   }
   [[nodiscard]] event_page load(std::string_view entity, std::uint64_t previous,
-                                std::size_t most = 1000) {
+                                std::size_t count_max = 1000) {
     return ask<event_page>(
-        [&](auto done) { journal_->load(entity, previous, most, std::move(done)); });
+        [&](auto done) { journal_->load(entity, previous, count_max, std::move(done)); });
   }
   [[nodiscard]] snapshot_result snapshot(std::string_view entity) {
     return ask<snapshot_result>(
@@ -54,14 +54,14 @@ class blocking_journal {
     return ask<journal_status>(
         [&](auto done) { journal_->delete_to(entity, sequence, std::move(done)); });
   }
-  [[nodiscard]] entity_page entities(std::string_view previous, std::size_t most) {
+  [[nodiscard]] entity_page entities(std::string_view previous, std::size_t count_max) {
     return ask<entity_page>(
-        [&](auto done) { journal_->entities(previous, most, std::move(done)); });
+        [&](auto done) { journal_->entities(previous, count_max, std::move(done)); });
   }
 
-  [[nodiscard]] event_stream_page read(std::uint64_t previous, std::size_t most) {
+  [[nodiscard]] event_stream_page read(std::uint64_t previous, std::size_t count_max) {
     return ask<event_stream_page>(
-        [&](auto done) { journal_->read(previous, most, std::move(done)); });
+        [&](auto done) { journal_->read(previous, count_max, std::move(done)); });
   }
 
   template <class Reply, class Begin>

@@ -191,7 +191,7 @@ int remove(sqlite3_vfs* vfs, const char* path, int) {
   return disk.files.erase(path) != 0 ? SQLITE_OK : SQLITE_IOERR_DELETE_NOENT;
 }
 
-int is_there(sqlite3_vfs* vfs, const char* path, int, int* found) {
+int check_access(sqlite3_vfs* vfs, const char* path, int, int* found) {
   disk& disk = disk_of(vfs);
   const std::lock_guard lock(disk.mutex);
   *found = disk.files.contains(path) ? 1 : 0;
@@ -216,7 +216,7 @@ faulty_disk::faulty_disk(std::uint64_t seed) : content_(std::make_unique<content
   content_->vfs.pAppData = content_.get();
   content_->vfs.xOpen = &testkit::open;
   content_->vfs.xDelete = &testkit::remove;
-  content_->vfs.xAccess = &is_there;
+  content_->vfs.xAccess = &check_access;
   content_->vfs.xFullPathname = &whole_path;
   content_->vfs.xRandomness = [](sqlite3_vfs* vfs, int count, char* to) {
     disk& disk = disk_of(vfs);

@@ -40,25 +40,26 @@ std::unique_ptr<arrival> probe_base::any(duration until) {
 
 std::unique_ptr<arrival> probe_base::next(const void* type, const std::string& wanted,
                                           duration span) {
-  auto came = any(deadline(span));
-  if (came == nullptr) {
+  auto next_arrival = any(deadline(span));
+  if (next_arrival == nullptr) {
     missed(wanted, span, {});
   }
-  if (came->type != type) {
-    arrived_->waiting.push_front(std::move(came));
-    system_.fail("expected " + wanted + ", but this came: " + listed(arrived_->waiting));
+  if (next_arrival->type != type) {
+    arrived_->waiting.push_front(std::move(next_arrival));
+    system_.fail("expected " + wanted + ", but received " + listed(arrived_->waiting));
   }
-  return came;
+  return next_arrival;
 }
 
 void probe_base::missed(const std::string& wanted, duration span, const std::string& skipped) {
   system_.fail("expected " + wanted + " within " + text_of(span) + ", but " +
-               (skipped.empty() ? "nothing came" : "only this came: " + skipped));
+               (skipped.empty() ? "nothing came" : "received only " + skipped));
 }
 
 void probe_base::expect_none(duration span) {
-  if (const auto came = any(deadline(span))) {
-    system_.fail("expected no message for " + text_of(span) + ", but this came: " + came->text());
+  if (const auto next_arrival = any(deadline(span))) {
+    system_.fail("expected no message for " + text_of(span) + ", but received " +
+                 next_arrival->text());
   }
 }
 
@@ -76,7 +77,7 @@ void probe_base::expect_terminated(const any_ref& actor, duration timeout) {
   if (!system_.run_until([&] { return *ended; }, deadline(timeout) - system_.now())) {
     system_.stop(watcher);
     system_.fail("expected the end of " + std::string(path.view()) + " within " + text_of(timeout) +
-                 ", but it lives");
+                 ", but it is still running");
   }
 }
 

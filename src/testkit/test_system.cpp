@@ -111,12 +111,12 @@ bool stepped_scheduler::all_idle() const noexcept {
 }
 
 bool seeded_scheduler::stop(duration until) noexcept {
-  const auto goes_on = [](void* argument) {
+  const auto should_continue = [](void* argument) {
     return !static_cast<const seeded_scheduler*>(argument)->all_ended();
   };
   turns_ = 0;
   turns_allowed_ = turns_max;  // the actors have been told to stop
-  return run_while(goes_on, this, until);
+  return run_while(should_continue, this, until);
 }
 
 bool seeded_scheduler::wait(const std::uint32_t& word, std::uint32_t value,
@@ -153,11 +153,11 @@ void seeded_scheduler::step_time(duration until) noexcept {
   time_.set(time_.now() + std::min(span, duration::nanoseconds(step)));
 }
 
-bool seeded_scheduler::run_while(bool (*goes_on)(void*), void* argument, duration until) {
+bool seeded_scheduler::run_while(bool (*should_continue)(void*), void* argument, duration until) {
   // If an actor is never idle, even a wait without a deadline ends after an hour.
   const bool is_endless = until == duration::max();
   const duration last = is_endless ? time_.now() + duration::seconds(3600) : until;
-  while (goes_on(argument)) {
+  while (should_continue(argument)) {
     if (turns_ < turns_allowed_ && step()) {
       ++turns_;
       continue;
@@ -165,7 +165,7 @@ bool seeded_scheduler::run_while(bool (*goes_on)(void*), void* argument, duratio
     const bool is_idle = turns_ < turns_allowed_;
     turns_allowed_ = is_idle ? turns_max : turns_a_step;
     turns_ = 0;
-    if (!goes_on(argument)) {
+    if (!should_continue(argument)) {
       break;
     }
     if (!is_idle) {
@@ -250,11 +250,11 @@ void test_system::advance(duration span) {
   (void)order.run_while([](void*) { return true; }, nullptr, time.now() + span);
 }
 
-bool test_system::run_while(bool (*goes_on)(void*), void* argument, duration timeout) {
+bool test_system::run_while(bool (*should_continue)(void*), void* argument, duration timeout) {
   if (casty::detail::worker::current() != nullptr) {
     throw error(errc::would_block, "a test system is run by the test, not by its actors");
   }
-  return order.run_while(goes_on, argument, time.now() + timeout);
+  return order.run_while(should_continue, argument, time.now() + timeout);
 }
 
 std::uint64_t test_system::trace_hash() const noexcept { return inside()->trace; }

@@ -37,28 +37,28 @@ struct walk {
 
 bool extends(std::string_view newer, std::string_view older) noexcept {
   walk now{newer};
-  walk was{older};
+  walk old_walk{older};
   bool is_version = false;
-  while (!was.left.empty()) {
+  while (!old_walk.left.empty()) {
     const std::string_view word_now = now.word();
-    const std::string_view word_was = was.word();
-    const bool are_names = now.front() == '/' && was.front() == '/' && !is_version;
-    if (word_now != word_was && !are_names) {
+    const std::string_view old_word = old_walk.word();
+    const bool are_names = now.front() == '/' && old_walk.front() == '/' && !is_version;
+    if (word_now != old_word && !are_names) {
       // The older struct is empty, and the newer one has fields.
-      if (!word_was.empty() || was.front() != '}') {
+      if (!old_word.empty() || old_walk.front() != '}') {
         return false;
       }
       now.skip_fields();
     }
-    if (was.front() == '}' && now.front() != '}') {
+    if (old_walk.front() == '}' && now.front() != '}') {
       now.skip_fields();
     }
-    if (now.front() != was.front()) {
+    if (now.front() != old_walk.front()) {
       return false;
     }
-    is_version = was.front() == '/';
-    if (!was.left.empty()) {
-      was.step();
+    is_version = old_walk.front() == '/';
+    if (!old_walk.left.empty()) {
+      old_walk.step();
       now.step();
     }
   }

@@ -35,7 +35,7 @@ TEST_CASE("consensus/voter_changes: an odd number of voters grows when two learn
   CHECK(after({1, 2, 3}, five, {5}) == no_step);
 }
 
-TEST_CASE("consensus/voter_changes: voters that are no members go first") {
+TEST_CASE("consensus/voter_changes: voters that are not members go first") {
   CHECK(after({1, 2, 9}, three, {3}) == log_ids{1, 2});
   CHECK(after({1, 2}, three, {3}) == log_ids{1, 2, 3});
 }

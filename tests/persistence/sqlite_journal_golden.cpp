@@ -170,7 +170,7 @@ TEST_CASE("persistence/sqlite_journal: a journal is written as the golden file s
   support::check_golden(golden_journal, dump(path));
 }
 
-TEST_CASE("persistence/sqlite_journal: the journal of the golden file is read, and goes on") {
+TEST_CASE("persistence/sqlite_journal: the journal of the golden file is read and extended") {
   const support::folder folder;
   const std::string path = folder.file("journal.sqlite");
   casty::sqlite::database(path, nullptr)

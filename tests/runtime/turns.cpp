@@ -82,7 +82,7 @@ constexpr int queued = 60;
 TEST_CASE("runtime/turns: a long queue delays another actor by one message") {
   slow_work work;
   interrupted_threads threads(1);
-  casty::actor_system system({.name = "turns"}, threads.all());
+  casty::actor_system system({.name = "turns"}, threads.as_platform());
   const auto busy = system.spawn(slow(work, threads));
   const auto other = system.spawn(quick(work));
   for (int each = 0; each < queued; ++each) {
@@ -125,7 +125,7 @@ TEST_CASE("runtime/turns: actors behind a long turn migrate to an idle worker") 
   slow_work work;
   std::vector<casty::reply_to<int>> unanswered;
   interrupted_threads threads(2);
-  casty::actor_system system({.name = "turns"}, threads.all());
+  casty::actor_system system({.name = "turns"}, threads.as_platform());
   const auto busy = system.spawn(slow(work, threads));
   const auto silent = system.spawn(behaviors::receive<Held>([&unanswered](const Held& held) {
     unanswered.push_back(held.reply_to);
@@ -154,7 +154,7 @@ TEST_CASE("runtime/turns: actors behind a long turn migrate to an idle worker") 
 TEST_CASE("runtime/turns: a long turn delays other actors once, also those without a message") {
   slow_work work;
   interrupted_threads threads(2);
-  casty::actor_system system({.name = "turns"}, threads.all());
+  casty::actor_system system({.name = "turns"}, threads.as_platform());
   const auto busy = system.spawn(slow(work, threads));
   std::vector<casty::actor_ref<Ping>> others;
   for (int each = 0; each < 20; ++each) {
@@ -181,7 +181,7 @@ TEST_CASE("runtime/turns: a long turn delays other actors once, also those witho
 TEST_CASE("runtime/turns: actors do not start behind a long message") {
   slow_work work;
   interrupted_threads threads(2);
-  casty::actor_system system({.name = "turns"}, threads.all());
+  casty::actor_system system({.name = "turns"}, threads.as_platform());
   const auto busy = system.spawn(slow(work, threads));
   busy.tell(Work{});
   wait_for_begun(work, 1);
@@ -201,7 +201,7 @@ struct Count {
 
 TEST_CASE("runtime/turns: an actor whose turns are always interrupted makes progress") {
   interrupted_threads threads(1);
-  casty::actor_system system({.name = "turns"}, threads.all());
+  casty::actor_system system({.name = "turns"}, threads.as_platform());
   std::atomic<int> last{-1};
   const auto counter = system.spawn(
       behaviors::receive<Count>([&last](casty::actor_context<Count>& ctx, const Count& count) {
@@ -229,7 +229,7 @@ TEST_CASE("runtime/turns: messages keep their order while turns are interrupted"
   constexpr int numbers = 100'000;
   std::atomic<int> in_order{0};
   interrupted_threads threads(1);
-  casty::actor_system system({.name = "turns"}, threads.all());
+  casty::actor_system system({.name = "turns"}, threads.as_platform());
   const casty::service_key<Number> key("numbers");
   casty::receptionist(system).register_service(
       key, system.spawn(behaviors::receive<Number>([&in_order](Number number) {

@@ -125,9 +125,9 @@ TEST_CASE("simulation/world: a check cannot advance the simulation") {
   world simulation(1);
   const duration begin = simulation.now();
   simulation.at(begin, [] {});
-  CHECK(simulation.look_at("well", [] { return true; }));
+  CHECK(simulation.evaluate("well", [] { return true; }));
   CHECK(!simulation.has_failed());
-  CHECK(!simulation.look_at("ill", [&] { return simulation.step(begin + duration::seconds(1)); }));
+  CHECK(!simulation.evaluate("ill", [&] { return simulation.step(begin + duration::seconds(1)); }));
   CHECK(simulation.failure().find("the check \"ill\" waits") == 0);
   CHECK(simulation.now() == begin);
   CHECK(simulation.step(begin));

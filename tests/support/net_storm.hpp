@@ -30,7 +30,7 @@ inline void cut_both_ways(casty::simulation::fabric& over, const std::string& le
 inline std::size_t check_storm(casty::simulation::fabric& over,
                                const std::map<std::string, net_node*>& nodes, int steps,
                                const std::function<std::size_t()>& length) {
-  casty::simulation::world& world = over.all();
+  casty::simulation::world& world = over.simulated_world();
   std::vector<std::string> addresses;
   for (const auto& [address, node] : nodes) {
     addresses.push_back(address);

@@ -150,7 +150,7 @@ def wrong_runtime_arrows(tree):
     for name in tree.under("src/runtime/"):
         folder = name.split("/")[2]
         if folder not in RUNTIME:
-            yield f"{name}: '{folder}' is no folder of the runtime"
+            yield f"{name}: '{folder}' is not a folder of the runtime"
             continue
         for included in INCLUDE.findall(tree.texts[name]):
             parts = included.split("/")

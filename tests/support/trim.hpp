@@ -20,8 +20,8 @@ inline std::int64_t after_a_while() {
 inline casty::detail::trim_result release_once() {
   const std::int64_t now = after_a_while();
   casty::detail::trim_state mine;
-  auto done = casty::detail::trim_result::goes_on;
-  while (done == casty::detail::trim_result::goes_on) {
+  auto done = casty::detail::trim_result::in_progress;
+  while (done == casty::detail::trim_result::in_progress) {
     done = casty::detail::trim_some(mine, now);
   }
   return done;

@@ -267,15 +267,15 @@ TEST_CASE("testkit/behavior_kit: an unexpected effect is an error that lists all
   kit.run(Hire{"ann"});
 
   CHECK(failure_of([&] { kit.expect_effect<effects::logged>(); }) ==
-        "casty::testkit: expected the effect logged, but this comes: spawned /user/subject/ann, "
+        "casty::testkit: expected the effect logged, but found: spawned /user/subject/ann, "
         "then watched /user/subject/ann (seed 1, after 0 s)");
   CHECK(failure_of([&] {
           kit.expect_no_effects();
-        }).starts_with("casty::testkit: expected no further effect, but this comes: spawned"));
+        }).starts_with("casty::testkit: expected no further effect, but found: spawned"));
   kit.take_effects();
   CHECK(failure_of([&] { kit.expect_effect(effects::timer_set{"tick", 1500ms, true}); }) ==
         "casty::testkit: expected the effect timer_set \"tick\" every 1500 ms, but there is no "
-        "further one (seed 1, after 0 s)");
+        "further effect (seed 1, after 0 s)");
 }
 
 TEST_CASE("testkit/behavior_kit: an actor that is never idle is an error, not a hang") {

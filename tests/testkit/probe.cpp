@@ -113,13 +113,13 @@ TEST_CASE("testkit/probe: an unexpected message is an error that lists all messa
   system.run();
 
   CHECK(failure_of([&] { bank.expect<std::string>(); }) ==
-        "casty::testkit: expected a message basic_string<char>, but this came: Deposit 100, "
+        "casty::testkit: expected a message basic_string<char>, but received Deposit 100, "
         "then Parcel (seed 1, after 0 s)");
   CHECK(failure_of([&] { bank.expect(std::string("hello")); }) ==
-        "casty::testkit: expected \"hello\", but this came: Deposit 100, then Parcel "
+        "casty::testkit: expected \"hello\", but received Deposit 100, then Parcel "
         "(seed 1, after 0 s)");
   CHECK(failure_of([&] { bank.expect(Deposit{99}); }) ==
-        "casty::testkit: expected Deposit 99, but another came: Deposit 100 "
+        "casty::testkit: expected Deposit 99, but received Deposit 100 "
         "(seed 1, after 0 s)");
   bank.expect<Parcel>();
 }
@@ -133,7 +133,7 @@ TEST_CASE("testkit/probe: an error lists at most 8 messages") {
   system.run();
 
   CHECK(failure_of([&] { many.expect<char>(); }) ==
-        "casty::testkit: expected a message char, but this came: int 1, then int 2, then int 3, "
+        "casty::testkit: expected a message char, but received int 1, then int 2, then int 3, "
         "then int 4, then int 5, then int 6, then int 7, then int 8, and 2 more "
         "(seed 1, after 0 s)");
 }
@@ -148,7 +148,7 @@ TEST_CASE("testkit/probe: expect_none waits for the whole time") {
   system.schedule("late", quiet.ref(), 7, 50ms);
   CHECK(failure_of([&] {
           quiet.expect_none();
-        }).starts_with("casty::testkit: expected no message for 100 ms, but this came: int 7"));
+        }).starts_with("casty::testkit: expected no message for 100 ms, but received int 7"));
 }
 
 TEST_CASE("testkit/probe: fish drops other messages, and lists them if none matches") {
@@ -164,7 +164,7 @@ TEST_CASE("testkit/probe: fish drops other messages, and lists them if none matc
   bank.ref().tell(Deposit{5});
   CHECK(
       failure_of([&] { bank.fish<Deposit>([](const Deposit& m) { return m.cents == 9; }, 1s); }) ==
-      "casty::testkit: expected a message Deposit that fits within 1 s, but only this came: "
+      "casty::testkit: expected a message Deposit that fits within 1 s, but received only "
       "Deposit 5 (seed 1, after 1 s)");
   CHECK(bank.received() == 6);
 }
@@ -195,7 +195,7 @@ TEST_CASE("testkit/probe: expect_terminated waits for the end of an actor") {
   observer.expect_terminated(brief, 0s);
   CHECK(failure_of([&] { observer.expect_terminated(lasting, 2s); })
             .starts_with("casty::testkit: expected the end of /user/lasting within 2 s, but it "
-                         "lives (seed 1, after 3"));
+                         "is still running (seed 1, after 3"));
   system.stop(lasting);
   system.expect_no_actors();
 }

@@ -243,8 +243,8 @@ class clustered_actor_system : public actor_system {
   ///
   /// The future has no timeout. It fails with:
   ///
-  /// - timeout after `timeout`. The node has withdrawn, and the others go on waiting for a party.
-  ///   While the cluster has no leader, the node cannot withdraw, and the future goes on waiting.
+  /// - timeout after `timeout`. The node has withdrawn, and the others keep waiting for a party.
+  ///   While the cluster has no leader, the node cannot withdraw, and the future keeps waiting.
   /// - unavailable if this node was removed from the cluster. The others may have been released.
   /// - bad_argument if others wait at this barrier for another number of parties
   /// - full if the cluster has more than 10,000 barriers

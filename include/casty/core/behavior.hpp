@@ -118,7 +118,7 @@ struct closure_storage {
                                 !std::is_nothrow_move_constructible_v<Closure>;
   static constexpr bool by_bytes = boxed || std::is_trivially_copyable_v<Closure>;
 
-  [[nodiscard, gnu::always_inline]] static Closure& in(void* slot) noexcept {
+  [[nodiscard, gnu::always_inline]] static Closure& stored_in(void* slot) noexcept {
     if constexpr (boxed) {
       return **__builtin_launder(static_cast<Closure**>(slot));
     } else {
@@ -137,7 +137,7 @@ struct closure_storage {
     }
   }
   static void destroy(void* slot) noexcept {
-    Closure& closure = in(slot);
+    Closure& closure = stored_in(slot);
     closure.~Closure();
     if constexpr (boxed) {
       detail::free_block(&closure, sizeof(Closure));
@@ -145,14 +145,14 @@ struct closure_storage {
   }
   static void relocate(void* from, void* to) noexcept {
     if constexpr (!boxed) {
-      Closure& closure = in(from);
+      Closure& closure = stored_in(from);
       ::new (to) Closure(std::move(closure));
       closure.~Closure();
     }
   }
   static void clone(const void* from, void* to) {
     if constexpr (std::is_copy_constructible_v<Closure>) {
-      const Closure& original = in(const_cast<void*>(from));
+      const Closure& original = stored_in(const_cast<void*>(from));
       construct(to, original);
     }
   }

@@ -24,7 +24,7 @@ struct setup_closure {
   [[no_unique_address]] Factory factory;
 
   static void enter(cell* self, void* slot, behavior_base& inner) {
-    const Factory& factory = closure_storage<setup_closure>::in(slot).factory;
+    const Factory& factory = closure_storage<setup_closure>::stored_in(slot).factory;
     auto& ctx = *::new (stable_context(self)) actor_context<Protocol>(self);
     inner = behavior<Protocol>(factory(ctx));
   }

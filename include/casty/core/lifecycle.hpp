@@ -104,14 +104,14 @@ struct hooked {
   // The interceptor stack owns the inner behavior afterwards. At a restart, a surrounding strategy
   // provides a new copy.
   static void enter(cell*, void* slot, behavior_base& inner) {
-    inner = std::move(closure_storage<hooked>::in(slot).inner);
+    inner = std::move(closure_storage<hooked>::stored_in(slot).inner);
   }
   static void hook(cell* self, const void* slot, hook_moment moment,
                    const std::exception_ptr& failure) {
-    closure_storage<hooked>::in(const_cast<void*>(slot)).hooks.run(self, moment, failure);
+    closure_storage<hooked>::stored_in(const_cast<void*>(slot)).hooks.run(self, moment, failure);
   }
   static const behavior_base* within(const void* slot) noexcept {
-    return &closure_storage<hooked>::in(const_cast<void*>(slot)).inner;
+    return &closure_storage<hooked>::stored_in(const_cast<void*>(slot)).inner;
   }
   static constexpr interceptor_operations layer{&enter, nullptr, &hook, &within, false};
   static constexpr behavior_operations operations = closure_storage<hooked>::operations(&layer);

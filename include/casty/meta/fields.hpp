@@ -83,13 +83,14 @@ inline constexpr bool takes_braces<Aggregate, std::integer_sequence<unsigned, Be
 // follow.
 template <class Aggregate, unsigned Position, unsigned... Fewer>
 consteval bool is_array_at(std::integer_sequence<unsigned, Fewer...>) {
-  using before = std::make_integer_sequence<unsigned, Position>;
-  using after = std::make_integer_sequence<unsigned, sizeof...(Fewer)>;
+  using leading_fields = std::make_integer_sequence<unsigned, Position>;
+  using trailing_fields = std::make_integer_sequence<unsigned, sizeof...(Fewer)>;
   // Most fields return here. To try the other numbers of values takes the compiler much longer.
-  if constexpr (takes_braces<Aggregate, before, after>) {
+  if constexpr (takes_braces<Aggregate, leading_fields, trailing_fields>) {
     return false;
   } else {
-    return (takes_braces<Aggregate, before, std::make_integer_sequence<unsigned, Fewer>> || ...);
+    return (takes_braces<Aggregate, leading_fields, std::make_integer_sequence<unsigned, Fewer>> ||
+            ...);
   }
 }
 

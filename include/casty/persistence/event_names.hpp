@@ -40,23 +40,24 @@ consteval names_clash clash_of_names() {
     std::string_view name;
     std::size_t owner;
   };
-  std::array<owned, (count_of_names<Events>() + ... + 0)> all{};
+  std::array<owned, (count_of_names<Events>() + ... + 0)> owned_names{};
   std::size_t used = 0;
   std::size_t owner = 0;
   const auto add = [&]<class Event>() {
-    all[used++] = {wire::name_of<Event>, owner};
+    owned_names[used++] = {wire::name_of<Event>, owner};
     if constexpr (requires { schema<Event>::former_names; }) {
       for (const std::string_view former : schema<Event>::former_names) {
-        all[used++] = {former, owner};
+        owned_names[used++] = {former, owner};
       }
     }
     ++owner;
   };
   (add.template operator()<Events>(), ...);
-  for (std::size_t item = 0; item < all.size(); ++item) {
-    for (std::size_t other = item + 1; other < all.size(); ++other) {
-      if (all[item].owner != all[other].owner && all[item].name == all[other].name) {
-        return {all[item].owner, all[other].owner};
+  for (std::size_t item = 0; item < owned_names.size(); ++item) {
+    for (std::size_t other = item + 1; other < owned_names.size(); ++other) {
+      if (owned_names[item].owner != owned_names[other].owner &&
+          owned_names[item].name == owned_names[other].name) {
+        return {owned_names[item].owner, owned_names[other].owner};
       }
     }
   }

@@ -132,16 +132,16 @@ template <class State, class OnEvent, class OnCommand>
   using command_tag = detail::command_state<State, events, commands>;
   using event_flaw = decltype(detail::flaw_among(messages_of<events>{}));
   if constexpr (!detail::all_fit<events, event_tag, typename OnEvent::types>) {
-    using said =
+    using diagnostic =
         decltype(detail::first_complaint<event_handler_must_return_the_state, events, event_tag>(
             typename OnEvent::types{}));
-    decltype(explain(said{}))::see();
+    decltype(explain(diagnostic{}))::see();
     return behavior<commands>(outcome::stopped);
   } else if constexpr (!detail::all_fit<commands, command_tag, typename OnCommand::types>) {
-    using said =
+    using diagnostic =
         decltype(detail::first_complaint<command_handler_must_return_same_or_persisted_events,
                                          commands, command_tag>(typename OnCommand::types{}));
-    decltype(explain(said{}))::see();
+    decltype(explain(diagnostic{}))::see();
     return behavior<commands>(outcome::stopped);
   } else if constexpr (!std::is_same_v<event_flaw, wire::detail::no_flaw>) {
     decltype(explain(event_flaw{}))::see();

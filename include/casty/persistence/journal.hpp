@@ -165,9 +165,9 @@ class event_journal {
   virtual void persist_as(const journal_writer& writer, std::string_view entity,
                           std::uint64_t previous, std::vector<stored_value> events,
                           reply_to<journal_status> done);
-  /// Returns up to `most` events with sequence numbers above `previous`. `most` is not 0. A page
-  /// with fewer events is not necessarily the last one: see `page_bytes_max`.
-  virtual void load(std::string_view entity, std::uint64_t previous, std::size_t most,
+  /// Returns up to `count_max` events with sequence numbers above `previous`. `count_max` is not 0.
+  /// A page with fewer events is not necessarily the last one: see `page_bytes_max`.
+  virtual void load(std::string_view entity, std::uint64_t previous, std::size_t count_max,
                     reply_to<event_page> done) = 0;
   /// Stores a snapshot, and deletes all but the `keep` newest ones of the entity, which are those
   /// with the highest numbers.
@@ -178,12 +178,13 @@ class event_journal {
   virtual void delete_to(std::string_view entity, std::uint64_t sequence,
                          reply_to<journal_status> done) = 0;
   /// Returns entities that have or had events, with names above `previous`.
-  virtual void entities(std::string_view previous, std::size_t most,
+  virtual void entities(std::string_view previous, std::size_t count_max,
                         reply_to<entity_page> done) = 0;
   /// Returns events of all entities with positions above `previous`, in the order in which they
   /// became durable. Events of one entity keep their order. Used by projections. For the size of
   /// pages, see `load`.
-  virtual void read(std::uint64_t previous, std::size_t most, reply_to<event_stream_page> done) = 0;
+  virtual void read(std::uint64_t previous, std::size_t count_max,
+                    reply_to<event_stream_page> done) = 0;
 };
 
 /// A shared pointer to an `event_journal`, which is never null.

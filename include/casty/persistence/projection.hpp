@@ -134,7 +134,7 @@ class projector {
     using handler = typename plan::template handler<Event>;
     using form = typename described<events, placed_event_tag, handler>::shape;
     const handler& function =
-        detail::handler_at<plan::template position<Event>>(parts_->on_event.all);
+        detail::handler_at<plan::template position<Event>>(parts_->on_event.handler_pack);
     if constexpr (form::takes_state) {
       function(event_position{placed.position, placed.entity, placed.sequence}, event);
     } else {
@@ -181,10 +181,10 @@ template <class OnEvent>
                  projection_step) { return projector.step(context); });
         });
   } else {
-    using said =
+    using diagnostic =
         decltype(detail::first_complaint<projection_handler_must_return_nothing, events,
                                          detail::placed_event_tag>(typename OnEvent::types{}));
-    decltype(explain(said{}))::see();
+    decltype(explain(diagnostic{}))::see();
     return outcome::stopped;
   }
 }

@@ -30,7 +30,7 @@ void set_timeout(ask_state* block, duration timeout) noexcept;
 [[nodiscard]] inline errc reply_error(const ask_state* block) noexcept {
   return block->phase == ask_phase::ready ? block->failure : errc::timeout;
 }
-void let_go(ask_state* block) noexcept;
+void release_asker(ask_state* block) noexcept;
 [[nodiscard]] ask_failure failure_of(const ask_state* block, errc code) noexcept;
 
 // Writes the target of a lookup into its block, for the text of errors. The block has that many
@@ -43,9 +43,9 @@ void name_lookup_target(ask_state* block, std::string_view path, std::string_vie
 void pipe_reply(ask_state* block, pipe* mapping) noexcept;
 
 // For an ask of a thread. `then` is called once, by the thread that ends the ask.
-[[nodiscard]] bool answered(const ask_state* block) noexcept;
+[[nodiscard]] bool is_ask_complete(const ask_state* block) noexcept;
 [[nodiscard]] errc wait_for_reply(ask_state* block);
-[[nodiscard]] bool wait_for_reply_within(ask_state* block, duration longest);
+[[nodiscard]] bool wait_for_reply_within(ask_state* block, duration wait_max);
 void on_reply(ask_state* block, void* argument, void (*then)(ask_state*, errc) noexcept);
 [[nodiscard]] bool await_future(ask_state* block, std::coroutine_handle<> waiting);
 [[nodiscard]] errc future_error(const ask_state* block) noexcept;
@@ -80,7 +80,7 @@ class ask_handle {
   }
   ~ask_handle() {
     if (block_ != nullptr) {
-      let_go(block_);
+      release_asker(block_);
     }
   }
   [[nodiscard]] ask_state* get() const noexcept { return block_; }
@@ -104,7 +104,7 @@ class ask_awaiter {
   explicit ask_awaiter(ask_state* block) noexcept : handle_(block) {}
 
   [[nodiscard]] bool await_ready() const noexcept {
-    return OfThread ? answered(handle_.get()) : handle_.get()->phase == ask_phase::ready;
+    return OfThread ? is_ask_complete(handle_.get()) : handle_.get()->phase == ask_phase::ready;
   }
   [[nodiscard]] bool await_suspend(std::coroutine_handle<> waiting) {
     const bool waits =
@@ -210,11 +210,11 @@ class [[nodiscard]] future {
     return Reply(std::move(detail::stored_reply<Reply>(block)));
   }
 
-  /// Blocks until the ask has ended, with a reply or an error, but no longer than `longest`.
+  /// Blocks until the ask has ended, with a reply or an error, but no longer than `wait_max`.
   /// Returns false if the ask is still pending; it continues.
   /// @throws  `casty::error` with already_taken, or with would_block like `get`.
-  [[nodiscard]] bool is_ready_within(duration longest) {
-    return detail::wait_for_reply_within(handle_.checked(), longest);
+  [[nodiscard]] bool is_ready_within(duration wait_max) {
+    return detail::wait_for_reply_within(handle_.checked(), wait_max);
   }
 
   /// Like `get`, but returns errors as a value. Throws only would_block and already_taken.

@@ -50,15 +50,16 @@ struct child_place {
 [[nodiscard]] child_place next_child(const cell* parent, const child_place& place) noexcept;
 [[nodiscard]] actor_handle child_at(const cell* parent, const child_place& place) noexcept;
 void request_stop(const actor_handle& actor) noexcept;
-// Stops an actor behind the messages that are in its mailbox now. If it is not idle then, it goes
-// on, and `busy` is sent: other messages are queued or stashed, or it waits for a piped reply.
-// Otherwise `idle` is sent, before its end is reported.
+// Stops an actor if it is idle after the messages that are in its mailbox now. An idle actor has no
+// queued or stashed messages, and does not wait for a piped reply.
+// - If the actor is idle, `idle` is sent before the end of the actor is reported.
+// - Otherwise `busy` is sent, and the actor keeps running.
 void stop_when_idle(const actor_handle& actor, envelope* busy, envelope* idle);
 // Null for an actor without a parent.
 [[nodiscard]] actor_handle parent_of(const cell* actor) noexcept;
 // Sends `end` to `watcher` when `watched` has stopped; immediately if it has already stopped. If
-// `learns` is not null, it points to a ref in the message, in which the path is stored then.
-void watch(cell* watcher, const actor_handle& watched, envelope* end, any_ref* learns);
+// `ended` is not null, the path of `watched` is stored in this ref of the message.
+void watch(cell* watcher, const actor_handle& watched, envelope* end, any_ref* ended);
 void unwatch(cell* watcher, const actor_handle& watched);
 void stash(cell* actor, envelope* message);
 void unstash_all(cell* actor) noexcept;

@@ -60,9 +60,9 @@ class io_driver {
   /// Handles pending events without waiting. Returns false if there were none, or if another thread
   /// is handling them.
   virtual bool poll() noexcept = 0;
-  /// Like `poll`, but waits for events until `until` or `interrupt`. Returns false immediately if
-  /// another thread is handling them.
-  virtual bool wait(duration until) noexcept = 0;
+  /// Like `poll`, but waits for events until `deadline` or `interrupt`. Returns false immediately
+  /// if another thread is handling them.
+  virtual bool wait(duration deadline) noexcept = 0;
   /// Ends the current `wait`, or the next one. From any thread.
   virtual void interrupt() noexcept = 0;
 };
@@ -79,13 +79,13 @@ class scheduler {
   /// Runs one more worker with this number on a dedicated thread, for actors that block. Returns
   /// false if there is no such thread; then these actors share the workers. From any thread.
   [[nodiscard]] virtual bool add(unsigned /*worker*/) { return false; }
-  /// Waits until all loops have ended. Returns false if some are still running at the time `until`.
-  virtual bool stop(duration until) noexcept = 0;
+  /// Waits until all loops have ended. Returns false if some are still running at `deadline`.
+  virtual bool stop(duration deadline) noexcept = 0;
 
   /// Ends the current `park` of the worker, or its next one. From any thread.
   virtual void wake(unsigned worker) noexcept = 0;
-  /// Suspends the worker's thread until `wake` or the time `until`. Called on this thread.
-  virtual void park(unsigned worker, duration until) noexcept = 0;
+  /// Suspends the worker's thread until `wake` or `deadline`. Called on this thread.
+  virtual void park(unsigned worker, duration deadline) noexcept = 0;
   /// Sets the driver that the first worker polls when it is idle. Null removes the driver: after
   /// the call, the worker no longer uses it. A scheduler may leave the polling to other threads.
   virtual void set_io_driver(io_driver* /*from*/) noexcept {}
@@ -95,8 +95,8 @@ class scheduler {
   [[nodiscard]] virtual bool has_io_driver() const noexcept { return false; }
 
   /// Blocks a thread that does not run actors while the atomic `word` equals `value`. Returns false
-  /// if it still does at the time `until`. May return true early; the caller checks the word again.
-  virtual bool wait(const std::uint32_t& word, std::uint32_t value, duration until) noexcept = 0;
+  /// if it still does at `deadline`. May return true early; the caller checks the word again.
+  virtual bool wait(const std::uint32_t& word, std::uint32_t value, duration deadline) noexcept = 0;
   /// Ends the waits for `word`, after it has changed.
   virtual void notify(const std::uint32_t& word) noexcept = 0;
 

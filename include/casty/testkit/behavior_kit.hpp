@@ -69,7 +69,7 @@ class kit_base {
   // Fails if the actor has stopped, because the message would be lost.
   void demand_alive(std::string_view message) const;
   // Runs until nothing more can run at the current time.
-  void come_to_rest();
+  void run_until_idle();
 
  private:
   [[noreturn]] void refuse_next(const std::string& wanted) const;
@@ -116,7 +116,7 @@ class behavior_kit : public detail::kit_base {
   behavior_kit& run(Message&& message) {
     demand_alive(meta::type_name<std::remove_cvref_t<Message>>);
     self_.tell(std::forward<Message>(message));
-    come_to_rest();
+    run_until_idle();
     return *this;
   }
   /// Like `run` above, with a `Message` that is constructed from `fields`.
@@ -125,7 +125,7 @@ class behavior_kit : public detail::kit_base {
   behavior_kit& run(Fields&&... fields) {
     demand_alive(meta::type_name<Message>);
     self_.template tell<Message>(std::forward<Fields>(fields)...);
-    come_to_rest();
+    run_until_idle();
     return *this;
   }
   // diagnostic
@@ -145,7 +145,7 @@ class behavior_kit : public detail::kit_base {
     requires casty::detail::can_ask<Message, Protocol>
   result<typename casty::detail::reply_or_none<Message>::type> ask(Fields&&... fields) {
     auto reply = system().template ask<Message>(self_, std::forward<Fields>(fields)...).wait();
-    come_to_rest();
+    run_until_idle();
     return reply;
   }
   // diagnostic

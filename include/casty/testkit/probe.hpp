@@ -48,7 +48,7 @@ struct arrivals {
 };
 
 template <class Message>
-[[nodiscard]] auto take_in(const std::shared_ptr<arrivals>& arrivals) {
+[[nodiscard]] auto recording_handler(const std::shared_ptr<arrivals>& arrivals) {
   return [arrivals](Message&& m) {
     arrivals->waiting.push_back(std::make_unique<arrival_of<Message>>(std::move(m)));
     ++arrivals->count;
@@ -59,7 +59,7 @@ template <class Message>
 template <class Protocol, class... Messages>
 [[nodiscard]] behavior<Protocol> taking_all(meta::type_list<Messages...>,
                                             const std::shared_ptr<arrivals>& arrivals) {
-  return behaviors::receive<Protocol>(detail::take_in<Messages>(arrivals)...);
+  return behaviors::receive<Protocol>(detail::recording_handler<Messages>(arrivals)...);
 }
 
 // Variables instead of concepts, because compilers explain a false variable in one line.
@@ -170,19 +170,19 @@ class probe : public detail::probe_base {
   template <class Message>
     requires detail::can_expect<Protocol, Message>
   Message expect(duration timeout = duration::seconds(3)) {
-    const auto came = next(&detail::arrival_type<Message>,
-                           "a message " + std::string(meta::type_name<Message>), timeout);
-    return std::move(static_cast<detail::arrival_of<Message>&>(*came).message);
+    const auto next_arrival = next(&detail::arrival_type<Message>,
+                                   "a message " + std::string(meta::type_name<Message>), timeout);
+    return std::move(static_cast<detail::arrival_of<Message>&>(*next_arrival).message);
   }
   /// Removes and returns the next message, which must equal `wanted`.
   template <class Message>
     requires detail::can_compare<Protocol, Message>
   Message expect(const Message& wanted, duration timeout = duration::seconds(3)) {
     const std::string text = detail::text_of_value(wanted);
-    const auto came = next(&detail::arrival_type<Message>, text, timeout);
-    auto& message = static_cast<detail::arrival_of<Message>&>(*came).message;
+    const auto next_arrival = next(&detail::arrival_type<Message>, text, timeout);
+    auto& message = static_cast<detail::arrival_of<Message>&>(*next_arrival).message;
     if (!(message == wanted)) {
-      system_.fail("expected " + text + ", but another came: " + came->text());
+      system_.fail("expected " + text + ", but received " + next_arrival->text());
     }
     return std::move(message);
   }
@@ -208,14 +208,14 @@ class probe : public detail::probe_base {
   Message fish(Predicate fits, duration timeout = duration::seconds(3)) {
     const duration until = deadline(timeout);
     std::string skipped;
-    while (const auto came = any(until)) {
-      if (came->type == &detail::arrival_type<Message>) {
-        auto& message = static_cast<detail::arrival_of<Message>&>(*came).message;
+    while (const auto next_arrival = any(until)) {
+      if (next_arrival->type == &detail::arrival_type<Message>) {
+        auto& message = static_cast<detail::arrival_of<Message>&>(*next_arrival).message;
         if (fits(std::as_const(message))) {
           return std::move(message);
         }
       }
-      skipped += (skipped.empty() ? "" : ", ") + came->text();
+      skipped += (skipped.empty() ? "" : ", ") + next_arrival->text();
     }
     missed("a message " + std::string(meta::type_name<Message>) + " that fits", timeout, skipped);
   }

@@ -83,9 +83,9 @@ class seeded_scheduler final : public stepped_scheduler {
 
   /// Runs until nothing is left to do at the current time. Returns false after `turns_max` turns.
   [[nodiscard]] bool is_at_rest() noexcept;
-  /// Runs while `goes_on(argument)` returns true. Advances the time when nothing else can run.
-  /// Returns false if the time `until` was reached.
-  bool run_while(bool (*goes_on)(void*), void* argument, duration until);
+  /// Runs while `should_continue(argument)` returns true. Advances the time when nothing else can
+  /// run. Returns false if the time `until` was reached.
+  bool run_while(bool (*should_continue)(void*), void* argument, duration until);
 
  private:
   void step_time(duration until) noexcept;
@@ -183,7 +183,7 @@ class test_system : private detail::seeded_platform, public actor_system {
 
   // The actors that can run now, with their next messages.
   [[nodiscard]] std::string busy_actors() const;
-  bool run_while(bool (*goes_on)(void*), void* argument, duration timeout);
+  bool run_while(bool (*should_continue)(void*), void* argument, duration timeout);
 
   std::uint64_t seed_;
   duration start_;

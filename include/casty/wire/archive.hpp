@@ -149,7 +149,7 @@ class input_archive : public cereal::InputArchive<input_archive> {
   // Hide the functions of cereal with the same names, which cereal calls.
   void registerSharedPointer(std::uint32_t number, std::shared_ptr<void> made) {
     if (!shared_->add(number & ~cereal::detail::msb_32bit, std::move(made))) {
-      value_.from.throw_bad("two shared objects have one number");
+      value_.from.throw_bad("two shared objects have the same number");
     }
   }
   [[nodiscard]] std::shared_ptr<void> getSharedPointer(std::uint32_t number) {

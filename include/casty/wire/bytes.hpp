@@ -63,7 +63,7 @@ class byte_buffer {
 
   /// @throws  `std::bad_alloc`, like all append functions. Then nothing was appended.
   void append(const void* bytes, std::size_t count) {
-    make_room(count);
+    ensure_capacity(count);
     if (count != 0) {
       std::memcpy(end_, bytes, count);
       end_ += count;
@@ -74,7 +74,7 @@ class byte_buffer {
     unsigned char bytes[sizeof(Number)];
     std::memcpy(bytes, &number, sizeof(Number));
     detail::to_little_endian<Number>(bytes);
-    make_room(sizeof(Number));
+    ensure_capacity(sizeof(Number));
     std::memcpy(end_, bytes, sizeof(Number));
     end_ += sizeof(Number);
   }
@@ -88,7 +88,7 @@ class byte_buffer {
   }
   void append_varint(std::uint64_t number) {
     constexpr std::size_t varint_max = 10;
-    make_room(varint_max);
+    ensure_capacity(varint_max);
     unsigned char* next = end_;  // the compiler would assume that the bytes may overwrite `end_`
     while (number >= 0x80) {
       *next++ = static_cast<unsigned char>(number | 0x80);
@@ -99,7 +99,7 @@ class byte_buffer {
   }
 
  private:
-  void make_room(std::size_t count) {
+  void ensure_capacity(std::size_t count) {
     if (static_cast<std::size_t>(capacity_ - end_) < count) [[unlikely]] {
       grow(count);
     }

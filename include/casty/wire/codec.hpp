@@ -68,7 +68,7 @@ template <class Archive, class Type>
 }
 
 // Hash functions and comparisons may use the codec while a table is written or read. Then the outer
-// value goes on where it was.
+// value continues at its saved position.
 template <class Archive>
 class outer_value {
  public:
@@ -190,7 +190,7 @@ template <serializable Type>
     static_assert(version_of<older> < version_of<Type>,
                   "casty::schema: upcast takes a type of a lower version");
     static_assert(wire::is_called<Type>(name_of<older>),
-                  "casty::schema: the type that upcast takes bears the name of the newer one, "
+                  "casty::schema: the parameter of upcast needs the name of the newer type, "
                   "or one of its former names");
     if (stored.version < version_of<Type>) {
       return schema<Type>::upcast(wire::decode_stored<older>(stored, from));

@@ -6,15 +6,15 @@ namespace casty::detail {
 
 namespace {
 
-supervised& in(const void* slot) noexcept {
-  return closure_storage<supervised>::in(const_cast<void*>(slot));
+supervised& supervised_in(const void* slot) noexcept {
+  return closure_storage<supervised>::stored_in(const_cast<void*>(slot));
 }
 
-void enter(cell*, void* slot, behavior_base& inner) { inner = in(slot).inner; }
+void enter(cell*, void* slot, behavior_base& inner) { inner = supervised_in(slot).inner; }
 
-const supervision* strategy(const void* slot) noexcept { return &in(slot).strategy; }
+const supervision* strategy(const void* slot) noexcept { return &supervised_in(slot).strategy; }
 
-const behavior_base* within(const void* slot) noexcept { return &in(slot).inner; }
+const behavior_base* within(const void* slot) noexcept { return &supervised_in(slot).inner; }
 
 constexpr interceptor_operations supervises{&enter, &strategy, nullptr, &within, true};
 

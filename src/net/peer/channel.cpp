@@ -91,14 +91,14 @@ void channel::attach(connection& call) {
   call.carry(*this);
 }
 
-// The numbers of known peers and chosen addresses are limited. They need not wait for strangers.
+// Known peers and chosen addresses are bounded in number, so their attempts bypass the limiter.
 bool channel::is_limited() const noexcept {
   return lane_ != lane::control && !peer_ && endpoint_.last_incarnation(address_) == 0 &&
          !endpoint_.is_chosen(address_);
 }
 
 void channel::call_soon() {
-  waiting_ = endpoint_.on().after({}, [this] { call(); });
+  waiting_ = endpoint_.used_transport().after({}, [this] { call(); });
 }
 
 void channel::call() {
@@ -109,14 +109,14 @@ void channel::call() {
   if (is_limited() && !endpoint_.attempts().begin(*this)) {
     return;
   }
-  waiting_ = endpoint_.on().after(handshake_timeout(), [this] {
+  waiting_ = endpoint_.used_transport().after(handshake_timeout(), [this] {
     calling_.reset();
     failed("no reply to the connection request");
   });
-  calling_ = endpoint_.on().connect(address_,
-                                    [this](std::unique_ptr<stream> made, std::string_view reason) {
-                                      called(std::move(made), reason);
-                                    });
+  calling_ = endpoint_.used_transport().connect(
+      address_, [this](std::unique_ptr<stream> made, std::string_view reason) {
+        called(std::move(made), reason);
+      });
 }
 
 void channel::called(std::unique_ptr<stream> made, std::string_view reason) {
@@ -132,18 +132,18 @@ void channel::called(std::unique_ptr<stream> made, std::string_view reason) {
 // A new incarnation of the node does not know the session of this channel, so it reports no
 // received messages. If it reports some, they belong to another session, and this channel begins a
 // new one.
-void channel::connected(const authenticated_peer& met) {
+void channel::connected(const authenticated_peer& remote) {
   endpoint_.attempts().end(*this);
-  if (peer_ && *peer_ != met.peer.incarnation) {
-    reset_session(met.peer.incarnation);
+  if (peer_ && *peer_ != remote.peer.incarnation) {
+    reset_session(remote.peer.incarnation);
   }
-  peer_ = met.peer.incarnation;
+  peer_ = remote.peer.incarnation;
   const std::size_t earlier_bytes = unacknowledged_.bytes();
-  const bool is_possible = unacknowledged_.connected(met.received);
+  const bool is_possible = unacknowledged_.connected(remote.received);
   endpoint_.unacknowledged_bytes() -= earlier_bytes - unacknowledged_.bytes();
   if (!is_possible) {
     session_ = endpoint_.new_session();
-    reset_session(met.peer.incarnation);
+    reset_session(remote.peer.incarnation);
     throw error(errc::corrupt, "the peer claims to have received messages that were never sent");
   }
   wait_ = {};
@@ -205,11 +205,11 @@ void channel::failed(std::string_view reason) {
   const duration wait_max = reconnect_delay_max();
   wait_ = std::clamp(wait_ + wait_, std::min(endpoint_.options().reconnect_delay_min, wait_max),
                      wait_max);
-  const auto delay = static_cast<std::int64_t>(endpoint_.on().random() %
+  const auto delay = static_cast<std::int64_t>(endpoint_.used_transport().random() %
                                                static_cast<std::uint64_t>(wait_.count() / 2 + 1));
-  const bool has_come = endpoint_.idle_inbound(address_, lane_) != nullptr;
-  waiting_ = endpoint_.on().after(has_come ? duration() : wait_ + duration::nanoseconds(delay),
-                                  [this] { call(); });
+  const bool has_inbound = endpoint_.idle_inbound(address_, lane_) != nullptr;
+  waiting_ = endpoint_.used_transport().after(
+      has_inbound ? duration() : wait_ + duration::nanoseconds(delay), [this] { call(); });
   endpoint_.events().disconnected(address_, lane_, reason);
 }
 

@@ -30,7 +30,7 @@ class channel final {
   ~channel() = default;
 
   [[nodiscard]] const std::string& address() const noexcept { return address_; }
-  [[nodiscard]] lane on() const noexcept { return lane_; }
+  [[nodiscard]] lane used_lane() const noexcept { return lane_; }
   [[nodiscard]] std::uint64_t session() const noexcept { return session_; }
   [[nodiscard]] bool is_idle() const noexcept { return unacknowledged_.messages() == 0; }
 
@@ -53,7 +53,7 @@ class channel final {
   void on_peer_restarted(std::uint64_t run);
 
   // Called by its connection.
-  void connected(const authenticated_peer& met);
+  void connected(const authenticated_peer& remote);
   void acknowledged(std::uint64_t received);
   void take(wire::byte_buffer& out, std::size_t bytes) { unacknowledged_.take(out, bytes); }
   void broken(std::string_view reason);

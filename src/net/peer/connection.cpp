@@ -42,21 +42,22 @@ connection::connection(endpoint& endpoint, std::unique_ptr<stream> made, channel
       stream_(std::move(made)),
       source_(stream_->source()),
       channel_(&carried) {
-  calling_.emplace(endpoint.credentials(), carried.on(), carried.session(), endpoint.new_nonce(),
-                   std::nullopt, proof_of(*stream_), carried.address());
+  calling_.emplace(endpoint.credentials(), carried.used_lane(), carried.session(),
+                   endpoint.new_nonce(), std::nullopt, proof_of(*stream_), carried.address());
   open();
   calling_->start(out_);
   flush();
 }
 
 bool connection::is_silent() const {
-  return !stream_->has_received() && endpoint_.on().now() - last_asked_ >= first_bytes_timeout;
+  return !stream_->has_received() &&
+         endpoint_.used_transport().now() - last_asked_ >= first_bytes_timeout;
 }
 
 void connection::open() {
-  last_asked_ = last_received_ = last_sent_ = endpoint_.on().now();
+  last_asked_ = last_received_ = last_sent_ = endpoint_.used_transport().now();
   stream_->start(*this);
-  look();
+  check_timeouts();
 }
 
 channel* connection::shut() noexcept {
@@ -69,7 +70,7 @@ channel* connection::shut() noexcept {
 void connection::carry(channel& carried) {
   channel_ = &carried;
   awaits_resumed_ = true;
-  last_asked_ = endpoint_.on().now();
+  last_asked_ = endpoint_.used_transport().now();
   append_frame(out_, frame_kind::session, carried.session());
   flush();
 }
@@ -78,15 +79,15 @@ void connection::received(byte_view bytes) {
   if (closes_) {
     return;  // a refused peer must not fill the memory while the refusal is on its way
   }
-  last_received_ = endpoint_.on().now();
+  last_received_ = endpoint_.used_transport().now();
   try {
     reader_.feed(bytes);
     while (stream_ != nullptr && !closes_) {
-      const std::optional<frame> got = reader_.next();
-      if (!got) {
+      const std::optional<frame> incoming = reader_.next();
+      if (!incoming) {
         break;
       }
-      take(*got);
+      take(*incoming);
     }
   } catch (const std::exception& failed) {  // also if there is no memory for a message
     fail(failed.what());
@@ -110,7 +111,7 @@ void connection::flush() {
   }
   ends_after_writing_ = closes_;
   is_writing_ = true;
-  last_sent_ = endpoint_.on().now();
+  last_sent_ = endpoint_.used_transport().now();
   std::swap(out_, writing_);
   if (out_.size() > kept_bytes_max) {
     out_ = wire::byte_buffer();
@@ -140,17 +141,17 @@ void connection::closed(std::string_view reason) { fail(reason); }
 void connection::fail(std::string_view reason) {
   const bool is_refused = calling_ && calling_->refused();
   const std::string kept(is_refused ? calling_->refused()->detail : reason);
-  const bool says_nothing = is_handshaking() && !called_->refused();
+  const bool is_handshake_broken = is_handshaking() && !called_->refused();
   endpoint_.end(*this, kept);
-  if (says_nothing) {
+  if (is_handshake_broken) {
     endpoint_.events().refused("a caller", {refusal_reason::broken, kept});
   }
 }
 
 // Checks the timeouts, and sends a heartbeat if nothing else was sent.
-void connection::look() {
+void connection::check_timeouts() {
   const endpoint_options& options = endpoint_.options();
-  const duration now = endpoint_.on().now();
+  const duration now = endpoint_.used_transport().now();
   const bool is_asked = !is_known_ || awaits_resumed_;
   if (closes_ || (is_asked && now - last_asked_ >= options.handshake_timeout)) {
     fail("the handshake has timed out");
@@ -169,38 +170,38 @@ void connection::look() {
     next = std::min(next, last_received_ + options.silence_timeout - now);
     next = is_writing_ ? next : std::min(next, last_sent_ + options.heartbeat_interval - now);
   }
-  timer_ = endpoint_.on().after(next, [this] { look(); });
+  timer_ = endpoint_.used_transport().after(next, [this] { check_timeouts(); });
 }
 
-void connection::take(const frame& got) {
+void connection::take(const frame& incoming) {
   if (calling_) {
-    take_from_called(got);
+    take_from_called(incoming);
     return;
   }
   if (called_) {
-    take_from_caller(got);
+    take_from_caller(incoming);
     return;
   }
-  switch (got.kind) {
+  switch (incoming.kind) {
     case frame_kind::message:
-      take_message(got.body);
+      take_message(incoming.body);
       return;
     case frame_kind::acknowledgement:
       if (channel_ == nullptr || awaits_resumed_) {
         throw error(errc::corrupt, "the peer acknowledges messages that were never sent");
       }
-      channel_->acknowledged(number_in(got.body));
+      channel_->acknowledged(number_in(incoming.body));
       return;
     case frame_kind::heartbeat:
       return;
     case frame_kind::best_effort:
-      endpoint_.events().best_effort_message(peer_->peer, got.body);
+      endpoint_.events().best_effort_message(peer_->peer, incoming.body);
       return;
     case frame_kind::session:
-      take_session(number_in(got.body));
+      take_session(number_in(incoming.body));
       return;
     case frame_kind::resumed:
-      take_resumed(number_in(got.body));
+      take_resumed(number_in(incoming.body));
       return;
     default:
       throw error(errc::corrupt, "an unexpected frame");
@@ -215,8 +216,8 @@ void connection::check_host_limit() const {
   }
 }
 
-void connection::take_from_called(const frame& got) {
-  if (!calling_->take(got, out_)) {
+void connection::take_from_called(const frame& incoming) {
+  if (!calling_->take(incoming, out_)) {
     return;
   }
   if (calling_->refused()) {
@@ -231,8 +232,8 @@ void connection::take_from_called(const frame& got) {
   channel_->connected(*peer_);
 }
 
-void connection::take_from_caller(const frame& got) {
-  if (!called_->take(got, out_)) {
+void connection::take_from_caller(const frame& incoming) {
+  if (!called_->take(incoming, out_)) {
     return;
   }
   if (called_->refused()) {
@@ -256,8 +257,8 @@ void connection::take_from_caller(const frame& got) {
   endpoint_.on_inbound_connection(*this);
 }
 
-void connection::become_known(const authenticated_peer& met) {
-  peer_ = met;
+void connection::become_known(const authenticated_peer& remote) {
+  peer_ = remote;
   is_known_ = true;
   reader_.limit(endpoint_.options().frame_bytes_max);
 }
@@ -294,9 +295,9 @@ void connection::take_resumed(std::uint64_t received) {
   if (!std::exchange(awaits_resumed_, false)) {
     throw error(errc::corrupt, "the peer resumes a session that does not exist");
   }
-  authenticated_peer met = *peer_;
-  met.received = received;
-  channel_->connected(met);
+  authenticated_peer remote = *peer_;
+  remote.received = received;
+  channel_->connected(remote);
 }
 
 // Several messages are acknowledged together. One acknowledgement for each would cost a write here,
@@ -305,10 +306,11 @@ void connection::write_more() {
   if (acks_ != nullptr && (acks_->owes(owed_messages_max) || owed_bytes_ >= owed_bytes_max)) {
     acknowledge();
   } else if (acks_ != nullptr && acks_->owes(1) && acknowledging_ == nullptr) {
-    acknowledging_ = endpoint_.on().after(endpoint_.options().acknowledge_delay, [this] {
-      acknowledge();
-      flush();
-    });
+    acknowledging_ =
+        endpoint_.used_transport().after(endpoint_.options().acknowledge_delay, [this] {
+          acknowledge();
+          flush();
+        });
   }
   if (channel_ != nullptr) {
     channel_->take(out_, write_bytes);

@@ -63,17 +63,17 @@ class connection final : private stream_events {
   void closed(std::string_view reason) override;
 
   void open();
-  void look();
+  void check_timeouts();
   void fail(std::string_view reason);
-  void become_known(const authenticated_peer& met);
+  void become_known(const authenticated_peer& remote);
   // Sends the refusal, and waits a little until the peer closes. Closing at once could discard it.
   void refuse(const std::string& peer, const refusal& refusal);
 
   // These functions append frames to `out_`.
-  void take(const frame& got);
+  void take(const frame& incoming);
   void check_host_limit() const;
-  void take_from_called(const frame& got);
-  void take_from_caller(const frame& got);
+  void take_from_called(const frame& incoming);
+  void take_from_caller(const frame& incoming);
   void take_message(byte_view body);
   void take_session(std::uint64_t session);
   void take_resumed(std::uint64_t received);

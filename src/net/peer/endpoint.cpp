@@ -98,10 +98,10 @@ std::vector<node_identity> endpoint::connected_peers(std::optional<lane> lane) c
   std::vector<node_identity> peers;
   std::set<std::pair<std::string_view, std::uint64_t>> seen;
   for (const auto& each : connections_) {
-    const std::optional<authenticated_peer>& met = each->peer();
-    if (met && (!lane || met->lane == *lane) &&
-        seen.emplace(met->peer.address, met->peer.incarnation).second) {
-      peers.push_back(met->peer);
+    const std::optional<authenticated_peer>& remote = each->peer();
+    if (remote && (!lane || remote->lane == *lane) &&
+        seen.emplace(remote->peer.address, remote->peer.incarnation).second) {
+      peers.push_back(remote->peer);
     }
   }
   return peers;
@@ -139,8 +139,8 @@ std::uint64_t endpoint::session_to(const std::string& address, lane lane) const 
 nonce endpoint::new_nonce() {
   nonce made = {};
   for (std::size_t at = 0; at < made.size(); at += sizeof(std::uint64_t)) {
-    const std::uint64_t some = transport_.random();
-    std::memcpy(made.data() + at, &some, sizeof(some));
+    const std::uint64_t random_bits = transport_.random();
+    std::memcpy(made.data() + at, &random_bits, sizeof(random_bits));
   }
   return made;
 }
@@ -159,21 +159,21 @@ void endpoint::take_call(std::unique_ptr<stream> call) {
   connections_.push_back(std::make_unique<connection>(*this, std::move(call)));
 }
 
-// A peer needs a few round trips for its handshake. A stranger who opens thousands of connections a
-// second must not close it before, so age does not decide among callers that have sent something.
+// A peer needs a few round trips for its handshake. A flood of connections must not evict the peer
+// meanwhile, so age does not decide among callers that have sent something.
 const connection* endpoint::least_likely_peer(const std::vector<const connection*>& callers) {
   const auto silent = std::ranges::find_if(callers, &connection::is_silent);
   if (silent != callers.end()) {
     return *silent;
   }
   std::map<std::string_view, std::size_t> counts;
-  std::size_t most = 0;
+  std::size_t count_max = 0;
   for (const connection* each : callers) {
-    most = std::max(most, ++counts[each->source()]);
+    count_max = std::max(count_max, ++counts[each->source()]);
   }
   std::vector<const connection*> candidates;
   std::ranges::copy_if(callers, std::back_inserter(candidates),
-                       [&](const connection* each) { return counts[each->source()] == most; });
+                       [&](const connection* each) { return counts[each->source()] == count_max; });
   return candidates[transport_.random() % candidates.size()];
 }
 
@@ -201,30 +201,30 @@ connection* endpoint::idle_inbound(const std::string& address, lane lane) const 
 }
 
 void endpoint::on_inbound_connection(connection& call) {
-  const authenticated_peer& met = *call.peer();
-  const auto found = channels_.find({met.peer.address, met.lane});
+  const authenticated_peer& remote = *call.peer();
+  const auto found = channels_.find({remote.peer.address, remote.lane});
   if (found != channels_.end() && found->second->has_no_connection() &&
-      idle_inbound(met.peer.address, met.lane) == &call) {
+      idle_inbound(remote.peer.address, remote.lane) == &call) {
     found->second->attach(call);
   }
 }
 
 // Ending a connection reports events, and their handlers may end other connections, also this one.
 // So the tables are updated first.
-ack_tracker* endpoint::accept_peer(connection& inbound, const authenticated_peer& met) {
-  known_peer& peer = peers_[met.peer.address];
-  const auto lane_index = static_cast<unsigned>(met.lane);
-  const bool has_restarted = met.peer.incarnation != peer.incarnation;
-  if (!has_restarted && met.session < peer.session[lane_index]) {
+ack_tracker* endpoint::accept_peer(connection& inbound, const authenticated_peer& remote) {
+  known_peer& peer = peers_[remote.peer.address];
+  const auto lane_index = static_cast<unsigned>(remote.lane);
+  const bool has_restarted = remote.peer.incarnation != peer.incarnation;
+  if (!has_restarted && remote.session < peer.session[lane_index]) {
     return nullptr;
   }
   const known_peer previous = peer;
   if (has_restarted) {
-    peer = known_peer{.incarnation = met.peer.incarnation};
+    peer = known_peer{.incarnation = remote.peer.incarnation};
   }
-  if (met.session > peer.session[lane_index]) {
+  if (remote.session > peer.session[lane_index]) {
     peer.acks[lane_index] = ack_tracker();
-    peer.session[lane_index] = met.session;
+    peer.session[lane_index] = remote.session;
   }
   peer.inbound[lane_index] = &inbound;
   peer.last_connected = transport_.now();
@@ -238,15 +238,15 @@ ack_tracker* endpoint::accept_peer(connection& inbound, const authenticated_peer
   }
   if (has_restarted) {
     for (const lane each : {lane::control, lane::user, lane::bulk}) {
-      if (const auto to = channels_.find({met.peer.address, each}); to != channels_.end()) {
-        to->second->on_peer_restarted(met.peer.incarnation);
+      if (const auto to = channels_.find({remote.peer.address, each}); to != channels_.end()) {
+        to->second->on_peer_restarted(remote.peer.incarnation);
       }
     }
   }
   if (peers_.size() > options_.known_peers_max) {
     forget_oldest_peer();
   }
-  events_.authenticated(met.peer, met.lane);
+  events_.authenticated(remote.peer, remote.lane);
   return &peer.acks[lane_index];
 }
 

@@ -176,7 +176,7 @@ class endpoint {
   [[nodiscard]] std::uint64_t session_to(const std::string& address, lane lane) const noexcept;
 
   // For channels and connections.
-  [[nodiscard]] transport& on() noexcept { return transport_; }
+  [[nodiscard]] transport& used_transport() noexcept { return transport_; }
   [[nodiscard]] const node_credentials& credentials() const noexcept { return credentials_; }
   [[nodiscard]] const endpoint_options& options() const noexcept { return options_; }
   [[nodiscard]] endpoint_events& events() noexcept { return events_; }
@@ -200,7 +200,7 @@ class endpoint {
   [[nodiscard]] std::uint64_t later_connected(const node_identity& peer) const noexcept;
   // The acknowledgements for this peer, whose other incarnations have ended. Null if a later
   // session of the peer is known.
-  [[nodiscard]] ack_tracker* accept_peer(connection& inbound, const authenticated_peer& met);
+  [[nodiscard]] ack_tracker* accept_peer(connection& inbound, const authenticated_peer& remote);
   // If a channel waits for a connection to this peer, it uses this one.
   void on_inbound_connection(connection& call);
   void end(connection& gone, std::string_view reason);

@@ -126,10 +126,10 @@ constexpr std::string_view acceptor_role = "casty acceptor";
 
 refusal broken(const std::exception& failure) { return {refusal_reason::broken, failure.what()}; }
 
-refusal unexpected(const frame& got) {
-  return {
-      refusal_reason::broken,
-      "a frame of kind " + std::to_string(static_cast<unsigned>(got.kind)) + " was not expected"};
+refusal unexpected(const frame& incoming) {
+  return {refusal_reason::broken, "a frame of kind " +
+                                      std::to_string(static_cast<unsigned>(incoming.kind)) +
+                                      " was not expected"};
 }
 
 refusal read_refusal(byte_view body) {
@@ -210,10 +210,10 @@ std::string_view to_string(refusal_reason reason) noexcept {
 }
 
 template <class Next>
-bool handshake_side::take_or_refuse(const frame& got, wire::byte_buffer& out, Next next) {
+bool handshake_side::take_or_refuse(const frame& incoming, wire::byte_buffer& out, Next next) {
   try {
-    if (got.kind == frame_kind::refusal) {
-      refused_ = read_refusal(got.body);
+    if (incoming.kind == frame_kind::refusal) {
+      refused_ = read_refusal(incoming.body);
       return true;
     }
     return next();
@@ -259,37 +259,37 @@ void dialer::start(wire::byte_buffer& out) {
                                 session_, !credentials_.secret.empty(), nonce_}));
 }
 
-bool dialer::take(const frame& got, wire::byte_buffer& out) {
-  return take_or_refuse(got, out, [&] {
-    if (got.kind == frame_kind::challenge && !claimed_peer_) {
-      return take_challenge(got.body, out);
+bool dialer::take(const frame& incoming, wire::byte_buffer& out) {
+  return take_or_refuse(incoming, out, [&] {
+    if (incoming.kind == frame_kind::challenge && !claimed_peer_) {
+      return take_challenge(incoming.body, out);
     }
-    if (got.kind == frame_kind::welcome && claimed_peer_) {
-      return take_welcome(got.body, out);
+    if (incoming.kind == frame_kind::welcome && claimed_peer_) {
+      return take_welcome(incoming.body, out);
     }
-    return refuse(unexpected(got), out);
+    return refuse(unexpected(incoming), out);
   });
 }
 
 bool dialer::take_challenge(byte_view body, wire::byte_buffer& out) {
-  const auto said = read_body<challenge_body>(body);
-  if (said.version < version_min || said.version > version_max) {
-    return refuse({refusal_reason::version, "version " + std::to_string(said.version)}, out);
+  const auto decoded = read_body<challenge_body>(body);
+  if (decoded.version < version_min || decoded.version > version_max) {
+    return refuse({refusal_reason::version, "version " + std::to_string(decoded.version)}, out);
   }
-  if (expected_ && said.self.incarnation != *expected_) {
-    return refuse({refusal_reason::other_node, called(said.self) + " has answered"}, out);
+  if (expected_ && decoded.self.incarnation != *expected_) {
+    return refuse({refusal_reason::other_node, called(decoded.self) + " has answered"}, out);
   }
-  if (auto refusal = objection_to_name(said.self)) {
+  if (auto refusal = objection_to_name(decoded.self)) {
     return refuse(std::move(*refusal), out);
   }
   // A node with two addresses would count as two peers, and their sessions would end each other.
-  if (!known_as_.empty() && said.self.address != known_as_) {
+  if (!known_as_.empty() && decoded.self.address != known_as_) {
     return refuse({refusal_reason::other_node,
-                   known_as_ + " was called, and " + called(said.self) + " has answered"},
+                   known_as_ + " was called, and " + called(decoded.self) + " has answered"},
                   out);
   }
   append_body(transcript_, body);
-  claimed_peer_ = authenticated_peer{said.self, lane_, said.version, session_, 0};
+  claimed_peer_ = authenticated_peer{decoded.self, lane_, decoded.version, session_, 0};
   (void)append(out, frame_kind::proof,
                proof_body{prove(credentials_.secret, dialer_role, transcript_),
                           prove(credentials_.previous_secret, dialer_role, transcript_)});
@@ -297,39 +297,39 @@ bool dialer::take_challenge(byte_view body, wire::byte_buffer& out) {
 }
 
 bool dialer::take_welcome(byte_view body, wire::byte_buffer& out) {
-  const auto said = read_body<welcome_body>(body);
-  if (!secret_of(credentials_, acceptor_role, transcript_, {said.proof})) {
+  const auto decoded = read_body<welcome_body>(body);
+  if (!secret_of(credentials_, acceptor_role, transcript_, {decoded.proof})) {
     return refuse(secrets_differ(), out);
   }
   peer_ = std::move(claimed_peer_);
-  peer_->received = said.received;
+  peer_->received = decoded.received;
   return true;
 }
 
-bool acceptor::take(const frame& got, wire::byte_buffer& out) {
-  return take_or_refuse(got, out, [&] {
-    if (got.kind == frame_kind::hello && !claimed_peer_) {
-      return take_hello(got.body, out);
+bool acceptor::take(const frame& incoming, wire::byte_buffer& out) {
+  return take_or_refuse(incoming, out, [&] {
+    if (incoming.kind == frame_kind::hello && !claimed_peer_) {
+      return take_hello(incoming.body, out);
     }
-    if (got.kind == frame_kind::proof && claimed_peer_) {
-      return take_proof(got.body, out);
+    if (incoming.kind == frame_kind::proof && claimed_peer_) {
+      return take_proof(incoming.body, out);
     }
-    return refuse(unexpected(got), out);
+    return refuse(unexpected(incoming), out);
   });
 }
 
 bool acceptor::take_hello(byte_view body, wire::byte_buffer& out) {
-  const auto said = read_body<hello_body>(body);
-  auto refusal = objection(credentials_, said);
+  const auto decoded = read_body<hello_body>(body);
+  auto refusal = objection(credentials_, decoded);
   if (!refusal) {
-    refusal = objection_to_name(said.self);
+    refusal = objection_to_name(decoded.self);
   }
   if (refusal) {
     return refuse(std::move(*refusal), out);
   }
-  const std::uint16_t version = std::min(said.most, version_max);
-  claimed_peer_ =
-      authenticated_peer{said.self, static_cast<lane>(said.lane), version, said.session, 0};
+  const std::uint16_t version = std::min(decoded.most, version_max);
+  claimed_peer_ = authenticated_peer{decoded.self, static_cast<lane>(decoded.lane), version,
+                                     decoded.session, 0};
   append_body(transcript_, body);
   append_body(transcript_, append(out, frame_kind::challenge,
                                   challenge_body{version, credentials_.self, nonce_}));
@@ -337,9 +337,9 @@ bool acceptor::take_hello(byte_view body, wire::byte_buffer& out) {
 }
 
 bool acceptor::take_proof(byte_view body, wire::byte_buffer& out) {
-  const auto said = read_body<proof_body>(body, wire::missing_fields::defaulted);
+  const auto decoded = read_body<proof_body>(body, wire::missing_fields::defaulted);
   const auto secret =
-      secret_of(credentials_, dialer_role, transcript_, {said.proof, said.previous});
+      secret_of(credentials_, dialer_role, transcript_, {decoded.proof, decoded.previous});
   if (!secret) {
     return refuse(secrets_differ(), out);
   }

@@ -54,7 +54,7 @@ enum class refusal_reason : std::uint8_t {
 
 [[nodiscard]] std::string_view to_string(refusal_reason reason) noexcept;
 
-/// Why the connection was refused, for both sides.
+/// The reason for the refusal, for both sides.
 struct refusal {
   refusal_reason reason = refusal_reason::broken;
   std::string detail = {};
@@ -86,7 +86,7 @@ class handshake_side {
 
   // Passes any frame except a refusal to `next`. Refuses the peer if `next` throws.
   template <class Next>
-  bool take_or_refuse(const frame& got, wire::byte_buffer& out, Next next);
+  bool take_or_refuse(const frame& incoming, wire::byte_buffer& out, Next next);
   bool refuse(refusal refusal, wire::byte_buffer& out);
   // An invalid address is refused as `broken`.
   [[nodiscard]] std::optional<refusal> objection_to_name(const node_identity& peer) const;
@@ -118,7 +118,7 @@ class dialer : public handshake_side {
   /// Takes the next frame, and appends the reply.
   ///
   /// @returns  True if the handshake has ended, with a peer or with a refusal.
-  [[nodiscard]] bool take(const frame& got, wire::byte_buffer& out);
+  [[nodiscard]] bool take(const frame& incoming, wire::byte_buffer& out);
 
  private:
   bool take_challenge(byte_view body, wire::byte_buffer& out);
@@ -139,7 +139,7 @@ class acceptor : public handshake_side {
       : handshake_side(terms, nonce, std::move(is_of)) {}
 
   /// Like `dialer::take`. If the handshake has ended without a refusal, call `welcome`.
-  [[nodiscard]] bool take(const frame& got, wire::byte_buffer& out);
+  [[nodiscard]] bool take(const frame& incoming, wire::byte_buffer& out);
   /// Appends the last frame.
   void welcome(std::uint64_t received, wire::byte_buffer& out);
   /// Refuses the peer instead, because this incarnation of it is connected.

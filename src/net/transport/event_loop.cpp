@@ -163,9 +163,9 @@ bool event_loop::wait(duration until) noexcept {
   }
   run_some(until, [this] { return is_interrupted_.load(std::memory_order_seq_cst); });
   is_interrupted_.store(false, std::memory_order_relaxed);  // the interrupt ends with this wait
-  const bool goes_on = !context_.stopped();
+  const bool is_running = !context_.stopped();
   ownership_.give_back(true);
-  return goes_on;
+  return is_running;
 }
 
 bool event_loop::take_ownership() noexcept {

@@ -22,8 +22,8 @@ bool loop_ownership::try_take_as_guest() noexcept {
 
 // The owner sets `sleeps_`, then reads `state_`. A guest changes `state_`, then reads `sleeps_`. So
 // at least one of them sees the other.
-void loop_ownership::give_back(bool is_there) noexcept {
-  visits_.fetch_add(is_there ? 1 : 0, std::memory_order_relaxed);
+void loop_ownership::give_back(bool counts_as_visit) noexcept {
+  visits_.fetch_add(counts_as_visit ? 1 : 0, std::memory_order_relaxed);
   state_.store(unowned, std::memory_order_seq_cst);
   if (sleeps_.load(std::memory_order_seq_cst)) {
     const std::lock_guard lock(mutex_);
@@ -34,9 +34,9 @@ void loop_ownership::give_back(bool is_there) noexcept {
 
 bool loop_ownership::take_as_owner() {
   std::unique_lock lock(mutex_);
-  std::chrono::microseconds look = is_wanted() ? poll_interval_short : poll_interval;
+  std::chrono::microseconds interval = is_wanted() ? poll_interval_short : poll_interval;
   for (std::uint32_t seen = visits_.load(std::memory_order_relaxed);;) {
-    changed_.wait_for(lock, std::exchange(look, poll_interval), [this] { return has_ended_; });
+    changed_.wait_for(lock, std::exchange(interval, poll_interval), [this] { return has_ended_; });
     if (has_ended_) {
       return false;
     }

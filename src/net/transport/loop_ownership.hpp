@@ -25,8 +25,8 @@ class loop_ownership {
   }
   /// Asks the owner to give the loop up. The request ends when the owner takes the loop again.
   void want() noexcept { is_wanted_.store(true, std::memory_order_seq_cst); }
-  /// @param is_there  The guest comes often enough for the owner to leave the loop to it.
-  void give_back(bool is_there) noexcept;
+  /// @param counts_as_visit  The guest comes often enough for the owner to leave the loop to it.
+  void give_back(bool counts_as_visit) noexcept;
 
   /// Returns true when the owner has the loop, and false after `end`.
   [[nodiscard]] bool take_as_owner();

@@ -55,10 +55,10 @@ struct name_resolver::request {
   resolved_addresses done;
   std::unique_ptr<operation> timer = nullptr;
 
-  void end(const reply& got) {
+  void end(const reply& resolution) {
     timer.reset();
     if (const resolved_addresses call = std::exchange(done, nullptr)) {
-      call(got.addresses, got.reason);
+      call(resolution.addresses, resolution.reason);
     }
   }
 };
@@ -86,12 +86,13 @@ std::unique_ptr<operation> name_resolver::resolve(const std::string& address,
     std::shared_ptr<request> made_;
   };
   const auto made = std::make_shared<request>(request{std::move(done)});
-  const auto end_soon = [&](reply got) {
-    made->timer = transport_.after({}, [waiting = std::weak_ptr(made), got = std::move(got)] {
-      if (const auto still = waiting.lock()) {
-        still->end(got);
-      }
-    });
+  const auto end_soon = [&](reply resolution) {
+    made->timer =
+        transport_.after({}, [waiting = std::weak_ptr(made), resolution = std::move(resolution)] {
+          if (const auto still = waiting.lock()) {
+            still->end(resolution);
+          }
+        });
   };
   boost::system::error_code is_name;
   reply numeric{look_up(address, tcp::resolver::numeric_host, is_name)};
@@ -134,17 +135,17 @@ bool name_resolver::start(const std::string& address) {
     return false;
   }
   const auto work = [link = link_, look_up = look_up_, address] {
-    reply got;
+    reply resolution;
     try {
-      got.addresses = look_up(address);
+      resolution.addresses = look_up(address);
     } catch (const std::exception& failed) {
-      got.reason = failed.what();
+      resolution.reason = failed.what();
     }
     const std::lock_guard lock(link->mutex);
     if (link->owner != nullptr) {
-      link->owner->transport_.post([link, address, got] {
+      link->owner->transport_.post([link, address, resolution] {
         if (link->owner != nullptr) {  // it ends on this thread
-          link->owner->replied(address, got);
+          link->owner->replied(address, resolution);
         }
       });
     }
@@ -157,20 +158,20 @@ bool name_resolver::start(const std::string& address) {
   return true;
 }
 
-void name_resolver::replied(const std::string& address, reply got) {
+void name_resolver::replied(const std::string& address, reply resolution) {
   known_name& name = names_.at(address);
   const auto requests = std::exchange(name.requests, {});
-  if (got.addresses.empty()) {
+  if (resolution.addresses.empty()) {
     names_.erase(address);
   } else {
-    name = {.last = got, .replied_at = transport_.now(), .is_running = false};
+    name = {.last = resolution, .replied_at = transport_.now(), .is_running = false};
     if (found_.size() < found_names_max) {
       found_.insert(address);
     }
   }
   for (const auto& each : requests) {
     if (const auto waiting = each.lock()) {
-      waiting->end(got);
+      waiting->end(resolution);
     }
   }
 }

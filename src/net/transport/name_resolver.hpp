@@ -61,7 +61,7 @@ class name_resolver {
 
   // Returns false if there are too many threads.
   [[nodiscard]] bool start(const std::string& address);
-  void replied(const std::string& address, reply got);
+  void replied(const std::string& address, reply resolution);
 
   transport& transport_;
   name_lookup look_up_;

@@ -302,7 +302,7 @@ struct tcp_transport::parts {
         names(transport, hooks.look_up) {}
 
   event_loop loop;
-  tcp::acceptor bound;  // until somebody listens; then it is closed
+  tcp::acceptor bound;  // open until `listen` is called
   std::string listens_at;
   std::map<std::string, std::string> address_map;
   tcp_hooks hooks;

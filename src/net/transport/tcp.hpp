@@ -36,7 +36,7 @@ class tcp_transport final : public transport {
   explicit tcp_transport(std::map<std::string, std::string> address_map = {}, tcp_hooks hooks = {});
   ~tcp_transport() override;
 
-  /// Binds `address` before anybody listens there, so that no other process gets the port. Callers
+  /// Binds `address` before `listen` is called, so that no other process gets the port. Callers
   /// wait until `listen(listens_at())`.
   ///
   /// @throws  `casty::error` of unavailable.

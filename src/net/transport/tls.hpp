@@ -18,8 +18,8 @@ namespace casty::net {
 
 /// Files in PEM format.
 struct tls_options {
-  std::string ca_file = {};           ///< who may sign certificates of peers
-  std::string certificate_file = {};  ///< this node's, then what is between it and the CA
+  std::string ca_file = {};           ///< the CAs that may sign certificates of peers
+  std::string certificate_file = {};  ///< this node's certificate, then the intermediate CAs
   std::string key_file = {};          ///< without a password
   std::string crl_file = {};          ///< revoked certificates; empty: none
 };

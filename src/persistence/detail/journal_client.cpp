@@ -7,7 +7,7 @@ namespace casty::detail {
 void throw_journal_failure(const journal_use& journal, errc code, std::string_view detail) {
   const std::string entity =
       journal.entity.empty() ? "" : " of '" + std::string(journal.entity) + "'";
-  throw error(code, std::string(journal.doing) + entity + " after " +
+  throw error(code, std::string(journal.activity) + entity + " after " +
                         std::to_string(journal.previous) + ": " + std::string(detail));
 }
 

@@ -103,7 +103,7 @@ struct option_deleter {
 
 constexpr std::string_view mistyped_conninfo =
     "the connection string is not valid: write 'host=... dbname=...' or a postgresql:// URI, with "
-    "%40 for @ and %2F for / in a password; it is not shown here, for it may contain one";
+    "%40 for @ and %2F for / in a password; it is not shown here, as it may contain one";
 
 // libpq quotes what it cannot use. In `postgresql://user:p@ss@host` or `user:p/ss@host` this is a
 // part of the password, which libpq takes for a host, a port or a database.
@@ -284,17 +284,18 @@ pg_result* connection::next_result() {
   return ::PQgetResult(handle_.get());
 }
 
-rows connection::checked(pg_result* got) {
-  rows made(got);
-  switch (::PQresultStatus(got)) {
+rows connection::checked(pg_result* response) {
+  rows made(response);
+  switch (::PQresultStatus(response)) {
     case PGRES_COMMAND_OK:
     case PGRES_TUPLES_OK:
       return made;
     case PGRES_PIPELINE_ABORTED:
       throw failure(errc::unavailable, "an earlier statement has failed", false);
     default: {
-      const char* state = got == nullptr ? nullptr : ::PQresultErrorField(got, PG_DIAG_SQLSTATE);
-      const char* reason = got == nullptr ? nullptr : ::PQresultErrorMessage(got);
+      const char* state =
+          response == nullptr ? nullptr : ::PQresultErrorField(response, PG_DIAG_SQLSTATE);
+      const char* reason = response == nullptr ? nullptr : ::PQresultErrorMessage(response);
       throw failure(
           meaning_of(state == nullptr ? "" : state),
           trimmed(reason != nullptr && *reason != '\0' ? reason : ::PQerrorMessage(handle_.get())),
@@ -309,9 +310,9 @@ rows connection::only_result() {
   flush();
   rows last(nullptr);
   std::exception_ptr failed;
-  while (pg_result* got = next_result()) {
+  while (pg_result* response = next_result()) {
     try {
-      last = checked(got);
+      last = checked(response);
     } catch (const failure&) {
       failed = failed == nullptr ? std::current_exception() : failed;
     }
@@ -383,12 +384,12 @@ void connection::sync() {
 }
 
 rows connection::receive() {
-  rows got = checked(next_result());
+  rows response = checked(next_result());
   // A null ends the results of each statement.
   while (pg_result* result = next_result()) {
     const rows dropped(result);
   }
-  return got;
+  return response;
 }
 
 bool connection::end_pipeline() noexcept {
@@ -411,11 +412,11 @@ void connection::drop_pipeline() {
     sync();
   }
   for (int nulls = 0; nulls < 2 && is_good();) {
-    pg_result* got = next_result();
-    nulls = got == nullptr ? nulls + 1 : 0;
-    const bool is_end = got != nullptr && ::PQresultStatus(got) == PGRES_PIPELINE_SYNC;
-    const rows dropped(got);
-    has_committed_ = has_committed_ || (got != nullptr && dropped.command() == "COMMIT");
+    pg_result* response = next_result();
+    nulls = response == nullptr ? nulls + 1 : 0;
+    const bool is_end = response != nullptr && ::PQresultStatus(response) == PGRES_PIPELINE_SYNC;
+    const rows dropped(response);
+    has_committed_ = has_committed_ || (response != nullptr && dropped.command() == "COMMIT");
     if (is_end) {
       break;
     }

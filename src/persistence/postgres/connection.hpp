@@ -95,7 +95,7 @@ class connection {
   void wait_for(short events);
   [[nodiscard]] pg_result* next_result();
   [[nodiscard]] rows only_result();
-  [[nodiscard]] rows checked(pg_result* got);
+  [[nodiscard]] rows checked(pg_result* response);
   void drop_pipeline();
   [[noreturn]] void fail() const;
 

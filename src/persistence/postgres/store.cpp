@@ -125,7 +125,7 @@ constexpr const char* make_tables = R"sql(
 )sql";
 
 // The statements that are prepared when a connection begins. Those that write are functions:
-// otherwise, preparing them would wait for somebody who has locked a table.
+// otherwise, preparing them would wait for any session that has locked a table.
 struct statement {
   const char* name;
   const char* sql;
@@ -157,8 +157,8 @@ constexpr statement statements[] = {
 enum append_result { stored, not_next, replaced };
 
 // The server adds up the bytes of so many rows, before it drops those that do not fit on a page.
-[[nodiscard]] std::int64_t page_rows(std::size_t most) noexcept {
-  return static_cast<std::int64_t>(std::min<std::size_t>(most, 10'000));
+[[nodiscard]] std::int64_t page_rows(std::size_t count_max) noexcept {
+  return static_cast<std::int64_t>(std::min<std::size_t>(count_max, 10'000));
 }
 
 }  // namespace
@@ -449,7 +449,7 @@ journal_status store::run(const detail::append_request& request) {
     case replaced:
       return detail::replaced_writer(*request.writer);
     default:
-      return detail::conflict_after(request.previous, "it is not the next");
+      return detail::conflict_after(request.previous, "the entity has a different last event");
   }
 }
 
@@ -467,7 +467,7 @@ journal_status store::run(const detail::admit_request& request) {
 void store::send(const detail::load_request& request) {
   parameters values;
   values.add(std::string_view(request.entity)).add(stored_bound(request.previous));
-  values.add(page_rows(request.most)).add(page_bytes_max);
+  values.add(page_rows(request.count_max)).add(page_bytes_max);
   // An entity without events gives one row, with `last` and nulls.
   send_statement("load", values);
 }
@@ -535,7 +535,7 @@ journal_status store::run(const detail::delete_request&) {
 
 void store::send(const detail::list_request& request) {
   parameters values;
-  values.add(std::string_view(request.previous)).add(stored_bound(request.most));
+  values.add(std::string_view(request.previous)).add(stored_bound(request.count_max));
   send_statement("list_entities", values);
 }
 
@@ -550,7 +550,7 @@ entity_page store::run(const detail::list_request&) {
 
 void store::send(const detail::read_request& request) {
   parameters values;
-  values.add(stored_bound(request.previous)).add(page_rows(request.most)).add(page_bytes_max);
+  values.add(stored_bound(request.previous)).add(page_rows(request.count_max)).add(page_bytes_max);
   send_statement("read", values);
 }
 

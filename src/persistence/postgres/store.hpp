@@ -51,7 +51,7 @@ class store {
   [[nodiscard]] event_stream_page run(const detail::read_request& request);
   void commit();
   /// True if the last attempt to reach the server has failed.
-  [[nodiscard]] bool is_away() const noexcept { return !server_ && reconnect_pause_.count() != 0; }
+  [[nodiscard]] bool is_down() const noexcept { return !server_ && reconnect_pause_.count() != 0; }
   /// False if it is not certain that nothing was committed.
   [[nodiscard]] bool roll_back() noexcept;
 

@@ -264,7 +264,7 @@ journal_status store::run(const detail::append_request& request) {
 }
 
 event_page store::run(const detail::load_request& request) {
-  const auto& [entity, previous, most] = request;
+  const auto& [entity, previous, count_max] = request;
   event_page page;
   const known_entity* known = find(entity);
   if (known == nullptr) {
@@ -276,7 +276,7 @@ event_page store::run(const detail::load_request& request) {
     std::vector<std::byte> bytes;
   };
   std::vector<row_of_event> rows;
-  execution row = sql_->events.bind(known->id, stored_bound(previous), stored_bound(most));
+  execution row = sql_->events.bind(known->id, stored_bound(previous), stored_bound(count_max));
   detail::page_budget budget;
   while (row.step() && budget.takes(row.bytes(2).size())) {
     const auto sequence = static_cast<std::uint64_t>(row.number(0));
@@ -332,7 +332,8 @@ journal_status store::run(const detail::delete_request& request) {
 
 event_stream_page store::run(const detail::read_request& request) {
   event_stream_page page;
-  execution row = sql_->select_all.bind(stored_bound(request.previous), stored_bound(request.most));
+  execution row =
+      sql_->select_all.bind(stored_bound(request.previous), stored_bound(request.count_max));
   detail::page_budget budget;
   while (row.step() && budget.takes(row.bytes(4).size())) {
     const stored_type& type = type_at(row.number(3));
@@ -344,7 +345,8 @@ event_stream_page store::run(const detail::read_request& request) {
 
 entity_page store::run(const detail::list_request& request) {
   entity_page page;
-  execution row = sql_->names.bind(std::string_view(request.previous), stored_bound(request.most));
+  execution row =
+      sql_->names.bind(std::string_view(request.previous), stored_bound(request.count_max));
   while (row.step()) {
     page.entities.emplace_back(row.text(0));
   }

@@ -138,7 +138,7 @@ void worker::drop_messages(cell* actor) noexcept {
 // Stops an actor that has nothing but its behavior and its mailbox, while there are no subscribers
 // to events: the same as `begin_stop` and `end_stop`, but shorter.
 void worker::end_plain(cell* actor) noexcept {
-  const actor_handle was = handle_of(actor);
+  const actor_handle old_handle = handle_of(actor);
   actor->flags |= stopping;
   if (!actor->mail.empty()) {
     drop_messages(actor);
@@ -148,10 +148,10 @@ void worker::end_plain(cell* actor) noexcept {
     end_stop(actor);  // a destructor has used the actor's context
     return;
   }
-  store(actor->generation, was.generation + 1);
+  store(actor->generation, old_handle.generation + 1);
   unlink_child(actor);
   actor->flags |= gone;
-  notify_remote_parent(actor, was);
+  notify_remote_parent(actor, old_handle);
 }
 
 void worker::begin_stop(cell* actor) noexcept {
@@ -251,18 +251,18 @@ void worker::end_stop(cell* actor) noexcept {
     return;
   }
   CASTY_ASSERT(actor->mail.empty(), "an ended actor has no messages");
-  const actor_handle was = handle_of(actor);
-  if (effect_sink* sink = sink_of(system, was)) {
+  const actor_handle old_handle = handle_of(actor);
+  if (effect_sink* sink = sink_of(system, old_handle)) {
     sink->on_end();
   }
-  const bool is_told =
+  const bool is_observed =
       !system.events.empty() || (actor->rare != nullptr && actor->rare->watchers != nullptr);
-  const any_ref ended = is_told ? any_ref(was, path_at_end(actor)) : any_ref(was);
+  const any_ref ended = is_observed ? any_ref(old_handle, path_at_end(actor)) : any_ref(old_handle);
   free_bound(actor);
-  store(actor->generation, was.generation + 1);
+  store(actor->generation, old_handle.generation + 1);
   std::unique_ptr<rare_data> rare(std::exchange(actor->rare, nullptr));
   if (rare != nullptr && rare->path != nullptr) {
-    system.names.free(rare->path, actor_key_of(was));
+    system.names.free(rare->path, actor_key_of(old_handle));
   }
   unlink_child(actor);
   actor->flags |= gone;
@@ -274,15 +274,15 @@ void worker::end_stop(cell* actor) noexcept {
     const actor_stopped event{ended};
     publish(&system, &event_key<actor_stopped>, &event);
   }
-  notify_remote_parent(actor, was);
+  notify_remote_parent(actor, old_handle);
 }
 
 // Notifies a parent on another worker. For a migrated actor, `release_cell` does this later.
-void worker::notify_remote_parent(const cell* actor, const actor_handle& was) noexcept {
+void worker::notify_remote_parent(const cell* actor, const actor_handle& old_handle) noexcept {
   if (actor->parent != nullptr && is_on_other_worker(actor->parent) &&
       (actor->flags & migrated) == 0) {
     post(make_system_message<dedicated_child_end>(system_message::child_ended,
-                                                  handle_of(actor->parent), was));
+                                                  handle_of(actor->parent), old_handle));
   }
 }
 

@@ -54,7 +54,7 @@ template <bool Traced>
   const step made = actor->operations->handlers()[message->tag](actor, actor->slot, message);
   if (made == step::same || made == step::ignored) [[likely]] {
     ++handled;
-    free_envelope_here(chains_, message);
+    free_envelope_locally(chains_, message);
   } else {
     apply_result(actor, message, made);
   }

@@ -11,7 +11,7 @@ namespace {
 struct trim_pass {
   brief_lock guard;
   std::uint64_t number = 0;
-  bool goes_on = false;
+  bool is_in_progress = false;
   std::int64_t looked_at = -memory_is_kept_ns;  // the start of the pass
   std::int64_t worked_at = 0;                   // the last piece of the pass
   trim_counts counts;
@@ -42,13 +42,13 @@ trim_result trim_some(trim_state& state, std::int64_t now) noexcept {
     return trim_result::later;
   }
   // An old pass is given up, because its counts are outdated.
-  shared.goes_on = shared.goes_on && is_recent(shared.worked_at, now);
+  shared.is_in_progress = shared.is_in_progress && is_recent(shared.worked_at, now);
   shared.worked_at = now;
   // The thread is new to the pass, or the pass is over.
-  if (state.pass != shared.number || !shared.goes_on) {
+  if (state.pass != shared.number || !shared.is_in_progress) {
     return_own_blocks();
     return_own_cells();
-    if (!shared.goes_on) {
+    if (!shared.is_in_progress) {
       if (is_recent(shared.looked_at, now)) {
         state = {};
         return trim_result::later;
@@ -63,10 +63,10 @@ trim_result trim_some(trim_state& state, std::int64_t now) noexcept {
     state.pass = shared.number;
   }
   shared.counts.handled = 0;
-  shared.goes_on = release_idle_blocks(shared.counts) || release_idle_cells(shared.counts);
+  shared.is_in_progress = release_idle_blocks(shared.counts) || release_idle_cells(shared.counts);
   state.handled = shared.counts.handled;
-  if (shared.goes_on) {
-    return trim_result::goes_on;
+  if (shared.is_in_progress) {
+    return trim_result::in_progress;
   }
   state.pass = 0;
   return outcome_of(shared.counts);

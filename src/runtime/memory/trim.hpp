@@ -75,11 +75,11 @@ class trim_threshold {
 };
 
 enum class trim_result : std::uint8_t {
-  goes_on,  // another piece is due
-  again,    // another pass, after a pause, may release more
-  later,    // another thread works on the pass, or the last pass began recently
-  in_vain,  // there are idle things, but none could go
-  over,     // the depots hold no more than their reserves
+  in_progress,  // another piece is due
+  again,        // another pass, after a pause, may release more
+  later,        // another thread works on the pass, or the last pass began recently
+  in_vain,      // there are idle things, but none could go
+  over,         // the depots hold no more than their reserves
 };
 
 // The state of one thread in the passes.

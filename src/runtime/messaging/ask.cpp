@@ -37,13 +37,13 @@ void end_pipe_by_timeout(worker& worker, ask_state* block) noexcept {
   worker.enqueue(actor, mapper->holder);
 }
 
-void go_on(worker& worker, cell* actor, std::coroutine_handle<> handle) noexcept {
+void schedule_resume(worker& worker, cell* actor, std::coroutine_handle<> handle) noexcept {
   actor->rare->resume.push(handle);
   actor->flags |= resumable;
   worker.schedule(actor);
 }
 
-[[nodiscard]] bool lives(const ask_state* block) noexcept {
+[[nodiscard]] bool is_asker_alive(const ask_state* block) noexcept {
   return load(block->head.actor->generation) == block->head.generation;
 }
 
@@ -69,7 +69,7 @@ void go_on(worker& worker, cell* actor, std::coroutine_handle<> handle) noexcept
     return false;
   }
   if (block->phase == ask_phase::expired) {
-    go_on(worker, worker.running, waiting);
+    schedule_resume(worker, worker.running, waiting);
     return true;
   }
   block->phase = ask_phase::awaited;
@@ -79,7 +79,7 @@ void go_on(worker& worker, cell* actor, std::coroutine_handle<> handle) noexcept
 }
 
 // The asker has moved to another worker. Not inlined: the common case needs fewer registers.
-[[gnu::noinline]] void cancel_timeout_elsewhere(ask_state* block) noexcept {
+[[gnu::noinline]] void cancel_timeout_on_other_worker(ask_state* block) noexcept {
   send_to(*block->home, make_system_message<changed_timeout>(system_message::change_timeout,
                                                              actor_handle{}, block, duration()));
 }
@@ -94,7 +94,7 @@ void cancel_timeout(ask_state* block) noexcept {
   if (block->home == current_inbox) [[likely]] {
     timer_wheel::cancel(block->timer);
   } else {
-    cancel_timeout_elsewhere(block);
+    cancel_timeout_on_other_worker(block);
   }
 }
 
@@ -119,7 +119,7 @@ ask_state* open_ask(cell* asker, const reply_operations& operations, const actor
   block->ref_count = 1;
   block->holders = 1;
   block->asked_generation = receiver.generation;
-  block->answered = 0;
+  block->has_replier = 0;
   block->failure = errc{};
   block->phase = ask_phase::open;
   block->has_timeout = true;
@@ -146,7 +146,7 @@ void release_holder(ask_state* block) noexcept {
   }
 }
 
-[[gnu::flatten]] void let_go(ask_state* block) noexcept {
+[[gnu::flatten]] void release_asker(ask_state* block) noexcept {
   if (block->of_thread) [[unlikely]] {
     release_future(block);
   } else if (block->phase == ask_phase::ready) [[likely]] {
@@ -211,8 +211,8 @@ void deliver_reply(worker& worker, ask_state* block) noexcept {
   }
   cancel_timeout(block);
   block->phase = ask_phase::ready;
-  if (phase == ask_phase::awaited && lives(block)) [[likely]] {
-    go_on(worker, actor, std::coroutine_handle<>::from_address(block->waiting));
+  if (phase == ask_phase::awaited && is_asker_alive(block)) [[likely]] {
+    schedule_resume(worker, actor, std::coroutine_handle<>::from_address(block->waiting));
   } else if (phase == ask_phase::piped) {
     worker.enqueue(actor, &block->head);
   }
@@ -240,7 +240,7 @@ void end_by_timeout(worker& worker, ask_state* block) noexcept {
   const ask_phase phase = block->phase;
   block->phase = ask_phase::expired;
   if (phase == ask_phase::awaited) {
-    go_on(worker, actor, std::coroutine_handle<>::from_address(block->waiting));
+    schedule_resume(worker, actor, std::coroutine_handle<>::from_address(block->waiting));
   } else if (phase == ask_phase::piped) {
     end_pipe_by_timeout(worker, block);
   }
@@ -306,7 +306,7 @@ bool refuse_second_reply(ask_state* block, const message_operations& operations)
   return false;
 }
 
-// Flattened into one function, like `let_go`, because each ask takes this path.
+// Flattened into one function, like `release_asker`, because each ask takes this path.
 [[gnu::flatten]] void finish_reply(ask_state* block, errc failure) noexcept {
   cell* holder = holding_actor();
   if (holder != nullptr && !is_awaited_by(holder, block)) [[unlikely]] {
@@ -362,7 +362,7 @@ void drop_reference(ask_state* block) noexcept {
   if (!was_last_reference(block)) {
     return;
   }
-  if (__atomic_load_n(&block->answered, __ATOMIC_ACQUIRE) != 0) {
+  if (__atomic_load_n(&block->has_replier, __ATOMIC_ACQUIRE) != 0) {
     release_holder(block);
     return;
   }

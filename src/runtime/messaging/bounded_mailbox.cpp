@@ -420,6 +420,6 @@ void block_until_permit(envelope* message, void* callback,
                                          {message->actor, message->generation, 0}, message, block));
 }
 
-void end_blocked_send(ask_state* offered) noexcept { let_go(offered); }
+void end_blocked_send(ask_state* offered) noexcept { release_asker(offered); }
 
 }  // namespace casty::detail

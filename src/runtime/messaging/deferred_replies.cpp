@@ -12,12 +12,12 @@
 
 namespace casty::detail {
 
-void deferred_replies::on() {
+void deferred_replies::start_deferring() {
   (void)rare_data_of(actor_);
   actor_->flags |= defers_replies;
 }
 
-void deferred_replies::off() noexcept {
+void deferred_replies::stop_deferring() noexcept {
   actor_->flags &= static_cast<std::uint16_t>(~defers_replies);
 }
 
@@ -31,7 +31,7 @@ bool deferred_replies::holds(const ask_state* ask) const noexcept {
 }
 
 void deferred_replies::release() noexcept {
-  off();
+  stop_deferring();
   while (!actor_->rare->deferred_replies.empty()) {
     envelope* reply = actor_->rare->deferred_replies.pop();
     if (reply->kind == envelope_kind::reply) {
@@ -43,7 +43,7 @@ void deferred_replies::release() noexcept {
 }
 
 void deferred_replies::refuse(errc failure) noexcept {
-  off();
+  stop_deferring();
   while (!actor_->rare->deferred_replies.empty()) {
     envelope* reply = actor_->rare->deferred_replies.pop();
     if (reply->kind == envelope_kind::reply) {

@@ -97,7 +97,7 @@ void worker::drain_inbox() noexcept {
     if ((message->flags & envelope::from_outside) == 0) {
       ++exchanged.received;
     }
-    if (message->actor != nullptr && load(message->actor->owner) == on_its_way_to(*inbox))
+    if (message->actor != nullptr && load(message->actor->owner) == migrating_to(*inbox))
         [[unlikely]] {
       early_messages_.push(message);
     } else {

@@ -117,7 +117,7 @@ ask_state* open_ask(system_services* system, const reply_operations& operations,
   return open_future(*system->first_inbox, operations, system->now() + ask_timeout, receiver);
 }
 
-bool answered(const ask_state* block) noexcept { return state_of(block) == done; }
+bool is_ask_complete(const ask_state* block) noexcept { return state_of(block) == done; }
 
 errc future_error(const ask_state* block) noexcept {
   return state_of(block) == done ? block->failure : errc::timeout;
@@ -186,16 +186,16 @@ errc wait_for_reply(ask_state* block) {
   return future_error(block);
 }
 
-bool wait_for_reply_within(ask_state* block, duration longest) {
+bool wait_for_reply_within(ask_state* block, duration wait_max) {
   refuse_on_actors_threads();
   if (!move(block, open, blocked)) {
     return true;
   }
   const waiting_platform platform = platform_of(block);
   const duration due = duration::nanoseconds(block->timer.due);
-  const bool is_over = platform.threads == nullptr || due - platform.now <= longest;
+  const bool is_over = platform.threads == nullptr || due - platform.now <= wait_max;
   if (platform.threads != nullptr) {
-    (void)wait_until_replied(block, platform, is_over ? due : platform.now + longest);
+    (void)wait_until_replied(block, platform, is_over ? due : platform.now + wait_max);
   }
   return !move(block, blocked, open) || is_over;
 }

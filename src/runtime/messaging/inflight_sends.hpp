@@ -20,7 +20,7 @@ namespace casty::detail {
 // bit is set while the actor migrates to that inbox. The next bit is set after the actor has
 // arrived, until its early messages are delivered. With either mark, the worker of the inbox does
 // not treat the actor as its own yet.
-[[nodiscard]] inline worker_inbox* on_its_way_to(worker_inbox& home) noexcept {
+[[nodiscard]] inline worker_inbox* migrating_to(worker_inbox& home) noexcept {
   return reinterpret_cast<worker_inbox*>(reinterpret_cast<std::size_t>(&home) | 1U);
 }
 [[nodiscard]] inline worker_inbox* arriving_at(worker_inbox& home) noexcept {

@@ -189,7 +189,7 @@ class actor_list {
 struct subscriber_of_service {
   actor_handle to;
   tell_listing tell;
-  std::uint64_t told_changes;  // the number of changes when it was last notified
+  std::uint64_t notified_changes;  // the number of changes when it was last notified
 };
 
 // The actors of another member. They are resolved when this node first needs them.
@@ -334,7 +334,7 @@ void register_of_services::tell_changes(context& ctx) {
     found->second.is_due = false;
     share(*found);
     for (subscriber_of_service& each : found->second.subscribers.values()) {
-      if (std::exchange(each.told_changes, found->second.changes) != found->second.changes) {
+      if (std::exchange(each.notified_changes, found->second.changes) != found->second.changes) {
         each.tell(each.to, snapshot_of(ctx, *found));
       }
     }

@@ -216,17 +216,18 @@ void router::pass_to_all(worker& worker, envelope* message, copy_function copy) 
       if (last != nullptr) {
         envelope* made = copy(message);
         made->flags = message->flags & envelope::passes_bound;
-        const send_outcome came = offer(worker, made, last->to);
-        if (came != send_outcome::sent) {
-          drop(worker, made, came);
+        const send_outcome offer_result = offer(worker, made, last->to);
+        if (offer_result != send_outcome::sent) {
+          drop(worker, made, offer_result);
         }
       }
       last = &each;
     }
   }
-  const send_outcome came = last == nullptr ? send_outcome::gone : offer(worker, message, last->to);
-  if (came != send_outcome::sent) {
-    drop(worker, message, came);
+  const send_outcome offer_result =
+      last == nullptr ? send_outcome::gone : offer(worker, message, last->to);
+  if (offer_result != send_outcome::sent) {
+    drop(worker, message, offer_result);
   }
 }
 
@@ -235,8 +236,9 @@ void router::pass_on(worker& worker, envelope* message) {
     held_.push(message);
   } else if (plan_.copies != nullptr && plan_.copies[message->tag] != nullptr) {
     pass_to_all(worker, message, plan_.copies[message->tag]);
-  } else if (const send_outcome came = pass_to_one(worker, message); came != send_outcome::sent) {
-    drop(worker, message, came);
+  } else if (const send_outcome offer_result = pass_to_one(worker, message);
+             offer_result != send_outcome::sent) {
+    drop(worker, message, offer_result);
   }
 }
 
@@ -271,7 +273,9 @@ struct router_holder {
   router* held;
 };
 
-router& router_in(void* slot) noexcept { return *closure_storage<router_holder>::in(slot).held; }
+router& router_in(void* slot) noexcept {
+  return *closure_storage<router_holder>::stored_in(slot).held;
+}
 
 void put(behavior_base& inner, std::unique_ptr<router> made, const routing_plan& routing) {
   inner = behavior_access::make<protocol<>, router_holder>(*routing.serves, made.get());
@@ -279,7 +283,7 @@ void put(behavior_base& inner, std::unique_ptr<router> made, const routing_plan&
 }
 
 void enter_pool(cell* self, void* slot, behavior_base& inner) {
-  const auto& plan = closure_storage<pool_plan>::in(slot);
+  const auto& plan = closure_storage<pool_plan>::stored_in(slot);
   auto made = std::make_unique<router>(self, plan.routing, shared<key_record>(nullptr));
   const bool is_counted = plan.routing.kind == routing_kind::least_loaded;
   for (unsigned each = 0; each < plan.size; ++each) {
@@ -340,7 +344,7 @@ void tell_group(const actor_handle& to, const shared<snapshot>& shown) {
 }
 
 void enter_group(cell* self, void* slot, behavior_base& inner) {
-  const auto& plan = closure_storage<group_plan>::in(slot);
+  const auto& plan = closure_storage<group_plan>::stored_in(slot);
   put(inner, std::make_unique<router>(self, plan.routing, plan.key), plan.routing);
   subscribe_service(&worker::current()->system, plan.key, handle_of(self), &tell_group);
 }
@@ -387,6 +391,8 @@ std::uint64_t hash_of(std::string_view text) noexcept {
   return mix(hash);
 }
 
-void destroy_router(void* slot) noexcept { delete closure_storage<router_holder>::in(slot).held; }
+void destroy_router(void* slot) noexcept {
+  delete closure_storage<router_holder>::stored_in(slot).held;
+}
 
 }  // namespace casty::detail

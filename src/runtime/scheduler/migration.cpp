@@ -288,7 +288,7 @@ bool worker::detach_actor(cell* actor, worker_inbox& to) noexcept {
   detach_timers(actor);
   actor->flags &= static_cast<std::uint16_t>(~scheduled);
   actor->flags |= unadopted;
-  __atomic_store_n(&actor->owner, on_its_way_to(to), __ATOMIC_SEQ_CST);
+  __atomic_store_n(&actor->owner, migrating_to(to), __ATOMIC_SEQ_CST);
   actor->run_next = outgoing_;
   outgoing_ = actor;
   return true;
@@ -312,7 +312,7 @@ void worker::finish_migration() noexcept {
 void worker::receive_actors(cell* first) noexcept {
   has_requested_work_ = false;
   for (cell* actor = first; actor != nullptr; actor = actor->run_next) {
-    CASTY_ASSERT(load(actor->owner) == on_its_way_to(*inbox),
+    CASTY_ASSERT(load(actor->owner) == migrating_to(*inbox),
                  "senders use the new inbox before the actor arrives");
     attach_timers(*this, actor);
     if (actor->parent == nullptr) {
@@ -350,7 +350,7 @@ void worker::deliver_early_messages() noexcept {
     while (!waited.empty()) {
       envelope* message = waited.pop();
       cell* actor = message->actor;
-      if (load(actor->owner) == on_its_way_to(*inbox)) {
+      if (load(actor->owner) == migrating_to(*inbox)) {
         early_messages_.push(message);
         continue;
       }

@@ -115,7 +115,7 @@ bool worker::trim_memory() noexcept {
     if (trim_state_.has_begun) {
       has_used_memory_ = false;  // memory that is used from now on counts for the next pass
     }
-    if (done == trim_result::goes_on) {
+    if (done == trim_result::in_progress) {
       return true;
     }
     if (done == trim_result::in_vain) {

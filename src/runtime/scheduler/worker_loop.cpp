@@ -27,13 +27,13 @@ void worker::set_current(worker* now) noexcept {
   current_inbox = now == nullptr ? &no_inbox : now->inbox;
 }
 
-worker::worker(system_services& services, unsigned its_number, worker_use used_for)
+worker::worker(system_services& services, unsigned worker_number, worker_use used_for)
     : system(services),
-      inbox(make_inbox(&services, this, its_number)),
-      number(its_number),
+      inbox(make_inbox(&services, this, worker_number)),
+      number(worker_number),
       use(used_for),
       now(services.now().count()),
-      last_timer(std::uint64_t{its_number} << 40),
+      last_timer(std::uint64_t{worker_number} << 40),
       chooses_(services.platform.scheduler->chooses()) {}
 
 worker::~worker() {

@@ -200,7 +200,7 @@ actor_system::message_counts worker_pool::totals() const noexcept {
 bool worker_pool::is_quiet(duration until, duration sleep_limit) {
   std::vector<worker_count> previous_counts;
   const std::vector<worker*> current = all_workers();
-  for (int look = 0; look < 2; ++look) {
+  for (int pass = 0; pass < 2; ++pass) {
     const auto request = std::make_shared<count_request>(current.size(), sleep_limit);
     for (std::size_t each = 0; each < current.size(); ++each) {
       send_to(*current[each]->inbox,
@@ -218,7 +218,7 @@ bool worker_pool::is_quiet(duration until, duration sleep_limit) {
       waiting += each.waiting;
       in_transit += each.sent - each.received;
     }
-    if (waiting != 0 || in_transit != 0 || (look == 1 && previous_counts != request->counts)) {
+    if (waiting != 0 || in_transit != 0 || (pass == 1 && previous_counts != request->counts)) {
       return false;
     }
     previous_counts = request->counts;

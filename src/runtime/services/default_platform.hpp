@@ -18,7 +18,7 @@ struct default_platform final : clock, scheduler, random {
   explicit default_platform(unsigned count);
   ~default_platform() override;
 
-  [[nodiscard]] platform all() noexcept { return {this, this, this}; }
+  [[nodiscard]] platform as_platform() noexcept { return {this, this, this}; }
 
   [[nodiscard]] duration now() const noexcept override;
   [[nodiscard]] std::uint64_t next() noexcept override;

@@ -287,7 +287,7 @@ enum cell_flag : std::uint16_t {
   scheduled = 1,        // in the run queue, or in a turn that only handles messages
   starting = 2,         // its setup has not run yet
   waiting = 4,          // a handler is suspended: no message is taken
-  resumable = 8,        // the suspended handler can go on
+  resumable = 8,        // the suspended handler can resume
   stop_requested = 16,  // handles no further message
   stopping = 32,        // waits until its children have stopped
   restart_requested = 64,

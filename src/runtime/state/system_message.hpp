@@ -90,7 +90,7 @@ struct dedicated_child_end {
 struct migrated_child_end {
   cell* child;  // nothing else uses it any more
 };
-// One of the messages is sent: `busy` if the actor goes on.
+// One of the messages is sent: `busy` if the actor keeps running.
 struct idle_stop_request {
   idle_stop_request(envelope* refusal, envelope* success) noexcept : busy(refusal), idle(success) {}
   idle_stop_request(const idle_stop_request&) = delete;
@@ -120,8 +120,8 @@ inline void free_envelope(envelope* message) noexcept {
 }
 // `free_envelope` for the path that runs once a message, by the thread that owns `chains`. Calls
 // `free_block` if the chain is full, or if the thread or the size has no pool.
-[[gnu::always_inline]] inline void free_envelope_here(free_chain<idle_block>* chains,
-                                                      envelope* message) noexcept {
+[[gnu::always_inline]] inline void free_envelope_locally(free_chain<idle_block>* chains,
+                                                         envelope* message) noexcept {
   // Most messages take one unit, and most asks two. The processor predicts these branches, so the
   // accesses to the list need not wait for the two loads of `offset`: see `bench_ping_pong`.
   const std::uint32_t offset = message->operations->chain;
@@ -135,7 +135,7 @@ inline void free_envelope(envelope* message) noexcept {
 }
 // The same for any thread.
 inline void free_envelope_quickly(envelope* message) noexcept {
-  free_envelope_here(own_blocks, message);
+  free_envelope_locally(own_blocks, message);
 }
 inline void destroy_message_of(envelope* message) noexcept {
   if (message->operations->destroy != nullptr) {

@@ -89,13 +89,14 @@ struct worker {
   [[nodiscard]] static worker* current() noexcept { return current_worker; }
   static void set_current(worker* now) noexcept;
   /// True on the thread of a worker, in a turn of an actor and in I/O callbacks.
-  [[nodiscard]] static bool is_here() noexcept {
+  [[nodiscard]] static bool is_worker_thread() noexcept {
     return current_worker != nullptr || in_io_callback;
   }
   /// True if this thread must not block until an actor has done something: that actor might need
   /// it.
   [[nodiscard]] static bool runs_several_actors() noexcept {
-    return is_here() && (current_worker == nullptr || current_worker->use != worker_use::dedicated);
+    return is_worker_thread() &&
+           (current_worker == nullptr || current_worker->use != worker_use::dedicated);
   }
 
   // Ends the current turn after its current message. False if the turn was to end already. Any
@@ -280,7 +281,7 @@ struct worker {
   [[nodiscard]] bool end_work(cell* actor) noexcept;
   void make_steps(cell* lowest);
   [[nodiscard]] path_text* path_at_end(const cell* actor);
-  void notify_remote_parent(const cell* actor, const actor_handle& was) noexcept;
+  void notify_remote_parent(const cell* actor, const actor_handle& old_handle) noexcept;
   void take_numbers() noexcept;
   void drop_waiting(cell* actor, dead_letter_reason reason) noexcept;
   void drop_messages(cell* actor) noexcept;

@@ -26,7 +26,7 @@ engine::engine(const system_options& options, const casty::platform& requested,
   }
   if (platform.clock == nullptr || platform.scheduler == nullptr || platform.random == nullptr) {
     owned_platform = std::make_shared<default_platform>(settled.workers);
-    platform = owned_platform->all();
+    platform = owned_platform->as_platform();
   } else if (options.workers != 0) {
     throw error(errc::bad_argument,
                 "system_options.workers must be 0: the given scheduler determines the number");
@@ -37,7 +37,7 @@ engine::engine(const system_options& options, const casty::platform& requested,
 engine::~engine() = default;
 
 bool engine::drain(duration deadline) {
-  if (worker::is_here()) {
+  if (worker::is_worker_thread()) {
     throw error(errc::would_block, "an actor cannot call drain()");
   }
   if (terminated.load(std::memory_order_acquire)) {
@@ -109,7 +109,7 @@ void engine::log_unstopped(const std::vector<worker*>& all_workers,
 }
 
 bool engine::terminate(duration deadline) {
-  if (worker::is_here()) {
+  if (worker::is_worker_thread()) {
     throw error(errc::would_block, "a system cannot be terminated by one of its actors");
   }
   // A second caller waits for the first one.

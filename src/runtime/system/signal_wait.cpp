@@ -17,7 +17,7 @@ void signal_wait::run() { context_.run(); }
 void signal_wait::interrupt() { context_.stop(); }
 
 bool engine::run_until_signal() {
-  if (worker::is_here()) {
+  if (worker::is_worker_thread()) {
     throw error(errc::would_block, "an actor cannot wait for a signal");
   }
   if (owned_platform == nullptr) {

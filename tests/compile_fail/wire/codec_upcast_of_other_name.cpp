@@ -1,4 +1,4 @@
-// expect: casty::schema: the type that upcast takes bears the name of the newer one, or one of its
+// expect: casty::schema: the parameter of upcast needs the name of the newer type, or one of its
 // former names
 #include "casty/wire/codec.hpp"
 

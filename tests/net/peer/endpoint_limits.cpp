@@ -137,7 +137,7 @@ TEST_CASE("net/peer/endpoint: all peers share a limit of unacknowledged bytes") 
 }
 
 // The peer may have received the messages before, and then acknowledges them only by its number.
-TEST_CASE("net/peer/endpoint: a refused sender can go on after a reset of the connection") {
+TEST_CASE("net/peer/endpoint: a refused sender continues after a reset of the connection") {
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
     CAPTURE(seed);
     world simulation(seed);

@@ -28,7 +28,7 @@ constexpr std::uint32_t other_bytes = support::block_bytes / 2;
 struct pieces {
   unsigned count = 0;
   unsigned largest = 0;
-  trim_result outcome = trim_result::goes_on;
+  trim_result outcome = trim_result::in_progress;
 };
 
 pieces pass(std::int64_t now = support::after_a_while()) {
@@ -38,7 +38,7 @@ pieces pass(std::int64_t now = support::after_a_while()) {
     total.outcome = trim_some(mine, now);
     ++total.count;
     total.largest = std::max(total.largest, mine.handled);
-  } while (total.outcome == trim_result::goes_on);
+  } while (total.outcome == trim_result::in_progress);
   return total;
 }
 
@@ -72,7 +72,7 @@ TEST_CASE("runtime/memory/trim: blocks can be allocated while a pass is in progr
   const std::uint64_t slabs_before = fresh_slabs();
   const std::vector<void*> again = take_blocks(many - pinned_blocks.size());
   CHECK(fresh_slabs() == slabs_before);
-  while (trim_some(mine, now) == trim_result::goes_on) {
+  while (trim_some(mine, now) == trim_result::in_progress) {
   }
   give_back(again);
   give_back(pinned_blocks);
@@ -100,7 +100,7 @@ TEST_CASE("runtime/memory/trim: a thread that has left a finished pass takes par
   give_back(take_blocks(many));
   (void)pass();
   trim_state mine;
-  REQUIRE(trim_some(mine, support::after_a_while()) == trim_result::goes_on);
+  REQUIRE(trim_some(mine, support::after_a_while()) == trim_result::in_progress);
   std::thread([] { support::release_all(); }).join();
 
   give_back(take_blocks(many, other_bytes), other_bytes);
@@ -115,7 +115,7 @@ TEST_CASE("runtime/memory/trim: memory that was needed since a pass began is not
   (void)pass();
   const std::int64_t now = support::after_a_while();
   trim_state mine;
-  REQUIRE(trim_some(mine, now) == trim_result::goes_on);
+  REQUIRE(trim_some(mine, now) == trim_result::in_progress);
 
   const std::uint64_t slabs_before = fresh_slabs();
   give_back(take_blocks(many - idle));
@@ -132,14 +132,14 @@ TEST_CASE("runtime/memory/trim: a pass that has not continued for a second is gi
   (void)pass();
   const std::int64_t now = support::after_a_while();
   trim_state mine;
-  REQUIRE(trim_some(mine, now) == trim_result::goes_on);
+  REQUIRE(trim_some(mine, now) == trim_result::in_progress);
 
   trim_state other;
-  CHECK(trim_some(other, now + memory_is_kept_ns / 2) == trim_result::goes_on);
+  CHECK(trim_some(other, now + memory_is_kept_ns / 2) == trim_result::in_progress);
   CHECK_FALSE(other.has_begun);
-  CHECK(trim_some(mine, now + memory_is_kept_ns) == trim_result::goes_on);
+  CHECK(trim_some(mine, now + memory_is_kept_ns) == trim_result::in_progress);
   CHECK_FALSE(mine.has_begun);
-  CHECK(trim_some(other, now + 2 * memory_is_kept_ns) == trim_result::goes_on);
+  CHECK(trim_some(other, now + 2 * memory_is_kept_ns) == trim_result::in_progress);
   CHECK(other.has_begun);
   support::release_all();
 }

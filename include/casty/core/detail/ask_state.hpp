@@ -47,7 +47,7 @@ struct pipe {
 };
 
 // Threads: the reply and `failure` belong to the thread that has won the right to reply, later to
-// the asker. `ref_count`, `holders`, `answered`, and the `word` of a future are atomic. `timer`
+// the asker. `ref_count`, `holders`, `has_replier`, and the `word` of a future are atomic. `timer`
 // belongs to the worker of `home`. Only the asker uses the other members.
 struct ask_state {
   // `operations` points to `reply_operations`, and `tag` is the packed timeout. `actor` is the
@@ -59,8 +59,8 @@ struct ask_state {
     std::uint32_t word;              // future: see future.cpp
     std::uint32_t asked_generation;  // ask of an actor
   };
-  std::uint8_t answered;  // set by the first reply, which wins
-  errc failure;           // errc{} if the block holds a reply
+  std::uint8_t has_replier;  // set by the first reply, which wins
+  errc failure;              // errc{} if the block holds a reply
   ask_phase phase : 7;
   bool has_timeout : 1;  // ask of an actor
   bool of_thread;        // the asker is a thread that does not run actors: a future
@@ -114,10 +114,10 @@ template <class Reply>
                                       const message_operations& operations) noexcept {
   std::uint8_t previous = 0;
   if (__atomic_load_n(&block->ref_count, __ATOMIC_ACQUIRE) == 1) {
-    previous = __atomic_load_n(&block->answered, __ATOMIC_ACQUIRE);
-    __atomic_store_n(&block->answered, std::uint8_t{1}, __ATOMIC_RELAXED);
+    previous = __atomic_load_n(&block->has_replier, __ATOMIC_ACQUIRE);
+    __atomic_store_n(&block->has_replier, std::uint8_t{1}, __ATOMIC_RELAXED);
   } else {
-    previous = __atomic_exchange_n(&block->answered, std::uint8_t{1}, __ATOMIC_ACQ_REL);
+    previous = __atomic_exchange_n(&block->has_replier, std::uint8_t{1}, __ATOMIC_ACQ_REL);
   }
   return previous == 0 || refuse_second_reply(block, operations);
 }

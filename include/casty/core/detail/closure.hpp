@@ -204,7 +204,7 @@ struct server {
   template <unsigned Message, unsigned Handler>
   static step serve(cell* self, void* slot, envelope* incoming) {
     using message = meta::at<messages_of<Protocol>, Message>;
-    closure_type& held = closure_storage<closure_type>::in(slot);
+    closure_type& held = closure_storage<closure_type>::stored_in(slot);
     return detail::serve_by<Protocol, message>(detail::handler_at<Handler>(held.held), held.state,
                                                served{self, slot, incoming}, access);
   }

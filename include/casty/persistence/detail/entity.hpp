@@ -86,12 +86,12 @@ class entity {
       snapshots_.assign(sequence_ != 0 ? 1 : 0, sequence_);
     }
     last_snapshot_ = sequence_;
-    for (bool goes_on = true; goes_on;) {
+    for (bool has_more = true; has_more;) {
       auto pending_reply = ask<event_page>([this](reply_to<event_page> done) {
         parts_->journal->load(parts_->entity_id, sequence_, events_a_page, std::move(done));
       });
       result<event_page> reply = co_await pending_reply;
-      goes_on = replay(settled(std::move(reply), "loading events"));
+      has_more = replay(settled(std::move(reply), "loading events"));
     }
     is_current_ = true;
   }
@@ -119,13 +119,13 @@ class entity {
     if (!made.events().empty()) {
       std::vector<stored_value> records = apply_all(made.events());
       if (request.has_id()) {
-        const bool is_answered = hold.holds(asked.get());
+        const bool has_reply = hold.holds(asked.get());
         records.push_back(
-            requests_.add(request.id(), is_answered ? request.operations().reply_in(asked.get())
-                                                    : request_records::reply()));
+            requests_.add(request.id(), has_reply ? request.operations().reply_in(asked.get())
+                                                  : request_records::reply()));
       }
       const std::size_t count = records.size();
-      hold.off();  // on this thread, the journal may also send replies to other actors
+      hold.stop_deferring();  // on this thread, the journal may also send replies to other actors
       auto pending_reply = ask_to_persist(records);
       result<journal_status> reply = co_await pending_reply;
       if (!reply || reply->failed()) {
@@ -155,8 +155,8 @@ class entity {
     return detail::ask_journal<Reply>(self_, std::move(begin));
   }
   template <class Reply>
-  [[nodiscard]] Reply settled(result<Reply>&& reply, std::string_view doing) {
-    return detail::settled_reply(std::move(reply), {parts_->entity_id, sequence_, doing});
+  [[nodiscard]] Reply settled(result<Reply>&& reply, std::string_view activity) {
+    return detail::settled_reply(std::move(reply), {parts_->entity_id, sequence_, activity});
   }
 
   [[nodiscard]] auto ask_to_persist(std::vector<stored_value>& records) {
@@ -176,8 +176,8 @@ class entity {
   template <class Message>
   auto call(Message& message) {
     using handler = typename command_plan::template handler<Message>;
-    const handler& function =
-        detail::handler_at<command_plan::template position<Message>>(parts_->on_command.all);
+    const handler& function = detail::handler_at<command_plan::template position<Message>>(
+        parts_->on_command.handler_pack);
     return detail::call_handler<command_tag>(function, ctx_, std::as_const(state_), message);
   }
 
@@ -201,7 +201,7 @@ class entity {
     using handler = typename event_plan::template handler<Event>;
     using form = typename described<Events, event_tag, handler>::shape;
     const handler& function =
-        detail::handler_at<event_plan::template position<Event>>(parts_->on_event.all);
+        detail::handler_at<event_plan::template position<Event>>(parts_->on_event.handler_pack);
     if constexpr (form::takes_state) {
       state_ = function(std::move(state_), static_cast<typename form::parameter&&>(event));
     } else {

@@ -17,7 +17,8 @@ struct handlers_of {
   using protocol = Protocol;
   using types = meta::type_list<Handlers...>;
 
-  held_handlers<std::make_integer_sequence<unsigned, sizeof...(Handlers)>, Handlers...> all;
+  held_handlers<std::make_integer_sequence<unsigned, sizeof...(Handlers)>, Handlers...>
+      handler_pack;
 };
 
 // Tags that take the place of the state, to select the rules for handlers.

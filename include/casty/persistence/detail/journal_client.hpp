@@ -17,7 +17,7 @@ namespace casty::detail {
 struct journal_use {
   std::string_view entity;
   std::uint64_t previous;
-  std::string_view doing;
+  std::string_view activity;
 };
 
 // These functions include the entity in the error text.

@@ -20,7 +20,7 @@ struct recorded_request : request_operations {
   /// The ask that waits for the reply.
   ask_state* (*ask_of)(const void* request);
   /// The reply in an ask.
-  stored_value (*reply_in)(ask_state* answered);
+  stored_value (*reply_in)(ask_state* completed_ask);
   /// @throws  `casty::error` if the reply was stored with another schema.
   void (*reply)(const void* request, const stored_value& stored);
 };

@@ -131,7 +131,7 @@ struct forward {
 
 // Resumes the proxy after a failure: a message that cannot be encoded becomes a dead letter, and
 // the next message is unaffected.
-[[nodiscard]] directive go_on(const std::exception_ptr& failure);
+[[nodiscard]] directive always_resume(const std::exception_ptr& failure);
 [[nodiscard]] spawn_options proxy_options();
 
 template <class Protocol, class... Messages>
@@ -144,7 +144,7 @@ template <class Protocol, class... Messages>
             proxy_state{receiver, &refs, casty::detail::ref_access::get(ctx.self()).actor},
             forward<Protocol, Messages>{}...);
       }),
-      one_for_one_strategy{.decider = decider(&go_on)});
+      one_for_one_strategy{.decider = decider(&always_resume)});
 }
 
 template <class Protocol>
@@ -200,9 +200,9 @@ void refuse_reply(ref_resolver& refs, reply_route& route, std::string_view type)
 template <class Reply>
 reply_to<Reply> make_remote_reply_to(ref_resolver& refs, std::shared_ptr<reply_route> route) {
   casty::detail::ask_state* block = casty::detail::open_ask_for<Reply>(refs.system());
-  auto answered = casty::detail::ask_access::make<future<Reply>>(block);
+  auto reply_future = casty::detail::ask_access::make<future<Reply>>(block);
   reply_to<Reply> asker = casty::detail::reply_access::make<Reply>(block);
-  std::move(answered)
+  std::move(reply_future)
       .within(duration::max())
       .then([&refs, route = std::move(route)](result<Reply> reply) {
         if (!reply) {

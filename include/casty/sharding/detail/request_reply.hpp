@@ -33,17 +33,21 @@ template <class Message>
 struct request_reply {
   using reply_type = reply_of<Message>;
 
-  [[nodiscard]] static const reply_to<reply_type>& in(const void* request) noexcept {
+  [[nodiscard]] static const reply_to<reply_type>& reply_to_in(const void* request) noexcept {
     return detail::reply_field(*static_cast<const Message*>(request));
   }
-  static ask_state* ask_of(const void* request) { return reply_access::ask_of(in(request)); }
-  static stored_value reply_in(ask_state* answered) {
-    return stored_value::of(detail::stored_reply<reply_type>(answered));
+  static ask_state* ask_of(const void* request) {
+    return reply_access::ask_of(reply_to_in(request));
+  }
+  static stored_value reply_in(ask_state* completed_ask) {
+    return stored_value::of(detail::stored_reply<reply_type>(completed_ask));
   }
   static void reply(const void* request, const stored_value& stored) {
-    in(request).tell(wire::decode_stored<reply_type>(stored.type.label(), stored.bytes));
+    reply_to_in(request).tell(wire::decode_stored<reply_type>(stored.type.label(), stored.bytes));
   }
-  static void fail(const void* request, errc failure) { reply_access::fail(in(request), failure); }
+  static void fail(const void* request, errc failure) {
+    reply_access::fail(reply_to_in(request), failure);
+  }
 
   static constexpr recorded_request operations{
       {&operations_of<Message>, &fail}, &ask_of, &reply_in, &reply};

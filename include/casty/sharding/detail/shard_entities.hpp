@@ -52,7 +52,7 @@ class shard_entities {
   [[nodiscard]] parcel_queue take_undelivered() { return std::exchange(undelivered_, {}); }
   /// All messages that wait for an entity.
   [[nodiscard]] parcel_queue take_waiting();
-  /// The entities go on, because the shard stays here.
+  /// Resumes the entities, because the shard stays here.
   void resume();
 
   /// Returns true if it was stopped, and has not ended by its own decision.

@@ -23,7 +23,7 @@ class shard_peers {
   void found(std::uint64_t member, const actor_handle& actor);
   /// The ref of a peer has ended. The next message looks it up again.
   void lost(std::uint64_t member, const actor_handle& actor) noexcept;
-  void look_again();
+  void retry_lookups();
   void member_removed(std::uint64_t member);
   void clear();
 
