@@ -176,6 +176,7 @@ if libcrypto.found() and libssl.found()
     'net/peer/ack_tracker.cpp',
     'net/peer/attempt_limiter.cpp',
     'net/transport/name_resolver.cpp',
+    'net/transport/stranger_throttle.cpp',
     'net/transport/tcp.cpp',
     'net/transport/tcp_connect.cpp',
     'net/transport/network_thread.cpp',

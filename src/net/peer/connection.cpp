@@ -260,6 +260,9 @@ void connection::take_from_caller(const frame& incoming) {
 void connection::become_known(const authenticated_peer& remote) {
   peer_ = remote;
   is_known_ = true;
+  if (stream_ != nullptr) {
+    stream_->set_authenticated();
+  }
   reader_.limit(endpoint_.options().frame_bytes_max);
 }
 

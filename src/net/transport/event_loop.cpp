@@ -72,6 +72,14 @@ bool event_loop::run_calls() {
   return any;
 }
 
+void event_loop::prepare_poll() {
+  running_.swap(before_poll_);
+  for (const auto& each : running_) {
+    each();
+  }
+  running_.clear();
+}
+
 // Waits for one event, unless there is something to do already, or the wait is cancelled.
 template <class CalledOff>
 void event_loop::run_some(duration until, CalledOff is_called_off) {
@@ -80,6 +88,7 @@ void event_loop::run_some(duration until, CalledOff is_called_off) {
   for (int rounds = 0; rounds < rounds_max && has_more; ++rounds) {
     has_more = run_calls();
   }
+  prepare_poll();
   wake_at(until);
   is_waiting_.store(true, std::memory_order_seq_cst);
   if (has_more || has_calls_.load(std::memory_order_seq_cst) || is_called_off()) {
@@ -140,6 +149,7 @@ bool event_loop::poll() noexcept {
   const duration now = steady::now().time_since_epoch();
   const bool is_often = now - std::exchange(polled_at_, now) <= frequent_poll_interval;
   const bool has_called = !context_.stopped() && run_calls();
+  prepare_poll();
   const bool was_any = run_ready();
   ownership_.give_back(is_often);
   return has_called || was_any;

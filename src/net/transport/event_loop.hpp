@@ -35,6 +35,9 @@ class event_loop final : public io_driver {
   /// @thread  Any.
   void post(std::function<void()> task);
   void defer(std::shared_ptr<deferred_task> task) { deferred_.push_back(std::move(task)); }
+  /// Runs a task before the loop looks for events again. By then, a guest has run its actors, and
+  /// their replies are written.
+  void defer_until_poll(std::function<void()> task) { before_poll_.push_back(std::move(task)); }
 
   /// Runs the loop until `stop`. Meanwhile other threads may run it in place of this one, through
   /// `io_driver`.
@@ -51,6 +54,7 @@ class event_loop final : public io_driver {
  private:
   [[nodiscard]] bool take_ownership() noexcept;
   bool run_calls();
+  void prepare_poll();
   bool run_ready();
   template <class CalledOff>
   void run_some(duration until, CalledOff is_called_off);
@@ -71,6 +75,7 @@ class event_loop final : public io_driver {
   duration wakes_at_ = duration::max();
   duration polled_at_ = {};
   std::vector<std::function<void()>> running_;
+  std::vector<std::function<void()>> before_poll_;
   std::vector<std::shared_ptr<deferred_task>> deferred_;
   std::vector<std::shared_ptr<deferred_task>> running_tasks_;
 };

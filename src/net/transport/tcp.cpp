@@ -1,7 +1,6 @@
 #include "net/transport/tcp.hpp"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <ctime>
 #include <utility>
@@ -22,6 +21,7 @@
 #include "net/transport/host_and_port.hpp"
 #include "net/transport/ip_address.hpp"
 #include "net/transport/new_socket.hpp"
+#include "net/transport/stranger_throttle.hpp"
 #include "net/transport/tcp_connect.hpp"
 
 namespace casty::net {
@@ -47,7 +47,12 @@ constexpr std::chrono::minutes report_interval{1};
 // The state of a stream, which exists until the last callback has run. After the end of the stream,
 // `events` is null.
 struct tcp_state final : deferred_task {
-  tcp_state(event_loop& runs, tcp::socket made) : loop(runs), socket(std::move(made)) {}
+  tcp_state(event_loop& runs, stranger_throttle& strangers, tcp::socket made)
+      : loop(runs), throttle(&strangers), socket(std::move(made)) {
+    error_code failed;
+    const tcp::endpoint peer = socket.remote_endpoint(failed);
+    source = failed ? std::string() : source_of(peer.address());
+  }
 
   // Called after all bytes were written.
   void run() override {
@@ -57,10 +62,12 @@ struct tcp_state final : deferred_task {
   }
 
   event_loop& loop;
+  stranger_throttle* throttle;  // null if the peer is authenticated
   tcp::socket socket;
+  std::string source;
   stream_events* events = nullptr;
-  std::array<std::byte, read_bytes_max> read = {};
-  std::size_t read_bytes = read_bytes_max;  // of the next read
+  std::vector<std::byte> read = std::vector<std::byte>(read_bytes_min);  // grows when it is full
+  std::size_t read_bytes = read_bytes_max;                               // of the next read
   bool has_received = false;
 };
 
@@ -82,30 +89,44 @@ void deliver(tcp_state& state, std::size_t count) {
   } else if (spent < handling_time_max / 2) {
     state.read_bytes = std::min(state.read_bytes * 2, read_bytes_max);
   }
+  if (count == state.read.size()) {
+    state.read.resize(std::min(count * 2, read_bytes_max));
+  }
+}
+
+void read_next(const std::shared_ptr<tcp_state>& state);
+
+// Asio tries each read at once. That system call must not delay the reply to this read.
+void finish_read(const std::shared_ptr<tcp_state>& state, std::size_t count) {
+  if (state->events != nullptr) {
+    deliver(*state, count);
+    state->loop.defer_until_poll([state] { read_next(state); });
+  }
 }
 
 void read_next(const std::shared_ptr<tcp_state>& state) {
-  state->socket.async_read_some(asio::buffer(state->read, state->read_bytes),
-                                [state](const error_code& failed, std::size_t count) {
-                                  if (state->events == nullptr) {
-                                    return;
-                                  }
-                                  if (failed) {
-                                    close(*state, failed.message());
-                                    return;
-                                  }
-                                  state->has_received = true;
-                                  deliver(*state, count);
-                                  if (state->events != nullptr) {
-                                    read_next(state);
-                                  }
-                                });
+  if (state->events == nullptr) {
+    return;
+  }
+  auto on_read = [state](const error_code& failed, std::size_t count) {
+    if (failed) {
+      close(*state, failed.message());
+      return;
+    }
+    state->has_received = true;
+    if (state->throttle == nullptr) {
+      finish_read(state, count);
+    } else {
+      state->throttle->run(state->source, [state, count] { finish_read(state, count); });
+    }
+  };
+  state->socket.async_read_some(asio::buffer(state->read, state->read_bytes), std::move(on_read));
 }
 
 class tcp_stream final : public stream {
  public:
-  tcp_stream(event_loop& loop, tcp::socket made)
-      : state_(std::make_shared<tcp_state>(loop, std::move(made))) {
+  tcp_stream(event_loop& loop, stranger_throttle& throttle, tcp::socket made)
+      : state_(std::make_shared<tcp_state>(loop, throttle, std::move(made))) {
     error_code ignored;
     state_->socket.non_blocking(true, ignored);
     state_->socket.set_option(tcp::no_delay(true), ignored);
@@ -123,12 +144,9 @@ class tcp_stream final : public stream {
     state_->events = &events;
     read_next(state_);
   }
-  [[nodiscard]] std::string source() const override {
-    error_code failed;
-    const tcp::endpoint peer = state_->socket.remote_endpoint(failed);
-    return failed ? std::string() : source_of(peer.address());
-  }
+  [[nodiscard]] std::string source() const override { return state_->source; }
   [[nodiscard]] bool has_received() const override { return state_->has_received; }
+  void set_authenticated() override { state_->throttle = nullptr; }
   // Writes at once if the socket has capacity for all bytes.
   void write(byte_view bytes) override {
     error_code failed_now;
@@ -198,9 +216,9 @@ class connect_operation final : public operation {
  public:
   using stream_or_reason = std::function<void(std::unique_ptr<stream>, std::string_view reason)>;
 
-  connect_operation(event_loop& loop, name_resolver& names, const std::string& address,
-                    stream_or_reason done)
-      : loop_(loop), done_(std::move(done)) {
+  connect_operation(event_loop& loop, stranger_throttle& throttle, name_resolver& names,
+                    const std::string& address, stream_or_reason done)
+      : loop_(loop), throttle_(throttle), done_(std::move(done)) {
     step_ = names.resolve(
         address, [this](const std::vector<std::string>& addresses, std::string_view reason) {
           if (addresses.empty()) {
@@ -215,19 +233,22 @@ class connect_operation final : public operation {
   void connect(const std::vector<std::string>& addresses) {
     step_ = connect_to_any(
         loop_.context(), addresses, [this](tcp::socket socket, const error_code& failed) {
-          auto made = failed ? nullptr : std::make_unique<tcp_stream>(loop_, std::move(socket));
+          auto made =
+              failed ? nullptr : std::make_unique<tcp_stream>(loop_, throttle_, std::move(socket));
           std::exchange(done_, nullptr)(std::move(made), failed ? reason_of(failed) : "");
         });
   }
 
   event_loop& loop_;
+  stranger_throttle& throttle_;
   stream_or_reason done_;
   std::unique_ptr<operation> step_;
 };
 
 struct listener {
-  listener(event_loop& runs, tcp::acceptor bound)
+  listener(event_loop& runs, stranger_throttle& strangers, tcp::acceptor bound)
       : loop(runs),
+        throttle(strangers),
         protocol(bound.local_endpoint().protocol()),
         socket(std::move(bound)),
         again(loop.context()) {}
@@ -241,6 +262,7 @@ struct listener {
   }
 
   event_loop& loop;
+  stranger_throttle& throttle;
   tcp protocol;
   tcp::acceptor socket;
   asio::steady_timer again;
@@ -261,7 +283,7 @@ void accept_next(const std::shared_ptr<listener>& state) {
       assign_new(made, state->protocol, caller, failed);
     }
     if (!failed) {
-      state->called(std::make_unique<tcp_stream>(state->loop, std::move(made)));
+      state->called(std::make_unique<tcp_stream>(state->loop, state->throttle, std::move(made)));
     } else if (failed != asio::error::would_block && failed != asio::error::connection_aborted) {
       state->report(failed);
       state->again.expires_after(accept_again_after);
@@ -299,7 +321,8 @@ struct tcp_transport::parts {
       : bound(loop.context()),
         address_map(std::move(replacements)),
         hooks(std::move(given)),
-        names(transport, hooks.look_up) {}
+        names(transport, hooks.look_up),
+        throttle(transport) {}
 
   event_loop loop;
   tcp::acceptor bound;  // open until `listen` is called
@@ -307,6 +330,7 @@ struct tcp_transport::parts {
   std::map<std::string, std::string> address_map;
   tcp_hooks hooks;
   name_resolver names;
+  stranger_throttle throttle;
 };
 
 tcp_transport::tcp_transport(std::map<std::string, std::string> address_map, tcp_hooks hooks)
@@ -342,7 +366,7 @@ std::unique_ptr<operation> tcp_transport::listen(
   if (!parts_->bound.is_open() || address != parts_->listens_at) {
     bind(address);
   }
-  auto state = std::make_shared<listener>(parts_->loop, std::move(parts_->bound));
+  auto state = std::make_shared<listener>(parts_->loop, parts_->throttle, std::move(parts_->bound));
   state->called = std::move(called);
   state->refused = parts_->hooks.report;
   accept_next(state);
@@ -354,7 +378,8 @@ std::unique_ptr<operation> tcp_transport::connect(
     std::function<void(std::unique_ptr<stream>, std::string_view reason)> done) {
   const auto mapped = parts_->address_map.find(address);
   const std::string& target = mapped == parts_->address_map.end() ? address : mapped->second;
-  return std::make_unique<connect_operation>(parts_->loop, parts_->names, target, std::move(done));
+  return std::make_unique<connect_operation>(parts_->loop, parts_->throttle, parts_->names, target,
+                                             std::move(done));
 }
 
 std::unique_ptr<operation> tcp_transport::resolve(const std::string& address,

@@ -75,7 +75,7 @@ class tls_state final : public stream_events,
   void write(byte_view bytes);
   void end() noexcept;
   [[nodiscard]] bool is_named(const std::string& host) const;
-  [[nodiscard]] const stream* below() const noexcept { return transport_below_.get(); }
+  [[nodiscard]] stream* below() const noexcept { return transport_below_.get(); }
 
  private:
   void received(byte_view bytes) override;
@@ -313,6 +313,11 @@ class tls_stream final : public stream {
   }
   [[nodiscard]] bool has_received() const override {
     return state_->below() != nullptr && state_->below()->has_received();
+  }
+  void set_authenticated() override {
+    if (state_->below() != nullptr) {
+      state_->below()->set_authenticated();
+    }
   }
 
  private:

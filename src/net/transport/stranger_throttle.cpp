@@ -1,0 +1,52 @@
+#include "net/transport/stranger_throttle.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace casty::net {
+
+namespace {
+
+// A shorter pause is not worth a timer.
+constexpr duration pause_min = duration::milliseconds(1);
+// A task also takes long if the process is suspended meanwhile.
+constexpr duration charge_max = duration::milliseconds(100);
+
+}  // namespace
+
+void stranger_throttle::run(const std::string& host, std::function<void()> task) {
+  waiting_[host].push_back(std::move(task));
+  run_waiting();
+}
+
+void stranger_throttle::run_waiting() {
+  while (pause_ == nullptr && !waiting_.empty()) {
+    auto next = waiting_.upper_bound(last_host_);
+    if (next == waiting_.end()) {
+      next = waiting_.begin();
+    }
+    last_host_ = next->first;
+    const std::function<void()> task = std::move(next->second.front());
+    next->second.pop_front();
+    if (next->second.empty()) {
+      waiting_.erase(next);
+    }
+    run_and_charge(task);
+  }
+}
+
+void stranger_throttle::run_and_charge(const std::function<void()>& task) {
+  const duration begin = transport_.now();
+  task();
+  const duration end = transport_.now();
+  const duration spent = end - begin;
+  paid_at_ = std::max(paid_at_, begin) + spent + std::min(spent, charge_max);
+  if (paid_at_ - end >= pause_min) {
+    pause_ = transport_.after(paid_at_ - end, [this] {
+      pause_.reset();
+      run_waiting();
+    });
+  }
+}
+
+}  // namespace casty::net

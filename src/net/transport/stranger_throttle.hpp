@@ -1,0 +1,39 @@
+/// @file
+/// Limits the time that the network's thread spends on streams whose peer is not authenticated.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "casty/core/duration.hpp"
+#include "net/transport/transport.hpp"
+
+namespace casty::net {
+
+/// One step of a TLS handshake takes as long as thousands of messages. So all strangers together
+/// get at most half of the time. While tasks wait, their hosts take turns: a flood from one host
+/// hardly delays the handshake of another.
+///
+/// @thread  The thread of the transport.
+class stranger_throttle {
+ public:
+  explicit stranger_throttle(transport& transport) noexcept : transport_(transport) {}
+
+  /// Runs the task now if strangers have time left, and otherwise later.
+  void run(const std::string& host, std::function<void()> task);
+
+ private:
+  void run_waiting();
+  void run_and_charge(const std::function<void()>& task);
+
+  transport& transport_;
+  std::map<std::string, std::deque<std::function<void()>>> waiting_;  // by host
+  std::string last_host_;
+  duration paid_at_ = {};  // when peers will have had as much time as strangers
+  std::unique_ptr<operation> pause_;
+};
+
+}  // namespace casty::net
