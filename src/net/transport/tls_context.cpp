@@ -1,7 +1,9 @@
 #include "net/transport/tls_context.hpp"
 
 #include <cstddef>
+#include <cstring>
 #include <ctime>
+#include <string_view>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -26,6 +28,8 @@ using verification_ptr = std::unique_ptr<X509_STORE_CTX, ended_by<X509_STORE_CTX
 
 // The most characters that are shown of the subject in a peer's certificate.
 constexpr std::size_t subject_max = 200;
+// OpenSSL decodes all certificates of a stranger before it verifies one.
+constexpr long chain_bytes_max = 16U << 10;
 
 // Keys with a password are refused. By default, OpenSSL would ask for the password at the terminal.
 int no_password(char*, int, int, void*) { return -1; }
@@ -67,9 +71,12 @@ std::string refusal_of(X509_STORE_CTX* store) {
                                               : " (the certificate of " + subject_of(failed) + ")");
 }
 
-// A list of revoked certificates stays in force after its end. Refusing all peers would be worse.
-int ignore_old_crl(int is_good, X509_STORE_CTX* store) noexcept {
-  if (is_good == 0 && X509_STORE_CTX_get_error(store) == X509_V_ERR_CRL_HAS_EXPIRED) {
+// A list of revoked certificates is also in force after its end, and on a node whose clock is
+// behind. Refusing all peers would be worse.
+int ignore_crl_dates(int is_good, X509_STORE_CTX* store) noexcept {
+  const int failure = X509_STORE_CTX_get_error(store);
+  if (is_good == 0 &&
+      (failure == X509_V_ERR_CRL_HAS_EXPIRED || failure == X509_V_ERR_CRL_NOT_YET_VALID)) {
     X509_STORE_CTX_set_error(store, X509_V_OK);
     return 1;
   }
@@ -78,13 +85,29 @@ int ignore_old_crl(int is_good, X509_STORE_CTX* store) noexcept {
 
 // Keeps the reason, because OpenSSL reports later only that the verification has failed.
 int keep_reason(int was_good, X509_STORE_CTX* store) noexcept {
-  const int is_good = ignore_old_crl(was_good, store);
+  const int is_good = ignore_crl_dates(was_good, store);
   if (is_good == 0) {
     const auto* session = static_cast<const SSL*>(
         X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx()));
     *static_cast<std::string*>(SSL_get_app_data(session)) = refusal_of(store);
   }
   return is_good;
+}
+
+// A key can define its own elliptic curve, which can take 0.2 s to decode. OpenSSL refuses such
+// keys, but only after it has decoded them all. This callback is the only one that runs earlier,
+// and it cannot fail. So it erases the message in OpenSSL's buffer, which makes it invalid.
+void refuse_explicit_curves(int is_sent, int /*version*/, int content_type, const void* bytes,
+                            std::size_t size, SSL* session, void* /*argument*/) noexcept {
+  constexpr std::string_view field_type_oid = "\x2a\x86\x48\xce\x3d\x01";  // 1.2.840.10045.1
+  const std::string_view message(static_cast<const char*>(bytes), size);
+  if (is_sent == 0 && content_type == SSL3_RT_HANDSHAKE &&
+      message.starts_with(char{SSL3_MT_CERTIFICATE}) &&
+      message.find(field_type_oid) != std::string_view::npos) {
+    std::memset(const_cast<void*>(bytes), 0, size);
+    *static_cast<std::string*>(SSL_get_app_data(session)) =
+        "a certificate of the peer is refused: its key does not use a named curve";
+  }
 }
 
 void require(bool is_done, const std::string& file, const std::string& text) {
@@ -109,6 +132,11 @@ context_ptr read(const tls_options& files) {
   SSL_CTX_set_mode(to, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
   SSL_CTX_set_verify(to, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, keep_reason);
   SSL_CTX_set_default_passwd_cb(to, no_password);
+  SSL_CTX_set_max_cert_list(to, chain_bytes_max);
+  SSL_CTX_set_msg_callback(to, refuse_explicit_curves);
+#ifdef SSL_OP_NO_RX_CERTIFICATE_COMPRESSION
+  SSL_CTX_set_options(to, SSL_OP_NO_RX_CERTIFICATE_COMPRESSION);  // it would hide the curves
+#endif
 
   require(SSL_CTX_load_verify_file(to, files.ca_file.c_str()) == 1, files.ca_file,
           "cannot read a certificate of a CA");
@@ -150,6 +178,7 @@ tls_context::tls_context(tls_options files, tls_hooks hooks)
 void tls_context::reload() {
   tried_ = stamps_now();
   read_ = read(files_);
+  loaded_ = tried_;
   warned_at_ = 0;
   for (verified_connection* each : std::vector(open_.begin(), open_.end())) {
     each->verify_again();
@@ -157,13 +186,15 @@ void tls_context::reload() {
 }
 
 void tls_context::reload_if_changed() {
-  if (stamps_now() == tried_) {
+  const stamps current = stamps_now();
+  const bool is_first_attempt = current != tried_;
+  if (current == loaded_ && !is_first_attempt) {
     return;
   }
   try {
     reload();
   } catch (const error& unusable) {
-    if (hooks_.report) {
+    if (hooks_.report && is_first_attempt) {
       hooks_.report(unusable.what());
     }
   }
@@ -206,7 +237,7 @@ std::optional<std::string> tls_context::objection_to(const SSL& session) {
     return "the certificate of a peer cannot be verified: " + openssl_error();
   }
   X509_STORE_CTX_set_time(store.get(), 0, wall_clock_seconds());
-  X509_STORE_CTX_set_verify_cb(store.get(), ignore_old_crl);
+  X509_STORE_CTX_set_verify_cb(store.get(), ignore_crl_dates);
   if (X509_verify_cert(store.get()) == 1) {
     return std::nullopt;
   }
@@ -219,7 +250,9 @@ std::optional<std::string> tls_context::objection_to(const SSL& session) {
 }
 
 tls_session tls_context::new_session(std::string& refusal) {
-  reload_if_changed();
+  if (stamps_now() != tried_) {
+    reload_if_changed();
+  }
   tls_session made(SSL_new(read_.get()));
   if (made == nullptr || SSL_set_app_data(made.get(), &refusal) != 1) {
     throw error(errc::unavailable, "OpenSSL cannot create a TLS session: " + openssl_error());

@@ -42,6 +42,7 @@ class tls_context {
   tls_context(tls_options files, tls_hooks hooks);
 
   void reload();
+  /// Also repeats a failed attempt, which may only have lacked a file descriptor.
   void reload_if_changed();
   /// Warns once a day, from 30 days before the certificate of this node expires.
   void check_expiry();
@@ -81,6 +82,7 @@ class tls_context {
   tls_options files_;
   tls_hooks hooks_;
   stamps tried_ = {};
+  stamps loaded_ = {};
   std::unique_ptr<SSL_CTX, ended_by<SSL_CTX_free>> read_;  // shared with its sessions
   std::set<verified_connection*> open_;
   std::int64_t warned_at_ = 0;  // that the certificate expires
