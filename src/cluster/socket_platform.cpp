@@ -4,6 +4,8 @@
 #include <future>
 #include <utility>
 
+#include <sys/resource.h>
+
 #include "net/transport/local_server.hpp"
 
 namespace casty::cluster {
@@ -65,6 +67,11 @@ net::transport& socket_platform::transport() noexcept {
 }
 
 std::uint64_t socket_platform::incarnation() const noexcept { return net::new_incarnation(); }
+
+std::size_t socket_platform::descriptors_max() const noexcept {
+  rlimit limit = {};
+  return ::getrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur : SIZE_MAX;
+}
 
 std::unique_ptr<net::operation> socket_platform::serve_locally(
     const std::string& name, std::function<std::string(std::string_view request)> reply) {

@@ -37,6 +37,15 @@ protocol_table& protocols() {
   return *table;
 }
 
+// One hostile host must leave file descriptors for other peers, and for the program.
+net::endpoint_options endpoint_options_for(std::size_t descriptors) {
+  net::endpoint_options options = remote::node_settings().endpoint;
+  options.connections_a_host_max = std::min(options.connections_a_host_max, descriptors / 4);
+  options.pending_handshakes_max = std::min(options.pending_handshakes_max, descriptors / 4);
+  options.attempts_max = std::min(options.attempts_max, descriptors / 32 + 1);
+  return options;
+}
+
 }  // namespace
 
 const wire::protocol_descriptor* detail::description_of(const void* protocol) {
@@ -207,6 +216,7 @@ struct clustered_actor_system::parts {
         node(system, platform->transport(),
              {.credentials =
                   {{address, incarnation}, options.name, options.secret, options.previous_secret},
+              .endpoint = endpoint_options_for(platform->descriptors_max()),
               .unreachable_timeout = options.unreachable_timeout}) {
     node.facade = ::new (facade) clustered_actor_system(detail::services_of(system), this);
     node.listen(platform->listens_at());

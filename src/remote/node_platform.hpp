@@ -2,6 +2,7 @@
 /// The platform of a node: sockets and a thread in production, virtual time in simulations.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -25,6 +26,8 @@ class node_platform {
   [[nodiscard]] virtual const std::string& listens_at() const noexcept = 0;
   /// Greater than all earlier incarnations of the node.
   [[nodiscard]] virtual std::uint64_t incarnation() const noexcept = 0;
+  /// The most files and sockets that the process can have open.
+  [[nodiscard]] virtual std::size_t descriptors_max() const noexcept { return SIZE_MAX; }
 
   /// Replies to programs of the same user on this machine, until the result is destroyed. Null if
   /// there are no such programs, as in a simulation.

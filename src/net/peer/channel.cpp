@@ -75,7 +75,7 @@ lost_messages channel::take_unacknowledged() {
 
 void channel::shut() {
   is_shut_ = true;
-  endpoint_.attempts().end(*this);
+  end_attempt();
   calling_.reset();
   waiting_.reset();
   if (connection_ != nullptr) {
@@ -84,17 +84,35 @@ void channel::shut() {
 }
 
 void channel::attach(connection& call) {
-  endpoint_.attempts().end(*this);
+  end_attempt();
   calling_.reset();
   waiting_.reset();
   connection_ = &call;
   call.carry(*this);
 }
 
-// Known peers and chosen addresses are bounded in number, so their attempts bypass the limiter.
-bool channel::is_limited() const noexcept {
-  return lane_ != lane::control && !peer_ && endpoint_.last_incarnation(address_) == 0 &&
-         !endpoint_.is_chosen(address_);
+// Only peers can make this node call any number of addresses. Nodes that were met before have a
+// limiter of their own, so that they do not wait for addresses where nobody listens.
+bool channel::begin_attempt() {
+  if (lane_ == lane::control || endpoint_.is_chosen(address_)) {
+    return true;
+  }
+  if (limiter_ == nullptr) {
+    limiter_ = &endpoint_.attempts(peer_ || endpoint_.last_incarnation(address_) != 0);
+  }
+  return limiter_->begin(*this);
+}
+
+void channel::end_attempt() {
+  if (limiter_ != nullptr) {
+    std::exchange(limiter_, nullptr)->end(*this);
+  }
+}
+
+void channel::on_chosen() {
+  if (limiter_ != nullptr && limiter_->stop_waiting(*this)) {
+    call_soon();
+  }
 }
 
 void channel::call_soon() {
@@ -106,7 +124,7 @@ void channel::call() {
     attach(*caller);
     return;
   }
-  if (is_limited() && !endpoint_.attempts().begin(*this)) {
+  if (!begin_attempt()) {
     return;
   }
   waiting_ = endpoint_.used_transport().after(handshake_timeout(), [this] {
@@ -133,7 +151,7 @@ void channel::called(std::unique_ptr<stream> made, std::string_view reason) {
 // received messages. If it reports some, they belong to another session, and this channel begins a
 // new one.
 void channel::connected(const authenticated_peer& remote) {
-  endpoint_.attempts().end(*this);
+  end_attempt();
   if (peer_ && *peer_ != remote.peer.incarnation) {
     reset_session(remote.peer.incarnation);
   }
@@ -198,7 +216,7 @@ void channel::broken(std::string_view reason) {
 // were cut off together do not reconnect together. There is no delay if the peer has connected in
 // the meantime.
 void channel::failed(std::string_view reason) {
-  endpoint_.attempts().end(*this);
+  end_attempt();
   if (is_shut_) {
     return;
   }

@@ -51,6 +51,8 @@ class channel final {
   /// The peer has restarted. Messages to its earlier incarnation are lost, and later ones are for
   /// the new incarnation.
   void on_peer_restarted(std::uint64_t run);
+  /// See `endpoint::add_chosen`.
+  void on_chosen();
 
   // Called by its connection.
   void connected(const authenticated_peer& remote);
@@ -61,7 +63,9 @@ class channel final {
   void call_soon();
 
  private:
-  [[nodiscard]] bool is_limited() const noexcept;
+  // False if the attempt must wait for others.
+  [[nodiscard]] bool begin_attempt();
+  void end_attempt();
   [[nodiscard]] duration handshake_timeout() const noexcept;
   [[nodiscard]] duration reconnect_delay_max() const noexcept;
   void call();
@@ -76,7 +80,8 @@ class channel final {
   std::uint64_t session_;
   resend_buffer unacknowledged_;
   connection* connection_ = nullptr;
-  std::optional<std::uint64_t> peer_;  // the incarnation of the peer, after the first handshake
+  attempt_limiter* limiter_ = nullptr;  // during an attempt, and while it waits
+  std::optional<std::uint64_t> peer_;   // the incarnation of the peer, after the first handshake
   std::unique_ptr<operation> calling_;
   std::unique_ptr<operation> waiting_;
   duration wait_ = {};

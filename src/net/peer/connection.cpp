@@ -16,6 +16,8 @@ namespace {
 constexpr std::size_t write_bytes = 64U << 10;
 // Memory that a connection keeps for the next write.
 constexpr std::size_t kept_bytes_max = 1U << 20;
+// Smaller buffers for incomplete frames do not count, so that short messages always arrive.
+constexpr std::size_t free_buffer_bytes = 128U << 10;
 // With so many messages or bytes, acknowledgements are sent at once. Otherwise they are delayed.
 constexpr std::uint64_t owed_messages_max = 1024;
 constexpr std::size_t owed_bytes_max = 256U << 10;
@@ -54,6 +56,11 @@ bool connection::is_silent() const {
          endpoint_.used_transport().now() - last_asked_ >= first_bytes_timeout;
 }
 
+std::string connection::peer_address() const {
+  const std::optional<authenticated_peer>& remote = called_ ? called_->peer() : peer_;
+  return remote ? remote->peer.address : std::string();
+}
+
 void connection::open() {
   last_asked_ = last_received_ = last_sent_ = endpoint_.used_transport().now();
   stream_->start(*this);
@@ -61,6 +68,9 @@ void connection::open() {
 }
 
 channel* connection::shut() noexcept {
+  if (counted_buffer_bytes_ != 0) {
+    endpoint_.count_frame_buffer(source_, std::exchange(counted_buffer_bytes_, 0), 0);
+  }
   acknowledging_.reset();
   timer_.reset();
   stream_.reset();
@@ -82,6 +92,7 @@ void connection::received(byte_view bytes) {
   last_received_ = endpoint_.used_transport().now();
   try {
     reader_.feed(bytes);
+    check_frame_buffer();
     while (stream_ != nullptr && !closes_) {
       const std::optional<frame> incoming = reader_.next();
       if (!incoming) {
@@ -94,6 +105,21 @@ void connection::received(byte_view bytes) {
     return;
   }
   flush();
+}
+
+void connection::check_frame_buffer() {
+  const std::size_t bytes = reader_.capacity() > free_buffer_bytes ? reader_.capacity() : 0;
+  if (!is_known_ || bytes == counted_buffer_bytes_) {
+    return;
+  }
+  const std::size_t limit = endpoint_.options().frame_buffer_bytes_max;
+  if (endpoint_.count_frame_buffer(source_, std::exchange(counted_buffer_bytes_, bytes), bytes) >
+      limit) {
+    const std::string reason =
+        "incomplete frames of its host take more than " + std::to_string(limit) + " bytes";
+    endpoint_.events().refused(peer_->peer.address, {refusal_reason::broken, reason});
+    throw error(errc::unavailable, reason);
+  }
 }
 
 void connection::flush() {

@@ -45,6 +45,8 @@ class connection final : private stream_events {
   [[nodiscard]] bool is_free() const noexcept { return is_known_ && channel_ == nullptr; }
   /// Empty until the peer is authenticated.
   [[nodiscard]] const std::optional<authenticated_peer>& peer() const noexcept { return peer_; }
+  /// Empty until the peer has proven its identity, which precedes the end of the handshake.
+  [[nodiscard]] std::string peer_address() const;
   /// Sends the messages of this channel, after the peer has reported the last message that it has
   /// received.
   void carry(channel& carried);
@@ -63,6 +65,7 @@ class connection final : private stream_events {
   void closed(std::string_view reason) override;
 
   void open();
+  void check_frame_buffer();
   void check_timeouts();
   void fail(std::string_view reason);
   void become_known(const authenticated_peer& remote);
@@ -86,6 +89,7 @@ class connection final : private stream_events {
   bool is_inbound_ = false;
   std::unique_ptr<operation> timer_;
   frame_reader reader_{handshake_bytes_max};
+  std::size_t counted_buffer_bytes_ = 0;  // of `reader_`, towards the limit of the host
   wire::byte_buffer out_;
   wire::byte_buffer writing_;
   duration last_received_ = {};

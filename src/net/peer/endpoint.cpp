@@ -114,9 +114,8 @@ bool endpoint::is_connected(const node_identity& peer) const noexcept {
 
 void endpoint::add_chosen(const std::string& address) {
   const auto to = channels_.find({address, lane::user});
-  if (chosen_.insert(address).second && to != channels_.end() &&
-      attempts_.stop_waiting(*to->second)) {
-    to->second->call_soon();
+  if (chosen_.insert(address).second && to != channels_.end()) {
+    to->second->on_chosen();
   }
 }
 
@@ -184,6 +183,15 @@ bool endpoint::is_at_limit(const std::string& host) const noexcept {
            (each->is_inbound() || !is_chosen(each->peer()->peer.address));
   });
   return static_cast<std::size_t>(count) >= options_.connections_a_host_max;
+}
+
+std::size_t endpoint::count_frame_buffer(const std::string& host, std::size_t old_bytes,
+                                         std::size_t new_bytes) {
+  const std::size_t total = frame_buffer_bytes_[host] += new_bytes - old_bytes;
+  if (total == 0) {
+    frame_buffer_bytes_.erase(host);
+  }
+  return total;
 }
 
 connection& endpoint::open(std::unique_ptr<stream> made, channel& carried) {
@@ -270,8 +278,8 @@ void endpoint::forget_oldest_peer() {
 
 // The connection may be the caller of this function, or of `forget`. So it is destroyed later.
 void endpoint::end(connection& gone, std::string_view reason) {
-  for (auto& [address, peer] : peers_) {
-    std::ranges::replace(peer.inbound, &gone, nullptr);
+  if (const auto peer = peers_.find(gone.peer_address()); peer != peers_.end()) {
+    std::ranges::replace(peer->second.inbound, &gone, nullptr);
   }
   const auto found =
       std::ranges::find_if(connections_, [&](const auto& each) { return each.get() == &gone; });

@@ -53,7 +53,10 @@ struct endpoint_options {
   /// The most connections that authenticated peers on one host can open. All addresses of an IPv6
   /// network (/64) count as one host, and so do all nodes behind one NAT address.
   std::size_t connections_a_host_max = 4096;
-  /// The most attempts to connect to addresses where no peer was ever met.
+  /// The most memory for incomplete frames from one host. The connection that exceeds it is closed.
+  std::size_t frame_buffer_bytes_max = 256U << 20;
+  /// The most concurrent attempts to connect to addresses where no peer was ever met. As many again
+  /// may go to known peers.
   std::size_t attempts_max = 128;
   /// The most peers that the endpoint remembers. Beyond it, the one that has been disconnected for
   /// the longest time is forgotten. Connected peers never are.
@@ -185,7 +188,12 @@ class endpoint {
   // True if the host has opened as many connections as it may.
   [[nodiscard]] bool is_at_limit(const std::string& host) const noexcept;
   [[nodiscard]] connection& open(std::unique_ptr<stream> made, channel& carried);
-  [[nodiscard]] attempt_limiter& attempts() noexcept { return attempts_; }
+  [[nodiscard]] attempt_limiter& attempts(bool is_known_peer) noexcept {
+    return is_known_peer ? reconnects_ : attempts_;
+  }
+  // A frame buffer has changed its size. Returns the size of all buffers for this host.
+  std::size_t count_frame_buffer(const std::string& host, std::size_t old_bytes,
+                                 std::size_t new_bytes);
   [[nodiscard]] bool is_chosen(const std::string& address) const noexcept {
     return chosen_.contains(address);
   }
@@ -228,6 +236,8 @@ class endpoint {
   endpoint_events& events_;
   endpoint_options options_;
   attempt_limiter attempts_{options_.attempts_max};
+  attempt_limiter reconnects_{options_.attempts_max};
+  std::map<std::string, std::size_t> frame_buffer_bytes_;  // by host
   std::map<std::pair<std::string, lane>, std::unique_ptr<channel>> channels_;
   std::map<std::string, known_peer> peers_;             // peers that have sent messages, by address
   std::set<std::string> chosen_;                        // addresses, see `add_chosen`

@@ -1,7 +1,9 @@
 #include "net/transport/name_resolver.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <exception>
+#include <iterator>
 #include <mutex>
 #include <stdexcept>
 #include <system_error>
@@ -27,6 +29,7 @@ constexpr duration reply_lifetime = duration::seconds(2);
 constexpr std::size_t names_max = 128;
 // The most names that are remembered because they were found before.
 constexpr std::size_t found_names_max = 10'000;
+constexpr std::size_t found_addresses_max = 64;  // of each
 
 std::vector<std::string> look_up(const std::string& address, tcp::resolver::flags flags,
                                  boost::system::error_code& failed) {
@@ -111,7 +114,9 @@ std::unique_ptr<operation> name_resolver::resolve(const std::string& address,
     return std::make_unique<held_request>(made);
   }
   if (known == names_.end() && !start(address)) {
-    end_soon({{}, "too many names wait for a name server"});
+    const auto earlier = found_.find(address);
+    end_soon(earlier != found_.end() ? earlier->second
+                                     : reply{{}, "too many names wait for a name server"});
     return std::make_unique<held_request>(made);
   }
   names_[address].requests.push_back(made);
@@ -165,8 +170,12 @@ void name_resolver::replied(const std::string& address, reply resolution) {
     names_.erase(address);
   } else {
     name = {.last = resolution, .replied_at = transport_.now(), .is_running = false};
-    if (found_.size() < found_names_max) {
-      found_.insert(address);
+    if (found_.size() < found_names_max || found_.contains(address)) {
+      std::vector<std::string>& remembered = found_[address].addresses;
+      remembered.clear();
+      std::copy_n(resolution.addresses.begin(),
+                  std::min(resolution.addresses.size(), found_addresses_max),
+                  std::back_inserter(remembered));
     }
   }
   for (const auto& each : requests) {

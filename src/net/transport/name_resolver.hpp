@@ -6,7 +6,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -66,8 +65,8 @@ class name_resolver {
   transport& transport_;
   name_lookup look_up_;
   std::map<std::string, known_name> names_;
-  std::set<std::string> found_;       // names with addresses
-  std::shared_ptr<owner_link> link_;  // shared with the threads, which may outlive this object
+  std::map<std::string, reply> found_;  // the last addresses of each name
+  std::shared_ptr<owner_link> link_;    // shared with the threads, which may outlive this object
 };
 
 }  // namespace casty::net

@@ -23,6 +23,8 @@ using boost::system::error_code;
 
 // The recommended value of RFC 8305, section 5.
 constexpr std::chrono::milliseconds next_attempt_after{250};
+// A peer can choose a name with any number of silent addresses.
+constexpr std::size_t sockets_max = 3;
 
 std::vector<tcp::endpoint> endpoints_of(const std::vector<std::string>& addresses) {
   std::vector<tcp::endpoint> endpoints;
@@ -43,10 +45,15 @@ class race final : public std::enable_shared_from_this<race> {
     if (done_ == nullptr || next_ == to_.size()) {
       return;
     }
+    if (attempts_.size() == sockets_max) {
+      error_code ignored;
+      attempts_.front().close(ignored);  // its failure begins the next attempt
+      return;
+    }
     const tcp::endpoint& to = to_[next_++];
     const auto attempt = attempts_.emplace(attempts_.end(), context_);
     const auto ended = [self = shared_from_this(), attempt](const error_code& failed) {
-      self->end(attempt, failed);
+      self->end(attempt, failed || attempt->is_open() ? failed : asio::error::operation_aborted);
     };
     error_code failed;
     open_socket(*attempt, to.protocol(), failed);

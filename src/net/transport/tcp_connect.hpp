@@ -23,7 +23,8 @@ using connected_socket =
     std::function<void(boost::asio::ip::tcp::socket socket, const boost::system::error_code&)>;
 
 /// Tries the addresses one after the other, with alternating families. The next attempt begins when
-/// one fails, or after 250 ms. The first address that accepts wins.
+/// one fails, or after 250 ms. The first address that accepts wins. A fourth attempt
+/// replaces the oldest one.
 ///
 /// @param addresses  One or more numeric addresses.
 [[nodiscard]] std::unique_ptr<operation> connect_to_any(boost::asio::io_context& context,
