@@ -21,6 +21,8 @@ struct peer_limits {
   /// Refs and `reply_to`s in one message, whose decoding delays all other peers. Only the message
   /// is refused.
   std::size_t refs_a_message = 20'000;
+  /// Asks to all peers. Beyond it, those that are older than a minute fail; no peer is lost.
+  std::size_t open_asks = 1'000'000;
   /// Texts that describe messages. All peers on one host share this limit.
   std::size_t schema_bytes = 16U << 20;
   /// Replies and notifications that the peer does not take.
@@ -61,7 +63,8 @@ struct known_peer {
   net::node_identity identity;
   std::uint64_t number = 0;
   std::shared_ptr<peer_host> host;
-  std::set<std::uint64_t> refused_schemas = {};
+  std::map<std::uint64_t, std::set<std::uint64_t>> refusing_actors = {};  // by fingerprint
+  std::size_t refusals = 0;        // the entries of all these sets
   bool has_reported_loss = false;  // on its current connection
 };
 

@@ -262,7 +262,7 @@ class node final : public detail::remote_node,
   [[nodiscard]] known_peer& add_peer(const net::node_identity& from);
   // Closes the connection to a peer that causes too much work or memory. The peer counts as lost.
   void give_up(const std::string& address, std::string_view reason);
-  // For the peer with the most waiting bytes.
+  // Gives up the peer with the most waiting bytes, on the host with the most.
   void give_up_slowest();
   void forget_peer(const std::string& address);
   // Connects to the nodes of all remote actors to which this node has refs, from the address after
@@ -294,8 +294,8 @@ class node final : public detail::remote_node,
   // Publishes a message to a remote actor as a dead letter.
   void lose_message(const actor_address& to, std::uint64_t fingerprint, dead_letter_reason reason);
   // Refuses a message whose schema is unknown, or differs from the schema on this node.
-  void refuse_message(const net::node_identity& from, std::uint64_t fingerprint,
-                      const wire::protocol_descriptor& descriptor);
+  void refuse_message(const net::node_identity& from, std::uint64_t actor,
+                      std::uint64_t fingerprint, const wire::protocol_descriptor& descriptor);
 
   // Returns the actor at a path; nothing if there is none, or if other nodes cannot send to it.
   [[nodiscard]] std::optional<published> published_at(std::string_view path);

@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::size_t schema_name_bytes_max = 1U << 10;
 constexpr std::size_t schema_text_bytes_max = 16U << 10;
-constexpr std::size_t refused_schemas_max = 1000;  // for each peer
+constexpr std::size_t logged_reason_bytes_max = 1U << 10;
 
 byte_view rest_of(byte_view bytes, const wire::byte_reader& reader) {
   return bytes.subspan(reader.position());
@@ -88,7 +88,8 @@ void node::log_invalid(std::string_view text, const std::string& address, std::s
   const duration now = transport_.now();
   if (now >= logs_invalid_again_at_) {
     logs_invalid_again_at_ = now + duration::seconds(1);
-    system_.log().warning(text, {{"address", address}, {"reason", reason}});
+    system_.log().warning(
+        text, {{"address", address}, {"reason", reason.substr(0, logged_reason_bytes_max)}});
   }
 }
 
@@ -175,24 +176,25 @@ void node::on_tell(const net::node_identity& from, byte_view bytes, byte_view as
   }
   const unsigned at = position_in(*descriptor, fingerprint);
   if (at == descriptor->count) {
-    refuse_message(from, fingerprint, *descriptor);
+    refuse_message(from, number, fingerprint, *descriptor);
     return refuse_asks(from, asks, errc::schema_mismatch);
   }
   inbound_.set_receiver(number);
   descriptor->messages[at].deliver(to, at, rest_of(bytes, reader), inbound_);
 }
 
-void node::refuse_message(const net::node_identity& from, std::uint64_t fingerprint,
-                          const wire::protocol_descriptor& descriptor) {
+void node::refuse_message(const net::node_identity& from, std::uint64_t actor,
+                          std::uint64_t fingerprint, const wire::protocol_descriptor& descriptor) {
   known_peer& sender = peers_.at(from.address);
   const auto theirs = sender.host->schemas.find(fingerprint);
   if (theirs == sender.host->schemas.end()) {
     throw error(errc::corrupt, "a message of an unknown type");
   }
-  if (sender.refused_schemas.size() >= refused_schemas_max ||
-      !sender.refused_schemas.insert(fingerprint).second) {
+  if (sender.refusals >= schema_refusals_max ||
+      !sender.refusing_actors[fingerprint].insert(actor).second) {
     return;
   }
+  ++sender.refusals;
   constexpr std::size_t reports_max = 100;  // for each host, because each one is logged
   const wire::message_descriptor* ours = descriptor_in(descriptor, theirs->second.name);
   const std::string_view local = ours == nullptr ? std::string_view() : ours->description;
@@ -203,8 +205,10 @@ void node::refuse_message(const net::node_identity& from, std::uint64_t fingerpr
   write_text(bytes, theirs->second.name);
   write_text(bytes, theirs->second.description);
   write_text(bytes, local);
+  bytes.append_varint(actor);
   put(from.address, bytes);
-  if (++sender.host->refused_schemas <= reports_max) {
+  if (sender.refusing_actors[fingerprint].size() == 1 &&
+      ++sender.host->refused_schemas <= reports_max) {
     report(system_, schema_mismatch::of(from.address, theirs->second.name, std::string(local),
                                         theirs->second.description));
   }
@@ -218,7 +222,9 @@ void node::on_schema(const net::node_identity& from, wire::byte_reader& reader) 
     throw error(errc::corrupt, "a schema that does not match its fingerprint");
   }
   known_peer& peer = peers_.at(from.address);
-  peer.refused_schemas.erase(fingerprint);
+  if (const auto refused = peer.refusing_actors.extract(fingerprint)) {
+    peer.refusals -= refused.mapped().size();
+  }
   // The texts only explain a refusal, which repeats them. Long ones would make it expensive.
   name.resize(std::min(name.size(), schema_name_bytes_max));
   description.resize(std::min(description.size(), schema_text_bytes_max));
@@ -236,7 +242,9 @@ void node::on_schema_refused(const net::node_identity& from, wire::byte_reader& 
   const std::string name = read_text(reader).substr(0, schema_name_bytes_max);
   const std::string ours = read_text(reader).substr(0, schema_text_bytes_max);
   const std::string theirs = read_text(reader).substr(0, schema_text_bytes_max);
-  if (channel_to(from.address)->refuse_schema(fingerprint)) {
+  // Earlier builds do not name the actor.
+  const std::uint64_t actor = reader.left() == 0 ? 0 : reader.read_varint();
+  if (channel_to(from.address)->refuse_schema(fingerprint, actor)) {
     report(system_, schema_mismatch::of(from.address, name, ours, theirs));
   }
 }
@@ -256,8 +264,8 @@ void node::on_peer_lost(const net::node_identity& from, wire::byte_reader& reade
   end_incarnations(from.address, 0);
   if (!std::exchange(peers_.at(from.address).has_reported_loss, true)) {
     repeat_lookups(from.address);
+    system_.event_stream().publish(node_lost{from.address});
   }
-  system_.event_stream().publish(node_lost{from.address});
 }
 
 // Ends refs and asks to the node that has terminated. Messages on their way are lost when that node

@@ -103,15 +103,26 @@ void node::give_up_slowest() {
   if (waiting_bytes_.bytes <= waiting_bytes_.limit) {
     return;  // a peer has taken its messages meanwhile, or was lost
   }
-  std::pair<std::size_t, std::string> slowest;
+  // A host can spread its backlog over many ports, each with less than a healthy peer has.
+  struct backlog {
+    std::size_t bytes = 0;
+    std::pair<std::size_t, std::string> largest_queue;  // its bytes and address
+  };
+  std::map<const peer_host*, backlog> hosts;  // null: nodes that have sent nothing
+  backlog slowest;
   {
     const std::lock_guard lock(queues_mutex_);
     for (const auto& [address, queue] : queues_) {
-      slowest = std::max(slowest, std::pair(queue->shared_bytes(), address));
+      if (const std::size_t bytes = queue->shared_bytes(); bytes != 0) {
+        const auto peer = peers_.find(address);
+        backlog& host = hosts[peer == peers_.end() ? nullptr : peer->second.host.get()];
+        host = {host.bytes + bytes, std::max(host.largest_queue, std::pair(bytes, address))};
+        slowest = host.bytes > slowest.bytes ? host : slowest;
+      }
     }
   }
-  if (slowest.first != 0) {
-    give_up(slowest.second, too_many_bytes);
+  if (slowest.bytes != 0) {
+    give_up(slowest.largest_queue.second, too_many_bytes);
   }
 }
 

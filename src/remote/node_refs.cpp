@@ -35,7 +35,7 @@ class node::remote_actor_link final : public wire::remote_actor {
     to.bytes().append_number(descriptor.fingerprint);
     if (const std::uint64_t epoch = queue_->epoch();
         descriptor.fingerprint != announced_ || epoch != epoch_) {
-      if (!queue_->announce_schema(descriptor)) {
+      if (!queue_->announce_schema(descriptor, number_)) {
         return false;
       }
       announced_ = descriptor.fingerprint;
@@ -141,16 +141,22 @@ detail::actor_handle node::read_ref(wire::byte_reader& from,
   address.incarnation = from.read_number<std::uint64_t>();
   address.number = from.read_varint();
   std::string path = read_text(from);
-  path.resize(std::min(path.size(), path_bytes_max));  // only shown
+  path.resize(std::min(path.size(), path_bytes_max));
+  if (!path.empty() && path.front() != '/') {  // it would extend the address before it
+    path.insert(path.begin(), '/');
+  }
   return resolve_ref(address, descriptor, path, sender);
 }
 
 // A receiver may keep a `reply_to` for ever. Called when the table has doubled, so that an ask
 // costs constant time.
 std::vector<node::pending_ask> node::take_expired_asks(duration now) {
+  // Asks that this node forwards for another one have no timeout here.
+  const duration age_max =
+      pending_asks_.size() >= limits_.open_asks ? duration::seconds(60) : duration::max();
   std::vector<pending_ask> expired = pending_asks_.take_all([&](const pending_ask& each) {
     const detail::ask_state* const ask = each.asker->ask();
-    return ask == nullptr || now - each.asked_at > detail::timeout_of(ask);
+    return ask == nullptr || now - each.asked_at > std::min(detail::timeout_of(ask), age_max);
   });
   pending_asks_max_ = std::max(pending_asks_min, 2 * pending_asks_.size());
   return expired;
@@ -258,7 +264,8 @@ detail::actor_handle node::resolve_ref(const actor_address& address,
   return made;
 }
 
-// Resolves a ref to a local actor that has come back, perhaps with a narrower protocol.
+// Resolves a ref to a local actor that has come back, perhaps with a narrower protocol. Local
+// messages are not serialized, so their types must match, not only their fingerprints.
 detail::actor_handle node::resolve_local_ref(std::uint64_t number,
                                              const wire::protocol_descriptor& descriptor) {
   const std::lock_guard lock(mutex_);
@@ -273,7 +280,11 @@ detail::actor_handle node::resolve_local_ref(std::uint64_t number,
   }
   std::vector<std::uint16_t> step;
   for (unsigned at = 0; at < descriptor.count; ++at) {
-    const unsigned position = position_in(whole, descriptor.messages[at].fingerprint);
+    unsigned position = 0;
+    while (position < whole.count &&
+           *whole.messages[position].type != *descriptor.messages[at].type) {
+      ++position;
+    }
     if (position == whole.count) {
       throw error(errc::corrupt, "a ref to " + std::string(whole.name) + " came back as a ref to " +
                                      std::string(descriptor.name));

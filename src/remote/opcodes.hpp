@@ -30,12 +30,15 @@ enum class opcode : std::uint8_t {
   resolved = 7,         ///< run, ask, actor of the sender
   unresolved = 8,       ///< run, ask, errc
   schema = 9,           ///< fingerprint, name, description: before the first message of the type
-  schema_refused = 10,  ///< run, fingerprint, description here: messages of the type are refused
+  schema_refused = 10,  ///< run, fingerprint, name, both descriptions, the actor that refuses
   peer_lost = 11,       ///< run, last session of the receiver: the sender has lost the receiver
   goodbye = 12,         ///< run: the sender has terminated, and its refs are invalid
   dropped = 13          ///< run, then for each message that a full mailbox has dropped: actor of
                         ///< the sender, fingerprint
 };
+
+/// The most pairs of a schema and an actor for which a peer gets `opcode::schema_refused`.
+inline constexpr std::size_t schema_refusals_max = 1000;
 
 [[nodiscard]] inline opcode kind_of(byte_view message) noexcept {
   return message.empty() ? opcode{}

@@ -134,11 +134,12 @@ void outbound_queue::when_writable(reply_to<bool> waiter) {
   waiter.tell(true);
 }
 
-bool outbound_queue::announce_schema(const wire::message_descriptor& descriptor) {
+bool outbound_queue::announce_schema(const wire::message_descriptor& descriptor,
+                                     std::uint64_t actor) {
   const std::lock_guard lock(mutex_);
-  const auto [known, is_first] = is_taken_.try_emplace(descriptor.fingerprint, true);
+  const auto [known, is_first] = refusing_actors_.try_emplace(descriptor.fingerprint);
   if (!is_first) {
-    return known->second;
+    return !known->second.contains(actor);
   }
   wire::byte_buffer schema;
   write_opcode(schema, opcode::schema);
@@ -149,14 +150,15 @@ bool outbound_queue::announce_schema(const wire::message_descriptor& descriptor)
   return true;
 }
 
-bool outbound_queue::refuse_schema(std::uint64_t fingerprint) {
+bool outbound_queue::refuse_schema(std::uint64_t fingerprint, std::uint64_t actor) {
   const std::lock_guard lock(mutex_);
-  const auto known = is_taken_.find(fingerprint);
-  if (known == is_taken_.end() || !std::exchange(known->second, false)) {
+  const auto known = refusing_actors_.find(fingerprint);
+  if (known == refusing_actors_.end() || known->second.size() >= schema_refusals_max ||
+      !known->second.insert(actor).second) {
     return false;
   }
   epoch_.fetch_add(1, std::memory_order_release);
-  return true;
+  return known->second.size() == 1;
 }
 
 void outbound_queue::check_size(byte_view message) const {
@@ -298,7 +300,7 @@ outbound_queue::losses outbound_queue::forget(const net::lost_messages& unacknow
     is_connected_ = incarnation != 0;
     ++losses_;
     incarnation_ = incarnation;
-    is_taken_.clear();
+    refusing_actors_.clear();
     has_overflowed_ = false;
     moved_bytes_ = 0;
     count_shared(0);

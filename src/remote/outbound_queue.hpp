@@ -10,6 +10,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -67,16 +68,17 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
   void enqueue_if_connected(byte_view message);
   /// Replies true when the queue may accept messages again, or when the node is lost.
   void when_writable(reply_to<bool> waiter);
-  /// Sends the schema of a message type once, before its first message. Returns false if the node
+  /// Sends the schema of a message type once, before its first message. Returns false if the actor
   /// has refused the schema.
-  [[nodiscard]] bool announce_schema(const wire::message_descriptor& descriptor);
+  [[nodiscard]] bool announce_schema(const wire::message_descriptor& descriptor,
+                                     std::uint64_t actor);
   /// Changes when the result of `announce_schema` may have changed.
   [[nodiscard]] std::uint64_t epoch() const noexcept {
     return epoch_.load(std::memory_order_acquire);
   }
-  /// The node refuses messages with this schema. Returns false if it has refused the schema before,
-  /// or has never received it.
-  [[nodiscard]] bool refuse_schema(std::uint64_t fingerprint);
+  /// An actor of the node refuses messages with this schema. Others may accept them: a third node
+  /// can send a ref with a wrong type. Returns true for the first refusal of an announced schema.
+  [[nodiscard]] bool refuse_schema(std::uint64_t fingerprint, std::uint64_t actor);
 
   // On the network's thread.
   [[nodiscard]] bool is_empty();
@@ -125,7 +127,7 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
   std::uint64_t losses_ = 0;
   std::uint64_t incarnation_ = 0;  // the incarnation after the last loss
   std::vector<reply_to<bool>> writable_waiters_;
-  std::map<std::uint64_t, bool> is_taken_;  // announced schemas; false: the node has refused it
+  std::map<std::uint64_t, std::set<std::uint64_t>> refusing_actors_;  // of each announced schema
   std::atomic<std::uint64_t> epoch_{0};
   bool is_scheduled_ = false;
   std::size_t waiting_max_;

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <memory>
 #include <string_view>
+#include <typeinfo>
 #include <vector>
 
 #include "casty/core/reply_to.hpp"
@@ -125,6 +126,8 @@ struct message_descriptor {
   std::string_view name;
   std::string_view description;
   std::uint64_t fingerprint;
+  /// Different types can have the same fingerprint, for example a list and a vector.
+  const std::type_info* type;
   /// Decodes a message, and sends it to a local actor.
   void (*deliver)(const casty::detail::actor_handle& to, unsigned position, byte_view bytes,
                   message_source& source);
