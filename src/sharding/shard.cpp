@@ -17,6 +17,18 @@ constexpr duration newer_table_timeout = duration::seconds(2);
 constexpr duration stop_timeout = duration::seconds(5);
 constexpr unsigned started_at_once = 100;  // listed entities
 
+// An entity of a closing shard may be waiting for the reply of another one, so it needs the
+// messages from its own node. But the shard cannot tell these from a steady load, which would keep
+// its entities running until `stop_timeout`. So it delivers them in phases, with growing pauses.
+bool delivers_own_messages(duration closing_time) noexcept {
+  constexpr std::pair<std::int64_t, std::int64_t> phases_ms[] = {
+      {100, 200}, {600, 1000}, {2000, 3000}};
+  return std::ranges::any_of(phases_ms, [&](const auto& phase) {
+    return closing_time >= duration::milliseconds(phase.first) &&
+           closing_time < duration::milliseconds(phase.second);
+  });
+}
+
 // A message between shard actors, which takes the same path as the messages to entities.
 template <class Message>
 class control_parcel final : public shard_parcel {
@@ -179,7 +191,7 @@ void shard::route(parcel_ptr parcel, bool was_kept) {
     parcel->header.is_forwarded = true;
     peers_.send(owner_, std::move(parcel));
   } else {
-    if (kept_.empty()) {
+    if (kept_.empty() && !is_closing_) {
       host_.wake_after(shard_timer::retry, retry_interval);
     }
     keep(kept_, std::move(parcel));
@@ -207,6 +219,7 @@ void shard::forward(parcel_ptr parcel) {
 void shard::deliver(parcel_ptr parcel) {
   if (parcel->flush == 0) {
     entities_.deliver(std::move(parcel));
+    keep_undelivered();
   } else if (parcel->header.origin == self_) {
     flushed(parcel->flush);
   } else {
@@ -227,7 +240,6 @@ void shard::deliver_kept() {
   }
 }
 
-// An entity of this closing shard may be waiting for the reply of another one.
 void shard::deliver_own() {
   parcel_queue others;
   for (parcel_ptr& each : std::exchange(kept_, {})) {
@@ -238,6 +250,7 @@ void shard::deliver_own() {
     }
   }
   kept_ = std::move(others);
+  keep_undelivered();
 }
 
 void shard::send_held() {
@@ -417,6 +430,7 @@ void shard::move_requested(std::uint64_t epoch, std::uint64_t to) {
     return;
   }
   is_closing_ = true;
+  closing_time_ = {};
   new_owner_ = to;
   entities_.stop_all();
   host_.wake_after(shard_timer::stop_timeout, stop_timeout);
@@ -497,7 +511,10 @@ void shard::woken(shard_timer timer) {
   switch (timer) {
     case shard_timer::retry:
       if (is_closing_ && !entities_.empty()) {
-        deliver_own();
+        closing_time_ = closing_time_ + retry_interval;
+        if (delivers_own_messages(closing_time_)) {
+          deliver_own();
+        }
         host_.wake_after(shard_timer::retry, retry_interval);
       }
       entities_.continue_stopping();

@@ -146,6 +146,7 @@ class shard {
   std::size_t old_early_ = 0;  // so many of them have waited for the last `newer_table`
 
   bool is_closing_ = false;
+  duration closing_time_ = {};   // the sum of the retry intervals since it began to close
   std::uint64_t new_owner_ = 0;  // while closing
   bool has_stopped_ = false;     // the entities; the shard is released
 };
