@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 #include <sstream>
 #include <utility>
 
@@ -17,6 +18,17 @@ constexpr std::string_view lost_majority = "lost_majority";
 // Without a leader, a voter counts as missing after this time without a message. Members then send
 // a heartbeat to all others at least every 0.5 s.
 constexpr duration silent_after = duration::seconds(2);
+
+std::vector<std::string> missing_pinned_owners(const shard_type& type) {
+  const std::vector<std::string>& addresses = type.definition.pinned_to;
+  std::set<std::string> missing;
+  for (std::size_t shard = 0; shard < type.rows.size() && !addresses.empty(); ++shard) {
+    if (type.rows[shard].owner == 0) {
+      missing.insert(addresses[shard % addresses.size()]);
+    }
+  }
+  return {missing.begin(), missing.end()};
+}
 
 std::string_view text_of(member_status status) noexcept {
   switch (status) {
@@ -249,6 +261,12 @@ std::vector<admin::obstacle> admin::obstacles(duration now) const {
     if (has_free && type.hosts.empty()) {
       found.push_back({"missing_hosts", "No member can own the shards of '" + name +
                                             "': none with the required role has started them."});
+    } else if (const std::vector<std::string> missing = missing_pinned_owners(type);
+               !missing.empty()) {
+      found.push_back({"missing_hosts",
+                       "Shards of '" + name + "' wait for the members to which they are pinned: " +
+                           listed(missing) + ".",
+                       missing});
     }
   }
   if (now >= core->may_act_until() && members.at(core->self()).status != member_status::leaving) {
@@ -277,7 +295,8 @@ admin::obstacle admin::missing_leader(duration now) const {
       named.push_back(address + (is_lost ? " (has lost its log)" : ""));
     }
   }
-  if (voters.size() - missing.size() >= needed || now - core.leader_seen_at() <= silent_after) {
+  if (voters.size() - missing.size() >= needed ||
+      now - core.leader_seen_at() <= core.heartbeats_to_all_delay() + silent_after) {
     return {"no_leader", "The cluster has no leader. An election should end this within seconds."};
   }
   return {lost_majority,

@@ -89,6 +89,13 @@ bool membership::lacks_leader() const noexcept {
   return !has_leader() && now_ - started_at_ >= timing.election_timeout * 2;
 }
 
+// In a large cluster, connections between all members would overload a leader that is only slow.
+duration membership::heartbeats_to_all_delay() const noexcept {
+  constexpr std::size_t small_cluster_max = 20;
+  return member_ids_.size() > small_cluster_max ? state_->get().timing.election_timeout * 10
+                                                : duration();
+}
+
 bool membership::has_lease_ended(member_id id) const noexcept {
   return acts() && decisions_->has_lease_ended(now_, id);
 }

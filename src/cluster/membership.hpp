@@ -199,6 +199,8 @@ class membership {
   [[nodiscard]] duration leader_seen_at() const noexcept {
     return std::max(confirmed_at_, started_at_);
   }
+  /// The shortest time without a leader after which members send heartbeats to all others.
+  [[nodiscard]] duration heartbeats_to_all_delay() const noexcept;
   /// Founders for which this node waits.
   [[nodiscard]] std::vector<std::string> missing_founders() const;
   /// This node takes part in forming a cluster. Otherwise it can only join one.

@@ -146,10 +146,7 @@ void membership::send_heartbeats() {
   }
   heartbeat_at_ = now_ + state_->get().timing.heartbeat;
   const heartbeat own = make_heartbeat();
-  // In a large cluster, connections between all members would overload a leader that is only slow.
-  constexpr std::size_t small_cluster_max = 20;
-  const bool waits_longer = member_ids_.size() > small_cluster_max &&
-                            now_ - leader_seen_at() < state_->get().timing.election_timeout * 10;
+  const bool waits_longer = now_ - leader_seen_at() < heartbeats_to_all_delay();
   if (lease_ && (!lacks_leader() || waits_longer)) {
     for (const member_id watcher : watchers_of(self_, member_ids_)) {
       send(state_->find(watcher)->node.address, own);
