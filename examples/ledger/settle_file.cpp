@@ -201,7 +201,7 @@ class settling {
     } while (!books_->end_batch());
     summary_.decided += batch_.transactions().size();
     if (options_.in_cluster) {
-      say(std::string(batch_settled) + std::to_string(mark_->line));
+      say(std::string(batch_settled) + std::to_string(input_.bytes_taken()));
     }
     batch_.clear();
     mark_.reset();

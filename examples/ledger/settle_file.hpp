@@ -12,8 +12,8 @@
 
 namespace ledger {
 
-/// On a node of a cluster, this text and the number of the last line follow each batch.
-inline constexpr std::string_view batch_settled = "settled up to line ";
+/// On a node of a cluster, this text and the number of settled bytes follow each batch.
+inline constexpr std::string_view batch_settled = "settled up to byte ";
 
 using books_opener = std::function<std::shared_ptr<books>(const books_options&)>;
 

@@ -739,10 +739,11 @@ class Cluster(LedgerTest):
     def test_a_killed_node_loses_nothing(self):
         generate = ["generate", "--transactions", 150_000, "--accounts", 3000, "--seed", 1, "in.csv"]
         self.assert_exit(self.ledger(*generate), 0)
-        cluster = ["--nodes", 3, "--kill-one", "--verify", "--balances", "out.csv"]
+        cluster = ["--nodes", 3, "--kill-one", "--kill-at", 20, "--verify", "--balances", "out.csv"]
         done = self.ledger("run", "in.csv", *cluster, timeout=3 * TIMEOUT)
         self.assert_exit(done, 0)
         self.assertRegex(done.stderr, rb"ledger: node \d is killed\n")
+        self.assertRegex(done.stderr, rb"the accounts of node \d were back after ")
         self.assertEqual(values_of(done.stdout).count(("verified", "yes")), 2)  # the fold, and the journal
         whole = self.ledger("run", "in.csv", "--balances", "whole.csv", "--journal", "memory")
         self.assertEqual(values_of(done.stdout)[:5], values_of(whole.stdout)[:5])

@@ -4,11 +4,14 @@
 #include <chrono>
 #include <csignal>
 #include <cstddef>
+#include <cstdint>
 #include <filesystem>
 #include <fstream>
 #include <optional>
+#include <random>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <unistd.h>
@@ -33,7 +36,6 @@ constexpr std::chrono::milliseconds look_after{20};
 constexpr std::chrono::seconds end_timeout{30};
 constexpr unsigned first_port = 25520;
 constexpr std::string_view message_begin = "ledger: ";
-constexpr std::string_view progress_begin = "settling: ";
 
 double seconds_between(clock::time_point begin, clock::time_point end) {
   return std::chrono::duration<double>(end - begin).count();
@@ -100,6 +102,9 @@ class cluster_run {
       for (std::size_t index = 0; index < nodes_.size(); ++index) {
         read_messages(index);
       }
+      if (kill_time_ && !killed_ && !is_settled_ && clock::now() >= *kill_time_) {
+        kill_one();
+      }
     }
     end_nodes();
     exclusive_.reset();
@@ -161,11 +166,13 @@ class cluster_run {
 
   void read_messages(std::size_t index) {
     child_process& node = nodes_[index];
+    const bool is_down = killed_ == index && !is_replaced_;
     const std::optional<int> ended = node.status();
     for (const std::string& line : node.errors().lines()) {
       const std::string message =
           line.starts_with(message_begin) ? line.substr(message_begin.size()) : line;
       if (message.starts_with(batch_settled)) {
+        plan_kill(std::stoull(message.substr(batch_settled.size())));
         count_batch();
         continue;
       }
@@ -173,26 +180,27 @@ class cluster_run {
       if (message == file_settled) {
         is_settled_ = true;
         reader_ = index;
-      } else if (options_.kills_one && !killed_ && is_kill_due(message)) {
-        kill_one();
       }
     }
-    if (ended && killed_ != index) {
+    if (ended && !is_down) {
       throw file_error("node " + std::to_string(index + 1) + " has ended with status " +
                        std::to_string(*ended));
     }
   }
 
-  [[nodiscard]] bool is_kill_due(const std::string& message) const {
-    const int percent = message.starts_with(progress_begin)
-                            ? std::atoi(message.c_str() + progress_begin.size())
-                            : 0;
-    return percent >= options_.kill_percent && percent < 100;
+  // The node dies at a random moment of the next batch.
+  void plan_kill(std::uint64_t settled_bytes) {
+    const clock::time_point now = clock::now();
+    const clock::duration batch_time = now - std::exchange(last_batch_, now).value_or(now);
+    if (options_.kills_one && !kill_time_ &&
+        settled_bytes * 100 >= std::filesystem::file_size(options_.input) *
+                                   static_cast<unsigned>(options_.kill_percent)) {
+      kill_time_ = now + batch_time * (random_() % 100) / 100;
+    }
   }
 
   void kill_one() {
-    const auto any_number = static_cast<std::size_t>(clock::now().time_since_epoch().count());
-    killed_ = any_number % nodes_.size();
+    killed_ = random_() % nodes_.size();
     nodes_[*killed_].send_signal(SIGKILL);
     failover_.begin();
     say("node " + std::to_string(*killed_ + 1) + " is killed");
@@ -239,6 +247,9 @@ class cluster_run {
   std::optional<std::size_t> killed_;  // the index of the killed node
   bool is_replaced_ = false;
   failover_time failover_;
+  std::random_device random_;
+  std::optional<clock::time_point> last_batch_;
+  std::optional<clock::time_point> kill_time_;
 };
 
 }  // namespace
