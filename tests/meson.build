@@ -218,6 +218,7 @@ unit_tests = {
     'net/peer/ack_tracker.cpp',
     'net/transport/name_resolver.cpp',
     'net/transport/tcp.cpp',
+    'net/transport/stranger_throttle.cpp',
     'net/transport/tcp_connect.cpp',
     'net/transport/tls.cpp',
     'net/transport/tls_context.cpp',
@@ -529,7 +530,7 @@ if libcrypto.found() and libssl.found() and not sanitized
     ),
     suite: 'slow',
     is_parallel: false,
-    timeout: 120,
+    timeout: 400,
   )
 endif
 if get_option('examples').allowed()

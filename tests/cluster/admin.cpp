@@ -151,4 +151,18 @@ TEST_CASE("cluster/admin: refuses requests that it does not understand") {
   });
 }
 
+// Members of a large cluster hear from few voters during the first seconds without a leader.
+TEST_CASE("cluster/admin: a member of a large cluster waits longer before it can take over") {
+  (void)simulation::explore(
+      1, support::three_founders(1, 22), [](simulation::node&) {},
+      [](simulation::cluster& c) {
+        c.eventually("one cluster", [&] { return is_whole(c); }, duration::seconds(40));
+        c.partition({21});
+        c.run_for(duration::seconds(6));
+        CHECK(contains(admin_request(c, 21, "take-over"), "error"));
+        c.run_for(duration::seconds(10));
+        CHECK(contains(admin_request(c, 21, "status"), "lost_majority"));
+      });
+}
+
 }  // namespace

@@ -1,6 +1,8 @@
 // Peers that make a node store more and more.
 #include <cstddef>
 #include <cstdint>
+#include <deque>
+#include <list>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -25,6 +27,17 @@ void check_ended(two_nodes& nodes, const hostile_node& third, std::string_view r
   CHECK(third.peer.events.size() > 1);  // connected, and disconnected
   CHECK(nodes.first_log.find(reason) != std::string::npos);
   CHECK(nodes.outcome_of(nodes.first.ask<Measure>(*nodes.found, std::string("text"))) == errc{});
+}
+
+// Sends a ref between nodes. A hostile peer on the way can change its protocol to any `Claimed`.
+template <class Claimed, class Actual>
+actor_ref<Claimed> pass_ref(casty::remote::node& from, const actor_ref<Actual>& ref,
+                            casty::remote::node& to) {
+  wire::byte_buffer bytes;
+  from.write_ref(bytes, casty::detail::ref_access::get(ref), wire::detail::descriptor_of<Actual>());
+  wire::byte_reader reader(bytes.view());
+  return casty::detail::ref_access::make<Claimed>(
+      to.read_ref(reader, wire::detail::descriptor_of<Claimed>()));
 }
 
 void send_schema(hostile_node& from, std::string_view name, std::string_view description) {
@@ -112,12 +125,7 @@ TEST_CASE("remote/node: a message with more refs than the limit is refused") {
     sizes.push_back(scales.size());
     return behaviors::same;
   }));
-  const auto& descriptor = wire::detail::descriptor_of<Scales>();
-  wire::byte_buffer bytes;
-  nodes.first_node.write_ref(bytes, casty::detail::ref_access::get(receiver), descriptor);
-  wire::byte_reader reader(bytes.view());
-  const auto remote =
-      casty::detail::ref_access::make<Scales>(nodes.second_node.read_ref(reader, descriptor));
+  const auto remote = pass_ref<Scales>(nodes.first_node, receiver, nodes.second_node);
 
   for (const std::size_t count : {10U, 11U, 9U}) {
     remote.tell(Scales(count, nodes.scale_there));
@@ -365,6 +373,65 @@ TEST_CASE("remote/node: the end of a named actor does not look at all other name
   }
 
   CHECK(cpu_seconds([&] { nodes.pass(duration::milliseconds(100)); }) < linear_seconds_max);
+}
+
+TEST_CASE("remote/node: a ref with a forged protocol does not block messages to other actors") {
+  two_nodes nodes;
+  const auto other = nodes.second.spawn(behaviors::receive<Quit>(behaviors::ignore<Quit>));
+  const auto forged = pass_ref<Scale>(nodes.second_node, other, nodes.first_node);
+
+  CHECK(nodes.outcome_of(nodes.first.ask<Measure>(forged, std::string("text"))) ==
+        errc::schema_mismatch);
+
+  CHECK(nodes.outcome_of(nodes.first.ask<Measure>(*nodes.found, std::string("text"))) == errc{});
+}
+
+TEST_CASE("remote/node: a ref cannot come back with another type of the same schema") {
+  using List = std::list<std::string>;
+  using Vector = std::vector<std::string>;
+  static_assert(wire::fingerprint_of<List> == wire::fingerprint_of<Vector>);
+  two_nodes nodes;
+  const auto actor = nodes.first.spawn(behaviors::receive<List>(behaviors::ignore<List>));
+
+  CHECK(pass_ref<List>(nodes.first_node, actor, nodes.first_node) == actor);
+  CHECK_THROWS_AS((void)pass_ref<Vector>(nodes.first_node, actor, nodes.first_node), casty::error);
+}
+
+TEST_CASE("remote/node: a host with many stalled ports is given up before a healthy peer") {
+  constexpr std::size_t megabyte = 1U << 20;
+  two_nodes nodes({.waiting_bytes_of_all = 8 * megabyte}, {.resend = {.bytes = megabyte}});
+  nodes.first.spawn(scale(), "scale");
+  std::deque<hostile_node> ports;
+  for (int port = 1; port <= 6; ++port) {
+    hostile_node& stalled = ports.emplace_back(nodes, 1, "c:" + std::to_string(port));
+    const std::uint64_t scale_of_first = stalled.find("/user/scale");
+    nodes.fabric.hold("a:1", stalled.self.address);
+    stalled.fill(scale_of_first, 100, 1);
+    stalled.fill(scale_of_first, 2 * megabyte, 2);
+    nodes.pass(duration::milliseconds(20));
+  }
+  REQUIRE(nodes.first_log.empty());
+
+  auto asked = nodes.first.ask<Measure>(*nodes.found, std::string(4 * megabyte, 'x'));
+  nodes.pass(duration::seconds(1));
+
+  CHECK(nodes.outcome_of(std::move(asked)) == errc{});
+  CHECK(nodes.first_log.find("too many bytes") != std::string::npos);
+}
+
+TEST_CASE("remote/node: beyond the limit of open asks, old ones without a timeout fail") {
+  two_nodes nodes({.open_asks = 1000});
+  std::vector<casty::future<std::uint64_t>> asks;
+  for (int round = 0; round < 2; ++round) {
+    nodes.first.advance(duration::seconds(61));
+    for (int count = 0; count < 600; ++count) {
+      asks.push_back(nodes.first.ask<Keep>(*nodes.found).within(duration::max()));
+    }
+    nodes.pass(duration::milliseconds(100));
+  }
+
+  CHECK(nodes.first_node.owed() == 600);
+  CHECK(nodes.outcome_of(std::move(asks.front())) == errc::no_reply);
 }
 
 }  // namespace

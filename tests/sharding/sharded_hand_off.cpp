@@ -13,6 +13,7 @@
 #include <doctest/doctest.h>
 
 #include "casty/simulation.hpp"
+#include "support/admin_request.hpp"
 #include "support/simulated_members.hpp"
 
 namespace hand_off_test {
@@ -295,6 +296,45 @@ TEST_CASE("sharding/sharded: random faults never reorder or repeat a message, an
                                         .wait()));
         }
       });
+}
+
+// Needs 30 ms for each request, as with a slow journal.
+casty::behavior<Listener> slow_listener() {
+  return behaviors::receive<Listener>(
+      behaviors::ignore<Number>,
+      [](casty::actor_context<Listener>& ctx, Ping m) -> casty::task<casty::behavior<Listener>> {
+        co_await ctx.sleep(duration::milliseconds(30));
+        m.reply_to.tell(casty::node_of(ctx.system()).address());
+        co_return behaviors::same;
+      });
+}
+
+TEST_CASE("sharding/sharded: requests from the owner's own node do not stall a hand-off") {
+  const auto spawn_slow = [](simulation::node& node, State& state) {
+    state.listeners.insert_or_assign(
+        node.number(),
+        node.system().spawn(behaviors::sharded([](const std::string&) { return slow_listener(); },
+                                               {.num_shards = 1}),
+                            "listeners"));
+  };
+  support::on_formed_clusters<State>(seeds, spawn_slow, [](simulation::cluster& c, State& state) {
+    const auto ask = [&](unsigned node, unsigned entity) {
+      return c[node].system().ask<Ping>(state.listeners.at(node)[id_of(entity % entities)]);
+    };
+    const std::string owner = ask(0, 0).get();
+    const auto leaving = static_cast<unsigned>(owner[4] - '0');
+    std::vector<casty::future<std::string>> local_asks;
+
+    for (unsigned step = 0; step < 400; ++step) {
+      local_asks.push_back(ask(leaving, step));
+      if (step == 20) {
+        (void)support::admin_request(c, leaving, "leave");
+      }
+      c.run_for(duration::milliseconds(5));
+    }
+
+    CHECK(ask((leaving + 1) % 3, 0).within(duration::milliseconds(100)).get() != owner);
+  });
 }
 
 }  // namespace hand_off_test

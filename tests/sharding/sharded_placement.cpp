@@ -14,6 +14,7 @@
 
 #include "casty/persistence/sqlite_journal.hpp"
 #include "casty/simulation.hpp"
+#include "support/admin_request.hpp"
 #include "support/folder.hpp"
 #include "support/loopback_members.hpp"
 #include "support/sharded_accounts.hpp"
@@ -55,6 +56,7 @@ TEST_CASE("sharding/sharded: a pinned shard waits for its node, and keeps its ev
       auto balance = c[0].system().ask<support::GetBalance>(alice).within(duration::seconds(60));
       c.run_for(duration::seconds(5));
       CHECK(!balance.is_ready_within({}));
+      CHECK(support::admin_request(c, 0, "status").find("pinned: node1:1") != std::string::npos);
       c[1].start();
       CHECK(balance.get() == 1);
     }

@@ -27,6 +27,10 @@ class name_server {
     const std::lock_guard lock(replies_->mutex);
     replies_->known.insert_or_assign(address, std::move(addresses));
   }
+  void forget_all() {
+    const std::lock_guard lock(replies_->mutex);
+    replies_->known.clear();
+  }
   /// The threads of `name_resolver` may outlive this object.
   [[nodiscard]] casty::net::name_lookup look_up() const {
     return

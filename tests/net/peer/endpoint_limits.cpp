@@ -13,6 +13,7 @@
 #include "simulation/transport.hpp"
 #include "support/bytes.hpp"
 #include "support/net_node.hpp"
+#include "support/odd_peer.hpp"
 #include "support/resident_bytes.hpp"
 
 namespace {
@@ -172,6 +173,61 @@ TEST_CASE("net/peer/endpoint: calls count towards the limit of a host, except ch
   CHECK(peers[1].node.got.size() == 1);
   CHECK(peers[2].node.got.empty());
   CHECK(peers[3].node.got.size() == 1);
+}
+
+TEST_CASE("net/peer/endpoint: all ports of a host share a limit for incomplete frames") {
+  world simulation(1);
+  fabric network(simulation);
+  listening_node b(network, "b:1", {.frame_buffer_bytes_max = 4U << 20});
+  const std::string megabyte(1U << 20, 'x');
+  simulated_transport hostile(network, "a:1");
+  std::deque<support::odd_peer> callers;
+  for (int port = 1; port <= 10; ++port) {
+    const casty::net::node_credentials credentials{
+        {"a:" + std::to_string(port), 1}, "bank", "sesame"};
+    callers.emplace_back(credentials, true, std::string("\0\0\xff\0", 4) + megabyte);
+    const auto call =
+        hostile.connect("b:1", [&](auto made, auto) { callers.back().take(std::move(made)); });
+    simulation.run_for(duration::milliseconds(200));
+  }
+  CHECK(b.node.at.connections() < 4);
+  CHECK(support::net_node::has(b.node.refusals, "incomplete frames of its host"));
+
+  listening_node other_host(network, "c:1");
+  REQUIRE(other_host.node.send("b:1", megabyte));
+  simulation.run_for(duration::milliseconds(500));
+  CHECK(b.node.got["c:1"].size() == 1);
+
+  callers.clear();
+  listening_node same_host(network, "a:11");
+  REQUIRE(same_host.node.send("b:1", megabyte));
+  simulation.run_for(duration::seconds(1));
+  CHECK(b.node.got["a:11"].size() == 1);
+}
+
+TEST_CASE("net/peer/endpoint: attempts to reach known peers are limited, too") {
+  world simulation(1);
+  fabric network(simulation);
+  listening_node b(network, "b:1", {.attempts_max = 2});
+  const std::vector<std::string> addresses = {"a:1", "a:2", "a:3", "a:4"};
+  for (const std::string& address : addresses) {
+    listening_node peer(network, address);
+    REQUIRE(peer.node.send("b:1", "hello"));
+    simulation.run_for(duration::milliseconds(100));
+  }
+  simulation.run_for(duration::seconds(5));
+  simulated_transport hostile(network, "a:1");
+  std::vector<std::unique_ptr<casty::net::operation>> listeners;
+  std::vector<std::unique_ptr<casty::net::stream>> stalled;
+
+  for (const std::string& address : addresses) {
+    listeners.push_back(
+        hostile.listen(address, [&](auto call) { stalled.push_back(std::move(call)); }));
+    REQUIRE(b.node.send(address, "hello"));
+  }
+  simulation.run_for(duration::seconds(1));
+
+  CHECK(stalled.size() == 2);
 }
 
 }  // namespace

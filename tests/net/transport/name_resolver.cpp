@@ -172,4 +172,32 @@ TEST_CASE("net/transport/name_resolver: the host localhost is found on this mach
   CHECK((found.front() == "127.0.0.1:80" || found.front() == "[::1]:80"));
 }
 
+TEST_CASE("net/transport/name_resolver: without a free thread, a name has its last addresses") {
+  name_server server;
+  tcp_transport network;
+  later_network later(network);
+  name_resolver names(later, server.look_up());
+  std::vector<std::unique_ptr<casty::net::operation>> requests;
+  addresses found;
+  const auto name_of = [](int number) { return "n" + std::to_string(number) + ".example:1"; };
+  const auto resolve = [&](int number) {
+    found.clear();
+    requests.push_back(
+        names.resolve(name_of(number), [&](const addresses& reply, auto) { found = reply; }));
+  };
+  for (int each = 0; each <= 256; ++each) {
+    server.set(name_of(each), {"10.0.0.1:" + std::to_string(each)});
+    resolve(each);
+    REQUIRE(run_until(network, [&] { return !found.empty(); }));
+  }
+  server.forget_all();
+  later.passed = duration::seconds(10);
+
+  for (int each = 0; each <= 256; ++each) {
+    resolve(each);
+  }
+
+  CHECK(run_until(network, [&] { return found == addresses{"10.0.0.1:256"}; }));
+}
+
 }  // namespace

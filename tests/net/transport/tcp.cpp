@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <spawn.h>
-#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -21,6 +20,7 @@
 
 #include "casty/core/error.hpp"
 #include "support/bytes.hpp"
+#include "support/descriptor_limit.hpp"
 #include "support/net_node.hpp"
 #include "support/passing_transport.hpp"
 
@@ -236,22 +236,6 @@ TEST_CASE("net/transport/tcp: child processes inherit neither the port nor conne
   CHECK_NOTHROW(other.bind(address));
 }
 
-// Until the end of this object, the process cannot open files or sockets.
-class no_descriptors {
- public:
-  no_descriptors() {
-    REQUIRE(::getrlimit(RLIMIT_NOFILE, &limit_) == 0);
-    const rlimit none{0, limit_.rlim_max};
-    REQUIRE(::setrlimit(RLIMIT_NOFILE, &none) == 0);
-  }
-  no_descriptors(const no_descriptors&) = delete;
-  no_descriptors& operator=(const no_descriptors&) = delete;
-  ~no_descriptors() { ::setrlimit(RLIMIT_NOFILE, &limit_); }
-
- private:
-  rlimit limit_ = {};
-};
-
 TEST_CASE("net/transport/tcp: without file descriptors, callers wait, and the reason is reported") {
   std::vector<std::string> reports;
   tcp_transport network({},
@@ -263,7 +247,7 @@ TEST_CASE("net/transport/tcp: without file descriptors, callers wait, and the re
   REQUIRE(run_until(other, [&] { return caller.line != nullptr; }));
   const std::string expected = "this process has no file descriptor left; the limit is `ulimit -n`";
   {
-    const no_descriptors full;
+    const support::descriptor_limit none(0);
     CHECK(run_until(network, [&] { return !reports.empty(); }));
     std::string reason;
     const auto call =

@@ -4,7 +4,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
+#include <filesystem>
+#include <iterator>
 #include <memory>
 #include <optional>
 #include <string>
@@ -101,6 +105,33 @@ TEST_CASE("net/transport/tcp_connect: if all addresses refuse, the reason is con
     network.run_for(duration::milliseconds(5));
   }
   CHECK(reason == casty::net::connection_refused);
+}
+
+TEST_CASE("net/transport/tcp_connect: many silent addresses take three sockets at a time") {
+  const auto open_files = [] {
+    return std::distance(std::filesystem::directory_iterator("/proc/self/fd"), {});
+  };
+  const silent_port silent;
+  addresses targets(6, "127.0.0.2:" + silent.port());
+  targets.push_back("127.0.0.1:" + silent.port());
+  support::name_server names;
+  names.set("peer.example:1", targets);
+  tcp_transport network({}, {.look_up = names.look_up()});
+  network.bind(targets.back());
+  const std::ptrdiff_t files_before = open_files();
+  std::ptrdiff_t sockets_max = 0;
+  bool is_connected = false;
+
+  const auto call = network.connect(
+      "peer.example:1", [&](auto made, std::string_view) { is_connected = made != nullptr; });
+  const duration end = network.now() + duration::seconds(30);
+  while (!is_connected && network.now() < end) {
+    network.run_for(duration::milliseconds(5));
+    sockets_max = std::max(sockets_max, open_files() - files_before);
+  }
+
+  CHECK(is_connected);
+  CHECK(sockets_max == 3);
 }
 
 }  // namespace

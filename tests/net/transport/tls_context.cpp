@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <ctime>
 #include <filesystem>
+#include <fstream>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "net/transport/tls.hpp"
 #include "simulation/transport.hpp"
 #include "support/certificates.hpp"
+#include "support/descriptor_limit.hpp"
 #include "support/net_node.hpp"
 
 namespace {
@@ -112,20 +114,23 @@ TEST_CASE("net/transport/tls_context: a revoked certificate ends the connections
   CHECK_FALSE(nodes.are_connected());
 }
 
-TEST_CASE("net/transport/tls_context: an old list of revoked certificates stays in force") {
+TEST_CASE("net/transport/tls_context: a list of revoked certificates is in force at any time") {
+  std::int64_t clock_error = 0;
+  SUBCASE("after its end") { clock_error = 2 * 86'400; }
+  SUBCASE("before its creation") { clock_error = -60; }
   const replaceable_files files;
   files.revoke("ours", "b --days 1");
   replace(files.file("crl"), files.file("ours/ca.crl"));
   world simulation(1);
   fabric network(simulation);
-  const auto in_two_days = [] { return std::time(nullptr) + std::int64_t{2 * 86'400}; };
+  const auto wrong_clock = [&] { return std::time(nullptr) + clock_error; };
   const auto message_from = [&](const std::string& name) {
     casty::simulation::simulated_transport caller(network, name + ":1");
     casty::simulation::simulated_transport called(network, "a:1");
     casty::net::tls_transport caller_tls(caller, files.files_of(name),
-                                         {.wall_clock_seconds = in_two_days});
+                                         {.wall_clock_seconds = wrong_clock});
     casty::net::tls_transport called_tls(called, files.files_of("a"),
-                                         {.wall_clock_seconds = in_two_days});
+                                         {.wall_clock_seconds = wrong_clock});
     net_node from(caller_tls, name + ":1");
     net_node to(called_tls, "a:1");
     to.at.listen("a:1");
@@ -163,6 +168,52 @@ TEST_CASE(
   CHECK(warnings_after(1) == 2);
   CHECK(warnings_after(29) == 3);
   CHECK(warnings.back().ends_with("a.pem: the certificate has expired, and other nodes refuse it"));
+}
+
+TEST_CASE("net/transport/tls_context: files that could not be opened are read later") {
+  connected_nodes nodes;
+  nodes.files.revoke("ours", "b");
+  replace(nodes.files.file("crl"), nodes.files.file("ours/ca.crl"));
+  {
+    const support::descriptor_limit none(0);
+    nodes.simulation.run_for(duration::seconds(11));
+  }
+  REQUIRE(nodes.a.warnings.empty());
+
+  nodes.simulation.run_for(duration::seconds(11));
+
+  CHECK_FALSE(nodes.are_connected());
+}
+
+TEST_CASE("net/transport/tls_context: certificates that are slow to decode are refused") {
+  connected_nodes nodes;
+  std::string encoding = "explicit";
+  std::string reason = "its key does not use a named curve";
+  int copies = 1;
+  SUBCASE("a key with its own curve") {}
+  SUBCASE("a long chain") {
+    encoding = "named_curve";
+    reason = "excessive message size";
+    copies = 100;
+  }
+  nodes.files.openssl(
+      "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -pkeyopt ec_param_enc:" + encoding +
+      " -nodes -subj /CN=extra -keyout extra.key -out extra.pem");
+  const tls_options files = nodes.files.files_of("c");
+  for (int count = 0; count < copies; ++count) {
+    std::ofstream(files.certificate_file, std::ios::app)
+        << std::ifstream(nodes.files.file("extra.pem")).rdbuf();
+  }
+  warned_node c(nodes.network, "c", files);
+
+  REQUIRE(c.peer.send("a:1", "hello"));
+  REQUIRE(nodes.b.peer.send("c:1", "hello"));
+  nodes.simulation.run_for(duration::seconds(1));
+
+  CHECK(net_node::has(nodes.a.peer.refusals, reason));
+  CHECK(net_node::has(nodes.b.peer.events, reason));
+  CHECK(nodes.a.peer.got["c:1"].empty());
+  CHECK(c.peer.got.empty());
 }
 
 }  // namespace
