@@ -179,6 +179,7 @@ if libcrypto.found() and libssl.found()
     'net/transport/stranger_throttle.cpp',
     'net/transport/tcp.cpp',
     'net/transport/tcp_connect.cpp',
+    'net/transport/tcp_stream.cpp',
     'net/transport/network_thread.cpp',
     'net/transport/tls.cpp',
     'net/transport/tls_context.cpp',

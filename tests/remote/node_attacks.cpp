@@ -16,6 +16,7 @@
 #include <arpa/inet.h>
 #include <doctest/doctest.h>
 #include <fcntl.h>
+#include <malloc.h>
 #include <netinet/in.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -43,15 +44,18 @@ using steady = std::chrono::steady_clock;
 struct Keys {
   std::unordered_set<std::uint64_t> keys;
 };
+struct Update {
+  std::string text;
+};
 // Sends one update of 100 KB each millisecond.
 struct Subscribe {
-  actor_ref<std::string> subscriber;
+  actor_ref<Update> subscriber;
 };
 struct Publish {};
 struct Target : casty::protocol<Measure, Fill, Keys, Subscribe, Publish> {};
 
 casty::behavior<Target> target() {
-  using Subscriber = std::optional<actor_ref<std::string>>;
+  using Subscriber = std::optional<actor_ref<Update>>;
   return behaviors::with_state<Target>(
       Subscriber(),
       [](Subscriber&, const Measure& m) {
@@ -69,7 +73,7 @@ casty::behavior<Target> target() {
         return behaviors::same;
       },
       [](Subscriber& subscriber, Publish) {
-        subscriber->tell(std::string(100'000, 'x'));
+        subscriber->tell(Update{std::string(100'000, 'x')});
         return behaviors::same;
       });
 }
@@ -269,6 +273,7 @@ bool withstands_once(const attack& attack) {
   attacked.spawn(target(), "target", {.dispatcher = casty::dispatcher::blocking});
   const auto found = friendly.lookup<Scale>("/user/scale", attacked.address()).wait().value();
   const double usual = median_ask(friendly, found);
+  ::malloc_trim(0);  // otherwise the attack reuses the memory of the one before
   const std::size_t memory = resident_bytes();
 
   std::atomic<bool> ends = false;

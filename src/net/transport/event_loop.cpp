@@ -73,11 +73,11 @@ bool event_loop::run_calls() {
 }
 
 void event_loop::prepare_poll() {
-  running_.swap(before_poll_);
-  for (const auto& each : running_) {
-    each();
+  running_tasks_.swap(before_poll_);
+  for (const auto& each : running_tasks_) {
+    each->run();
   }
-  running_.clear();
+  running_tasks_.clear();
 }
 
 // Waits for one event, unless there is something to do already, or the wait is cancelled.

@@ -37,7 +37,9 @@ class event_loop final : public io_driver {
   void defer(std::shared_ptr<deferred_task> task) { deferred_.push_back(std::move(task)); }
   /// Runs a task before the loop looks for events again. By then, a guest has run its actors, and
   /// their replies are written.
-  void defer_until_poll(std::function<void()> task) { before_poll_.push_back(std::move(task)); }
+  void defer_until_poll(std::shared_ptr<deferred_task> task) {
+    before_poll_.push_back(std::move(task));
+  }
 
   /// Runs the loop until `stop`. Meanwhile other threads may run it in place of this one, through
   /// `io_driver`.
@@ -75,7 +77,7 @@ class event_loop final : public io_driver {
   duration wakes_at_ = duration::max();
   duration polled_at_ = {};
   std::vector<std::function<void()>> running_;
-  std::vector<std::function<void()>> before_poll_;
+  std::vector<std::shared_ptr<deferred_task>> before_poll_;
   std::vector<std::shared_ptr<deferred_task>> deferred_;
   std::vector<std::shared_ptr<deferred_task>> running_tasks_;
 };

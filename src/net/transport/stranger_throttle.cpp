@@ -14,7 +14,7 @@ constexpr duration charge_max = duration::milliseconds(100);
 
 }  // namespace
 
-void stranger_throttle::run(const std::string& host, std::function<void()> task) {
+void stranger_throttle::run(const std::string& host, std::function<bool()> task) {
   waiting_[host].push_back(std::move(task));
   run_waiting();
 }
@@ -26,18 +26,19 @@ void stranger_throttle::run_waiting() {
       next = waiting_.begin();
     }
     last_host_ = next->first;
-    const std::function<void()> task = std::move(next->second.front());
-    next->second.pop_front();
-    if (next->second.empty()) {
+    auto& tasks = next->second;
+    const duration begin = transport_.now();
+    for (bool has_worked = false; !has_worked && !tasks.empty(); tasks.pop_front()) {
+      has_worked = tasks.front()();
+    }
+    if (tasks.empty()) {
       waiting_.erase(next);
     }
-    run_and_charge(task);
+    charge_since(begin);
   }
 }
 
-void stranger_throttle::run_and_charge(const std::function<void()>& task) {
-  const duration begin = transport_.now();
-  task();
+void stranger_throttle::charge_since(duration begin) {
   const duration end = transport_.now();
   const duration spent = end - begin;
   paid_at_ = std::max(paid_at_, begin) + spent + std::min(spent, charge_max);

@@ -23,14 +23,17 @@ class stranger_throttle {
   explicit stranger_throttle(transport& transport) noexcept : transport_(transport) {}
 
   /// Runs the task now if strangers have time left, and otherwise later.
-  void run(const std::string& host, std::function<void()> task);
+  ///
+  /// @param task  Returns false if its stream has ended meanwhile. Its host then keeps the turn, so
+  ///              that such tasks do not pile up.
+  void run(const std::string& host, std::function<bool()> task);
 
  private:
   void run_waiting();
-  void run_and_charge(const std::function<void()>& task);
+  void charge_since(duration begin);
 
   transport& transport_;
-  std::map<std::string, std::deque<std::function<void()>>> waiting_;  // by host
+  std::map<std::string, std::deque<std::function<bool()>>> waiting_;  // by host
   std::string last_host_;
   duration paid_at_ = {};  // when peers will have had as much time as strangers
   std::unique_ptr<operation> pause_;

@@ -1,28 +1,27 @@
 #include "net/transport/tcp.hpp"
 
-#include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <ctime>
 #include <utility>
 #include <vector>
 
-#include <netinet/tcp.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <openssl/rand.h>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <boost/asio/write.hpp>
 
 #include "casty/core/error.hpp"
 #include "net/transport/event_loop.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "net/transport/ip_address.hpp"
 #include "net/transport/new_socket.hpp"
-#include "net/transport/stranger_throttle.hpp"
 #include "net/transport/tcp_connect.hpp"
+#include "net/transport/tcp_stream.hpp"
 
 namespace casty::net {
 
@@ -32,147 +31,13 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 using boost::system::error_code;
 
-// How long data may stay unacknowledged, from the first retransmission. With a heartbeat every
-// second, a peer that receives nothing any more is noticed within 4 s, even if its own data still
-// arrives.
-constexpr int user_timeout_ms = 2000;
-constexpr std::size_t read_bytes_max = 64U << 10;
-constexpr std::size_t read_bytes_min = 512;
-// The time to handle the bytes of one read. Other streams wait meanwhile.
-constexpr std::chrono::microseconds handling_time_max{20};
 // The pause after an incoming connection could not be accepted for lack of file descriptors.
 constexpr std::chrono::milliseconds accept_again_after{100};
 constexpr std::chrono::minutes report_interval{1};
-
-// The state of a stream, which exists until the last callback has run. After the end of the stream,
-// `events` is null.
-struct tcp_state final : deferred_task {
-  tcp_state(event_loop& runs, stranger_throttle& strangers, tcp::socket made)
-      : loop(runs), throttle(&strangers), socket(std::move(made)) {
-    error_code failed;
-    const tcp::endpoint peer = socket.remote_endpoint(failed);
-    source = failed ? std::string() : source_of(peer.address());
-  }
-
-  // Called after all bytes were written.
-  void run() override {
-    if (events != nullptr) {
-      events->drained();
-    }
-  }
-
-  event_loop& loop;
-  stranger_throttle* throttle;  // null if the peer is authenticated
-  tcp::socket socket;
-  std::string source;
-  stream_events* events = nullptr;
-  std::vector<std::byte> read = std::vector<std::byte>(read_bytes_min);  // grows when it is full
-  std::size_t read_bytes = read_bytes_max;                               // of the next read
-  bool has_received = false;
-};
-
-void close(tcp_state& state, std::string_view reason) {
-  error_code ignored;
-  state.socket.close(ignored);
-  if (stream_events* events = std::exchange(state.events, nullptr); events != nullptr) {
-    events->closed(reason);
-  }
-}
-
-// A peer that sends many small messages gets short reads, so that it does not delay other peers.
-void deliver(tcp_state& state, std::size_t count) {
-  const auto begin = std::chrono::steady_clock::now();
-  state.events->received(byte_view(state.read).first(count));
-  const auto spent = std::chrono::steady_clock::now() - begin;
-  if (spent > handling_time_max) {
-    state.read_bytes = std::max(state.read_bytes / 2, read_bytes_min);
-  } else if (spent < handling_time_max / 2) {
-    state.read_bytes = std::min(state.read_bytes * 2, read_bytes_max);
-  }
-  if (count == state.read.size()) {
-    state.read.resize(std::min(count * 2, read_bytes_max));
-  }
-}
-
-void read_next(const std::shared_ptr<tcp_state>& state);
-
-// Asio tries each read at once. That system call must not delay the reply to this read.
-void finish_read(const std::shared_ptr<tcp_state>& state, std::size_t count) {
-  if (state->events != nullptr) {
-    deliver(*state, count);
-    state->loop.defer_until_poll([state] { read_next(state); });
-  }
-}
-
-void read_next(const std::shared_ptr<tcp_state>& state) {
-  if (state->events == nullptr) {
-    return;
-  }
-  auto on_read = [state](const error_code& failed, std::size_t count) {
-    if (failed) {
-      close(*state, failed.message());
-      return;
-    }
-    state->has_received = true;
-    if (state->throttle == nullptr) {
-      finish_read(state, count);
-    } else {
-      state->throttle->run(state->source, [state, count] { finish_read(state, count); });
-    }
-  };
-  state->socket.async_read_some(asio::buffer(state->read, state->read_bytes), std::move(on_read));
-}
-
-class tcp_stream final : public stream {
- public:
-  tcp_stream(event_loop& loop, stranger_throttle& throttle, tcp::socket made)
-      : state_(std::make_shared<tcp_state>(loop, throttle, std::move(made))) {
-    error_code ignored;
-    state_->socket.non_blocking(true, ignored);
-    state_->socket.set_option(tcp::no_delay(true), ignored);
-    state_->socket.set_option(
-        asio::detail::socket_option::integer<IPPROTO_TCP, TCP_USER_TIMEOUT>(user_timeout_ms),
-        ignored);
-  }
-  ~tcp_stream() override {
-    state_->events = nullptr;
-    error_code ignored;
-    state_->socket.close(ignored);
-  }
-
-  void start(stream_events& events) override {
-    state_->events = &events;
-    read_next(state_);
-  }
-  [[nodiscard]] std::string source() const override { return state_->source; }
-  [[nodiscard]] bool has_received() const override { return state_->has_received; }
-  void set_authenticated() override { state_->throttle = nullptr; }
-  // Writes at once if the socket has capacity for all bytes.
-  void write(byte_view bytes) override {
-    error_code failed_now;
-    const std::size_t gone =
-        state_->socket.write_some(asio::buffer(bytes.data(), bytes.size()), failed_now);
-    if (gone == bytes.size()) {
-      state_->loop.defer(state_);
-      return;
-    }
-    bytes = bytes.subspan(gone);
-    asio::async_write(state_->socket, asio::buffer(bytes.data(), bytes.size()),
-                      [state = state_](const error_code& failed, std::size_t) {
-                        if (state->events == nullptr) {
-                          return;
-                        }
-                        if (failed) {
-                          close(*state, failed.message());
-                        } else {
-                          state->events->drained();
-                        }
-                      });
-  }
-
- private:
-  std::shared_ptr<tcp_state> state_;
-};
+// One host can open 3,000 connections a second.
+constexpr std::chrono::milliseconds call_window{100};
+constexpr unsigned calls_a_window_max = 300;
+constexpr int closed_at_once_max = 16;
 
 struct pending_timer {
   explicit pending_timer(asio::io_context& context) : timer(context) {}
@@ -216,9 +81,9 @@ class connect_operation final : public operation {
  public:
   using stream_or_reason = std::function<void(std::unique_ptr<stream>, std::string_view reason)>;
 
-  connect_operation(event_loop& loop, stranger_throttle& throttle, name_resolver& names,
-                    const std::string& address, stream_or_reason done)
-      : loop_(loop), throttle_(throttle), done_(std::move(done)) {
+  connect_operation(stream_group& streams, name_resolver& names, const std::string& address,
+                    stream_or_reason done)
+      : streams_(streams), done_(std::move(done)) {
     step_ = names.resolve(
         address, [this](const std::vector<std::string>& addresses, std::string_view reason) {
           if (addresses.empty()) {
@@ -232,26 +97,25 @@ class connect_operation final : public operation {
  private:
   void connect(const std::vector<std::string>& addresses) {
     step_ = connect_to_any(
-        loop_.context(), addresses, [this](tcp::socket socket, const error_code& failed) {
-          auto made =
-              failed ? nullptr : std::make_unique<tcp_stream>(loop_, throttle_, std::move(socket));
+        streams_.loop.context(), addresses, [this](tcp::socket socket, const error_code& failed) {
+          error_code ignored;
+          const std::string source = source_of(socket.remote_endpoint(ignored).address());
+          auto made = failed ? nullptr : make_tcp_stream(streams_, std::move(socket), source);
           std::exchange(done_, nullptr)(std::move(made), failed ? reason_of(failed) : "");
         });
   }
 
-  event_loop& loop_;
-  stranger_throttle& throttle_;
+  stream_group& streams_;
   stream_or_reason done_;
   std::unique_ptr<operation> step_;
 };
 
 struct listener {
-  listener(event_loop& runs, stranger_throttle& strangers, tcp::acceptor bound)
-      : loop(runs),
-        throttle(strangers),
+  listener(stream_group& group, tcp::acceptor bound)
+      : streams(group),
         protocol(bound.local_endpoint().protocol()),
         socket(std::move(bound)),
-        again(loop.context()) {}
+        again(streams.loop.context()) {}
 
   void report(const error_code& failed) {
     const auto now = std::chrono::steady_clock::now();
@@ -261,14 +125,48 @@ struct listener {
     }
   }
 
-  event_loop& loop;
-  stranger_throttle& throttle;
+  // Closing a connection at once is several times cheaper than beginning its handshake. So a flood
+  // from one host does not fill the kernel's queue, in which other callers wait, too.
+  [[nodiscard]] bool admits(const std::string& host) {
+    if (const auto now = std::chrono::steady_clock::now(); now >= window_ends_at) {
+      window_ends_at = now + call_window;
+      calls.clear();
+    }
+    return ++calls[host] <= calls_a_window_max;
+  }
+
+  void accept(error_code& failed) {
+    for (int closed = 0; closed < closed_at_once_max; ++closed) {
+      tcp::endpoint peer;
+      auto size = static_cast<socklen_t>(peer.capacity());
+      const int caller =
+          ::accept4(socket.native_handle(), peer.data(), &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
+      if (caller < 0) {
+        failed.assign(errno, boost::system::system_category());
+        return;
+      }
+      const std::string source = source_of(peer.address());
+      if (admits(source)) {
+        tcp::socket made(streams.loop.context());
+        assign_new(made, protocol, caller, failed);
+        if (!failed) {
+          called(make_tcp_stream(streams, std::move(made), source));
+        }
+        return;
+      }
+      ::close(caller);
+    }
+  }
+
+  stream_group& streams;
   tcp protocol;
   tcp::acceptor socket;
   asio::steady_timer again;
   std::function<void(std::unique_ptr<stream>)> called;
   std::function<void(std::string_view reason)> refused;
   std::chrono::steady_clock::time_point report_at = {};
+  std::map<std::string, unsigned> calls;  // by host, in the current window
+  std::chrono::steady_clock::time_point window_ends_at = {};
 };
 
 void accept_next(const std::shared_ptr<listener>& state) {
@@ -276,15 +174,10 @@ void accept_next(const std::shared_ptr<listener>& state) {
     if (!state->called) {
       return;
     }
-    tcp::socket made(state->loop.context());
     if (!failed) {
-      const int caller =
-          ::accept4(state->socket.native_handle(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
-      assign_new(made, state->protocol, caller, failed);
+      state->accept(failed);
     }
-    if (!failed) {
-      state->called(std::make_unique<tcp_stream>(state->loop, state->throttle, std::move(made)));
-    } else if (failed != asio::error::would_block && failed != asio::error::connection_aborted) {
+    if (failed && failed != asio::error::would_block && failed != asio::error::connection_aborted) {
       state->report(failed);
       state->again.expires_after(accept_again_after);
       state->again.async_wait([state](const error_code& ended) {
@@ -322,7 +215,7 @@ struct tcp_transport::parts {
         address_map(std::move(replacements)),
         hooks(std::move(given)),
         names(transport, hooks.look_up),
-        throttle(transport) {}
+        streams{loop, stranger_throttle(transport)} {}
 
   event_loop loop;
   tcp::acceptor bound;  // open until `listen` is called
@@ -330,7 +223,7 @@ struct tcp_transport::parts {
   std::map<std::string, std::string> address_map;
   tcp_hooks hooks;
   name_resolver names;
-  stranger_throttle throttle;
+  stream_group streams;
 };
 
 tcp_transport::tcp_transport(std::map<std::string, std::string> address_map, tcp_hooks hooks)
@@ -366,7 +259,7 @@ std::unique_ptr<operation> tcp_transport::listen(
   if (!parts_->bound.is_open() || address != parts_->listens_at) {
     bind(address);
   }
-  auto state = std::make_shared<listener>(parts_->loop, parts_->throttle, std::move(parts_->bound));
+  auto state = std::make_shared<listener>(parts_->streams, std::move(parts_->bound));
   state->called = std::move(called);
   state->refused = parts_->hooks.report;
   accept_next(state);
@@ -378,7 +271,7 @@ std::unique_ptr<operation> tcp_transport::connect(
     std::function<void(std::unique_ptr<stream>, std::string_view reason)> done) {
   const auto mapped = parts_->address_map.find(address);
   const std::string& target = mapped == parts_->address_map.end() ? address : mapped->second;
-  return std::make_unique<connect_operation>(parts_->loop, parts_->throttle, parts_->names, target,
+  return std::make_unique<connect_operation>(parts_->streams, parts_->names, target,
                                              std::move(done));
 }
 

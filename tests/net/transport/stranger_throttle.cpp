@@ -23,6 +23,7 @@ struct throttled_tasks {
     throttle.run(host, [this, host, time] {
       clock.worked = clock.worked + time;
       order += host;
+      return true;
     });
   }
 
@@ -58,6 +59,17 @@ TEST_CASE("net/transport/stranger_throttle: hosts take turns") {
   }
   tasks.world.run_for(duration::seconds(1));
   CHECK(tasks.order == "ababaa");
+}
+
+TEST_CASE("net/transport/stranger_throttle: tasks of closed streams do not use up a turn") {
+  throttled_tasks tasks;
+  for (const char* host : {"a", "a", "a"}) {
+    tasks.add(host, duration::milliseconds(10));
+    tasks.throttle.run("b", [] { return false; });
+  }
+  tasks.add("b", duration::milliseconds(10));
+  tasks.world.run_for(duration::seconds(1));
+  CHECK(tasks.order == "abaa");
 }
 
 }  // namespace
