@@ -30,6 +30,12 @@ using verification_ptr = std::unique_ptr<X509_STORE_CTX, ended_by<X509_STORE_CTX
 constexpr std::size_t subject_max = 200;
 // OpenSSL decodes all certificates of a stranger before it verifies one.
 constexpr long chain_bytes_max = 16U << 10;
+// No finite fields: with ffdhe8192, a stranger would block the thread with each hello.
+#if OPENSSL_VERSION_PREREQ(3, 5)
+constexpr const char* key_exchange_groups = "?*X25519MLKEM768:*X25519:P-256:P-384:P-521";
+#else
+constexpr const char* key_exchange_groups = "X25519:P-256:P-384:P-521";
+#endif
 
 // Keys with a password are refused. By default, OpenSSL would ask for the password at the terminal.
 int no_password(char*, int, int, void*) { return -1; }
@@ -121,7 +127,8 @@ context_ptr read(const tls_options& files) {
   context_ptr made(SSL_CTX_new(TLS_method()));
   SSL_CTX* to = made.get();
   if (to == nullptr || SSL_CTX_set_min_proto_version(to, TLS1_2_VERSION) != 1 ||
-      SSL_CTX_set_cipher_list(to, "ECDHE+AESGCM:ECDHE+CHACHA20") != 1) {
+      SSL_CTX_set_cipher_list(to, "ECDHE+AESGCM:ECDHE+CHACHA20") != 1 ||
+      SSL_CTX_set1_groups_list(to, key_exchange_groups) != 1) {
     throw error(errc::unavailable, "OpenSSL cannot create a TLS context: " + openssl_error());
   }
   // Each connection authenticates its peer. A resumed session could outlive a certificate.

@@ -216,4 +216,23 @@ TEST_CASE("net/transport/tls_context: certificates that are slow to decode are r
   CHECK(c.peer.got.empty());
 }
 
+TEST_CASE("net/transport/tls_context: a caller cannot choose a slow key exchange") {
+  const replaceable_files files;
+  casty::net::tls_context context(files.files_of("a"), {});
+  const auto is_accepted = [&](const char* group) {
+    std::string refusal;
+    const casty::net::tls_session caller = context.new_session(refusal);
+    const casty::net::tls_session called = context.new_session(refusal);
+    BIO* ends[2] = {};
+    REQUIRE(BIO_new_bio_pair(&ends[0], 0, &ends[1], 0) == 1);
+    SSL_set_bio(caller.get(), ends[0], ends[0]);
+    SSL_set_bio(called.get(), ends[1], ends[1]);
+    REQUIRE(SSL_set1_groups_list(caller.get(), group) == 1);
+    (void)SSL_connect(caller.get());
+    return SSL_get_error(called.get(), SSL_accept(called.get())) == SSL_ERROR_WANT_READ;
+  };
+  CHECK(is_accepted("X25519"));
+  CHECK_FALSE(is_accepted("ffdhe8192"));
+}
+
 }  // namespace
