@@ -104,7 +104,7 @@ class node final : public detail::remote_node,
   /// `unreachable_timeout`.
   void node_removed(const std::string& address, std::uint64_t incarnation);
   /// The cluster has this member: attempts to connect to it need not wait for others.
-  void node_joined(const std::string& address) { endpoint_.add_chosen(address); }
+  void node_joined(const std::string& address);
   /// Closes the connections that `send_best_effort` has opened.
   void end_best_effort(const std::string& address) {
     endpoint_.forget(address, net::lane::control);
@@ -396,6 +396,7 @@ class node final : public detail::remote_node,
   inbound inbound_{*this};
   refusal_log refusals_;
   std::map<std::string, std::unique_ptr<net::operation>> unreachable_;
+  std::set<std::string> members_;
   std::set<std::string> lost_;       // nodes that were not reached again since their loss
   std::set<std::string> departing_;  // nodes that have said goodbye, until their connection ends
   net::endpoint endpoint_;

@@ -68,6 +68,9 @@ void node::lost(const std::string& address, net::lane lane, const net::lost_mess
   if (lane != net::lane::user) {
     return;
   }
+  if (members_.contains(address)) {
+    endpoint_.add_chosen(address);  // the endpoint forgets this with the node
+  }
   const bool has_terminated = departing_.erase(address) != 0;
   const outbound_queue::losses lost = channel_to(address)->forget(losses);
   for (const outbound_queue::lost_message& each : lost.messages) {
@@ -183,7 +186,13 @@ void node::forget_gone_peers() {
   });
 }
 
+void node::node_joined(const std::string& address) {
+  members_.insert(address);
+  endpoint_.add_chosen(address);
+}
+
 void node::node_removed(const std::string& address, std::uint64_t incarnation) {
+  members_.erase(address);
   const auto peers = endpoint_.connected_peers();
   const bool is_replaced = endpoint_.last_incarnation(address) > incarnation ||
                            std::ranges::any_of(peers, [&](const net::node_identity& each) {

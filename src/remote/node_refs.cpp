@@ -282,7 +282,7 @@ detail::actor_handle node::resolve_local_ref(std::uint64_t number,
   for (unsigned at = 0; at < descriptor.count; ++at) {
     unsigned position = 0;
     while (position < whole.count &&
-           *whole.messages[position].type != *descriptor.messages[at].type) {
+           whole.messages[position].type != descriptor.messages[at].type) {
       ++position;
     }
     if (position == whole.count) {

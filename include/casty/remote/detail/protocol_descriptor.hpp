@@ -57,7 +57,7 @@ void deliver(const casty::detail::actor_handle& to, unsigned position, byte_view
 
 template <class Message>
 inline constexpr message_descriptor message_descriptor_of{
-    label_name_of<Message>, description_of<Message>, fingerprint_of<Message>, &typeid(Message),
+    label_name_of<Message>, description_of<Message>, fingerprint_of<Message>, &type_key<Message>,
     &deliver<Message>};
 
 // The state of a proxy: a local actor that forwards its messages to an actor on another node.

@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <memory>
 #include <string_view>
-#include <typeinfo>
 #include <vector>
 
 #include "casty/core/reply_to.hpp"
@@ -127,7 +126,7 @@ struct message_descriptor {
   std::string_view description;
   std::uint64_t fingerprint;
   /// Different types can have the same fingerprint, for example a list and a vector.
-  const std::type_info* type;
+  const void* type;
   /// Decodes a message, and sends it to a local actor.
   void (*deliver)(const casty::detail::actor_handle& to, unsigned position, byte_view bytes,
                   message_source& source);
