@@ -358,7 +358,7 @@ void admin::take_over(duration now) {
     refuse("only a member of a cluster without a leader can take it over");
   }
   if (missing_leader(now).reason != lost_majority) {
-    refuse("most voters run, so they will elect a leader. There is nothing to take over");
+    refuse("most voters may still run, and elect a leader. There is nothing to take over yet");
   }
   driver_.take_over();
 }

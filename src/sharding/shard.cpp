@@ -22,7 +22,7 @@ constexpr unsigned started_at_once = 100;  // listed entities
 // its entities running until `stop_timeout`. So it delivers them in phases, with growing pauses.
 bool delivers_own_messages(duration closing_time) noexcept {
   constexpr std::pair<std::int64_t, std::int64_t> phases_ms[] = {
-      {100, 200}, {600, 1000}, {2000, 3000}};
+      {100, 200}, {500, 800}, {1800, 4500}};
   return std::ranges::any_of(phases_ms, [&](const auto& phase) {
     return closing_time >= duration::milliseconds(phase.first) &&
            closing_time < duration::milliseconds(phase.second);
