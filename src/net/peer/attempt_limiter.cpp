@@ -32,7 +32,9 @@ void attempt_limiter::end(channel& caller) {
     const auto newest = waiting_.extract(std::prev(waiting_.end()));
     numbers_.erase(newest.mapped());
     attempts_.push_back(newest.mapped());
-    attempts_.back()->call_soon();
+    // Without a pause, addresses that refuse at once would keep the thread busy.
+    constexpr duration pause = duration::milliseconds(25);
+    attempts_.back()->call_after(pause);
   }
 }
 

@@ -20,7 +20,7 @@ class attempt_limiter {
  public:
   explicit attempt_limiter(std::size_t attempts_max) noexcept : attempts_max_(attempts_max) {}
 
-  /// Returns false if the attempt must wait. The limiter then calls `channel::call_soon`.
+  /// Returns false if the attempt must wait. The limiter then calls `channel::call_after`.
   [[nodiscard]] bool begin(channel& caller);
   /// Ends an attempt, or a wait for one. Has no effect if there is none.
   void end(channel& caller);

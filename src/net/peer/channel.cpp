@@ -111,12 +111,12 @@ void channel::end_attempt() {
 
 void channel::on_chosen() {
   if (limiter_ != nullptr && limiter_->stop_waiting(*this)) {
-    call_soon();
+    call_after({});
   }
 }
 
-void channel::call_soon() {
-  waiting_ = endpoint_.used_transport().after({}, [this] { call(); });
+void channel::call_after(duration delay) {
+  waiting_ = endpoint_.used_transport().after(delay, [this] { call(); });
 }
 
 void channel::call() {

@@ -60,7 +60,7 @@ class channel final {
   void take(wire::byte_buffer& out, std::size_t bytes) { unacknowledged_.take(out, bytes); }
   void broken(std::string_view reason);
   // Called by the limiter of attempts.
-  void call_soon();
+  void call_after(duration delay);
 
  private:
   // False if the attempt must wait for others.

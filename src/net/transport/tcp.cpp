@@ -38,6 +38,8 @@ constexpr std::chrono::minutes report_interval{1};
 constexpr std::chrono::milliseconds call_window{100};
 constexpr unsigned calls_a_window_max = 300;
 constexpr int closed_at_once_max = 16;
+// During a flood, callers are handled in batches, instead of waking the thread for each.
+constexpr std::chrono::milliseconds flood_batch_interval{1};
 
 struct pending_timer {
   explicit pending_timer(asio::io_context& context) : timer(context) {}
@@ -135,7 +137,8 @@ struct listener {
     return ++calls[host] <= calls_a_window_max;
   }
 
-  void accept(error_code& failed) {
+  // Returns the number of callers that were closed at once.
+  int accept(error_code& failed) {
     for (int closed = 0; closed < closed_at_once_max; ++closed) {
       tcp::endpoint peer;
       auto size = static_cast<socklen_t>(peer.capacity());
@@ -143,7 +146,7 @@ struct listener {
           ::accept4(socket.native_handle(), peer.data(), &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
       if (caller < 0) {
         failed.assign(errno, boost::system::system_category());
-        return;
+        return closed;
       }
       const std::string source = source_of(peer.address());
       if (admits(source)) {
@@ -152,10 +155,11 @@ struct listener {
         if (!failed) {
           called(make_tcp_stream(streams, std::move(made), source));
         }
-        return;
+        return closed;
       }
       ::close(caller);
     }
+    return closed_at_once_max;
   }
 
   stream_group& streams;
@@ -169,25 +173,30 @@ struct listener {
   std::chrono::steady_clock::time_point window_ends_at = {};
 };
 
+void accept_next(const std::shared_ptr<listener>& state);
+
+void accept_after(const std::shared_ptr<listener>& state, std::chrono::milliseconds delay) {
+  state->again.expires_after(delay);
+  state->again.async_wait([state](const error_code& cancelled) {
+    if (!cancelled && state->called) {
+      accept_next(state);
+    }
+  });
+}
+
 void accept_next(const std::shared_ptr<listener>& state) {
   state->socket.async_wait(tcp::acceptor::wait_read, [state](error_code failed) {
     if (!state->called) {
       return;
     }
-    if (!failed) {
-      state->accept(failed);
-    }
-    if (failed && failed != asio::error::would_block && failed != asio::error::connection_aborted) {
+    const bool is_flooded = !failed && state->accept(failed) != 0;
+    const bool is_empty = failed == asio::error::would_block;
+    if (failed && !is_empty && failed != asio::error::connection_aborted) {
       state->report(failed);
-      state->again.expires_after(accept_again_after);
-      state->again.async_wait([state](const error_code& ended) {
-        if (!ended && state->called) {
-          accept_next(state);
-        }
-      });
-      return;
-    }
-    if (state->called) {
+      accept_after(state, accept_again_after);
+    } else if (is_flooded && is_empty) {
+      accept_after(state, flood_batch_interval);
+    } else if (state->called) {
       accept_next(state);
     }
   });
