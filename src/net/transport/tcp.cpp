@@ -34,7 +34,7 @@ using boost::system::error_code;
 // The pause after an incoming connection could not be accepted for lack of file descriptors.
 constexpr std::chrono::milliseconds accept_again_after{100};
 constexpr std::chrono::minutes report_interval{1};
-// One host can open 3,000 connections a second.
+// One host can open 3,000 connections a second, but only a tenth of these while it tries more.
 constexpr std::chrono::milliseconds call_window{100};
 constexpr unsigned calls_a_window_max = 300;
 constexpr int closed_at_once_max = 16;
@@ -132,9 +132,10 @@ struct listener {
   [[nodiscard]] bool admits(const std::string& host) {
     if (const auto now = std::chrono::steady_clock::now(); now >= window_ends_at) {
       window_ends_at = now + call_window;
-      calls.clear();
+      earlier_calls = std::exchange(calls, {});
     }
-    return ++calls[host] <= calls_a_window_max;
+    const bool has_flooded = earlier_calls[host] > calls_a_window_max;
+    return ++calls[host] <= calls_a_window_max / (has_flooded ? 10 : 1);
   }
 
   // Returns the number of callers that were closed at once.
@@ -169,7 +170,8 @@ struct listener {
   std::function<void(std::unique_ptr<stream>)> called;
   std::function<void(std::string_view reason)> refused;
   std::chrono::steady_clock::time_point report_at = {};
-  std::map<std::string, unsigned> calls;  // by host, in the current window
+  std::map<std::string, unsigned> calls;          // by host, in the current window
+  std::map<std::string, unsigned> earlier_calls;  // in the window before
   std::chrono::steady_clock::time_point window_ends_at = {};
 };
 
