@@ -88,19 +88,19 @@ soversion = version_parts[0] == '0' ? '0.' + version_parts[1] : version_parts[0]
 exports = meson.current_source_dir() / 'exports.map'
 exports_args = cpp.get_supported_link_arguments('-Wl,--version-script=' + exports)
 
+# Programs do not replace casty's functions, so calls within a library are direct.
+direct_call_args = ['-fno-semantic-interposition', '-fno-plt']
+library_link_args = [exports_args, cpp.get_supported_link_arguments('-Wl,-Bsymbolic-functions')]
+
 core_options = {
   'cpp_args': [
     casty_warnings,
     '-DCASTY_VERSION="@0@"'.format(meson.project_version()),
     # A worker finds itself by a thread-local on every send: one load instead of a call.
     '-ftls-model=initial-exec',
-    # Nobody replaces casty's functions by his own: calls within the library are direct.
-    '-fno-semantic-interposition',
+    direct_call_args,
   ],
-  'link_args': [
-    exports_args,
-    cpp.get_supported_link_arguments('-Wl,-Bsymbolic-functions'),
-  ],
+  'link_args': library_link_args,
   'link_depends': 'exports.map',
   'cpp_pch': 'precompiled/standard.hpp',
   'include_directories': [public, private],
@@ -213,9 +213,9 @@ if libcrypto.found() and libssl.found()
     'simulation/world.cpp',
   )
   cluster_options = {
-    'cpp_args': casty_warnings,
+    'cpp_args': [casty_warnings, direct_call_args],
     'cpp_pch': 'precompiled/standard.hpp',
-    'link_args': exports_args,
+    'link_args': library_link_args,
     'link_depends': 'exports.map',
     'include_directories': [public, private],
     'dependencies': [threads, boost, casty_core_dep, libcrypto, libssl],

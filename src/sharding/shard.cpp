@@ -83,21 +83,6 @@ void shard::drop_all() {
   peers_.clear();
 }
 
-const actor_handle* shard::entity_for(const shard_header& header, const std::string& id) {
-  const bool is_local = header.epoch == 0;
-  if (!is_serving() || header.request != 0 ||
-      (is_local ? flushing_ != 0 || !held_.empty()
-                : header.epoch != epoch_ || header.is_forwarded)) {
-    return nullptr;
-  }
-  const std::pair sender(epoch_, is_local ? self_ : header.origin);
-  if (sender != last_direct_) {
-    direct_.insert(sender);
-    last_direct_ = sender;
-  }
-  return entities_.find_running(id);
-}
-
 const actor_handle* shard::peer_for(shard_header& header) {
   if (header.epoch != 0 || owner_ == 0 || is_owner() || flushing_ != 0 || !held_.empty()) {
     return nullptr;
@@ -185,7 +170,7 @@ void shard::route(parcel_ptr parcel, bool was_kept) {
   }
   if (header.epoch < epoch_) {
     forward(std::move(parcel));
-  } else if (is_serving()) {
+  } else if (is_open() && host_.has_lease()) {
     deliver(std::move(parcel));
   } else if (!is_owner() && owner_ != 0) {  // for an earlier process at this address
     parcel->header.is_forwarded = true;

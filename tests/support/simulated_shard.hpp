@@ -279,7 +279,7 @@ class simulated_shard final : public casty::detail::shard_host, public shard_ent
       direct_.insert({header.epoch, header.origin});
     }
     const std::string& id = entity_name(world_.checks[message].entity);
-    if (const actor_handle* const entity = logic_->entity_for(header, id)) {
+    if (const actor_handle* const entity = logic_->entity_for(header, id, has_lease())) {
       deliver(*entity, message);
     } else if (const actor_handle* const peer = logic_->peer_for(header)) {
       node_.send(*peer, header, message);

@@ -53,8 +53,22 @@ class shard {
 
   // Fast paths for a message. If both functions return null, pass the message to `receive`.
 
-  /// The entity that takes the message now.
-  [[nodiscard]] const actor_handle* entity_for(const shard_header& header, const std::string& id);
+  /// The entity that takes the message now. The caller reads the lease, without a virtual call.
+  [[nodiscard]] const actor_handle* entity_for(const shard_header& header, const std::string& id,
+                                               bool has_lease) {
+    const bool is_local = header.epoch == 0;
+    if (!has_lease || !is_open() || header.request != 0 ||
+        (is_local ? flushing_ != 0 || !held_.empty()
+                  : header.epoch != epoch_ || header.is_forwarded)) {
+      return nullptr;
+    }
+    const std::pair sender(epoch_, is_local ? self_ : header.origin);
+    if (sender != last_direct_) [[unlikely]] {
+      direct_.insert(sender);
+      last_direct_ = sender;
+    }
+    return entities_.find_running(id);
+  }
   /// The shard actor that takes the message now. Addresses the message to it.
   [[nodiscard]] const actor_handle* peer_for(shard_header& header);
 
@@ -92,8 +106,8 @@ class shard {
 
  private:
   [[nodiscard]] bool is_owner() const noexcept { return owner_ != 0 && owner_ == self_; }
-  [[nodiscard]] bool is_serving() const noexcept {
-    return is_owner() && !is_closing_ && kept_.empty() && host_.has_lease();
+  [[nodiscard]] bool is_open() const noexcept {
+    return is_owner() && !is_closing_ && kept_.empty();
   }
   void keep(parcel_queue& queue, parcel_ptr parcel);
   void drop(parcel_ptr parcel, dead_letter_reason reason);

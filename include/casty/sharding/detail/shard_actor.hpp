@@ -70,7 +70,8 @@ class shard_actor final : public shard_host {
 
   template <class Message>
   void take(routed<Message>&& message) {
-    if (const actor_handle* const entity = shard_.entity_for(message.header, message.entity)) {
+    if (const actor_handle* const entity =
+            shard_.entity_for(message.header, message.entity, has_lease())) {
       ref_access::make<Protocol>(*entity).tell(std::move(message.message));
     } else if (const actor_handle* const peer = shard_.peer_for(message.header)) {
       ref_access::make<shard_traffic<Protocol>>(*peer).tell(std::move(message));
