@@ -1,5 +1,6 @@
 #include "net/transport/event_loop.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <thread>
 #include <utility>
@@ -22,6 +23,9 @@ constexpr int rounds_max = 8;
 constexpr int events_max = 8;
 // A thread that polls less often leaves the loop to its owner.
 constexpr duration frequent_poll_interval = std::chrono::microseconds(200);
+// Longer than a round trip over the loopback interface, see bench_remote_ping_pong.
+constexpr std::chrono::microseconds spin_time{50};
+constexpr unsigned spin_backoff_max = 1024;
 
 thread_local const event_loop* current_loop = nullptr;
 
@@ -80,6 +84,24 @@ void event_loop::prepare_poll() {
   running_tasks_.clear();
 }
 
+// A reply from a nearby process often arrives sooner than a sleeping thread wakes. But spinning is
+// wasted for distant peers, and delays a peer that needs the same core. So each failure doubles the
+// number of waits without it.
+bool event_loop::spin_for_event() {
+  if (waits_until_spin_ != 0) {
+    --waits_until_spin_;
+    return false;
+  }
+  for (const steady::time_point end = steady::now() + spin_time; steady::now() < end;) {
+    if (context_.poll_one() != 0) {
+      spin_backoff_ -= (spin_backoff_ + 31) / 32;
+      return true;
+    }
+  }
+  waits_until_spin_ = spin_backoff_ = std::min(2 * spin_backoff_ + 1, spin_backoff_max);
+  return false;
+}
+
 // Waits for one event, unless there is something to do already, or the wait is cancelled.
 template <class CalledOff>
 void event_loop::run_some(duration until, CalledOff is_called_off) {
@@ -93,7 +115,7 @@ void event_loop::run_some(duration until, CalledOff is_called_off) {
   is_waiting_.store(true, std::memory_order_seq_cst);
   if (has_more || has_calls_.load(std::memory_order_seq_cst) || is_called_off()) {
     run_ready();
-  } else {
+  } else if (!spin_for_event()) {
     context_.run_one();
   }
   is_waiting_.store(false, std::memory_order_relaxed);

@@ -58,6 +58,7 @@ class event_loop final : public io_driver {
   bool run_calls();
   void prepare_poll();
   bool run_ready();
+  bool spin_for_event();
   template <class CalledOff>
   void run_some(duration until, CalledOff is_called_off);
   void wake() noexcept;
@@ -76,6 +77,8 @@ class event_loop final : public io_driver {
   boost::asio::steady_timer timer_{context_};
   duration wakes_at_ = duration::max();
   duration polled_at_ = {};
+  unsigned spin_backoff_ = 0;
+  unsigned waits_until_spin_ = 0;
   std::vector<std::function<void()>> running_;
   std::vector<std::shared_ptr<deferred_task>> before_poll_;
   std::vector<std::shared_ptr<deferred_task>> deferred_;
