@@ -33,7 +33,7 @@ void attempt_limiter::end(channel& caller) {
     numbers_.erase(newest.mapped());
     attempts_.push_back(newest.mapped());
     // Without a pause, addresses that refuse at once would keep the thread busy.
-    constexpr duration pause = duration::milliseconds(25);
+    constexpr duration pause = duration::milliseconds(50);
     attempts_.back()->call_after(pause);
   }
 }

@@ -29,7 +29,7 @@ constexpr duration reply_lifetime = duration::seconds(2);
 constexpr std::size_t names_max = 128;
 // The most names that are remembered because they were found before.
 constexpr std::size_t found_names_max = 10'000;
-constexpr std::size_t found_addresses_max = 64;  // of each
+constexpr std::size_t found_addresses_max = 64;  // per name
 
 std::vector<std::string> look_up(const std::string& address, tcp::resolver::flags flags,
                                  boost::system::error_code& failed) {

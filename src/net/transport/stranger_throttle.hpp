@@ -2,6 +2,7 @@
 /// Limits the time that the network's thread spends on streams whose peer is not authenticated.
 #pragma once
 
+#include <cstddef>
 #include <deque>
 #include <functional>
 #include <map>
@@ -13,9 +14,9 @@
 
 namespace casty::net {
 
-/// One step of a TLS handshake takes as long as thousands of messages. So all strangers together
-/// get at most half of the time. While tasks wait, their hosts take turns: a flood from one host
-/// hardly delays the handshake of another.
+/// Gives all strangers together at most half of the time, because one step of a TLS handshake takes
+/// as long as thousands of messages. While tasks wait, their hosts take turns: a flood from one
+/// host hardly delays the handshake of another.
 ///
 /// @thread  The thread of the transport.
 class stranger_throttle {
@@ -27,6 +28,10 @@ class stranger_throttle {
   /// @param task  Returns false if its stream has ended meanwhile. Its host then keeps the turn, so
   ///              that such tasks do not pile up.
   void run(const std::string& host, std::function<bool()> task);
+  [[nodiscard]] std::size_t waiting_tasks(const std::string& host) const {
+    const auto found = waiting_.find(host);
+    return found == waiting_.end() ? 0 : found->second.size();
+  }
 
  private:
   void run_waiting();

@@ -37,7 +37,9 @@ constexpr std::chrono::minutes report_interval{1};
 // One host can open 3,000 connections a second, but only a tenth of these while it tries more.
 constexpr std::chrono::milliseconds call_window{100};
 constexpr unsigned calls_a_window_max = 300;
-constexpr int closed_at_once_max = 16;
+// A host with more also counts as flooding: its further handshakes would only wait.
+constexpr std::size_t waiting_handshakes_max = 64;
+constexpr int closed_at_once_max = 16;  // established streams wait meanwhile
 // During a flood, callers are handled in batches, instead of waking the thread for each.
 constexpr std::chrono::milliseconds flood_batch_interval{1};
 
@@ -131,10 +133,14 @@ struct listener {
   // from one host does not fill the kernel's queue, in which other callers wait, too.
   [[nodiscard]] bool admits(const std::string& host) {
     if (const auto now = std::chrono::steady_clock::now(); now >= window_ends_at) {
+      if (now >= window_ends_at + call_window) {
+        calls.clear();
+      }
       window_ends_at = now + call_window;
       earlier_calls = std::exchange(calls, {});
     }
-    const bool has_flooded = earlier_calls[host] > calls_a_window_max;
+    const bool has_flooded = earlier_calls[host] > calls_a_window_max ||
+                             streams.strangers.waiting_tasks(host) > waiting_handshakes_max;
     return ++calls[host] <= calls_a_window_max / (has_flooded ? 10 : 1);
   }
 

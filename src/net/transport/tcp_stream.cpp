@@ -28,7 +28,8 @@ constexpr std::size_t read_bytes_max = 64U << 10;
 constexpr std::size_t read_bytes_min = 512;
 // The time to handle the bytes of one read. Other streams wait meanwhile.
 constexpr std::chrono::microseconds handling_time_max{20};
-// A stream with a backlog pauses after each slice in which other peers were active.
+// A stream with a backlog pauses after each slice in which other peers were active. It keeps two
+// thirds of the time; tests/remote/node_attacks.cpp measures the effect on the others.
 constexpr std::chrono::milliseconds backlog_slice{2};
 constexpr std::chrono::milliseconds backlog_pause{1};
 

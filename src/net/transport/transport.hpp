@@ -50,7 +50,7 @@ class stream {
   [[nodiscard]] virtual std::string source() const = 0;
   /// True if a byte has arrived, even if it was not passed to `stream_events` yet.
   [[nodiscard]] virtual bool has_received() const = 0;
-  /// Until this call, the stream shares a limited time with those of all other strangers.
+  /// Until this call, the stream shares a limited time with all unauthenticated streams.
   virtual void set_authenticated() {}
 };
 
