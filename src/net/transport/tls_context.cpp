@@ -100,19 +100,35 @@ int keep_reason(int was_good, X509_STORE_CTX* store) noexcept {
   return is_good;
 }
 
-// A key can define its own elliptic curve, which can take 0.2 s to decode. OpenSSL refuses such
-// keys, but only after it has decoded them all. This callback is the only one that runs earlier,
-// and it cannot fail. So it erases the message in OpenSSL's buffer, which makes it invalid.
-void refuse_explicit_curves(int is_sent, int /*version*/, int content_type, const void* bytes,
-                            std::size_t size, SSL* session, void* /*argument*/) noexcept {
+// Returns the reason if a certificate message would be slow to decode, otherwise null. One key that
+// defines its own elliptic curve can take 0.2 s. Compressed points on named curves are slow, too.
+const char* objection_to_keys(std::string_view message) noexcept {
   constexpr std::string_view field_type_oid = "\x2a\x86\x48\xce\x3d\x01";  // 1.2.840.10045.1
+  constexpr std::string_view key_type_oid = "\x2a\x86\x48\xce\x3d\x02";    // 1.2.840.10045.2
+  constexpr int keys_max = 8;
+  if (message.find(field_type_oid) != std::string_view::npos) {
+    return "a certificate of the peer is refused: its key does not use a named curve";
+  }
+  int keys = 0;
+  for (std::size_t at = message.find(key_type_oid); at != std::string_view::npos;
+       at = message.find(key_type_oid, at + 1)) {
+    ++keys;
+  }
+  return keys > keys_max ? "the peer sends too many certificates" : nullptr;
+}
+
+// This is the only callback that runs before OpenSSL decodes certificates, and it cannot fail. So
+// it erases the message in OpenSSL's buffer, which makes the message invalid.
+void refuse_slow_keys(int is_sent, int /*version*/, int content_type, const void* bytes,
+                      std::size_t size, SSL* session, void* /*argument*/) noexcept {
   const std::string_view message(static_cast<const char*>(bytes), size);
-  if (is_sent == 0 && content_type == SSL3_RT_HANDSHAKE &&
-      message.starts_with(char{SSL3_MT_CERTIFICATE}) &&
-      message.find(field_type_oid) != std::string_view::npos) {
+  if (is_sent != 0 || content_type != SSL3_RT_HANDSHAKE ||
+      !message.starts_with(char{SSL3_MT_CERTIFICATE})) {
+    return;
+  }
+  if (const char* const objection = objection_to_keys(message)) {
     std::memset(const_cast<void*>(bytes), 0, size);
-    *static_cast<std::string*>(SSL_get_app_data(session)) =
-        "a certificate of the peer is refused: its key does not use a named curve";
+    *static_cast<std::string*>(SSL_get_app_data(session)) = objection;
   }
 }
 
@@ -140,7 +156,7 @@ context_ptr read(const tls_options& files) {
   SSL_CTX_set_verify(to, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, keep_reason);
   SSL_CTX_set_default_passwd_cb(to, no_password);
   SSL_CTX_set_max_cert_list(to, chain_bytes_max);
-  SSL_CTX_set_msg_callback(to, refuse_explicit_curves);
+  SSL_CTX_set_msg_callback(to, refuse_slow_keys);
 #ifdef SSL_OP_NO_RX_CERTIFICATE_COMPRESSION
   SSL_CTX_set_options(to, SSL_OP_NO_RX_CERTIFICATE_COMPRESSION);  // it would hide the curves
 #endif

@@ -191,6 +191,11 @@ TEST_CASE("net/transport/tls_context: certificates that are slow to decode are r
   std::string reason = "its key does not use a named curve";
   int copies = 1;
   SUBCASE("a key with its own curve") {}
+  SUBCASE("many keys") {
+    encoding = "named_curve";
+    reason = "too many certificates";
+    copies = 8;
+  }
   SUBCASE("a long chain") {
     encoding = "named_curve";
     reason = "excessive message size";
