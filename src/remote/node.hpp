@@ -390,6 +390,7 @@ class node final : public detail::remote_node,
   std::uint64_t last_peer_ = 0;
   std::unique_ptr<net::operation> reporting_drops_;
   std::unique_ptr<net::operation> contacting_homes_;
+  std::unique_ptr<net::operation> giving_up_;
   duration logs_drops_again_at_ = {};
   duration logs_invalid_again_at_ = {};
   std::size_t peer_changes_ = 0;  // since `forget_gone_peers` has looked at all peers

@@ -103,7 +103,7 @@ void node::give_up(const std::string& address, std::string_view reason) {
 
 void node::give_up_slowest() {
   waiting_bytes_.is_exceeded = false;
-  if (waiting_bytes_.bytes <= waiting_bytes_.limit) {
+  if (waiting_bytes_.bytes <= waiting_bytes_.limit && !endpoint_.is_overloaded()) {
     return;  // a peer has taken its messages meanwhile, or was lost
   }
   // A host can spread its backlog over many ports, each with less than a healthy peer has.
@@ -116,7 +116,9 @@ void node::give_up_slowest() {
   {
     const std::lock_guard lock(queues_mutex_);
     for (const auto& [address, queue] : queues_) {
-      if (const std::size_t bytes = queue->shared_bytes(); bytes != 0) {
+      const std::size_t bytes =
+          queue->shared_bytes() + endpoint_.unacknowledged_bytes_to(address, net::lane::user);
+      if (bytes != 0) {
         const auto peer = peers_.find(address);
         backlog& host = hosts[peer == peers_.end() ? nullptr : peer->second.host.get()];
         host = {host.bytes + bytes, std::max(host.largest_queue, std::pair(bytes, address))};
@@ -126,6 +128,8 @@ void node::give_up_slowest() {
   }
   if (slowest.bytes != 0) {
     give_up(slowest.largest_queue.second, too_many_bytes);
+    // One report can stand for many messages.
+    giving_up_ = transport_.after(duration(), [this] { give_up_slowest(); });
   }
 }
 

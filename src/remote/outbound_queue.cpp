@@ -176,7 +176,13 @@ void outbound_queue::count_shared(std::size_t waiting) {
     return;
   }
   shared_.bytes += bytes - std::exchange(shared_bytes_, bytes);
-  if (shared_.bytes > shared_.limit && !shared_.is_exceeded.exchange(true)) {
+  if (shared_.bytes > shared_.limit) {
+    report_shared_overflow();
+  }
+}
+
+void outbound_queue::report_shared_overflow() {
+  if (!shared_.is_exceeded.exchange(true)) {
     endpoint_.used_transport().post([self = weak_from_this(), &shared = shared_] {
       if (!self.expired()) {
         shared.on_overflow();
@@ -245,6 +251,9 @@ void outbound_queue::drain() {
     const byte_view bytes = outgoing_.view().subspan(outgoing_bytes_);
     if (bytes.size() != 0) {
       outgoing_bytes_ += endpoint_.send_all(address_, net::lane::user, bytes);
+      if (endpoint_.is_overloaded()) {
+        report_shared_overflow();
+      }
     }
     if (outgoing_bytes_ < outgoing_.size()) {
       return;

@@ -110,6 +110,7 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
  private:
   void check_size(byte_view message) const;
   void count_shared(std::size_t waiting);
+  void report_shared_overflow();
   // Returns false if too many bytes wait.
   bool append(byte_view message);
   void append_notices();

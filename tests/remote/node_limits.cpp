@@ -434,4 +434,21 @@ TEST_CASE("remote/node: beyond the limit of open asks, old ones without a timeou
   CHECK(nodes.outcome_of(std::move(asks.front())) == errc::no_reply);
 }
 
+TEST_CASE("remote/node: one unacknowledged reply for each port counts towards the limit") {
+  constexpr std::size_t megabyte = 1U << 20;
+  two_nodes nodes({}, {.unacknowledged_bytes_max = 2 * megabyte});
+  nodes.first.spawn(scale(), "scale");
+  std::deque<hostile_node> ports;
+
+  for (int port = 1; port <= 6; ++port) {
+    hostile_node& stalled = ports.emplace_back(nodes, 1, "c:" + std::to_string(port));
+    const std::uint64_t scale_of_first = stalled.find("/user/scale");
+    nodes.fabric.hold("a:1", stalled.self.address);
+    stalled.fill(scale_of_first, megabyte, 1);
+  }
+
+  CHECK(nodes.outcome_of(nodes.first.ask<Measure>(*nodes.found, std::string("text"))) == errc{});
+  CHECK(nodes.first_log.find("too many bytes") != std::string::npos);
+}
+
 }  // namespace

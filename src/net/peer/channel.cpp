@@ -125,6 +125,11 @@ void channel::call() {
     return;
   }
   if (!begin_attempt()) {
+    // Without a report, the node would keep the messages for as long as newer attempts go first.
+    waiting_ = endpoint_.used_transport().after(handshake_timeout(), [this] {
+      endpoint_.events().disconnected(address_, lane_,
+                                      "too many attempts to connect are in progress");
+    });
     return;
   }
   waiting_ = endpoint_.used_transport().after(handshake_timeout(), [this] {

@@ -32,6 +32,9 @@ class channel final {
   [[nodiscard]] const std::string& address() const noexcept { return address_; }
   [[nodiscard]] lane used_lane() const noexcept { return lane_; }
   [[nodiscard]] std::uint64_t session() const noexcept { return session_; }
+  [[nodiscard]] std::size_t unacknowledged_bytes() const noexcept {
+    return unacknowledged_.bytes();
+  }
   [[nodiscard]] bool is_idle() const noexcept { return unacknowledged_.messages() == 0; }
 
   /// Stores a message. `send` sends all stored messages.

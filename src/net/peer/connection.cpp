@@ -16,8 +16,6 @@ namespace {
 constexpr std::size_t write_bytes = 64U << 10;
 // Memory that a connection keeps for the next write.
 constexpr std::size_t kept_bytes_max = 1U << 20;
-// Smaller buffers for incomplete frames do not count, so that short messages always arrive.
-constexpr std::size_t free_buffer_bytes = 128U << 10;
 // With so many messages or bytes, acknowledgements are sent at once. Otherwise they are delayed.
 constexpr std::uint64_t owed_messages_max = 1024;
 constexpr std::size_t owed_bytes_max = 256U << 10;
@@ -107,8 +105,10 @@ void connection::received(byte_view bytes) {
   flush();
 }
 
+// Small buffers do not count, so that short messages always arrive.
 void connection::check_frame_buffer() {
-  const std::size_t bytes = reader_.capacity() > free_buffer_bytes ? reader_.capacity() : 0;
+  const std::size_t bytes =
+      reader_.capacity() > frame_reader::kept_bytes_max ? reader_.capacity() : 0;
   if (!is_known_ || bytes == counted_buffer_bytes_) {
     return;
   }

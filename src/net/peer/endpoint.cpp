@@ -59,6 +59,11 @@ bool endpoint::is_idle() const noexcept {
   return std::ranges::all_of(channels_, [](const auto& each) { return each.second->is_idle(); });
 }
 
+std::size_t endpoint::unacknowledged_bytes_to(const std::string& address, lane lane) const {
+  const auto found = channels_.find({address, lane});
+  return found == channels_.end() ? 0 : found->second->unacknowledged_bytes();
+}
+
 void endpoint::forget(const std::string& address) {
   for (const lane lane : {lane::control, lane::user, lane::bulk}) {
     forget(address, lane);

@@ -138,6 +138,12 @@ class endpoint {
   void send_best_effort(const std::string& address, lane lane, byte_view message);
   /// True if all messages are acknowledged.
   [[nodiscard]] bool is_idle() const noexcept;
+  /// Each channel accepts one message of any size, also beyond `unacknowledged_bytes_max`. True if
+  /// these messages have doubled the limit. The owner should then give up a peer.
+  [[nodiscard]] bool is_overloaded() const noexcept {
+    return unacknowledged_bytes_ / 2 > options_.unacknowledged_bytes_max;
+  }
+  [[nodiscard]] std::size_t unacknowledged_bytes_to(const std::string& address, lane lane) const;
   /// Drops all messages to this address, and closes the connections that they use. Reports only
   /// `lost`.
   void forget(const std::string& address);

@@ -9,8 +9,6 @@ namespace casty::net {
 namespace {
 
 constexpr std::size_t length_bytes = 4;
-// Memory that a reader keeps for the next frames.
-constexpr std::size_t kept_bytes_max = 1U << 20;
 
 }  // namespace
 
@@ -50,7 +48,8 @@ void frame_reader::feed(byte_view bytes) {
   if (taken_ != 0) {
     bytes_.erase(bytes_.begin(), bytes_.begin() + static_cast<std::ptrdiff_t>(taken_));
     taken_ = 0;
-    if (bytes_.capacity() > kept_bytes_max && bytes_.size() + bytes.size() <= kept_bytes_max) {
+    if (bytes_.capacity() > kept_bytes_max &&
+        bytes_.size() + bytes.size() <= bytes_.capacity() / 16) {
       bytes_.shrink_to_fit();
     }
   }

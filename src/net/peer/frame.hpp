@@ -57,6 +57,9 @@ void append_frame(wire::byte_buffer& to, frame_kind kind, std::uint64_t number);
 /// @thread  One at a time.
 class frame_reader {
  public:
+  /// The most memory that a reader keeps while only heartbeats arrive.
+  static constexpr std::size_t kept_bytes_max = 128U << 10;
+
   /// @param bytes_max  The limit for the kind and the body of a frame.
   explicit frame_reader(std::uint32_t bytes_max = frame_bytes_max) : bytes_max_(bytes_max) {}
 

@@ -228,6 +228,8 @@ TEST_CASE("net/peer/endpoint: attempts to reach known peers are limited, too") {
   simulation.run_for(duration::seconds(1));
 
   CHECK(stalled.size() == 2);
+  simulation.run_for(duration::seconds(5));
+  CHECK(support::net_node::has(b.node.events, "too many attempts"));
 }
 
 }  // namespace

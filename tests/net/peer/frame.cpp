@@ -83,7 +83,7 @@ TEST_CASE("net/peer/frame: a frame over the limit is neither sent nor received")
 }
 
 TEST_CASE("net/peer/frame: a reader releases the memory of a long frame") {
-  constexpr std::size_t length = 8U << 20;
+  constexpr std::size_t length = 512U << 10;
   casty::wire::byte_buffer stream;
   append(stream, frame_kind::message, std::string(length, 'x'));
   frame_reader reader;
