@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <utility>
 
@@ -21,7 +20,7 @@ struct peer_limits {
   /// Refs and `reply_to`s in one message, whose decoding delays all other peers. Only the message
   /// is refused.
   std::size_t refs_a_message = 20'000;
-  /// Asks to all peers. Beyond it, those that are older than a minute fail; no peer is lost.
+  /// Asks to all peers. Beyond it, asks older than a minute fail; no peer is lost.
   std::size_t open_asks = 1'000'000;
   /// Texts that describe messages. All peers on one host share this limit.
   std::size_t schema_bytes = 16U << 20;
@@ -63,9 +62,8 @@ struct known_peer {
   net::node_identity identity;
   std::uint64_t number = 0;
   std::shared_ptr<peer_host> host;
-  std::map<std::uint64_t, std::set<std::uint64_t>> refusing_actors = {};  // by fingerprint
-  std::size_t refusals = 0;        // the entries of all these sets
-  bool has_reported_loss = false;  // on its current connection
+  std::map<std::uint64_t, std::uint64_t> refused_schemas = {};  // with the last refusing actor
+  bool has_reported_loss = false;                               // on its current connection
 };
 
 }  // namespace casty::remote

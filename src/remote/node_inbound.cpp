@@ -18,6 +18,7 @@ namespace {
 
 constexpr std::size_t schema_name_bytes_max = 1U << 10;
 constexpr std::size_t schema_text_bytes_max = 16U << 10;
+constexpr std::size_t refused_schemas_max = 1000;  // for each peer
 constexpr std::size_t logged_reason_bytes_max = 1U << 10;
 
 byte_view rest_of(byte_view bytes, const wire::byte_reader& reader) {
@@ -190,11 +191,13 @@ void node::refuse_message(const net::node_identity& from, std::uint64_t actor,
   if (theirs == sender.host->schemas.end()) {
     throw error(errc::corrupt, "a message of an unknown type");
   }
-  if (sender.refusals >= schema_refusals_max ||
-      !sender.refusing_actors[fingerprint].insert(actor).second) {
+  if (sender.refused_schemas.size() >= refused_schemas_max) {
     return;
   }
-  ++sender.refusals;
+  const auto [refused, is_first] = sender.refused_schemas.try_emplace(fingerprint, actor);
+  if (!is_first && std::exchange(refused->second, actor) == actor) {
+    return;
+  }
   constexpr std::size_t reports_max = 100;  // for each host, because each one is logged
   const wire::message_descriptor* ours = descriptor_in(descriptor, theirs->second.name);
   const std::string_view local = ours == nullptr ? std::string_view() : ours->description;
@@ -202,13 +205,13 @@ void node::refuse_message(const net::node_identity& from, std::uint64_t actor,
   write_opcode(bytes, opcode::schema_refused);
   bytes.append_number(from.incarnation);
   bytes.append_number(fingerprint);
-  write_text(bytes, theirs->second.name);
-  write_text(bytes, theirs->second.description);
-  write_text(bytes, local);
+  for (const std::string_view text : {std::string_view(theirs->second.name),
+                                      std::string_view(theirs->second.description), local}) {
+    write_text(bytes, is_first ? text : std::string_view());  // only the first refusal is logged
+  }
   bytes.append_varint(actor);
   put(from.address, bytes);
-  if (sender.refusing_actors[fingerprint].size() == 1 &&
-      ++sender.host->refused_schemas <= reports_max) {
+  if (is_first && ++sender.host->refused_schemas <= reports_max) {
     report(system_, schema_mismatch::of(from.address, theirs->second.name, std::string(local),
                                         theirs->second.description));
   }
@@ -222,9 +225,7 @@ void node::on_schema(const net::node_identity& from, wire::byte_reader& reader) 
     throw error(errc::corrupt, "a schema that does not match its fingerprint");
   }
   known_peer& peer = peers_.at(from.address);
-  if (const auto refused = peer.refusing_actors.extract(fingerprint)) {
-    peer.refusals -= refused.mapped().size();
-  }
+  peer.refused_schemas.erase(fingerprint);
   // The texts only explain a refusal, which repeats them. Long ones would make it expensive.
   name.resize(std::min(name.size(), schema_name_bytes_max));
   description.resize(std::min(description.size(), schema_text_bytes_max));
@@ -242,7 +243,7 @@ void node::on_schema_refused(const net::node_identity& from, wire::byte_reader& 
   const std::string name = read_text(reader).substr(0, schema_name_bytes_max);
   const std::string ours = read_text(reader).substr(0, schema_text_bytes_max);
   const std::string theirs = read_text(reader).substr(0, schema_text_bytes_max);
-  // Earlier builds do not name the actor.
+  // Earlier builds do not name the actor. 0 stands for all.
   const std::uint64_t actor = reader.left() == 0 ? 0 : reader.read_varint();
   if (channel_to(from.address)->refuse_schema(fingerprint, actor)) {
     report(system_, schema_mismatch::of(from.address, name, ours, theirs));

@@ -151,7 +151,7 @@ detail::actor_handle node::read_ref(wire::byte_reader& from,
 // A receiver may keep a `reply_to` for ever. Called when the table has doubled, so that an ask
 // costs constant time.
 std::vector<node::pending_ask> node::take_expired_asks(duration now) {
-  // Asks that this node forwards for another one have no timeout here.
+  // Asks that this node forwards for a peer have no timeout here.
   const duration age_max =
       pending_asks_.size() >= limits_.open_asks ? duration::seconds(60) : duration::max();
   std::vector<pending_ask> expired = pending_asks_.take_all([&](const pending_ask& each) {

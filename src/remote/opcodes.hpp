@@ -37,9 +37,6 @@ enum class opcode : std::uint8_t {
                         ///< the sender, fingerprint
 };
 
-/// The most pairs of a schema and an actor for which a peer gets `opcode::schema_refused`.
-inline constexpr std::size_t schema_refusals_max = 1000;
-
 [[nodiscard]] inline opcode kind_of(byte_view message) noexcept {
   return message.empty() ? opcode{}
                          : opcode{static_cast<std::uint8_t>(

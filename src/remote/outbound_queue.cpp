@@ -139,7 +139,7 @@ bool outbound_queue::announce_schema(const wire::message_descriptor& descriptor,
   const std::lock_guard lock(mutex_);
   const auto [known, is_first] = refusing_actors_.try_emplace(descriptor.fingerprint);
   if (!is_first) {
-    return !known->second.contains(actor);
+    return !known->second.contains(actor) && !known->second.contains(0);
   }
   wire::byte_buffer schema;
   write_opcode(schema, opcode::schema);
@@ -153,9 +153,11 @@ bool outbound_queue::announce_schema(const wire::message_descriptor& descriptor,
 bool outbound_queue::refuse_schema(std::uint64_t fingerprint, std::uint64_t actor) {
   const std::lock_guard lock(mutex_);
   const auto known = refusing_actors_.find(fingerprint);
-  if (known == refusing_actors_.end() || known->second.size() >= schema_refusals_max ||
-      !known->second.insert(actor).second) {
+  if (known == refusing_actors_.end() || !known->second.insert(actor).second) {
     return false;
+  }
+  if (constexpr std::size_t actors_max = 1000; known->second.size() > actors_max) {
+    known->second.erase(known->second.begin());  // that actor will refuse again
   }
   epoch_.fetch_add(1, std::memory_order_release);
   return known->second.size() == 1;
