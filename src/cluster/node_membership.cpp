@@ -209,6 +209,9 @@ void node_membership::happened(const cluster_event& event) {
     return;
   }
   const cluster_member subject = describe(changed->subject);
+  if (changed->kind == member_event_kind::removed) {
+    node_.node_left(subject.address);
+  }
   // A member that leaves gracefully sends `goodbye` when its actors have stopped.
   if (changed->kind == member_event_kind::removed &&
       changed->subject.status != member_status::leaving) {

@@ -105,6 +105,11 @@ class node final : public detail::remote_node,
   void node_removed(const std::string& address, std::uint64_t incarnation);
   /// The cluster has this member: attempts to connect to it need not wait for others.
   void node_joined(const std::string& address);
+  /// The member has left, or was removed.
+  void node_left(const std::string& address) {
+    members_.erase(address);
+    endpoint_.remove_chosen(address);
+  }
   /// Closes the connections that `send_best_effort` has opened.
   void end_best_effort(const std::string& address) {
     endpoint_.forget(address, net::lane::control);

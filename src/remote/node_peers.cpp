@@ -196,7 +196,6 @@ void node::node_joined(const std::string& address) {
 }
 
 void node::node_removed(const std::string& address, std::uint64_t incarnation) {
-  members_.erase(address);
   const auto peers = endpoint_.connected_peers();
   const bool is_replaced = endpoint_.last_incarnation(address) > incarnation ||
                            std::ranges::any_of(peers, [&](const net::node_identity& each) {

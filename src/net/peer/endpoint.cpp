@@ -71,12 +71,12 @@ void endpoint::forget(const std::string& address) {
 }
 
 void endpoint::forget(const std::string& address, lane lane) {
-  if (lane == lane::user) {
-    chosen_.erase(address);
-  }
   const auto found = channels_.find({address, lane});
   if (found == channels_.end()) {
     return;
+  }
+  if (lane == lane::user) {
+    chosen_.erase(address);
   }
   lost_messages lost = found->second->take_unacknowledged();
   if (const auto peer = peers_.find(address); peer != peers_.end()) {

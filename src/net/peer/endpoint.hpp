@@ -180,6 +180,7 @@ class endpoint {
   /// The program, or its cluster, has chosen this address. So attempts to connect to it need not
   /// wait for attempts to addresses that peers have sent.
   void add_chosen(const std::string& address);
+  void remove_chosen(const std::string& address) { chosen_.erase(address); }
 
   /// The number of the session for messages to `address`; 0 if there is none.
   [[nodiscard]] std::uint64_t session_to(const std::string& address, lane lane) const noexcept;
