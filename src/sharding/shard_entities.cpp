@@ -6,13 +6,9 @@
 
 namespace casty::detail {
 
-const actor_handle* shard_entities::find_running(const std::string& id) noexcept {
+shard_entities::entity_table::value_type* shard_entities::find(const std::string& id) noexcept {
   const auto found = entities_.find(id);
-  if (found == entities_.end() || found->second.is_stopping) {
-    return nullptr;
-  }
-  found->second.used_in = scan_;
-  return &found->second.actor;
+  return found == entities_.end() ? nullptr : &*found;
 }
 
 shard_entities::entity& shard_entities::start(const std::string& id) {
@@ -120,6 +116,7 @@ void shard_entities::continue_stopping() {
 }
 
 void shard_entities::abandon() {
+  last_found_ = nullptr;
   for (auto& [id, each] : std::exchange(entities_, {})) {
     host_.stop_now(each.actor);
     std::ranges::move(each.waiting, std::back_inserter(left_over_));
@@ -159,6 +156,7 @@ bool shard_entities::ended(const std::string& id, std::uint64_t run) {
       known != ids_.end() && known->second == id) {
     ids_.erase(known);
   }
+  last_found_ = nullptr;
   entities_.erase(found);
   if (!was_stopped && listed_.erase(id) != 0 && host_.keeps_list()) {
     ended_.insert(id);

@@ -27,7 +27,16 @@ class shard_entities {
     return entities_.empty() && unlisted_.empty() && ended_.empty();
   }
   /// The entity, if it runs and takes messages. Null: use `deliver`.
-  [[nodiscard]] const actor_handle* find_running(const std::string& id) noexcept;
+  [[nodiscard]] const actor_handle* find_running(const std::string& id) noexcept {
+    if (last_found_ == nullptr || last_found_->first != id) {
+      last_found_ = find(id);
+    }
+    if (last_found_ == nullptr || last_found_->second.is_stopping) {
+      return nullptr;
+    }
+    last_found_->second.used_in = scan_;
+    return &last_found_->second.actor;
+  }
   void deliver(parcel_ptr parcel);
 
   // Listed entities run without a message.
@@ -74,6 +83,7 @@ class shard_entities {
   };
   using entity_table = std::unordered_map<std::string, entity>;
 
+  [[nodiscard]] entity_table::value_type* find(const std::string& id) noexcept;
   void deliver_unlisted(parcel_ptr parcel);
   entity& start(const std::string& id);
   void stop(entity_table::value_type& stopped);
@@ -81,6 +91,7 @@ class shard_entities {
 
   shard_host& host_;
   entity_table entities_;
+  entity_table::value_type* last_found_ = nullptr;  // a burst of messages needs one search
   std::unordered_map<const cell*, std::string> ids_;
   std::set<std::string> listed_;
   std::unordered_map<std::string, parcel_queue> unlisted_;  // messages for entities to be listed
