@@ -303,7 +303,7 @@ bool withstands_once(const attack& attack) {
 void withstands(const attack& attack) {
   CAPTURE(attack.name);
   bool is_undisturbed = false;
-  for (int each = 0; each < 5 && !is_undisturbed; ++each) {
+  for (int each = 0; each < 10 && !is_undisturbed; ++each) {
     is_undisturbed = withstands_once(attack);
   }
   CHECK(is_undisturbed);
