@@ -247,7 +247,7 @@ class cluster_run {
   std::optional<std::size_t> killed_;  // the index of the killed node
   bool is_replaced_ = false;
   failover_time failover_;
-  std::random_device random_;
+  std::minstd_rand random_{static_cast<unsigned>(clock::now().time_since_epoch().count())};
   std::optional<clock::time_point> last_batch_;
   std::optional<clock::time_point> kill_time_;
 };
