@@ -36,6 +36,10 @@ class odd_peer final : public casty::net::stream_events {
     }
     flush();
   }
+  void send(casty::byte_view bytes) {
+    output_.append(bytes.data(), bytes.size());
+    flush();
+  }
   [[nodiscard]] bool has_met() const { return has_met_; }
 
  private:

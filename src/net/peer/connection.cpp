@@ -139,11 +139,7 @@ void connection::flush() {
   is_writing_ = true;
   last_sent_ = endpoint_.used_transport().now();
   std::swap(out_, writing_);
-  if (out_.size() > kept_bytes_max) {
-    out_ = wire::byte_buffer();
-  } else {
-    out_.clear();
-  }
+  out_.clear();
   stream_->write(writing_.view());
 }
 
@@ -159,6 +155,16 @@ void connection::send_best_effort(byte_view message) {
 
 void connection::drained() {
   is_writing_ = false;
+  if (writing_.size() > kept_bytes_max) {
+    writing_ = wire::byte_buffer();
+  }
+  if (held_acknowledgement_) {
+    try {
+      take_acknowledgement(*std::exchange(held_acknowledgement_, std::nullopt));
+    } catch (const std::exception& failed) {
+      fail(failed.what());
+    }
+  }
   flush();
 }
 
@@ -213,10 +219,7 @@ void connection::take(const frame& incoming) {
       take_message(incoming.body);
       return;
     case frame_kind::acknowledgement:
-      if (channel_ == nullptr || awaits_resumed_) {
-        throw error(errc::corrupt, "the peer acknowledges messages that were never sent");
-      }
-      channel_->acknowledged(number_in(incoming.body));
+      take_acknowledgement(number_in(incoming.body));
       return;
     case frame_kind::heartbeat:
       return;
@@ -304,6 +307,19 @@ void connection::take_message(byte_view body) {
   owed_bytes_ += body.size();
   if (const std::optional<byte_view> message = acks_->take(body)) {
     endpoint_.events().message(peer_->peer, peer_->lane, *message);
+  }
+}
+
+// A long message counts as unacknowledged until it is written. Otherwise a peer could acknowledge
+// it without reading it, and its copy in `writing_` would count towards no limit.
+void connection::take_acknowledgement(std::uint64_t received) {
+  if (channel_ == nullptr || awaits_resumed_) {
+    throw error(errc::corrupt, "the peer acknowledges messages that were never sent");
+  }
+  if (writing_.size() > kept_bytes_max) {
+    held_acknowledgement_ = received;
+  } else {
+    channel_->acknowledged(received);
   }
 }
 

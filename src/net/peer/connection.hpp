@@ -78,6 +78,7 @@ class connection final : private stream_events {
   void take_from_called(const frame& incoming);
   void take_from_caller(const frame& incoming);
   void take_message(byte_view body);
+  void take_acknowledgement(std::uint64_t received);
   void take_session(std::uint64_t session);
   void take_resumed(std::uint64_t received);
   void write_more();
@@ -107,8 +108,9 @@ class connection final : private stream_events {
 
   channel* channel_ = nullptr;
   bool awaits_resumed_ = false;
-  ack_tracker* acks_ = nullptr;  // null while the peer sends nothing
-  std::size_t owed_bytes_ = 0;   // received, but not acknowledged yet
+  std::optional<std::uint64_t> held_acknowledgement_;  // until a long write has ended
+  ack_tracker* acks_ = nullptr;                        // null while the peer sends nothing
+  std::size_t owed_bytes_ = 0;                         // received, but not acknowledged yet
   std::unique_ptr<operation> acknowledging_;
 };
 

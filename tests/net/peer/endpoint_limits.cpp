@@ -232,4 +232,27 @@ TEST_CASE("net/peer/endpoint: attempts to reach known peers are limited, too") {
   CHECK(support::net_node::has(b.node.events, "too many attempts"));
 }
 
+TEST_CASE("net/peer/endpoint: a long message counts until it is written, even if acknowledged") {
+  world simulation(1);
+  fabric network(simulation);
+  listening_node a(network, "a:1");
+  simulated_transport hostile(network, "b:1");
+  support::odd_peer peer({{"b:1", 1}, "bank", "sesame"}, false, "");
+  const auto listening = hostile.listen("b:1", [&](auto call) { peer.take(std::move(call)); });
+  REQUIRE(a.node.send("b:1", "hello"));
+  simulation.run_for(duration::milliseconds(100));
+  network.hold("a:1", "b:1");
+  REQUIRE(a.node.send("b:1", std::string(8U << 20, 'x')));
+  casty::wire::byte_buffer early;
+  append_frame(early, casty::net::frame_kind::acknowledgement, 2);
+
+  peer.send(early.view());
+  simulation.run_for(duration::milliseconds(100));
+
+  CHECK_FALSE(a.node.at.is_idle());
+  network.release("a:1", "b:1");
+  simulation.run_for(duration::seconds(1));
+  CHECK(a.node.at.is_idle());
+}
+
 }  // namespace
