@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <iterator>
 #include <utility>
 
 #include "casty/core/error.hpp"
@@ -157,7 +158,9 @@ bool outbound_queue::refuse_schema(std::uint64_t fingerprint, std::uint64_t acto
     return false;
   }
   if (constexpr std::size_t actors_max = 1000; known->second.size() > actors_max) {
-    known->second.erase(known->second.begin());  // that actor will refuse again
+    const auto first = known->second.begin();
+    known->second.erase(*first == actor ? std::next(first)
+                                        : first);  // that actor will refuse again
   }
   epoch_.fetch_add(1, std::memory_order_release);
   return known->second.size() == 1;

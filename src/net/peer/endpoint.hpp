@@ -54,7 +54,7 @@ struct endpoint_options {
   /// network (/64) count as one host, and so do all nodes behind one NAT address.
   std::size_t connections_a_host_max = 4096;
   /// The most memory for incomplete frames from one host. The connection that exceeds it is closed.
-  std::size_t frame_buffer_bytes_max = 256U << 20;
+  std::size_t frame_buffer_bytes_max = 1U << 30;
   /// The most concurrent attempts to connect to addresses where no peer was ever met. As many again
   /// may go to known peers.
   std::size_t attempts_max = 128;

@@ -47,7 +47,7 @@ class race final : public std::enable_shared_from_this<race> {
     }
     if (attempts_.size() == sockets_max) {
       error_code ignored;
-      attempts_.front().close(ignored);  // its failure begins the next attempt
+      std::next(attempts_.begin())->close(ignored);  // its failure begins the next attempt
       return;
     }
     const tcp::endpoint& to = to_[next_++];

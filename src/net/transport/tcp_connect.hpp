@@ -24,7 +24,7 @@ using connected_socket =
 
 /// Tries the addresses one after the other, with alternating families. The next attempt begins when
 /// one fails, or after 250 ms. The first address that accepts wins. A fourth attempt
-/// replaces the oldest one.
+/// replaces the second oldest, so that the preferred address survives a lost packet.
 ///
 /// @param addresses  One or more numeric addresses.
 [[nodiscard]] std::unique_ptr<operation> connect_to_any(boost::asio::io_context& context,
