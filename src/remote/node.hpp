@@ -298,6 +298,8 @@ class node final : public detail::remote_node,
   void send_drops();
   // Publishes a message to a remote actor as a dead letter.
   void lose_message(const actor_address& to, std::uint64_t fingerprint, dead_letter_reason reason);
+  // True if any actor that was ever exported accepts this schema.
+  [[nodiscard]] bool is_exported(std::uint64_t fingerprint);
   // Refuses a message whose schema is unknown, or differs from the schema on this node.
   void refuse_message(const net::node_identity& from, std::uint64_t actor,
                       std::uint64_t fingerprint, const wire::protocol_descriptor& descriptor);
@@ -369,6 +371,7 @@ class node final : public detail::remote_node,
   std::mutex mutex_;
   secret_numbers numbers_;
   std::map<std::uint64_t, exported> exports_;
+  std::set<const wire::protocol_descriptor*> exported_protocols_;
   std::map<cell_key, std::vector<std::uint64_t>> export_numbers_;
   std::map<std::string, std::set<std::uint64_t>> held_;  // the exports of each holder
   remote_actors remote_actors_;

@@ -184,6 +184,13 @@ void node::on_tell(const net::node_identity& from, byte_view bytes, byte_view as
   descriptor->messages[at].deliver(to, at, rest_of(bytes, reader), inbound_);
 }
 
+bool node::is_exported(std::uint64_t fingerprint) {
+  const std::lock_guard lock(mutex_);
+  return std::ranges::any_of(exported_protocols_, [&](const wire::protocol_descriptor* each) {
+    return position_in(*each, fingerprint) != each->count;
+  });
+}
+
 void node::refuse_message(const net::node_identity& from, std::uint64_t actor,
                           std::uint64_t fingerprint, const wire::protocol_descriptor& descriptor) {
   known_peer& sender = peers_.at(from.address);
@@ -209,7 +216,10 @@ void node::refuse_message(const net::node_identity& from, std::uint64_t actor,
                                       std::string_view(theirs->second.description), local}) {
     write_text(bytes, is_first ? text : std::string_view());  // only the first refusal is logged
   }
-  bytes.append_varint(actor);
+  // Without an actor, the refusal applies to the whole node, which has another version of the type.
+  if (ours == nullptr || is_exported(fingerprint)) {
+    bytes.append_varint(actor);
+  }
   put(from.address, bytes);
   if (is_first && ++sender.host->refused_schemas <= reports_max) {
     report(system_, schema_mismatch::of(from.address, theirs->second.name, std::string(local),
@@ -243,8 +253,8 @@ void node::on_schema_refused(const net::node_identity& from, wire::byte_reader& 
   const std::string name = read_text(reader).substr(0, schema_name_bytes_max);
   const std::string ours = read_text(reader).substr(0, schema_text_bytes_max);
   const std::string theirs = read_text(reader).substr(0, schema_text_bytes_max);
-  // Earlier builds do not name the actor. 0 stands for all.
-  const std::uint64_t actor = reader.left() == 0 ? 0 : reader.read_varint();
+  const std::uint64_t actor =
+      reader.left() == 0 ? outbound_queue::all_actors : reader.read_varint();
   if (channel_to(from.address)->refuse_schema(fingerprint, actor)) {
     report(system_, schema_mismatch::of(from.address, name, ours, theirs));
   }

@@ -213,6 +213,7 @@ std::pair<std::uint64_t, bool> node::export_actor(const detail::actor_handle& ac
   }
   const std::uint64_t number = numbers_.next();
   known.push_back(number);
+  exported_protocols_.insert(&descriptor);
   exports_.emplace(number, exported{actor, &descriptor, std::string(any_ref(actor).path().view())});
   return {number, known.size() == 1};
 }

@@ -30,7 +30,7 @@ enum class opcode : std::uint8_t {
   resolved = 7,         ///< run, ask, actor of the sender
   unresolved = 8,       ///< run, ask, errc
   schema = 9,           ///< fingerprint, name, description: before the first message of the type
-  schema_refused = 10,  ///< run, fingerprint, name, both descriptions, the actor that refuses
+  schema_refused = 10,  ///< run, fingerprint, name, both descriptions, optionally an actor
   peer_lost = 11,       ///< run, last session of the receiver: the sender has lost the receiver
   goodbye = 12,         ///< run: the sender has terminated, and its refs are invalid
   dropped = 13          ///< run, then for each message that a full mailbox has dropped: actor of

@@ -140,7 +140,7 @@ bool outbound_queue::announce_schema(const wire::message_descriptor& descriptor,
   const std::lock_guard lock(mutex_);
   const auto [known, is_first] = refusing_actors_.try_emplace(descriptor.fingerprint);
   if (!is_first) {
-    return !known->second.contains(actor) && !known->second.contains(0);
+    return !known->second.contains(actor) && !known->second.contains(all_actors);
   }
   wire::byte_buffer schema;
   write_opcode(schema, opcode::schema);

@@ -76,6 +76,7 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
   [[nodiscard]] std::uint64_t epoch() const noexcept {
     return epoch_.load(std::memory_order_acquire);
   }
+  static constexpr std::uint64_t all_actors = 0;
   /// An actor of the node refuses messages with this schema. Others may accept them: a third node
   /// can send a ref with a wrong type. Returns true for the first refusal of an announced schema.
   [[nodiscard]] bool refuse_schema(std::uint64_t fingerprint, std::uint64_t actor);
