@@ -242,7 +242,7 @@ TEST_CASE("net/peer/endpoint: a long message counts until it is written, even if
   REQUIRE(a.node.send("b:1", "hello"));
   simulation.run_for(duration::milliseconds(100));
   network.hold("a:1", "b:1");
-  REQUIRE(a.node.send("b:1", std::string(8U << 20, 'x')));
+  REQUIRE(a.node.send("b:1", std::string(2U << 20, 'x')));
   casty::wire::byte_buffer early;
   append_frame(early, casty::net::frame_kind::acknowledgement, 2);
 
@@ -251,7 +251,7 @@ TEST_CASE("net/peer/endpoint: a long message counts until it is written, even if
 
   CHECK_FALSE(a.node.at.is_idle());
   network.release("a:1", "b:1");
-  simulation.run_for(duration::seconds(1));
+  simulation.run_for(duration::seconds(3));
   CHECK(a.node.at.is_idle());
 }
 

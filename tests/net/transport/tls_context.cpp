@@ -115,22 +115,26 @@ TEST_CASE("net/transport/tls_context: a revoked certificate ends the connections
 }
 
 TEST_CASE("net/transport/tls_context: a list of revoked certificates is in force at any time") {
-  std::int64_t clock_error = 0;
-  SUBCASE("after its end") { clock_error = 2 * 86'400; }
-  SUBCASE("before its creation") { clock_error = -60; }
   const replaceable_files files;
   files.revoke("ours", "b --days 1");
+  SUBCASE("after its end") {}
+  SUBCASE("before its creation") {
+    files.put("crl.cnf", "[ca]\ndefault_ca = this\n[this]\ndatabase = ours/ca.revoked\n");
+    files.openssl(
+        "ca -gencrl -config crl.cnf -md sha256 -cert ours/ca.pem -keyfile ours/ca.key "
+        "-crl_lastupdate 20980101000000Z -crl_nextupdate 20990101000000Z -out ours/ca.crl");
+  }
   replace(files.file("crl"), files.file("ours/ca.crl"));
   world simulation(1);
   fabric network(simulation);
-  const auto wrong_clock = [&] { return std::time(nullptr) + clock_error; };
+  const auto in_two_days = [] { return std::time(nullptr) + std::int64_t{2 * 86'400}; };
   const auto message_from = [&](const std::string& name) {
     casty::simulation::simulated_transport caller(network, name + ":1");
     casty::simulation::simulated_transport called(network, "a:1");
     casty::net::tls_transport caller_tls(caller, files.files_of(name),
-                                         {.wall_clock_seconds = wrong_clock});
+                                         {.wall_clock_seconds = in_two_days});
     casty::net::tls_transport called_tls(called, files.files_of("a"),
-                                         {.wall_clock_seconds = wrong_clock});
+                                         {.wall_clock_seconds = in_two_days});
     net_node from(caller_tls, name + ":1");
     net_node to(called_tls, "a:1");
     to.at.listen("a:1");
