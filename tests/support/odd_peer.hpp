@@ -18,11 +18,11 @@ namespace support {
 class odd_peer final : public casty::net::stream_events {
  public:
   odd_peer(const casty::net::node_credentials& terms, bool calls, std::string then)
-      : then_(std::move(then)) {
+      : credentials_(terms), then_(std::move(then)) {
     if (calls) {
-      calling_.emplace(terms, casty::net::lane::user, 1, casty::net::nonce{1, 2, 3});
+      calling_.emplace(credentials_, casty::net::lane::user, 1, casty::net::nonce{1, 2, 3});
     } else {
-      called_.emplace(terms, casty::net::nonce{3, 2, 1});
+      called_.emplace(credentials_, casty::net::nonce{3, 2, 1});
     }
   }
   void take(std::unique_ptr<casty::net::stream> line) {
@@ -75,6 +75,7 @@ class odd_peer final : public casty::net::stream_events {
     }
   }
 
+  casty::net::node_credentials credentials_;  // the handshake keeps a reference
   std::string then_;
   std::optional<casty::net::dialer> calling_;
   std::optional<casty::net::acceptor> called_;
