@@ -100,21 +100,42 @@ int keep_reason(int was_good, X509_STORE_CTX* store) noexcept {
   return is_good;
 }
 
+// Removes a field and the length before it, and returns as much of the field as there is.
+std::string_view take_field(std::string_view& bytes, int length_bytes) noexcept {
+  std::size_t length = 0;
+  for (; length_bytes != 0 && !bytes.empty(); --length_bytes, bytes.remove_prefix(1)) {
+    length = length << 8U | static_cast<unsigned char>(bytes.front());
+  }
+  const std::string_view field = bytes.substr(0, length);
+  bytes.remove_prefix(field.size());
+  return field;
+}
+
+// RFC 8446, section 4.4.2. TLS 1.2 has neither the request context nor the extensions.
+int count_certificates(std::string_view message, int version) noexcept {
+  const bool is_tls_1_2 = version == TLS1_2_VERSION;
+  message.remove_prefix(1);  // its type
+  std::string_view body = take_field(message, 3);
+  take_field(body, is_tls_1_2 ? 0 : 1);
+  int count = 0;
+  for (std::string_view list = take_field(body, 3); !list.empty(); ++count) {
+    take_field(list, 3);
+    take_field(list, is_tls_1_2 ? 0 : 2);
+  }
+  return count;
+}
+
 // Returns the reason if a certificate message would be slow to decode, otherwise null. One key that
 // defines its own elliptic curve can take 0.2 s. Compressed points on named curves are slow, too.
-const char* objection_to_keys(std::string_view message) noexcept {
+const char* objection_to_keys(std::string_view message, int version) noexcept {
   constexpr std::string_view field_type_oid = "\x2a\x86\x48\xce\x3d\x01";  // 1.2.840.10045.1
-  constexpr std::string_view key_type_oid = "\x2a\x86\x48\xce\x3d\x02";    // 1.2.840.10045.2
-  constexpr int keys_max = 8;
+  constexpr int certificates_max = 8;
   if (message.find(field_type_oid) != std::string_view::npos) {
     return "a certificate of the peer is refused: its key does not use a named curve";
   }
-  int keys = 0;
-  for (std::size_t at = message.find(key_type_oid); at != std::string_view::npos;
-       at = message.find(key_type_oid, at + 1)) {
-    ++keys;
-  }
-  return keys > keys_max ? "the peer sends too many certificates" : nullptr;
+  return count_certificates(message, version) > certificates_max
+             ? "the peer sends too many certificates"
+             : nullptr;
 }
 
 // This is the only callback that runs before OpenSSL decodes certificates, and it cannot fail. So
@@ -126,7 +147,7 @@ void refuse_slow_keys(int is_sent, int /*version*/, int content_type, const void
       !message.starts_with(char{SSL3_MT_CERTIFICATE})) {
     return;
   }
-  if (const char* const objection = objection_to_keys(message)) {
+  if (const char* const objection = objection_to_keys(message, SSL_version(session))) {
     std::memset(const_cast<void*>(bytes), 0, size);
     *static_cast<std::string*>(SSL_get_app_data(session)) = objection;
   }
