@@ -21,7 +21,7 @@ using namespace std::chrono_literals;
 struct interrupted_threads final : casty::scheduler {
   explicit interrupted_threads(unsigned count) : threads(count) {}
 
-  [[nodiscard]] casty::platform all() noexcept { return {&threads, this, &threads}; }
+  [[nodiscard]] casty::platform as_platform() noexcept { return {&threads, this, &threads}; }
   [[nodiscard]] unsigned workers() const noexcept override { return threads.workers(); }
   void start(casty::worker_loop& started) override {
     loops = &started;
