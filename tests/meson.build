@@ -174,6 +174,7 @@ unit_tests = {
     'sharding/entity_ref_exactly_once.cpp',
     'sharding/sharded_placement.cpp',
     'sharding/sharded_remembered.cpp',
+    'sharding/shard.cpp',
     'sharding/shard_faults.cpp',
     'sharding/shard_peers.cpp',
     'sharding/shard_requests_faults.cpp',

@@ -117,6 +117,9 @@ void shard::receive(parcel_ptr parcel) {
 
 // The cluster agrees on the addresses of owners. No other member can divert their messages.
 void shard::receive(const shard_flush& flush) {
+  if (flush.number == 0) {
+    return;  // no member sends this number, which marks the messages to entities
+  }
   const auto is_origin = [&](const auto& owner) { return owner.second == flush.header.origin; };
   if (std::ranges::none_of(owners_, is_origin)) {
     peers_.set_address(flush.header.origin, flush.sender);
@@ -207,7 +210,7 @@ void shard::deliver(parcel_ptr parcel) {
     keep_undelivered();
   } else if (parcel->header.origin == self_) {
     flushed(parcel->flush);
-  } else {
+  } else if (is_member_(parcel->header.origin)) {  // other lookups would be repeated forever
     peers_.send(parcel->header.origin, pack(host_, shard_flushed{parcel->flush}));
   }
 }
@@ -226,9 +229,12 @@ void shard::deliver_kept() {
 }
 
 void shard::deliver_own() {
+  if (!host_.has_lease()) {
+    return;
+  }
   parcel_queue others;
   for (parcel_ptr& each : std::exchange(kept_, {})) {
-    if (each->flush == 0 && each->header.origin == self_ && host_.has_lease()) {
+    if (each->flush == 0 && each->header.origin == self_) {
       entities_.deliver(std::move(each));
     } else {
       others.push_back(std::move(each));
@@ -524,6 +530,7 @@ void shard::woken(shard_timer timer) {
     case shard_timer::stop_timeout:
       if (is_closing_ && !has_stopped_) {
         entities_.abandon();
+        keep_left_over();  // includes the messages that wait for an unavailable entity list
         continue_closing();
       }
       break;

@@ -20,9 +20,10 @@ shard_entities::entity& shard_entities::start(const std::string& id) {
   return started;
 }
 
-// Without a lease, another member may run the entities already.
+// Without a lease, another member may run the entities already. Another thread may renew the lease
+// between two messages, and the second one must not overtake the first.
 void shard_entities::deliver(parcel_ptr parcel) {
-  if (!host_.has_lease()) {
+  if (!undelivered_.empty() || !host_.has_lease()) {
     undelivered_.push_back(std::move(parcel));
     return;
   }
@@ -129,11 +130,7 @@ void shard_entities::abandon() {
 void shard_entities::resume(entity& resumed) {
   resumed.is_stopping = false;
   for (parcel_ptr& each : std::exchange(resumed.waiting, {})) {
-    if (host_.has_lease()) {
-      each->deliver(resumed.actor);
-    } else {
-      undelivered_.push_back(std::move(each));
-    }
+    deliver(std::move(each));
   }
 }
 

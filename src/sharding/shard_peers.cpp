@@ -16,6 +16,7 @@ void shard_peers::set_address(std::uint64_t member, const std::string& address) 
   if (known.address != address) {
     known.address = address;
     known.actor = {};  // it was found at an address that another member had named
+    known.is_lookup_stale = known.is_looking;
   }
 }
 
@@ -52,6 +53,10 @@ void shard_peers::found(std::uint64_t member, const actor_handle& actor) {
     return;
   }
   searched->second.is_looking = false;
+  if (std::exchange(searched->second.is_lookup_stale, false)) {
+    look_up(member, searched->second);
+    return;
+  }
   searched->second.actor = actor;
   if (actor.actor == nullptr) {
     host_.wake_after(shard_timer::retry, lookup_retry_delay);

@@ -6,52 +6,48 @@
 #include <doctest/doctest.h>
 
 #include "casty/sharding/detail/shard.hpp"
+#include "support/recording_shard_host.hpp"
 
 namespace {
 
-using casty::duration;
-using casty::detail::actor_handle;
 using casty::detail::shard_flush;
-using casty::detail::shard_flushed;
-using casty::detail::shard_timer;
-
-// Records where the shard looks for peers. It never finds one.
-struct searched_addresses final : casty::detail::shard_host {
-  actor_handle start_entity(const std::string& /*id*/, std::uint64_t /*run*/) override {
-    return {};
-  }
-  void stop_when_idle(const actor_handle& /*entity*/, const std::string& /*id*/,
-                      std::uint64_t /*run*/) override {}
-  void stop_now(const actor_handle& /*entity*/) override {}
-  [[nodiscard]] bool keeps_list() const noexcept override { return false; }
-  void open_list() override {}
-  void close_list() override {}
-  void add_to_list(const std::string& /*id*/) override {}
-  void remove_from_list(const std::string& /*id*/) override {}
-  void find_peer(std::uint64_t /*member*/, const std::string& address) override {
-    addresses.push_back(address);
-  }
-  void send(const actor_handle& /*peer*/, const shard_flush& /*flush*/) override {}
-  void send(const actor_handle& /*peer*/, const shard_flushed& /*flushed*/) override {}
-  void release(std::uint64_t /*epoch*/, std::uint64_t /*to*/) override {}
-  [[nodiscard]] bool has_lease() const noexcept override { return true; }
-  void wake_after(shard_timer /*timer*/, duration /*delay*/) override {}
-  [[nodiscard]] actor_handle self() const noexcept override { return {}; }
-  [[nodiscard]] const std::string& address() const override { return own; }
-
-  std::string own = "a:1";
-  std::vector<std::string> addresses;
-};
 
 TEST_CASE("sharding/shard_peers: no member can divert the messages to the owner of a shard") {
-  searched_addresses searched;
-  casty::detail::shard shard(searched, "account/1", nullptr, [](std::uint64_t) { return true; });
+  support::recording_shard_host host;
+  casty::detail::shard shard(host, "account/1", nullptr, [](std::uint64_t) { return true; });
   shard.self_changed(1, 7);
   shard.owner_changed({.epoch = 5, .member = 2, .address = "b:1"});
 
   shard.receive(shard_flush{.header = {.epoch = 5, .origin = 2}, .number = 1, .sender = "other:1"});
 
-  CHECK(searched.addresses == std::vector<std::string>{"b:1"});
+  CHECK(host.searched_addresses == std::vector<std::string>{"b:1"});
+}
+
+TEST_CASE("sharding/shard_peers: the result of a lookup at a former address is ignored") {
+  support::recording_shard_host host;
+  casty::detail::shard shard(host, "account/1", nullptr, [](std::uint64_t) { return true; });
+  shard.self_changed(1, 7);
+  shard.owner_changed({.epoch = 5, .member = 1, .address = "a:1"});
+  shard.receive(shard_flush{.header = {.epoch = 5, .origin = 2}, .number = 1, .sender = "other:1"});
+
+  shard.owner_changed({.epoch = 6, .member = 2, .address = "b:1"});
+  shard.peer_found(2, {.actor = reinterpret_cast<casty::detail::cell*>(&host)});
+
+  casty::detail::shard_header header;
+  CHECK(shard.peer_for(header) == nullptr);
+  CHECK(host.searched_addresses == std::vector<std::string>{"other:1", "b:1"});
+}
+
+TEST_CASE("sharding/shard_peers: a flush from an invented member causes no lookup") {
+  support::recording_shard_host host;
+  casty::detail::shard shard(host, "account/1", nullptr,
+                             [](std::uint64_t member) { return member == 1; });
+  shard.self_changed(1, 7);
+  shard.owner_changed({.epoch = 5, .member = 1, .address = "a:1"});
+
+  shard.receive(shard_flush{.header = {.epoch = 5, .origin = 9}, .number = 1, .sender = "other:1"});
+
+  CHECK(host.searched_addresses.empty());
 }
 
 }  // namespace

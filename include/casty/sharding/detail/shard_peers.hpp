@@ -32,6 +32,7 @@ class shard_peers {
     std::string address = {};
     actor_handle actor = {};
     bool is_looking = false;
+    bool is_lookup_stale = false;  // the address has changed since the lookup began
     parcel_queue waiting = {};
   };
 

@@ -1,0 +1,53 @@
+/// @file
+/// A `shard_host` that records the calls of a shard, for tests that drive the shard step by step.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "casty/sharding/detail/shard_host.hpp"
+
+namespace support {
+
+/// Never finds a peer, and its entity list never replies.
+struct recording_shard_host final : casty::detail::shard_host {
+  using actor_handle = casty::detail::actor_handle;
+
+  actor_handle start_entity(const std::string& /*id*/, std::uint64_t /*run*/) override {
+    return {};
+  }
+  void stop_when_idle(const actor_handle& /*entity*/, const std::string& /*id*/,
+                      std::uint64_t /*run*/) override {}
+  void stop_now(const actor_handle& /*entity*/) override {}
+  [[nodiscard]] bool keeps_list() const noexcept override { return has_list; }
+  void open_list() override {}
+  void close_list() override {}
+  void add_to_list(const std::string& /*id*/) override {}
+  void remove_from_list(const std::string& /*id*/) override {}
+  void find_peer(std::uint64_t /*member*/, const std::string& address) override {
+    searched_addresses.push_back(address);
+  }
+  void send(const actor_handle& /*peer*/, const casty::detail::shard_flush& /*flush*/) override {}
+  void send(const actor_handle& /*peer*/,
+            const casty::detail::shard_flushed& /*flushed*/) override {}
+  void release(std::uint64_t /*epoch*/, std::uint64_t to) override { new_owners.push_back(to); }
+  [[nodiscard]] bool has_lease() const noexcept override {
+    if (checks_without_lease == 0) {
+      return true;
+    }
+    --checks_without_lease;
+    return false;
+  }
+  void wake_after(casty::detail::shard_timer /*timer*/, casty::duration /*delay*/) override {}
+  [[nodiscard]] actor_handle self() const noexcept override { return {}; }
+  [[nodiscard]] const std::string& address() const override { return own_address; }
+
+  std::string own_address = "a:1";
+  bool has_list = false;
+  mutable unsigned checks_without_lease = 0;  // the lease is renewed after so many checks
+  std::vector<std::string> searched_addresses;
+  std::vector<std::uint64_t> new_owners;
+};
+
+}  // namespace support
