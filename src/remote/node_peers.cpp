@@ -239,6 +239,7 @@ void node::authenticated(const net::node_identity& peer, net::lane lane) {
   if (const auto known = peers_.find(peer.address); known != peers_.end()) {
     known->second.has_reported_loss = false;
   }
+  forget_gone_peers();  // a peer that never sends a message gets a queue, too
   channel_to(peer.address)->send_notices();
   if (has_terminated_) {
     send_goodbye(peer);

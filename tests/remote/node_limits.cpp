@@ -6,12 +6,14 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <doctest/doctest.h>
 
 #include "remote/opcodes.hpp"
 #include "support/cpu_time.hpp"
+#include "support/odd_peer.hpp"
 #include "support/resident_bytes.hpp"
 #include "support/two_nodes.hpp"
 
@@ -265,6 +267,20 @@ TEST_CASE("remote/node: peers that are gone leave the tables") {
     REQUIRE(peer.got["a:1"].size() == 1);
   }
   nodes.pass(duration::seconds(12));
+  CHECK(nodes.first_node.known_peers() < peers / 2);
+}
+
+TEST_CASE("remote/node: peers that are gone leave the tables, also if they have sent nothing") {
+  constexpr int peers = 2000;
+  two_nodes nodes({}, {.known_peers_max = 10});
+  for (int count = 0; count < peers; ++count) {
+    const std::string address = "peer" + std::to_string(count) + ":1";
+    casty::simulation::simulated_transport network(nodes.fabric, address);
+    odd_peer peer({{address, 1}, "bank", "sesame"}, true, "");
+    const auto call = network.connect("a:1", [&](auto made, auto) { peer.take(std::move(made)); });
+    nodes.world.run_for(duration::milliseconds(100));
+    REQUIRE(peer.has_met());
+  }
   CHECK(nodes.first_node.known_peers() < peers / 2);
 }
 
