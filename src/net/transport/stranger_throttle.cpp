@@ -15,17 +15,18 @@ constexpr duration charge_max = duration::milliseconds(100);
 }  // namespace
 
 void stranger_throttle::run(const std::string& host, std::function<bool()> task) {
-  waiting_[host].push_back(std::move(task));
+  const auto [waiting, is_new] = waiting_.try_emplace(host);
+  waiting->second.push_back(std::move(task));
+  if (is_new) {
+    turns_.push_back(waiting);
+  }
   run_waiting();
 }
 
 void stranger_throttle::run_waiting() {
-  while (pause_ == nullptr && !waiting_.empty()) {
-    auto next = waiting_.upper_bound(last_host_);
-    if (next == waiting_.end()) {
-      next = waiting_.begin();
-    }
-    last_host_ = next->first;
+  while (pause_ == nullptr && !turns_.empty()) {
+    const tasks_by_host::iterator next = turns_.front();
+    turns_.pop_front();
     auto& tasks = next->second;
     const duration begin = transport_.now();
     for (bool has_worked = false; !has_worked && !tasks.empty(); tasks.pop_front()) {
@@ -33,6 +34,8 @@ void stranger_throttle::run_waiting() {
     }
     if (tasks.empty()) {
       waiting_.erase(next);
+    } else {
+      turns_.push_back(next);
     }
     charge_since(begin);
   }

@@ -34,12 +34,15 @@ class stranger_throttle {
   }
 
  private:
+  using tasks_by_host = std::map<std::string, std::deque<std::function<bool()>>>;
+
   void run_waiting();
   void charge_since(duration begin);
 
   transport& transport_;
-  std::map<std::string, std::deque<std::function<bool()>>> waiting_;  // by host
-  std::string last_host_;
+  tasks_by_host waiting_;
+  // In the order of arrival, so that strangers cannot get ahead by their choice of addresses.
+  std::deque<tasks_by_host::iterator> turns_;
   duration paid_at_ = {};  // when peers will have had as much time as strangers
   std::unique_ptr<operation> pause_;
 };

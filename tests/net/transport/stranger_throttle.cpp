@@ -58,7 +58,16 @@ TEST_CASE("net/transport/stranger_throttle: hosts take turns") {
     tasks.add(host, duration::milliseconds(10));
   }
   tasks.world.run_for(duration::seconds(1));
-  CHECK(tasks.order == "ababaa");
+  CHECK(tasks.order == "aababa");
+}
+
+TEST_CASE("net/transport/stranger_throttle: later hosts do not overtake a waiting one") {
+  throttled_tasks tasks;
+  for (const char* host : {"b", "a", "c", "d", "e"}) {
+    tasks.add(host, duration::milliseconds(10));
+  }
+  tasks.world.run_for(duration::seconds(1));
+  CHECK(tasks.order == "bacde");
 }
 
 TEST_CASE("net/transport/stranger_throttle: tasks of closed streams do not use up a turn") {
