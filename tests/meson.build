@@ -6,7 +6,7 @@ if not (doctest.found() and rapidcheck.found())
   subdir_done()
 endif
 
-# Says nothing about the code under a sanitizer that it does not say without: built once.
+# Tests that gain nothing from a sanitizer are built only without one.
 sanitized = get_option('b_sanitize') != 'none'
 
 test_args = casty_warnings + (sanitized ? ['-DCASTY_SANITIZED'] : [])
@@ -459,6 +459,18 @@ test(
   timeout: 300,
 )
 
+# Sanitizers would distort the times.
+if not sanitized
+  test(
+    'three_processes',
+    python,
+    args: [files('cluster/three_processes.py'), casty_tool, admin_node],
+    suite: 'processes',
+    is_parallel: false,
+    timeout: 120,
+  )
+endif
+
 # Real processes on network namespaces.
 if libpq.found() and postgres_tools.found()
   test(
@@ -667,7 +679,7 @@ if libcrypto.found() and libssl.found()
   )
 endif
 
-# What all programs of actors include stays cheap.
+# The headers that every program includes stay fast to compile.
 test(
   'includes',
   python,

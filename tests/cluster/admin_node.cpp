@@ -1,4 +1,5 @@
-// A member of a cluster, for casty_cli.py and five_hosts.py: admin_node ADDRESS DATA_DIR [SEED...].
+// A member of a cluster, for the tests with processes: admin_node ADDRESS DATA_DIR [SEED...].
+// With CASTY_TEST_FAST, it has the profile `fast`.
 //
 // For each line on its standard input, it asks 24 entities, and prints a line with the members that
 // run them. "-" stands for an entity that does not reply within a second.
@@ -111,6 +112,8 @@ int main(int argument_count, char** arguments) {
          .seed_nodes = {arguments + 3, arguments + argument_count},
          .roles = {"worker"},
          .data_dir = arguments[2],
+         .profile = std::getenv("CASTY_TEST_FAST") != nullptr ? casty::cluster_profile::fast
+                                                              : casty::cluster_profile::standard,
          .workers = 1,
          .log = casty::log_level::error});
     const char* const conninfo = std::getenv("CASTY_TEST_JOURNAL");
