@@ -75,7 +75,7 @@ void run(casty::actor_system& system) {
 // part: reading a configuration
 void show(const casty::configuration& config) {
   const casty::actor_settings settings = casty::settings_for(config, "sensor-17");
-  std::printf("sensor-17 has room for %u\n", *settings.mailbox.capacity);
+  std::printf("sensor-17 has a capacity of %u\n", *settings.mailbox.capacity);
   try {
     (void)casty::parse_config("[actors.orders]\nmailbox = { capcity = 2 }\n");
   } catch (const casty::config_error& wrong) {
@@ -90,7 +90,7 @@ int main() {
   casty::actor_system system({.log = casty::log_level::off, .config = config});
   run(system);
 }
-// sensor-17 has room for 1
+// sensor-17 has a capacity of 1
 // casty.toml:2:13: unknown key 'capcity' in [actors.orders.mailbox]; the nearest is 'capacity'
 // this is shop
 // /user/manager/orders took 1

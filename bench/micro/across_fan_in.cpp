@@ -80,7 +80,7 @@ void across(benchmark::State& state, std::int64_t senders, std::int64_t burst) {
   bench::measure_in_lines(state, senders, 1'000'000, [&](std::int64_t items) {
     progress.left = items;
     progress.sum = 0;
-    const auto spent = system.ask<Start>(from, items / senders).within(bench::patience).get();
+    const auto spent = system.ask<Start>(from, items / senders).within(bench::timeout_max).get();
     bench::require(progress.sum == items, "an item is missing");
     return spent;
   });

@@ -70,14 +70,14 @@ void across(benchmark::State& state) {
     game.near.push_back(system.spawn(player(decides)));
   }
   bench::measure_in_lines(state, state.range(0), 1'000'000, [&](std::int64_t hits) {
-    bench::require(system.drain(bench::patience), "the players do not come to rest");
+    bench::require(system.drain(bench::timeout_max), "the players do not come to rest");
     const std::uint64_t handled_before = system.counts().handled;
     const std::int64_t each = hits / state.range(0);
-    const auto spent = system.ask<Serve>(decides, each).within(bench::patience).get();
+    const auto spent = system.ask<Serve>(decides, each).within(bench::timeout_max).get();
     const auto pairs = static_cast<std::uint64_t>(state.range(0));
     const std::uint64_t handled = static_cast<std::uint64_t>(hits) + pairs + 1;
     bench::require(
-        system.drain(bench::patience) && system.counts().handled - handled_before == handled,
+        system.drain(bench::timeout_max) && system.counts().handled - handled_before == handled,
         "a hit of a ball is missing");
     return spent;
   });

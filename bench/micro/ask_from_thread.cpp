@@ -32,7 +32,7 @@ void ask(benchmark::State& state) {
       sum += system.ask<Get>(from, number).get();
     }
     const auto spent = measurement.read();
-    bench::require(sum == count * (count + 1) / 2, "an answer is wrong");
+    bench::require(sum == count * (count + 1) / 2, "a reply is wrong");
     return spent;
   });
 }

@@ -101,8 +101,8 @@ void measure(benchmark::State& state,
   const auto asks = system.spawn(client(progress, system.spawn(server())));
   bench::measure(state, 1, 1'000'000, [&](std::int64_t count) {
     progress.sum = 0;
-    const auto spent = system.ask<Start>(asks, count).within(bench::patience).get();
-    bench::require(progress.sum == count * (count + 1) / 2, "an answer is wrong");
+    const auto spent = system.ask<Start>(asks, count).within(bench::timeout_max).get();
+    bench::require(progress.sum == count * (count + 1) / 2, "a reply is wrong");
     return spent;
   });
 }

@@ -96,7 +96,7 @@ void measure(benchmark::State& state, const Make& make_client) {
   casty::clustered_actor_system node(node_options());
   const casty::actor_ref<Client> client = node.spawn(make_client(node, items));
   bench::measure(state, 1, 1'000'000, [&](std::int64_t count) {
-    return node.ask<Start>(client, count).within(bench::patience).get();
+    return node.ask<Start>(client, count).within(bench::timeout_max).get();
   });
 }
 
@@ -154,20 +154,20 @@ void measure_remote(benchmark::State& state, const Find& find) {
   casty::clustered_actor_system node(options);
   const casty::actor_ref<Client> client = node.spawn(asker(items, find(node, items, address)));
   bench::measure(state, 1, 100'000, [&](std::int64_t count) {
-    return node.ask<Start>(client, count).within(bench::patience).get();
+    return node.ask<Start>(client, count).within(bench::timeout_max).get();
   });
 }
 
 void ask_remote_actor(benchmark::State& state) {
   measure_remote(state, [](auto& node, flood& /*items*/, const std::string& address) {
-    return node.template lookup<Sink>("/user/other", address).within(bench::patience).get();
+    return node.template lookup<Sink>("/user/other", address).within(bench::timeout_max).get();
   });
 }
 BENCHMARK(ask_remote_actor)->Apply(bench::nanoseconds);
 void ask_remote_entity(benchmark::State& state) {
   measure_remote(state, [](auto& node, flood& items, const std::string& /*address*/) {
     const casty::entity_ref<Sink> target = open_entities(node, items)["one"];
-    (void)node.template ask<Get>(target, 1).within(bench::patience).get();
+    (void)node.template ask<Get>(target, 1).within(bench::timeout_max).get();
     return target;
   });
 }

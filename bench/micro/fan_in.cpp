@@ -73,7 +73,7 @@ void fan_in(benchmark::State& state) {
     progress.left = items;
     progress.sum = 0;
     const auto spent =
-        system.ask<Start>(start, items / state.range(0)).within(bench::patience).get();
+        system.ask<Start>(start, items / state.range(0)).within(bench::timeout_max).get();
     bench::require(progress.sum == items, "an item is missing");
     return spent;
   });

@@ -75,7 +75,7 @@ bench::cost run(unsigned workers, std::int64_t rounds) {
   casty::actor_system system(
       {.name = "bench", .workers = workers, .log = casty::log_level::warning});
   const auto root = system.spawn(parent(state));
-  const auto spent = system.ask<Start>(root, rounds).within(bench::patience).get();
+  const auto spent = system.ask<Start>(root, rounds).within(bench::timeout_max).get();
   bench::require(state.left == 0, "a child has not ended");
   return spent;
 }

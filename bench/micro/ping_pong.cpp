@@ -42,7 +42,7 @@ void ping_pong(benchmark::State& state) {
   bench::measure(state, 1, 1'000'000, [&](std::int64_t hits) {
     bench::require(system.drain(), "the players do not come to rest");
     const std::uint64_t handled_before = system.counts().handled;
-    const auto spent = system.ask<Serve>(first, other, hits).within(bench::patience).get();
+    const auto spent = system.ask<Serve>(first, other, hits).within(bench::timeout_max).get();
     const auto handled = static_cast<std::uint64_t>(hits) + 1;  // plus the serve
     bench::require(system.drain() && system.counts().handled - handled_before == handled,
                    "a hit of the ball is missing");

@@ -12,7 +12,7 @@ void fill(const casty::journal& journal, std::int64_t count) {
   for (std::int64_t each = 0; each < count; each += at_once) {
     entity.tell(bench::Fill{at_once});
   }
-  const auto sum = system.ask<bench::Get>(entity).within(bench::patience).get();
+  const auto sum = system.ask<bench::Get>(entity).within(bench::timeout_max).get();
   bench::require(sum == count, "an event is missing");
 }
 
@@ -20,7 +20,7 @@ bench::cost recover(const casty::journal& journal, std::int64_t count) {
   casty::actor_system system(bench::one_worker());
   const bench::meter measurement;
   const auto entity = system.spawn(bench::counter("entity 0", journal));
-  const auto sum = system.ask<bench::Get>(entity).within(bench::patience).get();
+  const auto sum = system.ask<bench::Get>(entity).within(bench::timeout_max).get();
   const auto spent = measurement.read();
   bench::require(sum == count, "an event is missing");
   return spent;

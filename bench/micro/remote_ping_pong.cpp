@@ -68,7 +68,7 @@ void remote_ping_pong(benchmark::State& state) {
   bench::lap match;
   const auto player = nodes.local.spawn(server(match, nodes.other<Player>()));
   bench::measure(state, 1, 100'000, [&](std::int64_t hits) {
-    return nodes.local.ask<Serve>(player, hits).within(bench::patience).get();
+    return nodes.local.ask<Serve>(player, hits).within(bench::timeout_max).get();
   });
 }
 BENCHMARK(remote_ping_pong)->Apply(bench::nanoseconds)->ArgName("workers")->Arg(1)->Arg(2);

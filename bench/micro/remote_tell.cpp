@@ -97,7 +97,7 @@ void remote_tell(benchmark::State& state) {
   bench::two_nodes nodes(state, &sink);
   const auto from = nodes.local.spawn(source(nodes.other<Sink>()));
   bench::measure(state, 1, 1'000'000, [&](std::int64_t count) {
-    return nodes.local.ask<Send>(from, count).within(bench::patience).get();
+    return nodes.local.ask<Send>(from, count).within(bench::timeout_max).get();
   });
 }
 BENCHMARK(remote_tell)->Apply(bench::nanoseconds)->ArgName("workers")->Arg(1)->Arg(2);

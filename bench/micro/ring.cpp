@@ -65,7 +65,7 @@ void ring(benchmark::State& state) {
     progress.running = tokens;
     bench::require(system.drain(), "the ring does not come to rest");
     const std::uint64_t handled_before = system.counts().handled;
-    const auto spent = system.ask<Go>(first, hops / tokens).within(bench::patience).get();
+    const auto spent = system.ask<Go>(first, hops / tokens).within(bench::timeout_max).get();
     const auto handled = static_cast<std::uint64_t>(hops) + 1;  // plus the start message
     bench::require(system.drain() && system.counts().handled - handled_before == handled,
                    "a hop is missing");

@@ -55,7 +55,7 @@ void short_lives(benchmark::State& state) {
   const std::int64_t lives = bench::size(100'000, 1'000);
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto root = system.spawn(parent());
-    const std::int64_t ended = system.ask<Start>(root, lives).within(bench::patience).get();
+    const std::int64_t ended = system.ask<Start>(root, lives).within(bench::timeout_max).get();
     bench::require(ended == lives, "a life is missing");
   });
 }

@@ -64,13 +64,13 @@ void watched_stops(benchmark::State& state) {
   casty::actor_system system(bench::with_workers(state));
   while (state.KeepRunning()) {
     const auto root = system.spawn(watcher());
-    bench::require(system.ask<Prepare>(root, actors).within(bench::patience).get() == actors &&
-                       system.drain(bench::patience),
+    bench::require(system.ask<Prepare>(root, actors).within(bench::timeout_max).get() == actors &&
+                       system.drain(bench::timeout_max),
                    "an actor is missing");
     const bench::meter measurement;
-    const std::int64_t stopped = system.ask<Begin>(root).within(bench::patience).get();
+    const std::int64_t stopped = system.ask<Begin>(root).within(bench::timeout_max).get();
     const auto spent = measurement.read();
-    bench::require(stopped == actors && system.drain(bench::patience), "an end was not told");
+    bench::require(stopped == actors && system.drain(bench::timeout_max), "an end was not told");
     state.SetIterationTime(static_cast<double>(spent.nanoseconds) * 1e-9);
   }
 }

@@ -111,7 +111,7 @@ void bank_transaction(benchmark::State& state) {
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto root = system.spawn(teller());
     const std::int64_t balance =
-        system.ask<Start>(root, accounts, transactions).within(bench::patience).get();
+        system.ask<Start>(root, accounts, transactions).within(bench::timeout_max).get();
     bench::require(balance == accounts * first_balance, "money is lost or made");
   });
 }

@@ -123,7 +123,7 @@ void big(benchmark::State& state) {
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto root = system.spawn(sink());
     const std::int64_t handled =
-        system.ask<Start>(root, members, pings).within(bench::patience).get();
+        system.ask<Start>(root, members, pings).within(bench::timeout_max).get();
     bench::require(handled == members * pings, "a ping is missing");
   });
 }

@@ -119,7 +119,7 @@ void chameneos(benchmark::State& state) {
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto place = system.spawn(mall());
     const std::int64_t met =
-        system.ask<Open>(place, creatures, meetings).within(bench::patience).get();
+        system.ask<Open>(place, creatures, meetings).within(bench::timeout_max).get();
     bench::require(met == 2 * meetings, "a meeting is missing");
   });
 }

@@ -103,7 +103,7 @@ void cigarette_smokers(benchmark::State& state) {
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto root = system.spawn(arbiter());
     const std::int64_t smoked =
-        system.ask<Start>(root, smokers, rounds).within(bench::patience).get();
+        system.ask<Start>(root, smokers, rounds).within(bench::timeout_max).get();
     bench::require(smoked == rounds, "a round is missing");
   });
 }

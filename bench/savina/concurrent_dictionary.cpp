@@ -136,7 +136,7 @@ void concurrent_dictionary(benchmark::State& state) {
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto root = system.spawn(master(system.spawn(dictionary())));
     const std::int64_t served =
-        system.ask<Start>(root, workers, requests).within(bench::patience).get();
+        system.ask<Start>(root, workers, requests).within(bench::timeout_max).get();
     bench::require(served == workers * requests, "a request is missing");
   });
 }

@@ -43,7 +43,7 @@ void counting(benchmark::State& state) {
   const std::int64_t count = bench::size(1'000'000, 1'000);
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto from = system.spawn(producer(system.spawn(counter())));
-    bench::require(system.ask<Produce>(from, count).within(bench::patience).get() == count,
+    bench::require(system.ask<Produce>(from, count).within(bench::timeout_max).get() == count,
                    "an increment is missing");
   });
 }

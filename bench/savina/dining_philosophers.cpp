@@ -107,7 +107,7 @@ void dining_philosophers(benchmark::State& state) {
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto table = system.spawn(arbitrator());
     const std::int64_t meals = system.ask<Start>(table, static_cast<std::size_t>(seats), rounds)
-                                   .within(bench::patience)
+                                   .within(bench::timeout_max)
                                    .get();
     bench::require(meals == seats * rounds, "a meal is missing");
   });

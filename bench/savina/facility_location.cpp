@@ -220,7 +220,7 @@ void facility_location(benchmark::State& state) {
   const totals expected = check.total();
   bench::measure_whole(state, [&](casty::actor_system& system) {
     const auto root = system.spawn(producer());
-    const totals found = system.ask<Start>(root, points).within(bench::patience).get();
+    const totals found = system.ask<Start>(root, points).within(bench::timeout_max).get();
     bench::require(found == expected, "a customer or a facility is missing");
   });
 }

@@ -208,7 +208,7 @@ void filter_bank(benchmark::State& state) {
   const double expected = by_hand(options);
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto from = system.spawn(producer());
-    const double sum = system.ask<Start>(from, options).within(bench::patience).get();
+    const double sum = system.ask<Start>(from, options).within(bench::timeout_max).get();
     bench::require(sum == expected, "the sum of the samples is wrong");
   });
 }

@@ -61,7 +61,7 @@ void fork_join_create(benchmark::State& state) {
   const double expected = static_cast<double>(actors) * std::sin(37.2) * std::sin(37.2);
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto root = system.spawn(forker());
-    const double sum = system.ask<Fork>(root, actors).within(bench::patience).get();
+    const double sum = system.ask<Fork>(root, actors).within(bench::timeout_max).get();
     bench::require(std::abs(sum - expected) < 1e-6 * expected, "an actor has not worked");
   });
 }

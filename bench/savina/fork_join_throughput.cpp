@@ -79,7 +79,7 @@ void fork_join_throughput(benchmark::State& state) {
   const double expected = static_cast<double>(actors * messages) * std::sin(37.2) * std::sin(37.2);
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto root = system.spawn(forker());
-    const double sum = system.ask<Fork>(root, actors, messages).within(bench::patience).get();
+    const double sum = system.ask<Fork>(root, actors, messages).within(bench::timeout_max).get();
     bench::require(std::abs(sum - expected) < 1e-6 * expected, "a message is missing");
   });
 }

@@ -255,7 +255,7 @@ void guided_search(benchmark::State& state) {
   const length expected = sequential(grid);
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto root = system.spawn(master());
-    const length found = system.ask<Start>(root, grid, 8).within(bench::patience).get();
+    const length found = system.ask<Start>(root, grid, 8).within(bench::timeout_max).get();
     bench::require(found == expected, "the way is not the shortest");
   });
 }

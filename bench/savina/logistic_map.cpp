@@ -127,7 +127,7 @@ void logistic_map(benchmark::State& state) {
   const double expected = by_hand(options);
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto root = system.spawn(master());
-    const double sum = system.ask<Start>(root, options).within(bench::patience).get();
+    const double sum = system.ask<Start>(root, options).within(bench::timeout_max).get();
     bench::require(sum > expected - 1e-9 && sum < expected + 1e-9, "a term is wrong");
   });
 }

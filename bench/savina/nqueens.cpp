@@ -128,7 +128,7 @@ void nqueens(benchmark::State& state) {
   const std::int64_t expected = bench::size(2'680, 4);
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto root = system.spawn(master(task));
-    bench::require(system.ask<Start>(root).within(bench::patience).get() == expected,
+    bench::require(system.ask<Start>(root).within(bench::timeout_max).get() == expected,
                    "the number of solutions is wrong");
   });
 }

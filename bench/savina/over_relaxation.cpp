@@ -197,7 +197,7 @@ void over_relaxation(benchmark::State& state) {
   const std::vector<double> expected = sequential(options);
   bench::measure_whole(state, [&](casty::actor_system& system) {
     const auto root = system.spawn(master());
-    const grid found = system.ask<Start>(root, options).within(bench::patience).get();
+    const grid found = system.ask<Start>(root, options).within(bench::timeout_max).get();
     bench::require(*found == expected, "a cell has another value");
   });
 }

@@ -160,7 +160,7 @@ void pi_precision(benchmark::State& state) {
   const digits expected = by_hand(length);
   bench::measure_whole(state, [&](casty::actor_system& system) {
     const auto root = system.spawn(master());
-    const digits found = system.ask<Start>(root, options).within(bench::patience).get();
+    const digits found = system.ask<Start>(root, options).within(bench::timeout_max).get();
     // The last word contains the sum of the rounding errors.
     bench::require(std::equal(found.begin(), found.end() - 1, expected.begin()),
                    "a digit of pi is wrong");

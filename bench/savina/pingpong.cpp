@@ -60,7 +60,7 @@ void pingpong(benchmark::State& state) {
   const std::int64_t pings = bench::size(40'000, 400);
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto first = system.spawn(pinger(system.spawn(ponger())));
-    bench::require(system.ask<Start>(first, pings).within(bench::patience).get() == pings,
+    bench::require(system.ask<Start>(first, pings).within(bench::timeout_max).get() == pings,
                    "a ping is missing");
   });
 }

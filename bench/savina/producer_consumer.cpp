@@ -168,7 +168,7 @@ void producer_consumer(benchmark::State& state) {
   const setting options = bench::is_tiny() ? setting{4, 4, 2, 20} : setting{40, 40, 10, 1'000};
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto root = system.spawn(manager());
-    const std::int64_t consumed = system.ask<Start>(root, options).within(bench::patience).get();
+    const std::int64_t consumed = system.ask<Start>(root, options).within(bench::timeout_max).get();
     bench::require(consumed == static_cast<std::int64_t>(options.producers) * options.items,
                    "an item is missing");
   });

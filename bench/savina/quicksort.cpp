@@ -94,7 +94,8 @@ void quicksort(benchmark::State& state) {
   }
   bench::measure_whole(state, [=, &values](casty::actor_system& system) {
     const auto root = system.spawn(sorter(sequential));
-    const Sorted found = system.ask<Sort>(root, values, place::whole).within(bench::patience).get();
+    const Sorted found =
+        system.ask<Sort>(root, values, place::whole).within(bench::timeout_max).get();
     bench::require(
         found.values.size() == values.size() &&
             std::is_sorted(found.values.begin(), found.values.end()) &&

@@ -111,7 +111,7 @@ void radix_sort(benchmark::State& state) {
     const auto last = system.spawn(sink(count));
     const auto from = system.spawn(producer());
     const std::uint64_t sum =
-        system.ask<Produce>(from, count, bits, last).within(bench::patience).get();
+        system.ask<Produce>(from, count, bits, last).within(bench::timeout_max).get();
     bench::require(sum == expected, "a value is missing");
   });
 }

@@ -229,7 +229,8 @@ void shortest_paths(benchmark::State& state) {
   const matrix expected = sequential(*distances, options.size);
   bench::measure_whole(state, [&](casty::actor_system& system) {
     const auto root = system.spawn(master());
-    const segment found = system.ask<Start>(root, options, distances).within(bench::patience).get();
+    const segment found =
+        system.ask<Start>(root, options, distances).within(bench::timeout_max).get();
     bench::require(*found == expected, "a path is not the shortest");
   });
 }

@@ -80,7 +80,7 @@ void sieve(benchmark::State& state) {
   const auto held = static_cast<std::size_t>(bench::size(1'000, 10));
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto from = system.spawn(producer(system.spawn(filter(held))));
-    bench::require(system.ask<Produce>(from, below).within(bench::patience).get() == primes,
+    bench::require(system.ask<Produce>(from, below).within(bench::timeout_max).get() == primes,
                    "the number of primes is wrong");
   });
 }

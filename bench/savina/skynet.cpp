@@ -54,7 +54,7 @@ void skynet(benchmark::State& state) {
   const std::int64_t leaves = bench::size(1'000'000, 1'000);
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto root = system.spawn(node(true));
-    const std::int64_t sum = system.ask<Begin>(root, 0, leaves).within(bench::patience).get();
+    const std::int64_t sum = system.ask<Begin>(root, 0, leaves).within(bench::timeout_max).get();
     bench::require(sum == leaves * (leaves - 1) / 2, "a leaf is missing");
   });
 }

@@ -55,7 +55,7 @@ void thread_ring(benchmark::State& state) {
       next = system.spawn(node(number, members, next));
     }
     first.tell(Join{members, next});
-    const std::int64_t last = system.ask<Token>(first, hops).within(bench::patience).get();
+    const std::int64_t last = system.ask<Token>(first, hops).within(bench::timeout_max).get();
     bench::require(last == hops % members, "the token stops at the wrong one");
   });
 }

@@ -84,7 +84,7 @@ void trapezoid(benchmark::State& state) {
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto root = system.spawn(master());
     const double found =
-        system.ask<Start>(root, 1.0, 5.0, pieces, workers).within(bench::patience).get();
+        system.ask<Start>(root, 1.0, 5.0, pieces, workers).within(bench::timeout_max).get();
     bench::require(std::abs(found - expected) < 1e-9, "the area is wrong");
   });
 }

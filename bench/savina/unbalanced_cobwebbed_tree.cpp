@@ -172,7 +172,7 @@ void unbalanced_cobwebbed_tree(benchmark::State& state) {
   count(expected, 1, children);
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto root = system.spawn(owner());
-    const totals found = system.ask<Start>(root, children).within(bench::patience).get();
+    const totals found = system.ask<Start>(root, children).within(bench::timeout_max).get();
     bench::require(found == expected, "a node is missing, or its work is wrong");
   });
 }

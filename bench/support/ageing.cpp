@@ -64,13 +64,13 @@ void run_random_round(casty::actor_system& system, std::int64_t count, std::mins
     each.tell(Hop{random(), hops});
     each.tell(Heavy{random(), hops, {}});
   }
-  require(system.drain(patience), "the players do not come to rest");
+  require(system.drain(timeout_max), "the players do not come to rest");
   players ending = actors;
   std::shuffle(ending.begin(), ending.end(), random);
   for (const auto& each : ending) {
     system.stop(each);
   }
-  require(system.drain(patience), "the players do not stop");
+  require(system.drain(timeout_max), "the players do not stop");
 }
 
 void age_memory() {

@@ -52,9 +52,9 @@ inline void deposits(benchmark::State& state, casty::behavior<Account> account) 
   const auto from = system.spawn(payer(measurement, to));
   std::int64_t total = 0;
   measure(state, 1, 1'000'000, [&](std::int64_t count) {
-    const cost spent = system.ask<Begin>(from, count).within(patience).get();
+    const cost spent = system.ask<Begin>(from, count).within(timeout_max).get();
     total += count;
-    require(system.ask<Total>(to).within(patience).get() == total, "a deposit is missing");
+    require(system.ask<Total>(to).within(timeout_max).get() == total, "a deposit is missing");
     return spent;
   });
 }

@@ -59,7 +59,7 @@ struct Counter : casty::protocol<Add, Get, Fill> {};
   }
   std::int64_t added = 0;
   for (std::size_t each = 0; each < counters.size(); ++each) {
-    added += system.ask<Get>(counters[each]).within(patience).get() - sums_before[each];
+    added += system.ask<Get>(counters[each]).within(timeout_max).get() - sums_before[each];
   }
   const cost spent = measurement.read();
   require(added == count, "an event is missing");

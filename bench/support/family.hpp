@@ -108,23 +108,24 @@ class families {
 
   cost spawn(std::int64_t count, bool keep) {
     parent_.emplace(system_.spawn(parent(now_, child_)));
-    const cost spent = system_.ask<Spawn>(*parent_, count, keep).within(patience).get();
+    const cost spent = system_.ask<Spawn>(*parent_, count, keep).within(timeout_max).get();
     require(system_.ask<Get>(now_.children.back()).get() == count - 1, "the last is missing");
     return spent;
   }
-  cost watch() { return system_.ask<Watch>(*parent_).within(patience).get(); }
-  cost stop(bool watched) { return system_.ask<Stop>(*parent_, watched).within(patience).get(); }
+  cost watch() { return system_.ask<Watch>(*parent_).within(timeout_max).get(); }
+  cost stop(bool watched) { return system_.ask<Stop>(*parent_, watched).within(timeout_max).get(); }
 
   /// Stops the parent, and with it all remaining children. Checks that none is left.
   void end() {
     system_.stop(*parent_);
-    require(system_.drain(patience), "the family does not end");
+    require(system_.drain(timeout_max), "the family does not end");
     const std::uint64_t dead_before = system_.counts().dead;
     for (const auto& each : now_.children) {
       each.tell(Get{casty::ignored});
     }
-    require(system_.drain(patience) && system_.counts().dead - dead_before == now_.children.size(),
-            "a child lives on");
+    require(
+        system_.drain(timeout_max) && system_.counts().dead - dead_before == now_.children.size(),
+        "a child lives on");
     now_.children.clear();
   }
 

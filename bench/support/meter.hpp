@@ -24,7 +24,7 @@ namespace bench {
 /// Ends the program because of a wrong result, which makes its figures meaningless.
 void require(bool holds, const char* sentence) noexcept;
 
-inline constexpr casty::duration patience = casty::duration::seconds(60);
+inline constexpr casty::duration timeout_max = casty::duration::seconds(60);
 
 /// One worker, for reproducible figures: with two, the result depends on the distance between the
 /// cores.

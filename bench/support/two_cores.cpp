@@ -101,7 +101,7 @@ two_workers::two_workers() {
     std::array<unsigned long, 2> threads{};
     for (std::size_t worker = 0; worker < threads.size(); ++worker) {
       const auto actor = system.spawn(settler());
-      threads[worker] = system.ask<Settle>(actor, two_cores()[worker]).within(patience).get();
+      threads[worker] = system.ask<Settle>(actor, two_cores()[worker]).within(timeout_max).get();
     }
     if (threads[0] != threads[1]) {
       return;

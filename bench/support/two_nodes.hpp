@@ -42,7 +42,7 @@ class two_nodes {
 
   template <class Protocol>
   [[nodiscard]] casty::actor_ref<Protocol> other() {
-    return local.lookup<Protocol>("/user/other", address_).within(patience).get();
+    return local.lookup<Protocol>("/user/other", address_).within(timeout_max).get();
   }
 
  private:

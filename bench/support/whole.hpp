@@ -29,7 +29,7 @@ void measure_whole(benchmark::State& state, Run run) {
     const meter measurement;
     run(system);
     const cost spent = measurement.read();
-    require(system.drain(patience), "the program does not come to rest");
+    require(system.drain(timeout_max), "the program does not come to rest");
     return spent;
   };
   (void)run_once();  // lets the pools grow to the required size

@@ -25,7 +25,7 @@ constexpr const char* about =
 
 constexpr const char* about_run =
     "Settles FILE.csv, whose first line is id,kind,account,amount_cents,other_account.\n"
-    "Lines that are no transactions go to FILE.csv.rejects.csv, with line number and\n"
+    "Lines that are not transactions go to FILE.csv.rejects.csv, with line number and\n"
     "reason (for standard input to stdin.rejects.csv in the working directory); without\n"
     "such lines there is no such file, and one of a former run is removed.\n"
     "\n"
@@ -112,7 +112,7 @@ void add_run(CLI::App& app, run_options& run, raw_journal& journal) {
       ->check(CLI::Range(1, 90))
       ->needs("--kill-one")
       ->type_name("PERCENT");
-  add_journal(*sub, journal, "; memory for\nwhat is no regular file)");
+  add_journal(*sub, journal, "; memory for\ninput that is not a regular file)");
   sub->add_flag("--fresh", run.fresh,
                 "Begin anew, and keep a journal that is there under a numbered name");
 }

@@ -84,7 +84,8 @@ bool hold(int descriptor) {
 output_file::output_file(const std::string& path) : path_(path), place_(place_of(path)) {
   struct stat status = {};
   if (::stat(place_.c_str(), &status) == 0 && !S_ISREG(status.st_mode)) {
-    fail_to_write(path_, S_ISDIR(status.st_mode) ? "it is a directory" : "it is no regular file");
+    fail_to_write(path_,
+                  S_ISDIR(status.st_mode) ? "it is a directory" : "it is not a regular file");
   }
   remove_left_behind(place_);
   for (int attempt = 0; descriptor_ < 0 && attempt < open_attempts_max; ++attempt) {
@@ -196,7 +197,7 @@ void remove_file(const std::string& path) {
   if (!S_ISREG(status.st_mode) || ::unlink(path.c_str()) != 0) {
     throw file_error("cannot remove the old " + path +
                      (S_ISREG(status.st_mode) ? ": " + std::generic_category().message(errno)
-                                              : std::string(": it is no regular file")));
+                                              : std::string(": it is not a regular file")));
   }
 }
 

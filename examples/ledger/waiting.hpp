@@ -35,7 +35,7 @@ template <class Answer>
   casty::result<Answer> answer = wait_with_looks(std::move(asked), look);
   if (!answer) {
     failure.explain(system,
-                    "the journal gives no answer: " + std::string(to_string(answer.error())));
+                    "the journal does not reply: " + std::string(to_string(answer.error())));
   }
   return std::move(*answer);
 }

@@ -22,7 +22,7 @@ constexpr old_key old_keys[] = {
     {"cluster", "unreachable_seconds", "its new name is 'unreachable_timeout_seconds'"},
     {"heartbeat", "availability_check_interval",
      "remove it: 'interval_seconds' and [cluster.failure_detector] are sufficient"},
-    {"", "sharding", "sharding is not available yet"},
+    {"", "sharding", "pass its options to behaviors::sharded"},
     {"", "replication", "replication is not available yet"},
 };
 

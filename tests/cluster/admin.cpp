@@ -151,7 +151,7 @@ TEST_CASE("cluster/admin: refuses requests that it does not understand") {
   });
 }
 
-// Members of a large cluster hear from few voters during the first seconds without a leader.
+// In a large cluster, few voters contact a member during the first seconds without a leader.
 TEST_CASE("cluster/admin: a member of a large cluster waits longer before it can take over") {
   (void)simulation::explore(
       1, support::three_founders(1, 22), [](simulation::node&) {},

@@ -18,7 +18,7 @@ import time
 import unittest
 
 CASTY, NODE = None, None
-PATIENCE = 90  # seconds, for a machine that does other things as well
+TIMEOUT = 90  # seconds, for a machine that does other things as well
 FREE_PORTS = iter(range(25520, 30000))
 
 
@@ -53,7 +53,7 @@ class CliTest(unittest.TestCase):
     def casty(self, *words):
         return subprocess.run(
             [CASTY, "cluster", *words], env=self.environment, stdin=subprocess.DEVNULL,
-            capture_output=True, text=True, timeout=PATIENCE, check=False,
+            capture_output=True, text=True, timeout=TIMEOUT, check=False,
         )  # fmt: skip
 
     def status(self, node):
@@ -62,7 +62,7 @@ class CliTest(unittest.TestCase):
 
     def wait_for(self, node, condition):
         """Asks the node until the condition holds for its status, and returns the status."""
-        deadline = time.monotonic() + PATIENCE
+        deadline = time.monotonic() + TIMEOUT
         while True:
             status = self.status(node)
             if status and condition(status):
@@ -154,7 +154,7 @@ class Members(CliTest):
         self.wait_for(nodes[0], lambda status: shards(status) == dict.fromkeys(nodes, 4))
         leaving = self.nodes[nodes[2]]
         leaving.terminate()
-        self.assertEqual(leaving.wait(PATIENCE), 0)
+        self.assertEqual(leaving.wait(TIMEOUT), 0)
         self.assertEqual(shards(self.status(nodes[0])), dict.fromkeys(nodes[:2], 6))
 
     def test_a_killed_member_is_unreachable_and_then_removed(self):
@@ -341,7 +341,7 @@ class Sockets(CliTest):
         client = socket.socket(socket.AF_UNIX)
         self.addCleanup(client.close)
         client.connect(str(self.path))  # without a timeout, it waits while too many others do
-        client.settimeout(PATIENCE)
+        client.settimeout(TIMEOUT)
         return client
 
     def test_only_the_user_can_open_it(self):
@@ -387,7 +387,7 @@ class Sockets(CliTest):
 
     def test_a_node_that_ends_removes_its_socket(self):
         self.nodes[self.node].terminate()
-        self.assertEqual(self.nodes[self.node].wait(PATIENCE), 0)
+        self.assertEqual(self.nodes[self.node].wait(TIMEOUT), 0)
         self.assertFalse(self.path.exists())
 
 

@@ -55,7 +55,7 @@ class FiveHosts(CliTest):
         self.wait_for_replies()
 
     def wait_for_replies(self):
-        deadline = time.monotonic() + casty_cli.PATIENCE
+        deadline = time.monotonic() + casty_cli.TIMEOUT
         while "-" in self.places(next(iter(self.nodes))):
             self.assertLess(time.monotonic(), deadline)
 

@@ -148,7 +148,7 @@ TEST_CASE("cluster/formation: founders confirm again only after one of them has 
   two.start("b", {"a", "b"});
   two.run(duration::milliseconds(900));
   two.nodes.at("b").is_cut_off = true;
-  two.run(duration::milliseconds(200));  // both confirm, but neither hears of it
+  two.run(duration::milliseconds(200));  // both confirm, but no confirmation arrives
   REQUIRE(two.nodes.at("a").forming.confirmed().has_value());
   REQUIRE_FALSE(two.has_formed("a"));
   const std::uint64_t first = two.nodes.at("a").forming.confirmed()->cluster_id;

@@ -19,7 +19,7 @@ using support::is_whole;
 using support::three_founders;
 namespace simulation = casty::simulation;
 
-// What the nodes publish, over all their processes.
+// The events that the nodes publish, over all their incarnations.
 struct Events {
   std::array<std::vector<std::string>, 4> of_node;
 

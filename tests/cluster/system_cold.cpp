@@ -206,18 +206,18 @@ TEST_CASE("cluster/system: 64 actors can send to a new node at once, over one co
 
   // All lines are sent before the connection is accepted.
   taker.tell(Hand{known});
-  const actor_ref<Listener> far = handed.get_future().get();
+  const actor_ref<Listener> target = handed.get_future().get();
   std::vector<casty::future<std::uint32_t>> sent;
   for (std::uint32_t number = 0; number < senders; ++number) {
     sent.push_back(
-        local.ask<Begin>(local.spawn(sender(number)), far).within(duration::seconds(60)));
+        local.ask<Begin>(local.spawn(sender(number)), target).within(duration::seconds(60)));
   }
   for (auto& each : sent) {
     REQUIRE(each.get() == lines_each);
   }
   check_grown(resident, resident_bytes(), 32);
   remote.transport.open(true);
-  CHECK(local.ask<GetHeard>(far).within(duration::seconds(60)).get() == senders * lines_each);
+  CHECK(local.ask<GetHeard>(target).within(duration::seconds(60)).get() == senders * lines_each);
   CHECK(remote.transport.accepted - accepted_before == 1);  // all messages to actors use one lane
   check_grown(resident, resident_bytes(), 32);
 }
@@ -228,7 +228,7 @@ TEST_CASE(
   impatient.unreachable_timeout = duration::seconds(5);
   casty::clustered_actor_system local(impatient);
   counted_node remote;
-  const auto far =
+  const auto target =
       local.lookup<Listener>("/user/listener", remote.transport.tcp.listens_at()).get();
   std::promise<casty::node_lost> lost;
   local.event_stream().subscribe([&](const casty::node_lost& event) { lost.set_value(event); });
@@ -242,7 +242,7 @@ TEST_CASE(
   const std::string text(1000, 'x');
   const auto tell_until = [&](auto is_over) {
     while (!is_over()) {
-      ++(far.try_tell(Line{0, 0, text}) ? accepted : refused);
+      ++(target.try_tell(Line{0, 0, text}) ? accepted : refused);
       if ((accepted + refused) % 50'000 == 0) {
         most = std::max(most, resident_bytes());
       }

@@ -95,7 +95,7 @@ TEST_CASE("config/dump: an entry without keys is kept") {
   CHECK(parse_config(to_toml(made)) == made);
 }
 
-TEST_CASE("config/dump: the secret is left out, and a comment says that it is set") {
+TEST_CASE("config/dump: the secret is left out, and a comment states that it is set") {
   configuration made;
   made.cluster.secret = "sesame";
   made.cluster.previous_secret = "older sesame";

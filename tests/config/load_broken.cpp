@@ -146,7 +146,7 @@ constexpr Broken outdated[] = {
      "unknown key 'availability_check_interval' in [cluster.heartbeat]; remove it: "
      "'interval_seconds' and [cluster.failure_detector] are sufficient"},
     {"[defaults.sharding]\nnum_shards = 100\n", 1, 11,
-     "unknown key 'sharding' in [defaults]; sharding is not available yet"},
+     "unknown key 'sharding' in [defaults]; pass its options to behaviors::sharded"},
     {"[actors.orders]\nreplication = { replicas = 2 }\n", 2, 1,
      "unknown key 'replication' in [actors.orders]; replication is not available yet"},
 };

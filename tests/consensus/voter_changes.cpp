@@ -63,7 +63,7 @@ TEST_CASE("consensus/voter_changes: a leader that must go resigns") {
   CHECK(after({1, 2, 3}, {{1, true}, {2}, {3}, {4}}, {4}) == log_ids{1, 2, 3, 4});
   CHECK(after({1, 2, 3, 4}, {{1, true}, {2}, {3}, {4}}, {}).empty());
   CHECK(after({1, 2, 3}, {{2}, {3}}, {}).empty());
-  CHECK(after({1}, {{2}}, {2}) == log_ids{1, 2});  // somebody must vote after it
+  CHECK(after({1}, {{2}}, {2}) == log_ids{1, 2});  // a voter must remain
 }
 
 }  // namespace

@@ -145,7 +145,7 @@ struct Ask {
 struct Gate : casty::protocol<Item, Ask, Quit, Fail> {};
 using Asks = std::vector<casty::reply_to<int>>;
 
-// Waits in its handler of Ask until the answer that it keeps is given.
+// Waits in its handler of Ask until `keeper` replies.
 behavior<Gate> gate(World& world, casty::actor_ref<Ask> keeper) {
   return behaviors::receive<Gate>(
       [&world](Item m) {
@@ -328,7 +328,7 @@ TEST_CASE("core/pending_send: a permit that is not used goes to a blocked sender
                                      behaviors::ignore<Fussy>),
                                  {}, waits(1));
     const auto from = system.spawn(sender(world, 0, to));
-    // While the message is built it has the only room, and a sender begins to wait.
+    // While the message is built it holds the only permit, and a sender begins to wait.
     CHECK_THROWS_AS(to.template tell<Fussy>([&] {
       from.tell(Send{1, 3});
       system.run();

@@ -80,7 +80,7 @@ namespace claims_program {
 
 namespace {
 
-// What `run` prints, by a stdout of its own.
+// Returns the output of `run`, which is captured in a temporary file.
 std::string printed_by(void (*run)(casty::actor_system&), std::uint64_t seed) {
   std::fflush(stdout);
   std::FILE* const file = std::tmpfile();
@@ -181,14 +181,14 @@ TEST_CASE("examples: those whose order is drawn print the same lines under every
   }
 }
 
-TEST_CASE("examples: what the API page claims holds under every seed") {
+TEST_CASE("examples: claims_program has the expected output under every seed") {
   const std::string refused =
       ": casty: would_block: an actor cannot block on a reply; use co_await or pipe_to_self";
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     CAPTURE(seed);
     const auto lines = sorted_lines(printed_by(&claims_program::run, seed));
     CHECK(lines == std::vector<std::string>{"0", "dead letter: Get",
-                                            // The answers to the two asks that were dropped.
+                                            // The replies to the two asks that were dropped.
                                             "dead letter: int", "dead letter: int", "get" + refused,
                                             "late: timeout", "plain get" + refused});
   }

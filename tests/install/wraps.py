@@ -97,7 +97,7 @@ def lay_out(wrap_file, work):
     files = stand_in(name, HEADERS[name], patch)
     if kind == "wrap-git":
         if not re.fullmatch(r"[0-9a-f]{40}|v[\d.]+", section["revision"]):
-            sys.exit(f"{wrap_file}: the revision is no commit and no tag")
+            sys.exit(f"{wrap_file}: the revision is neither a commit nor a tag")
         repository = work / f"{name}.git-source"
         repository.mkdir()
         section["revision"] = commit(files, repository)

@@ -193,36 +193,36 @@ class Reference:
         return b"account,balance_cents\n" + b"".join(b"%s,%d\n" % row for row in rows)
 
 
-def garbage(chance, next_id):
+def garbage(generator, next_id):
     """A line that is probably wrong, of any kind."""
     pieces = [b",", b"", b"0", b"-1", b"9223372036854775807", b"9223372036854775808", b"\t", b"\0", b"\x7f",
               b"\xc2\x85", b"\xc3\xbc", b"\xe2\x82", b"\xed\xa0\x80", b"\xf0\x9f\x98\x80", b"\xff", b"\\", b'"',
               b"\r", b"deposit", b"transfer", b"x" * 190, b"\xe2\x82\xac" * 70]  # fmt: skip
-    kind = chance.randrange(5)
+    kind = generator.randrange(5)
     if kind == 0:
-        return bytes(each for each in chance.randbytes(chance.randrange(300)) if each != 10)
+        return bytes(each for each in generator.randbytes(generator.randrange(300)) if each != 10)
     if kind == 1:
-        return chance.choice([b"", b"\r", b"x" * chance.randrange(65530, 65545), b"\xc3" * 70000, b"," * 70000])
+        return generator.choice([b"", b"\r", b"x" * generator.randrange(65530, 65545), b"\xc3" * 70000, b"," * 70000])
     fields = [b"%d" % next_id, b"transfer", b"anna", b"5", b"bert"]
-    for _ in range(chance.randrange(1, 4)):
-        fields[chance.randrange(5)] = b"".join(chance.choices(pieces, k=chance.randrange(1, 3)))
+    for _ in range(generator.randrange(1, 4)):
+        fields[generator.randrange(5)] = b"".join(generator.choices(pieces, k=generator.randrange(1, 3)))
     return b",".join(fields)
 
 
 class Garbage(LedgerTest):
-    def file_with_garbage(self, chance, lines):
+    def file_with_garbage(self, generator, lines):
         accounts = [b"anna", b"bert", b"J\xc3\xbcrgen", b"\xe2\x82\xac", b"anna "]
         content, next_id = [], 0
         for _ in range(lines):
-            next_id += chance.randrange(1, 3)
-            if chance.random() < 0.4:
-                content.append(garbage(chance, next_id))
+            next_id += generator.randrange(1, 3)
+            if generator.random() < 0.4:
+                content.append(garbage(generator, next_id))
                 continue
-            kind = chance.choice([b"deposit", b"withdraw", b"transfer"])
-            sender, receiver = chance.sample(accounts, 2)
+            kind = generator.choice([b"deposit", b"withdraw", b"transfer"])
+            sender, receiver = generator.sample(accounts, 2)
             other = receiver if kind == b"transfer" else b""
-            content.append(b"%d,%s,%s,%d,%s" % (next_id, kind, sender, chance.randrange(1, 500), other))
-        ends = chance.choices([b"\n", b"\r\n"], k=lines)
+            content.append(b"%d,%s,%s,%d,%s" % (next_id, kind, sender, generator.randrange(1, 500), other))
+        ends = generator.choices([b"\n", b"\r\n"], k=lines)
         return b"\xef\xbb\xbf" + HEADER + b"".join(map(bytes.__add__, content, ends)) + b"7,no end\r"
 
     def test_gives_exactly_the_right_rejects(self):
@@ -384,8 +384,8 @@ class Output(LedgerTest):
             ("link.csv", "it is the input"),
             ("hard.csv", "it is the input"),
             ("folder/../in.csv.rejects.csv", "rejected lines go there"),
-            ("/dev/null", "no regular file"),
-            ("/dev/full", "no regular file"),
+            ("/dev/null", "not a regular file"),
+            ("/dev/full", "not a regular file"),
         ):
             with self.subTest(place=place):
                 self.assert_error(self.ledger("run", source, "--balances", place), place, text)
@@ -638,15 +638,15 @@ class Killed(LedgerTest):
     JOURNAL = None
     KILLS = int(os.environ.get("CASTY_KILLS", "10"))
 
-    def kill_until_done(self, chance, *journal):
+    def kill_until_done(self, generator, *journal):
         """Returns how often the run was killed. Each run gets more time than the last, until
         one finishes. Some runs get a signal to stop in order instead."""
         kills = 0
         for tries in itertools.count():
             process = self.start("run", "in.csv", *journal)
-            by = chance.choice([signal.SIGKILL] * 4 + [signal.SIGINT, signal.SIGTERM])
+            by = generator.choice([signal.SIGKILL] * 4 + [signal.SIGINT, signal.SIGTERM])
             try:
-                process.communicate(timeout=chance.uniform(0, 0.3) * 1.1**tries)
+                process.communicate(timeout=generator.uniform(0, 0.3) * 1.1**tries)
             except subprocess.TimeoutExpired:
                 process.send_signal(by)
                 process.communicate(timeout=TIMEOUT)
@@ -656,12 +656,12 @@ class Killed(LedgerTest):
             self.assertIn(process.returncode, (-by, 128 + by))
 
     def check(self, *journal):
-        chance, kills = random.Random(5), 0
+        generator, kills = random.Random(5), 0
         for seed in itertools.count():
             generate = ["generate", "--transactions", 100_000, "--accounts", 500, "--seed", seed, "in.csv"]
             self.assert_exit(self.ledger(*generate), 0)
             self.assert_exit(self.ledger("run", "-", "--fresh", *journal, input=HEADER), 0)
-            kills += self.kill_until_done(chance, *journal)
+            kills += self.kill_until_done(generator, *journal)
             done = self.ledger("run", "in.csv", "--verify", "--balances", "out.csv", *journal)
             self.assert_exit(done, 0)
             whole = self.ledger("run", "in.csv", "--verify", "--balances", "whole.csv", "--journal", "memory")

@@ -99,7 +99,7 @@ TEST_CASE("ledger/output_file: a path that cannot be written is refused at once"
                        ("cannot write " + folder.file(".") + ": it is a directory").c_str(),
                        ledger::file_error);
   CHECK_THROWS_WITH_AS(ledger::output_file("/dev/null"),
-                       "cannot write /dev/null: it is no regular file", ledger::file_error);
+                       "cannot write /dev/null: it is not a regular file", ledger::file_error);
   CHECK(folder.file_count() == 0);
 }
 

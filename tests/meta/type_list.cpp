@@ -16,7 +16,7 @@ static_assert(List::size == 3);
 static_assert(meta::contains<List, int> && meta::contains<List, Incomplete>);
 static_assert(!meta::contains<List, long> && !meta::contains<List, const int>);
 static_assert(!meta::contains<meta::type_list<>, int>);
-// What is there twice is nowhere: the list is no protocol.
+// A repeated type counts as absent: such a list is not a valid protocol.
 static_assert(!meta::contains<meta::type_list<int, char, int>, int>);
 static_assert(meta::contains<meta::type_list<int, char, int>, char>);
 

@@ -179,7 +179,7 @@ TEST_CASE("persistence/event_sourcing: a failed append is reported, and changes 
   ref.tell(Deposit{100});
   system.run();
 
-  SUBCASE("by a verdict") { faulty->fail_with({errc::full, "no space left"}); }
+  SUBCASE("by a status") { faulty->fail_with({errc::full, "no space left"}); }
   SUBCASE("by an exception") { faulty->throw_next(); }
   SUBCASE("by silence") { faulty->drop_next(); }
   CHECK(ask<Withdraw>(system, ref, 30).error() == errc::persist_failed);

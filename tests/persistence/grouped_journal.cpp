@@ -11,7 +11,7 @@ namespace {
 
 using casty::detail::grouped_journal;
 
-// What a store and its test know of each other.
+// The state that a store shares with its test.
 struct shared_state {
   std::promise<casty::journal> last_holder;
   std::promise<void> closed;
@@ -60,7 +60,7 @@ TEST_CASE(
   }
   state.last_holder.set_value(std::move(journal));
 
-  // What had been asked is done all the same.
+  // The journal still completes the operations that were requested.
   state.closed.get_future().wait();
   CHECK(state.commits == 3);
 }

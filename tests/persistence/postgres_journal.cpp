@@ -49,7 +49,7 @@ casty::event_page load_in_time(blocking_journal& journal) {
   return in_time([&] { return journal.load("a", 0); });
 }
 
-// All processes of a server that serve somebody, and the one that takes connections.
+// Suspends the processes of a server that serve clients or accept connections.
 class standing_still {
  public:
   explicit standing_still(const std::string& conninfo) {
@@ -206,12 +206,12 @@ TEST_CASE(
     REQUIRE_FALSE(journal.persist("a", 0, noted(1)).failed());
     {
       const standing_still still(server.conninfo());
-      const casty::journal_status verdict = journal.persist("a", 1, noted(2));
-      CHECK(verdict.failure == errc::unavailable);
-      CHECK(verdict.detail.find("the server has not responded for 1000 ms") != std::string::npos);
+      const casty::journal_status status = journal.persist("a", 1, noted(2));
+      CHECK(status.failure == errc::unavailable);
+      CHECK(status.detail.find("the server has not responded for 1000 ms") != std::string::npos);
       CHECK(journal.load("a", 0).status.failure == errc::unavailable);
     }
-    // What stood still may have taken it after all.
+    // The suspended server may have stored the event nevertheless.
     (void)persist_in_time(journal, 1);
     CHECK(load_in_time(journal).events.size() == 2);
   }

@@ -32,7 +32,7 @@ struct Unrelated {
   int number = 0;
 };
 
-// What somebody builds, and stores with its position.
+// The result of a projection, which is stored with its position.
 struct Totals {
   std::map<std::string, std::int64_t> balance;
   std::uint64_t position = 0;
@@ -45,7 +45,7 @@ casty::behavior<casty::projection_step> totals(const casty::journal& journal, To
   return behaviors::project(
       casty::projection{.journal = journal,
                         .offset = [&state] { return state.position; },
-                        .on_event = casty::on_placed_event<Events>(
+                        .on_event = casty::on_positioned_event<Events>(
                             [&state](const casty::event_position& place, const Deposited& e) {
                               if (e.cents == state.poison) {
                                 throw std::runtime_error("not today");

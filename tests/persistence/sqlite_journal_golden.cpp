@@ -156,7 +156,7 @@ std::string dump(const std::string& path) {
 
 constexpr const char* golden_journal = "persistence/golden/journal.sql";
 
-TEST_CASE("persistence/sqlite_journal: a journal is written as the golden file says") {
+TEST_CASE("persistence/sqlite_journal: a new journal matches the golden file") {
   const support::folder folder;
   const std::string path = folder.file("journal.sqlite");
   {

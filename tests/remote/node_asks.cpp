@@ -158,7 +158,7 @@ TEST_CASE("remote/node: asks that wait for capacity fail when their actor stops"
   }
 }
 
-TEST_CASE("remote/node: a lookup is answered by the next incarnation of a node") {
+TEST_CASE("remote/node: the next incarnation of a node replies to a lookup") {
   cluster_world world(1);
   auto& home = world[0];
   world[1].spawn(text(), "text");

@@ -10,7 +10,7 @@ import subprocess
 import sys
 
 TIMEOUT = 60
-# What the earlier and the later build print, for an actor and for an entity.
+# The output of the earlier and the later build, for an actor and for an entity.
 SHORTER = [
     "Deposit: field 3: nothing here, text there\n",
     "shard:Deposit: field 3: Deposit/1{i64,reply<i64>} here, Deposit/1{i64,reply<i64>,text} there\n",

@@ -22,7 +22,7 @@ struct Release {};
 struct Server : casty::protocol<Get, Release> {};
 using Kept = std::vector<casty::reply_to<std::string>>;
 
-// Answers only when told to, so that a client stays suspended.
+// Replies only when the test requests it, so that a client stays suspended.
 behavior<Server> server() {
   return behaviors::with_state<Server>(
       Kept{},
@@ -110,7 +110,7 @@ behavior<Client> client(World& world, casty::actor_system& system, casty::actor_
           world.notes.push_back(first + second);
         }
         if (m.await_point == 5) {
-          // One helper is abandoned while its answer may be there already.
+          // One helper is abandoned while its reply may have arrived already.
           auto abandoned_helper = helper(world, ctx, to);
           std::string text = co_await ctx.ask<Get>(to);
           throw std::runtime_error(text);

@@ -1,4 +1,4 @@
-// How systems end: who is told, who waits, and what becomes of what comes too late.
+// Termination of actor systems: notifications, waiting threads, and late messages.
 #include <atomic>
 #include <chrono>
 #include <memory>

@@ -167,7 +167,7 @@ TEST_CASE("runtime/events: a subscriber can subscribe and unsubscribe while it i
         events.subscribe([&seen](int event) { seen.push_back("other " + std::to_string(event)); });
     events.publish(1);
     events.publish(2);
-    // The one unsubscribed in the middle of an event still hears of it; the new one does not.
+    // A subscriber that is removed during an event still receives it; a new subscriber does not.
     CHECK(seen == Seen{"a text 1", "other 1", "later 2"});
   });
 }

@@ -1,4 +1,4 @@
-// What bounded mailboxes let in, and what becomes of the rest.
+// Bounded mailboxes: capacity and overflow policies.
 #include <algorithm>
 #include <map>
 #include <stdexcept>
@@ -245,7 +245,7 @@ behavior<Busy> busy(std::vector<std::string>& seen, casty::actor_ref<Sink> helpe
         return behaviors::same;
       },
       [=](auto& ctx, Item m) {
-        // Whatever comes meanwhile finds the mailbox full.
+        // The mailbox is full for every message that arrives meanwhile.
         if (m.number < 100) {
           ctx.self().tell(Item{m.number + 1});
         }

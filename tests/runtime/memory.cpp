@@ -25,7 +25,7 @@ struct Grow {
   std::uint64_t count;
 };
 struct StopAll {
-  std::size_t stride = 1;  // no factor of how many they are: then the order is far from theirs
+  std::size_t stride = 1;  // not a factor of the number of actors, so they stop out of order
 };
 struct Release {};
 struct TellAll {};

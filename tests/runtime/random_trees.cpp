@@ -41,28 +41,28 @@ struct Watcher : casty::protocol<Watch, Ended> {};
 constexpr std::size_t nodes_max = 80;
 
 struct World {
-  casty::testkit::seeded_random chance{1};
+  casty::testkit::seeded_random generator{1};
   bool calm = false;  // nothing fails, stops or is spawned any more
   std::vector<casty::actor_ref<Node>> nodes;
-  std::vector<int> ended;       // how often each was said to be, to the first watcher
+  std::vector<int> ended;       // notifications per actor, to the first watcher
   std::vector<int> ended_also;  // to the second
   std::vector<casty::actor_ref<Watcher>> watchers;
   int beyond_the_end = 0;  // turns of actors that had ended
   int failures = 0;
   int restarts = 0;
 
-  bool likely(unsigned percent) { return chance.next() % 100 < percent; }
+  bool likely(unsigned percent) { return generator.next() % 100 < percent; }
   void perhaps_fail(unsigned percent) {
     if (!calm && likely(percent)) {
       ++failures;
-      throw std::runtime_error("by chance");
+      throw std::runtime_error("a random failure");
     }
   }
   // Rather one that lives.
   casty::actor_ref<Node> any() {
     std::size_t found = 0;
     for (int attempt = 0; attempt < 6; ++attempt) {
-      found = chance.next() % nodes.size();
+      found = generator.next() % nodes.size();
       if (ended[found] == 0) {
         break;
       }
@@ -99,14 +99,14 @@ struct World {
           directive::restart,  directive::restart, directive::restart,
           directive::restart,  directive::stop,    directive::escalate,
           directive::escalate, directive::resume,  directive::resume};
-      return directives[chance.next() % std::size(directives)];
+      return directives[generator.next() % std::size(directives)];
     });
   }
   casty::restart_backoff waits() {
     return likely(30) ? casty::restart_backoff{.min = 500ms, .max = 4s} : casty::restart_backoff{};
   }
   behavior<Node> supervised(behavior<Node> inner) {
-    const auto most = static_cast<std::uint32_t>(chance.next() % 12);
+    const auto most = static_cast<std::uint32_t>(generator.next() % 12);
     if (likely(30)) {
       return behaviors::supervise(
           std::move(inner),
@@ -143,7 +143,7 @@ struct World {
   }
   behavior<Node> layered() {
     behavior<Node> made = likely(70) ? made_in_setup() : serving();
-    for (std::uint64_t left = chance.next() % 4; left > 0; --left) {
+    for (std::uint64_t left = generator.next() % 4; left > 0; --left) {
       made = likely(60) ? supervised(std::move(made)) : hooked(std::move(made));
     }
     return made;
@@ -165,7 +165,7 @@ struct World {
     spawn(ctx, 15);
     any().tell(Act{});
     perhaps_fail(20);
-    switch (chance.next() % 24) {
+    switch (generator.next() % 24) {
       case 0:
         return behaviors::stopped;
       case 1:
@@ -213,7 +213,7 @@ struct World {
   }
 
   void start(test_system& system) {
-    chance = casty::testkit::seeded_random(system.seed());
+    generator = casty::testkit::seeded_random(system.seed());
     system.event_stream().subscribe([this](const casty::actor_restarted&) { ++restarts; });
     nodes.reserve(nodes_max);
     watchers.push_back(system.spawn(watcher(ended)));
@@ -237,7 +237,7 @@ struct World {
         system.run();
       }
       if (likely(50)) {
-        system.advance(casty::duration::milliseconds(static_cast<int>(chance.next() % 2000)));
+        system.advance(casty::duration::milliseconds(static_cast<int>(generator.next() % 2000)));
       }
     }
     calm = true;
@@ -246,7 +246,7 @@ struct World {
   }
 };
 
-// Every actor either answers, or each of its watchers has been told once that it ended.
+// Every actor either replies, or each of its watchers was notified once that it has stopped.
 void check_each(test_system& system, World& world) {
   for (std::size_t each = 0; each < world.nodes.size(); ++each) {
     CAPTURE(each);

@@ -37,7 +37,7 @@ behavior<Server> server(int number = 0) {
 using Pings = casty::listing<Ping>;
 struct Silence {};
 struct Listener : casty::protocol<Silence, Pings, Quit> {};
-// How many were listed, each time.
+// The size of each listing.
 using Heard = std::vector<std::uint32_t>;
 
 behavior<Listener> listener(Heard& heard) {

@@ -40,7 +40,7 @@ struct Hold {
 struct Quit {};
 struct Work : casty::protocol<Parcel, Order, WhoAreYou, Hold, Quit> {};
 
-// Which worker got which number.
+// Pairs of a routee and the number that it has received.
 using Log = std::vector<std::pair<unsigned, int>>;
 
 behavior<Work> worker(unsigned index, Log* log) {

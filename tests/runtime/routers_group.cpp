@@ -37,7 +37,7 @@ struct Work : casty::protocol<Order, Parcel, WhoAreYou> {};
 // Accepts more, and in another order.
 struct Worker : casty::protocol<Quit, WhoAreYou, Parcel, Order> {};
 
-// Which worker got which number.
+// Pairs of a routee and the number that it has received.
 using Log = std::vector<std::pair<int, int>>;
 const casty::service_key<Work> key("work");
 

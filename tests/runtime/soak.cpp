@@ -45,21 +45,21 @@ struct Echo {
   casty::reply_to<std::string> reply_to;
 };
 struct Work {
-  std::uint64_t chance;
+  std::uint64_t roll;
   casty::actor_ref<Echo> other;
 };
 struct Late {};
 struct Member : casty::protocol<Work, Echo, Late> {};
 
-// What may go wrong, one in so many times.
-void fail_perhaps(std::uint64_t chance) {
-  if (chance % 50 == 0) {
+// Throws for a small share of the random numbers.
+void fail_perhaps(std::uint64_t roll) {
+  if (roll % 50 == 0) {
     throw Transient("again");
   }
-  if (chance % 211 == 0) {
+  if (roll % 211 == 0) {
     throw Fatal("never again");
   }
-  if (chance % 5003 == 0) {
+  if (roll % 5003 == 0) {
     throw Contagious("the family's fault");
   }
 }
@@ -67,17 +67,17 @@ void fail_perhaps(std::uint64_t chance) {
 behavior<Member> working(std::vector<std::string> notes = {}) {
   return behaviors::receive<Member>(
       [=](casty::actor_context<Member>& ctx, const Work& m) -> casty::task<behavior<Member>> {
-        fail_perhaps(m.chance);
-        if (m.chance % 7 == 0) {
-          ctx.timers().once("late", Late{}, duration::milliseconds(m.chance % 300));
+        fail_perhaps(m.roll);
+        if (m.roll % 7 == 0) {
+          ctx.timers().once("late", Late{}, duration::milliseconds(m.roll % 300));
         }
-        if (m.chance % 3 == 0) {
+        if (m.roll % 3 == 0) {
           co_return behaviors::same;
         }
         auto answer = co_await ctx.ask<Echo>(m.other, "a text that is not kept in place")
                           .within(duration::seconds(1))
                           .outcome();
-        fail_perhaps(m.chance / 7);
+        fail_perhaps(m.roll / 7);
         auto next = notes;
         next.push_back(answer ? *answer : std::string("none"));
         if (next.size() > 8) {
@@ -103,7 +103,7 @@ behavior<Member> member() {
 }
 
 struct Assign {
-  std::uint64_t chance;
+  std::uint64_t roll;
 };
 struct Gone {
   unsigned place;
@@ -120,7 +120,7 @@ behavior<Family> family() {
     return behaviors::with_state<Family>(
         std::move(refs),
         [](std::vector<casty::actor_ref<Member>>& now, const Assign& m) {
-          now[m.chance % members].tell<Work>(m.chance / members, now[m.chance / 7 % members]);
+          now[m.roll % members].tell<Work>(m.roll / members, now[m.roll / 7 % members]);
           return behaviors::same;
         },
         [](casty::actor_context<Family>& own, std::vector<casty::actor_ref<Member>>& now,
@@ -185,11 +185,11 @@ TEST_CASE("runtime/soak: ten simulated minutes of failures lose no message and n
   system.run();
   CHECK(census.living() == families * (members + 1));
 
-  casty::testkit::seeded_random chance(7);
+  casty::testkit::seeded_random generator(7);
   std::vector<std::uint64_t> resident;
   for (int second = 0; second < 600; ++second) {
     for (int each = 0; each < 2000; ++each) {
-      refs[chance.next() % families].tell<Assign>(chance.next());
+      refs[generator.next() % families].tell<Assign>(generator.next());
     }
     system.advance(duration::seconds(1));
     if (second % 60 == 59) {
@@ -220,10 +220,10 @@ TEST_CASE("runtime/soak: no message is lost on real threads") {
     std::vector<std::thread> senders;
     for (std::uint64_t seed = 1; seed <= 2; ++seed) {
       senders.emplace_back([&, seed] {
-        casty::testkit::seeded_random chance(seed);
+        casty::testkit::seeded_random generator(seed);
         while (goes_on) {
           for (int each = 0; each < 2000; ++each) {
-            refs[chance.next() % families].tell<Assign>(chance.next());
+            refs[generator.next() % families].tell<Assign>(generator.next());
           }
           sent += 2000;
           // Those that wait for each other or for their restart work off some messages a second:

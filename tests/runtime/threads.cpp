@@ -1,4 +1,4 @@
-// The production set: worker threads, real time. What timing decides is not checked here.
+// Actors on the default platform: worker threads and real time. No check depends on timing.
 #include <atomic>
 #include <map>
 #include <string>
@@ -209,7 +209,7 @@ struct Await {
   casty::reply_to<int> reply_to;
 };
 
-// The answer may come between the look at the future and the suspension.
+// The reply may arrive between the check of the future and the suspension.
 TEST_CASE("runtime/threads: an actor on another worker can await a future") {
   casty::actor_system system(quiet(2));
   const auto to = system.spawn(sink());

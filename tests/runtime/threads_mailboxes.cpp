@@ -1,4 +1,4 @@
-// Bounded mailboxes and timers on the production set. What timing decides is not checked here.
+// Bounded mailboxes and timers on the default platform. No check depends on timing.
 #include <atomic>
 #include <cstdint>
 #include <mutex>
@@ -60,7 +60,7 @@ TEST_CASE(
   for (int sender = 0; sender < senders; ++sender) {
     threads.emplace_back([&, sender] {
       for (int number = 0; number < each; ++number) {
-        // What was let in by then waits, is being handled, or was handled, now or later.
+        // Each message that was accepted by then waits, is being handled, or was handled.
         if (to.try_tell(Item{sender, number})) {
           const std::uint64_t let_in = ++gauge.accepted;
           const std::uint64_t done = gauge.handled;
@@ -200,7 +200,7 @@ TEST_CASE("runtime/threads_mailboxes: every blocked send ends when its receiver 
     constexpr int rounds = 200;
     for (int round = 0; round < rounds; ++round) {
       const auto to = system.spawn(gauged(gauge, 1), {}, backpressure);
-      // Those that hear of its end fail, and stop.
+      // Senders that detect the stop of the receiver fail, and stop.
       system.spawn(sender(to, done)).tell(Send{0, 100});
       system.spawn(sender(to, done)).tell(Send{0, 100});
       system.stop(to);
@@ -318,7 +318,7 @@ TEST_CASE(
     (void)ctx.self().try_tell(Step{});
     return behaviors::same;
   };
-  // What is beyond the bound is refused or dropped, for ever.
+  // Messages beyond the capacity are always refused or dropped.
   for (const auto policy :
        {casty::overflow::drop_new, casty::overflow::drop_oldest, casty::overflow::backpressure}) {
     system

@@ -24,7 +24,7 @@ constexpr duration ms(std::int64_t count) { return duration::milliseconds(count)
 
 struct Timed;
 
-// What an actor is to do, so that a test reads from top to bottom.
+// An action for the actor to run, so that a test reads from top to bottom.
 struct Do {
   std::function<void(casty::actor_context<Timed>&)> act;
 };

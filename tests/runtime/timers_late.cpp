@@ -22,8 +22,8 @@ using support::under_seeds;
 constexpr duration ms(std::int64_t count) { return duration::milliseconds(count); }
 
 // A clock that handlers move: they take their time.
-struct Seams {
-  explicit Seams(std::uint64_t seed) : chance(seed), order(time, chance) {}
+struct ManualPlatform {
+  explicit ManualPlatform(std::uint64_t seed) : generator(seed), order(time, generator) {}
 
   void run(duration span) {
     const duration until = time.now() + span;
@@ -38,7 +38,7 @@ struct Seams {
   }
 
   casty::testkit::manual_clock time;
-  casty::testkit::seeded_random chance;
+  casty::testkit::seeded_random generator;
   casty::testkit::seeded_scheduler order;
 };
 
@@ -54,22 +54,22 @@ TEST_CASE("runtime/actor/timers: a late worker leaves out ticks, and continues o
   for (std::uint64_t seed = 1; seed <= support::seeds_a_test; ++seed) {
     CAPTURE(seed);
     std::vector<std::int64_t> times;  // in steps of 10 ms
-    Seams seams(seed);
-    casty::actor_system system(silent, {&seams.time, &seams.order, &seams.chance});
-    const duration began = seams.time.now();
+    ManualPlatform platform(seed);
+    casty::actor_system system(silent, {&platform.time, &platform.order, &platform.generator});
+    const duration began = platform.time.now();
     const auto busy = system.spawn(behaviors::receive<Busy>(
         [&](Slow m) {
-          seams.time.set(seams.time.now() + ms(m.ms));
+          platform.time.set(platform.time.now() + ms(m.ms));
           return behaviors::same;
         },
         [&](Tick) {
-          times.push_back((seams.time.now() - began).count() / 10'000'000);
+          times.push_back((platform.time.now() - began).count() / 10'000'000);
           return behaviors::same;
         }));
     system.tick("tick", busy, Tick{}, ms(100));
-    seams.run(ms(210));
-    busy.tell(Slow{1045});  // until 1255: those of 300 to 1200 are one
-    seams.run(ms(1300));
+    platform.run(ms(210));
+    busy.tell(Slow{1045});  // until 1255: the ticks of 300 to 1200 become one tick
+    platform.run(ms(1300));
 
     CHECK(times == std::vector<std::int64_t>{10, 20, 125, 130, 140, 150});
   }
@@ -82,30 +82,30 @@ TEST_CASE(
   for (std::uint64_t seed = 1; seed <= support::seeds_a_test; ++seed) {
     CAPTURE(seed);
     std::vector<std::int64_t> times;  // in steps of 5 ms
-    Seams seams(seed);
-    casty::actor_system system(silent, {&seams.time, &seams.order, &seams.chance});
-    const duration began = seams.time.now();
+    ManualPlatform platform(seed);
+    casty::actor_system system(silent, {&platform.time, &platform.order, &platform.generator});
+    const duration began = platform.time.now();
     const auto own = system.spawn(behaviors::setup<Own>([&](auto& ctx) {
       ctx.timers().every("tick", Tick{}, ms(10));
       return behaviors::receive<Own>(
           [&](Slow m) {
-            seams.time.set(seams.time.now() + ms(m.ms));
+            platform.time.set(platform.time.now() + ms(m.ms));
             return behaviors::same;
           },
           [&](Tick) {
-            times.push_back((seams.time.now() - began).count() / 5'000'000);
+            times.push_back((platform.time.now() - began).count() / 5'000'000);
             return behaviors::same;
           });
     }));
-    seams.run(ms(12));
+    platform.run(ms(12));
     own.tell(Slow{53});
-    seams.run(ms(70));
+    platform.run(ms(70));
 
     CHECK(times == std::vector<std::int64_t>{2, 13, 14, 16});
   }
 }
 
-// What a handler does late in a long round.
+// An action that a handler runs late in a long round.
 struct Act {
   std::function<void(casty::actor_context<Act>&)> then;
 };
@@ -113,8 +113,8 @@ struct Act {
 TEST_CASE("runtime/actor/timers: a delay counts from the call, even if the worker is late") {
   for (std::uint64_t seed = 1; seed <= support::seeds_a_test; ++seed) {
     CAPTURE(seed);
-    Seams seams(seed);
-    casty::actor_system system(silent, {&seams.time, &seams.order, &seams.chance});
+    ManualPlatform platform(seed);
+    casty::actor_system system(silent, {&platform.time, &platform.order, &platform.generator});
     duration due;
     int idle = 0;
     const auto late = system.spawn(behaviors::receive<Act>([&](auto& ctx, const Act& m) {
@@ -122,24 +122,24 @@ TEST_CASE("runtime/actor/timers: a delay counts from the call, even if the worke
       return behaviors::same;
     }));
     late.tell(Act{[&](auto& ctx) {
-      seams.time.set(seams.time.now() + ms(500));
-      due = seams.time.now() + ms(100);
+      platform.time.set(platform.time.now() + ms(500));
+      due = platform.time.now() + ms(100);
       ctx.timers().once("once", Act{[&](auto&) {
-                          CHECK(seams.time.now() >= due);
+                          CHECK(platform.time.now() >= due);
                           due = duration();
                         }},
                         ms(100));
     }});
-    seams.run(ms(700));
+    platform.run(ms(700));
     CHECK(due == duration());
 
     late.tell(
         Act{[&](auto& ctx) { ctx.set_receive_timeout(ms(100), Act{[&](auto&) { ++idle; }}); }});
-    seams.run(ms(50));
-    late.tell(Act{[&](auto&) { seams.time.set(seams.time.now() + ms(500)); }});
-    seams.run(ms(550));
+    platform.run(ms(50));
+    late.tell(Act{[&](auto&) { platform.time.set(platform.time.now() + ms(500)); }});
+    platform.run(ms(550));
     CHECK(idle == 0);
-    seams.run(ms(100));
+    platform.run(ms(100));
     CHECK(idle == 1);
   }
 }
@@ -149,18 +149,18 @@ struct Grow {
 };
 struct Parent : casty::protocol<Grow, Tick> {};
 
-behavior<Tick> leaf(Seams& seams) {
+behavior<Tick> leaf(ManualPlatform& platform) {
   return behaviors::with_lifecycle(
       behaviors::receive<Tick>([](Tick) { return behaviors::same; }),
-      {.post_stop = [&seams](auto&) { seams.time.set(seams.time.now() + ms(25)); }});
+      {.post_stop = [&platform](auto&) { platform.time.set(platform.time.now() + ms(25)); }});
 }
 
 TEST_CASE("runtime/actor/timers: timers that expire while their actor stops are dropped") {
   for (std::uint64_t seed = 1; seed <= support::seeds_a_test; ++seed) {
     CAPTURE(seed);
     int ticks = 0;
-    Seams seams(seed);
-    casty::actor_system system(silent, {&seams.time, &seams.order, &seams.chance});
+    ManualPlatform platform(seed);
+    casty::actor_system system(silent, {&platform.time, &platform.order, &platform.generator});
     const auto parent = system.spawn(behaviors::setup<Parent>([&](auto& ctx) {
       ctx.timers().every("every", Tick{}, ms(20));
       ctx.timers().once("once", Tick{}, ms(30));
@@ -168,7 +168,7 @@ TEST_CASE("runtime/actor/timers: timers that expire while their actor stops are 
       return behaviors::receive<Parent>(
           [&](auto& self, Grow m) {
             for (int child = 0; child < m.children; ++child) {
-              self.spawn(leaf(seams));
+              self.spawn(leaf(platform));
             }
             return behaviors::same;
           },
@@ -178,9 +178,9 @@ TEST_CASE("runtime/actor/timers: timers that expire while their actor stops are 
           });
     }));
     parent.tell(Grow{10});
-    seams.run(ms(0));
+    platform.run(ms(0));
     system.stop(parent);
-    seams.run(ms(0));
+    platform.run(ms(0));
 
     CHECK(ticks == 0);
     const auto counts = system.counts();
@@ -237,9 +237,9 @@ struct Request {
 TEST_CASE("runtime/actor/timers: timers that are left do not delay the end of a system") {
   under_seeds<int>([](auto& outside, int&) {
     casty::future<int> answer = [&] {
-      Seams seams(outside.seed());
-      casty::actor_system system(silent, {&seams.time, &seams.order, &seams.chance});
-      const duration began = seams.time.now();
+      ManualPlatform platform(outside.seed());
+      casty::actor_system system(silent, {&platform.time, &platform.order, &platform.generator});
+      const duration began = platform.time.now();
       const auto to = system.spawn(behaviors::setup<Request>([](auto& ctx) {
         const duration later = duration::seconds(3600);
         ctx.set_receive_timeout(later, Request{casty::ignored});
@@ -256,9 +256,9 @@ TEST_CASE("runtime/actor/timers: timers that are left do not delay the end of a 
           })),
                       [](auto reply) { return Request{reply}; });
       outside.run();
-      seams.run(ms(10));
+      platform.run(ms(10));
       CHECK(system.terminate());
-      CHECK(seams.time.now() == began + ms(10));
+      CHECK(platform.time.now() == began + ms(10));
       return asked;
     }();
     CHECK(answer.wait().error() == casty::errc::no_reply);

@@ -17,7 +17,7 @@ namespace behaviors = casty::behaviors;
 using casty::behavior;
 using namespace std::chrono_literals;
 
-// Worker threads whose turns are interrupted when the test says so.
+// Worker threads whose turns the test can interrupt.
 struct interrupted_threads final : casty::scheduler {
   explicit interrupted_threads(unsigned count) : threads(count) {}
 

@@ -125,7 +125,7 @@ TEST_CASE("sharding/entity_ref: snapshots keep the requests that were applied") 
 
 void open_both(simulation::node& node, State& state) { open_accounts(node, state, {}); }
 
-TEST_CASE("sharding/entity_ref: a request without events is answered") {
+TEST_CASE("sharding/entity_ref: a request without events gets its reply") {
   support::on_formed_clusters<State>(3, open_both, [](simulation::cluster& c, State& state) {
     const auto alice = state.accounts.at(0)["alice"].exactly_once();
     CHECK(c[0].system().ask<GetBalance>(alice).get() == 0);

@@ -247,7 +247,7 @@ TEST_CASE("sharding/sharded: a planned leave fails no ask") {
   });
 }
 
-TEST_CASE("sharding/sharded: entities of a killed member reply elsewhere within 10 s") {
+TEST_CASE("sharding/sharded: entities of a killed member reply again within 10 s") {
   on_three_members({}, [](simulation::cluster& c, State& state) {
     c[1].cut_power();
     const duration begin = c.now();

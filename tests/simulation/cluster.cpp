@@ -22,50 +22,50 @@ bool answers(simulation::cluster& c, const casty::actor_ref<Book>& from, duratio
 TEST_CASE("simulation/cluster: a partition blocks messages until it is healed") {
   (void)simulation::run({.nodes = 3}, start_book, [](simulation::cluster& c) {
     const auto near = book_of(c, 1);
-    const auto far = book_of(c, 2);
+    const auto remote = book_of(c, 2);
     c.partition({0, 1});
     CHECK(answers(c, near, duration::seconds(1)));
-    CHECK(!answers(c, far, duration::seconds(3)));
+    CHECK(!answers(c, remote, duration::seconds(3)));
     c.heal();
-    CHECK(answers(c, far, duration::seconds(10)));
+    CHECK(answers(c, remote, duration::seconds(10)));
   });
 }
 
 TEST_CASE("simulation/cluster: cut_one_way blocks only one direction") {
   (void)simulation::run({.nodes = 2}, start_book, [](simulation::cluster& c) {
-    const auto far = book_of(c, 1);
+    const auto remote = book_of(c, 1);
     c.cut_one_way(1, 0);
-    far.tell(Note{1});
-    CHECK(!answers(c, far, duration::seconds(3)));
+    remote.tell(Note{1});
+    CHECK(!answers(c, remote, duration::seconds(3)));
     c.heal();
-    CHECK(c[0].system().ask<Count>(far).get() == 1);
+    CHECK(c[0].system().ask<Count>(remote).get() == 1);
   });
 }
 
 TEST_CASE("simulation/cluster: held messages arrive in order after the link is healed") {
   (void)simulation::run({.nodes = 2}, start_book, [](simulation::cluster& c) {
-    const auto far = book_of(c, 1);
+    const auto remote = book_of(c, 1);
     c.hold(0, 1);
     for (std::uint64_t each = 0; each < 10; ++each) {
-      far.tell(Note{each});
+      remote.tell(Note{each});
     }
-    CHECK(!answers(c, far, duration::seconds(1)));
+    CHECK(!answers(c, remote, duration::seconds(1)));
     c.heal();
-    CHECK(c[0].system().ask<Count>(far).get() == 10);
+    CHECK(c[0].system().ask<Count>(remote).get() == 10);
   });
 }
 
 TEST_CASE("simulation/cluster: nodes reconnect after a reset or a half-open connection") {
   (void)simulation::run({.nodes = 2}, start_book, [](simulation::cluster& c) {
-    const auto far = book_of(c, 1);
+    const auto remote = book_of(c, 1);
     std::uint64_t notes = 0;
     for (int round = 0; round < 5; ++round) {
-      far.tell(Note{++notes});
+      remote.tell(Note{++notes});
       c.reset(0, 1);
-      CHECK(c[0].system().ask<Count>(far).get() == notes);
-      far.tell(Note{++notes});
+      CHECK(c[0].system().ask<Count>(remote).get() == notes);
+      remote.tell(Note{++notes});
       c.leave_half_open(0, 1);
-      CHECK(c[0].system().ask<Count>(far).within(duration::seconds(20)).get() == notes);
+      CHECK(c[0].system().ask<Count>(remote).within(duration::seconds(20)).get() == notes);
     }
   });
 }
@@ -73,10 +73,10 @@ TEST_CASE("simulation/cluster: nodes reconnect after a reset or a half-open conn
 TEST_CASE("simulation/cluster: delay and slow_link faults slow a link down") {
   using simulation::fault_kind;
   (void)simulation::run({.nodes = 2}, start_book, [](simulation::cluster& c) {
-    const auto far = book_of(c, 1);
+    const auto remote = book_of(c, 1);
     const auto takes = [&] {
       const duration start = c.now();
-      CHECK(answers(c, far, duration::seconds(60)));
+      CHECK(answers(c, remote, duration::seconds(60)));
       return c.now() - start;
     };
     CHECK(takes() < duration::milliseconds(20));
@@ -192,13 +192,13 @@ TEST_CASE("simulation/cluster: a higher packet loss delays replies") {
     (void)simulation::run(
         {.nodes = 2, .length = duration::seconds(1), .faults = {.packet_loss = part}}, start_book,
         [&time](simulation::cluster& c) {
-          auto far = c[0].system().lookup<Book>("/user/book", c[1].address()).wait();
-          while (!far) {
-            far = c[0].system().lookup<Book>("/user/book", c[1].address()).wait();
+          auto remote = c[0].system().lookup<Book>("/user/book", c[1].address()).wait();
+          while (!remote) {
+            remote = c[0].system().lookup<Book>("/user/book", c[1].address()).wait();
           }
           const duration start = c.now();
           for (unsigned each = 0; each < 100; ++each) {
-            CHECK(answers(c, *far, duration::seconds(60)));
+            CHECK(answers(c, *remote, duration::seconds(60)));
           }
           time = c.now() - start;
         });
@@ -227,7 +227,7 @@ TEST_CASE("simulation/cluster: mending one fault leaves the others active") {
   using enum simulation::fault_kind;
   (void)simulation::run({.nodes = 3}, start_book, [](simulation::cluster& c) {
     const auto near = book_of(c, 1);
-    const auto far = book_of(c, 2);
+    const auto remote = book_of(c, 2);
     c.hold(0, 1);
     c.partition({0, 1});
     c[2].pause();
@@ -237,9 +237,9 @@ TEST_CASE("simulation/cluster: mending one fault leaves the others active") {
     CHECK(answers(c, near, duration::seconds(1)));
     CHECK(c[2].is_paused());
     c[2].resume();
-    CHECK(!answers(c, far, duration::seconds(3)));
+    CHECK(!answers(c, remote, duration::seconds(3)));
     CHECK(c.mend({.kind = partition, .nodes = {1, 0}}));
-    CHECK(answers(c, far, duration::seconds(10)));
+    CHECK(answers(c, remote, duration::seconds(10)));
     // A healed fault cannot be mended again.
     c.cut_one_way(0, 1);
     c.heal();
@@ -320,10 +320,10 @@ TEST_CASE("simulation/cluster: the end of a fault restores the earlier state of 
     CHECK(!keeps());
     c[0].set_disk(simulation::disk_state::good);
 
-    const auto far = book_of(c, 1);
+    const auto remote = book_of(c, 1);
     const auto takes = [&] {
       const duration start = c.now();
-      CHECK(answers(c, far, duration::seconds(60)));
+      CHECK(answers(c, remote, duration::seconds(60)));
       return c.now() - start;
     };
     c.inject({.kind = delay, .nodes = {0, 1}, .amount = 300'000'000});
@@ -343,10 +343,10 @@ TEST_CASE("simulation/cluster: a run ends when an `always` condition fails") {
   bool has_gone_on = false;
   try {
     (void)simulation::run({.nodes = 2}, start_book, [&](simulation::cluster& c) {
-      const auto far = book_of(c, 1);
+      const auto remote = book_of(c, 1);
       c.always("soon", [&c] { return c.now() < duration::seconds(2); });
       c.cut(0, 1);
-      CHECK(!answers(c, far, duration::seconds(60)));
+      CHECK(!answers(c, remote, duration::seconds(60)));
       c.check("this does", true);
       has_gone_on = true;
     });

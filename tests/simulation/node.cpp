@@ -63,10 +63,10 @@ TEST_CASE("simulation/node: a stopping node still sends the messages of its acto
 
 TEST_CASE("simulation/node: a future completes when its system is killed") {
   (void)simulation::run({.nodes = 2}, start_book, [](simulation::cluster& c) {
-    const auto far = book_of(c, 1);
+    const auto remote = book_of(c, 1);
     c.cut(0, 1);
-    auto asked = c[0].system().ask<Count>(far).within(duration::seconds(30));
-    auto later = c[0].system().ask<Count>(far).within(duration::seconds(30));
+    auto asked = c[0].system().ask<Count>(remote).within(duration::seconds(30));
+    auto later = c[0].system().ask<Count>(remote).within(duration::seconds(30));
     c[0].kill();
     CHECK(!asked.wait().has_value());
     c.run_for(duration::seconds(1));
@@ -190,13 +190,13 @@ TEST_CASE(
 
 TEST_CASE("simulation/node: a paused node handles nothing, and continues after resume") {
   (void)simulation::run({.nodes = 2}, start_book, [](simulation::cluster& c) {
-    const auto far = book_of(c, 1);
+    const auto remote = book_of(c, 1);
     c[1].pause();
     CHECK(c[1].is_paused());
-    far.tell(Note{1});
-    CHECK(!c[0].system().ask<Count>(far).within(duration::seconds(2)).wait().has_value());
+    remote.tell(Note{1});
+    CHECK(!c[0].system().ask<Count>(remote).within(duration::seconds(2)).wait().has_value());
     c[1].resume();
-    CHECK(c[0].system().ask<Count>(far).get() == 1);
+    CHECK(c[0].system().ask<Count>(remote).get() == 1);
     CHECK(c[1].starts() == 1);
   });
 }
@@ -204,12 +204,12 @@ TEST_CASE("simulation/node: a paused node handles nothing, and continues after r
 TEST_CASE("simulation/node: peers detect a power cut by a timeout") {
   (void)simulation::run({.nodes = 2, .node = {.unreachable_timeout = duration::seconds(5)}},
                         start_book, [](simulation::cluster& c) {
-                          const auto far = book_of(c, 1);
+                          const auto remote = book_of(c, 1);
                           bool is_lost = false;
                           c[0].system().event_stream().subscribe(
                               [&is_lost](const casty::node_lost&) { is_lost = true; });
                           c[1].cut_power();
-                          far.tell(Note{1});
+                          remote.tell(Note{1});
                           CHECK(!c.run_until([&] { return is_lost; }, duration::seconds(4)));
                           CHECK(c.run_until([&] { return is_lost; }, duration::seconds(11)));
                         });

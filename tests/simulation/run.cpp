@@ -41,11 +41,11 @@ void start_nothing(simulation::node&, nothing&) {}
 TEST_CASE("simulation/run: nodes exchange messages in virtual time") {
   const simulation::report report = simulation::run(
       {.nodes = 2, .length = duration::seconds(3600)}, start_book, [](simulation::cluster& c) {
-        const auto far = book_of(c, 1);
+        const auto remote = book_of(c, 1);
         for (std::uint64_t each = 0; each < 100; ++each) {
-          far.tell(Note{each});
+          remote.tell(Note{each});
         }
-        CHECK(c[0].system().ask<Count>(far).get() == 100);
+        CHECK(c[0].system().ask<Count>(remote).get() == 100);
         CHECK(c.now() < duration::seconds(2));
       });
   CHECK(report.runs == 1);
@@ -59,8 +59,8 @@ TEST_CASE("simulation/run: a seed repeats its run, and other seeds differ") {
       simulation::explore(20, settings, start_book, [](simulation::cluster& c) {
         while (c.now() < duration::seconds(20)) {
           if (c[0].is_up() && c[1].is_up()) {
-            auto far = c[0].system().lookup<support::Book>("/user/book", c[1].address());
-            (void)far.is_ready_within(duration::milliseconds(c.below(2) == 0 ? 1 : 100));
+            auto remote = c[0].system().lookup<support::Book>("/user/book", c[1].address());
+            (void)remote.is_ready_within(duration::milliseconds(c.below(2) == 0 ? 1 : 100));
           }
           c.run_for(duration::milliseconds(100));
         }
@@ -104,7 +104,7 @@ TEST_CASE("simulation/run: a failure that does not repeat is reported as such") 
   CHECK(second.find("\n  first: no failure\n  then: luck does not hold") != std::string::npos);
 }
 
-// How often the second node was started.
+// Counts the starts of the second node.
 struct killed {
   unsigned times = 0;
 };
@@ -168,14 +168,14 @@ TEST_CASE(
   const support::captured_stderr output;
   std::string printed;
   const auto scenario = [&printed, &output](simulation::cluster& c) {
-    const auto far = book_of(c, 1);
+    const auto remote = book_of(c, 1);
     c.always("it is early", [&c] { return c.now() < duration::seconds(1); });
     while (c.now() < duration::seconds(2)) {
-      (void)c[0].system().ask<Count>(far).within(duration::seconds(1)).wait();
+      (void)c[0].system().ask<Count>(remote).within(duration::seconds(1)).wait();
     }
     printed = output.text();
     c.cut(0, 1);
-    auto never = c[0].system().ask<Count>(far).within(duration::seconds(3));
+    auto never = c[0].system().ask<Count>(remote).within(duration::seconds(3));
     while (!never.is_ready_within(duration::milliseconds(100))) {
     }
     CHECK(c.now() > duration::seconds(5) - duration::milliseconds(1));
@@ -214,10 +214,10 @@ TEST_CASE(
             "thrown by the program of node0:1: an exception that is not a std::exception") !=
         std::string::npos);
   const std::string by_check = text_of(start_book, [](simulation::cluster& c) {
-    const auto far = book_of(c, 1);
+    const auto remote = book_of(c, 1);
     c.always("it is early", [&c] { return c.now() < duration::seconds(1) || throw_seven(); });
     for (;;) {
-      (void)c[0].system().ask<Count>(far).get();
+      (void)c[0].system().ask<Count>(remote).get();
       c.check("it goes on", true);
     }
   });
@@ -230,8 +230,9 @@ TEST_CASE("simulation/run: a check that waits fails, with an explanation") {
   const std::string failure = failure_of<nothing>(
       1, {.nodes = 2, .length = duration::seconds(1)}, program,
       [](simulation::cluster& c, nothing&) {
-        const auto far = book_of(c, 1);
-        c.always("it is empty", [&c, far] { return c[0].system().ask<Count>(far).get() == 0; });
+        const auto remote = book_of(c, 1);
+        c.always("it is empty",
+                 [&c, remote] { return c[0].system().ask<Count>(remote).get() == 0; });
       });
   CHECK(failure.find("the check \"it is empty\" waits: ") != std::string::npos);
   const std::string by_time = failure_of<nothing>(

@@ -32,7 +32,7 @@ class faulty_journal final : public casty::event_journal {
       go_on_with_one();
     }
   }
-  void fail_with(casty::journal_status verdict) { failure_ = std::move(verdict); }
+  void fail_with(casty::journal_status status) { failure_ = std::move(status); }
   /// Fails all operations after the first `persists` ones, as if the process had died.
   void fail_after(std::size_t persists) { left_ = persists; }
   void throw_next() { throws_ = true; }

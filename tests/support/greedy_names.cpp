@@ -130,7 +130,7 @@ void project(casty::actor_system& system, const casty::journal& journal) {
   system.spawn(behaviors::project(casty::projection{
       .journal = journal,
       .offset = [] { return std::uint64_t{0}; },
-      .on_event = casty::on_placed_event<user::Events>(
+      .on_event = casty::on_positioned_event<user::Events>(
           [](const casty::event_position&, const user::Deposited&) {}),
   }));
 }

@@ -141,10 +141,10 @@ inline void kill_again_and_again(const open_journal& open) {
   const char* given = std::getenv("CASTY_KILLS");
   const int kills = given != nullptr ? std::atoi(given) : 10;
   std::vector<std::uint64_t> last(entities, 0);
-  casty::testkit::seeded_random chance(static_cast<std::uint64_t>(kills));
+  casty::testkit::seeded_random generator(static_cast<std::uint64_t>(kills));
   for (int each = 0; each < kills; ++each) {
     CAPTURE(each);
-    run_and_kill(open, chance.next() % 400, last);
+    run_and_kill(open, generator.next() % 400, last);
     casty::actor_system system({.name = "after", .workers = 1, .log = casty::log_level::warning});
     const auto journal = open();
     for (unsigned entity = 0; entity < entities; ++entity) {

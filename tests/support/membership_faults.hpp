@@ -151,7 +151,7 @@ inline void run_with_faults(membership_world& world, std::uint64_t seed) {
     run_with_slow_node(world);
   }
   const std::uint64_t favorite = world.pick(membership_fault_kinds);
-  world.set_faults({.lost = seed % 2 == 0 ? 0.1 * world.chance() : 0,
+  world.set_faults({.lost = seed % 2 == 0 ? 0.1 * world.random_fraction() : 0,
                     .delay_max = duration::milliseconds(1) + up_to(world, 200)});
   for (int step = 0; step < 20; ++step) {
     disturb(world, favorite);

@@ -137,7 +137,7 @@ class membership_world final : public member_process::surroundings {
         *this,
         member_process::options{
             .machine = at,
-            .clock_rate = options_.has_skewed_clocks ? 0.98 + 0.04 * chance() : 1,
+            .clock_rate = options_.has_skewed_clocks ? 0.98 + 0.04 * random_fraction() : 1,
             .seed = random_(),
             .timing = options_.timing},
         std::move(settings), *home.disk);
@@ -294,7 +294,9 @@ class membership_world final : public member_process::surroundings {
   [[nodiscard]] membership_checks& checks() { return checks_; }
   [[nodiscard]] const std::vector<cluster::ending>& endings() const { return endings_; }
   [[nodiscard]] duration now() const override { return now_; }
-  [[nodiscard]] double chance() { return std::uniform_real_distribution<double>()(random_); }
+  [[nodiscard]] double random_fraction() {
+    return std::uniform_real_distribution<double>()(random_);
+  }
   [[nodiscard]] std::uint64_t pick(std::uint64_t below) { return random_() % below; }
   [[nodiscard]] static std::string address(std::size_t at) {
     return "node" + std::to_string(at) + ":1";
@@ -402,15 +404,16 @@ class membership_world final : public member_process::surroundings {
       return;  // its address has moved
     }
     const auto range = static_cast<double>((faults_.delay_max - faults_.delay_min).count());
-    duration delay =
-        faults_.delay_min + duration::nanoseconds(static_cast<std::int64_t>(range * chance()));
+    duration delay = faults_.delay_min +
+                     duration::nanoseconds(static_cast<std::int64_t>(range * random_fraction()));
     if (home.slow.bytes_per_second != 0) {
       const double seconds = static_cast<double>(size) / home.slow.bytes_per_second;
       home.sends_until = std::max(home.sends_until, now_) +
                          duration::nanoseconds(static_cast<std::int64_t>(seconds * 1e9));
       delay = delay + (home.sends_until - now_);
     }
-    for (duration wait = duration::milliseconds(200); chance() < faults_.lost; wait = wait + wait) {
+    for (duration wait = duration::milliseconds(200); random_fraction() < faults_.lost;
+         wait = wait + wait) {
       delay = delay + wait;
     }
     if (delay > tcp_timeout) {

@@ -13,7 +13,7 @@ import subprocess
 import sys
 import tempfile
 
-PATIENCE = 120  # seconds
+TIMEOUT = 120  # seconds
 
 
 class PostgresServer:
@@ -34,7 +34,7 @@ class PostgresServer:
 
     def run(self, program, *arguments):
         command = [self.programs / program, *arguments]
-        subprocess.run(command, check=True, user=self.user, cwd="/", stdout=subprocess.DEVNULL, timeout=PATIENCE)
+        subprocess.run(command, check=True, user=self.user, cwd="/", stdout=subprocess.DEVNULL, timeout=TIMEOUT)
 
     def client(self, *arguments):
         """The command line of psql for this server."""

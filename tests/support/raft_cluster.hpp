@@ -113,12 +113,12 @@ class raft_cluster final : public log_cluster {
         lose_disk(victim);
         break;
       case 6:
-        victim.set_rate(0.98 + 0.04 * chance());
+        victim.set_rate(0.98 + 0.04 * random_fraction());
         break;
       default:
-        faults_ = {.lost = 0.1 * chance(),
+        faults_ = {.lost = 0.1 * random_fraction(),
                    .repeated = 0.1,
-                   .failed_writes = 0.002 * chance(),
+                   .failed_writes = 0.002 * random_fraction(),
                    .delay_max = up_to(duration::milliseconds(400)),
                    .write_max = up_to(duration::milliseconds(100))};
     }
@@ -226,7 +226,7 @@ class raft_cluster final : public log_cluster {
       return *node_.disk;
     }
     void write(consensus::storage_write written, write_result done) override {
-      const bool fails = node_.world.chance() < node_.world.faults_.failed_writes;
+      const bool fails = node_.world.random_fraction() < node_.world.faults_.failed_writes;
       if (fails) {
         has_failed_ = true;
       }
@@ -253,10 +253,12 @@ class raft_cluster final : public log_cluster {
     std::vector<std::byte> bytes;
   };
 
-  [[nodiscard]] double chance() { return std::uniform_real_distribution<double>()(random_); }
+  [[nodiscard]] double random_fraction() {
+    return std::uniform_real_distribution<double>()(random_);
+  }
   [[nodiscard]] duration up_to(duration most) {
     return duration::nanoseconds(
-        static_cast<std::int64_t>(static_cast<double>(most.count()) * chance()));
+        static_cast<std::int64_t>(static_cast<double>(most.count()) * random_fraction()));
   }
 
   // The founders that vote have the first state; all others receive it.
@@ -311,14 +313,14 @@ class raft_cluster final : public log_cluster {
     const auto target =
         std::ranges::find_if(nodes_, [&](const auto& each) { return each->log == to; });
     if (target == nodes_.end() || cut_.contains(std::minmax(from, (*target)->id)) ||
-        chance() < faults_.lost) {
+        random_fraction() < faults_.lost) {
       return;
     }
     if (lane == consensus::message_lane::bulk) {
       bulk_bytes_ += message.size();
     }
     const std::vector<std::byte> bytes(message.begin(), message.end());
-    if (chance() < faults_.repeated) {
+    if (random_fraction() < faults_.repeated) {
       network_.push_back({now_ + up_to(faults_.delay_max), (*target)->id, bytes});
     }
     network_.push_back({now_ + up_to(faults_.delay_max), (*target)->id, bytes});

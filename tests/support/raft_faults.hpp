@@ -96,7 +96,7 @@ inline void check_recovery(raft_world& world, std::uint64_t nodes) {
 inline raft_checks::sightings run_with_faults(std::uint64_t seed) {
   const std::uint64_t nodes = 1 + seed % 5;
   raft_world world(seed, nodes, 1 + seed / 5 % nodes, {.has_small_messages = seed % 2 == 0});
-  world.set_faults({.lost = 0.1 * world.chance(),
+  world.set_faults({.lost = 0.1 * world.random_fraction(),
                     .repeated = 0.1,
                     .delay_max = up_to(world, 1000),
                     .write_max = up_to(world, 100),

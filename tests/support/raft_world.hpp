@@ -66,7 +66,7 @@ class raft_world {
     faults_ = chosen;
     for (auto& [id, each] : nodes_) {
       const duration local = each.local_time(now_);
-      each.rate = chosen.has_skewed_clocks ? 0.98 + 0.04 * chance() : 1;
+      each.rate = chosen.has_skewed_clocks ? 0.98 + 0.04 * random_fraction() : 1;
       each.base = local;
       each.base_at = now_;
     }
@@ -202,7 +202,9 @@ class raft_world {
     return found == nodes_.end() ? 0 : found->first;
   }
   [[nodiscard]] raft_checks::sightings seen() const { return checks_.seen(); }
-  [[nodiscard]] double chance() { return std::uniform_real_distribution<double>()(random_); }
+  [[nodiscard]] double random_fraction() {
+    return std::uniform_real_distribution<double>()(random_);
+  }
   [[nodiscard]] std::uint64_t pick(std::uint64_t below) { return random_() % below; }
 
  private:
@@ -212,7 +214,7 @@ class raft_world {
   }
   [[nodiscard]] duration up_to(duration most) {
     return duration::nanoseconds(
-        static_cast<std::int64_t>(static_cast<double>(most.count()) * chance()));
+        static_cast<std::int64_t>(static_cast<double>(most.count()) * random_fraction()));
   }
   // Most messages are fast, and a few are very late.
   [[nodiscard]] duration arrival() {
@@ -274,10 +276,10 @@ class raft_world {
 
   void send(const consensus::raft_message& message) {
     checks_.sent(message);
-    if (cut_.contains(std::minmax(message.from, message.to)) || chance() < faults_.lost) {
+    if (cut_.contains(std::minmax(message.from, message.to)) || random_fraction() < faults_.lost) {
       return;
     }
-    if (chance() < faults_.repeated) {
+    if (random_fraction() < faults_.repeated) {
       network_.push_back({arrival(), message});
     }
     network_.push_back({arrival(), message});

@@ -114,10 +114,10 @@ class shard_entity : public std::enable_shared_from_this<shard_entity> {
     if (next.message) {
       handled_ = *next.message;
       world_.checks.taken(handled_, self_.incarnation, parent_.has_lease());
-      const bool is_slow = world_.chance() < world_.habits.slow;
+      const bool is_slow = world_.random_fraction() < world_.habits.slow;
       later(world_.up_to(is_slow ? duration::seconds(8) : world_.habits.work_max),
             &shard_entity::write);
-    } else if (mailbox_.empty() && world_.chance() >= world_.habits.refuses) {
+    } else if (mailbox_.empty() && world_.random_fraction() >= world_.habits.refuses) {
       parent_.entity_idle(self_.entity, self_.run);
       stop_now();
     } else {
@@ -135,7 +135,7 @@ class shard_entity : public std::enable_shared_from_this<shard_entity> {
   void finish() {
     const std::uint32_t friend_ = self_.entity + world_.habits.shards;  // in the same shard
     parent_.reply(handled_);
-    const double next = world_.chance();
+    const double next = world_.random_fraction();
     if (next < world_.habits.relays && friend_ < world_.habits.entities) {
       parent_.ask(friend_, [self = shared_from_this()] {
         if (!self->has_ended_) {

@@ -36,7 +36,7 @@ class shard_process final : public simulated_shard::parent {
         table_(casty::logger(nullptr), clock_, {},
                [this](std::uint64_t token, const cluster::change& wanted) {
                  propose(duration(), token, wanted);
-                 if (world_.chance() < world_.habits.repeats) {
+                 if (world_.random_fraction() < world_.habits.repeats) {
                    propose(world_.up_to(duration::seconds(1)), token + repeated, wanted);
                  }
                }) {
@@ -288,7 +288,7 @@ class shard_process final : public simulated_shard::parent {
   }
   void refs_ended(std::size_t machine) {
     shard_process* const peer = world_.process_at(machine);
-    if (peer != nullptr && peer->lanes_.peer(machine_) == this && world_.chance() < 0.5) {
+    if (peer != nullptr && peer->lanes_.peer(machine_) == this && world_.random_fraction() < 0.5) {
       peer->lanes_.refuse(machine_);
     }
     for (peer_ref& each : refs_) {
@@ -341,8 +341,8 @@ class shard_process final : public simulated_shard::parent {
     }
     const duration interval = world_.habits.send_interval;
     if (interval != duration() && !has_left_ && is_sending) {
-      const double chosen = world_.chance() * world_.habits.entities;
-      send(static_cast<std::uint32_t>(chosen), world_.chance() < 0.5);
+      const double chosen = world_.random_fraction() * world_.habits.entities;
+      send(static_cast<std::uint32_t>(chosen), world_.random_fraction() < 0.5);
     }
     world_.schedule(
         world_.now() + (interval == duration() ? idle_interval : world_.up_to(interval + interval)),

@@ -1,5 +1,5 @@
 /// @file
-/// The world around a simulated process with shards: time, the network, and chance.
+/// The world around a simulated process with shards: time, the network, and random numbers.
 #pragma once
 
 #include <cstddef>
@@ -40,14 +40,14 @@ class shard_surroundings {
   [[nodiscard]] virtual bool is_connected(std::size_t machine, std::size_t other) const = 0;
   [[nodiscard]] virtual duration paused_until(std::size_t machine) const = 0;
   virtual void propose(std::size_t machine, std::uint64_t token, const cluster::change& wanted) = 0;
-  [[nodiscard]] virtual double chance() = 0;
+  [[nodiscard]] virtual double random_fraction() = 0;
   /// Makes a message a dead letter. If it is a request, the asker is notified.
   virtual void drop(shard_checks::message_id message) = 0;
   [[nodiscard]] std::uint32_t next_incarnation() { return ++incarnations_; }
 
   [[nodiscard]] duration up_to(duration most) {
     return duration::nanoseconds(
-        static_cast<std::int64_t>(static_cast<double>(most.count()) * chance()));
+        static_cast<std::int64_t>(static_cast<double>(most.count()) * random_fraction()));
   }
 
   shard_habits habits = {};

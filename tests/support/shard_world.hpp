@@ -301,7 +301,7 @@ class shard_world final : private membership_world::application, private shard_s
       members.send_event(machine, cluster::change_requested{token, wanted});
     }
   }
-  [[nodiscard]] double chance() override { return members.chance(); }
+  [[nodiscard]] double random_fraction() override { return members.random_fraction(); }
   void drop(shard_checks::message_id message) override {
     checks.dropped(message);
     if (checks[message].ask == ask_state::open) {

@@ -170,7 +170,7 @@ def long_modules(tree):
 
 
 def vague_names(tree):
-    """A variable is a noun that says what it holds."""
+    """A variable is a noun that states what it holds."""
     for name in tree.under("include/", "src/"):
         code = tree.code[name]
         for match in VAGUE_NAME.finditer(code):
@@ -306,7 +306,7 @@ def worded_errors(text):
 
 
 def named_errors(text, code):
-    """What a compiler prints of each declaration that follows a line `// diagnostic`.
+    """The name that a compiler prints for each declaration that follows a line `// diagnostic`.
 
     That is the name of an undefined template, or of a deleted function's first
     template parameter (`tell(NotInProtocol)`).

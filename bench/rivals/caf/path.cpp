@@ -185,7 +185,7 @@ double asks_in_flight(const rival::rows& rows) {
   const auto asks = runtime.system.spawn(caf::actor_from_state<client_state>, from, &end);
   const rival::stopwatch elapsed;
   caf::anon_mail(go_atom_v, count).send(asks);
-  rival::require(end.get() == count * (count + 1) / 2, "an answer is wrong");
+  rival::require(end.get() == count * (count + 1) / 2, "a reply is wrong");
   return elapsed.nanoseconds() / static_cast<double>(count);
 }
 
@@ -203,7 +203,7 @@ double ask_from_thread(const rival::rows& rows) {
                  [](const caf::error&) { rival::require(false, "an ask has failed"); });
   }
   const double spent = elapsed.nanoseconds();
-  rival::require(sum == count * (count + 1) / 2, "an answer is wrong");
+  rival::require(sum == count * (count + 1) / 2, "a reply is wrong");
   return spent / static_cast<double>(count);
 }
 

@@ -232,7 +232,7 @@ double asks_in_flight(const rival::rows& rows) {
   });
   const rival::stopwatch elapsed;
   so_5::send<Send>(asks, count);
-  rival::require(end.get() == count * (count + 1) / 2, "an answer is wrong");
+  rival::require(end.get() == count * (count + 1) / 2, "a reply is wrong");
   return elapsed.nanoseconds() / static_cast<double>(count);
 }
 
@@ -253,7 +253,7 @@ double ask_from_thread(const rival::rows& rows) {
                   [&](so_5::mhood_t<Answer> m) { sum += m->value; });
   }
   const double spent = elapsed.nanoseconds();
-  rival::require(sum == count * (count + 1) / 2, "an answer is wrong");
+  rival::require(sum == count * (count + 1) / 2, "a reply is wrong");
   return spent / static_cast<double>(count);
 }
 

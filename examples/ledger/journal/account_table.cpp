@@ -12,7 +12,7 @@ namespace {
 
 // "ledg": marks the file as a table of the ledger.
 constexpr std::uint64_t application_id = 0x6c656467;
-constexpr int patience_ms = 5000;  // for locks of other readers
+constexpr int busy_timeout_ms = 5000;  // for locks of other readers
 
 // A table with an older layout is created again from the journal.
 constexpr std::uint64_t layout_version = 2;
@@ -62,7 +62,7 @@ account_table::account_table(std::string path) : path_(std::move(path)) {
   const std::uint64_t owner = number("PRAGMA application_id");
   const bool is_empty = number("SELECT count(*) FROM sqlite_schema") == 0;
   if (owner != application_id && !(is_empty && owner == 0)) {
-    throw file_error("cannot use " + path_ + ": it is no table of the ledger's");
+    throw file_error("cannot use " + path_ + ": it is not an account table of the ledger");
   }
   // No wait for the disk: the table can be created again from the journal.
   execute("PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;");
@@ -90,7 +90,7 @@ void account_table::open() {
   if (code != SQLITE_OK) {
     fail();
   }
-  sqlite3_busy_timeout(opened, patience_ms);
+  sqlite3_busy_timeout(opened, busy_timeout_ms);
 }
 
 account_table::place account_table::reached() {

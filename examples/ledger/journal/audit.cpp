@@ -107,7 +107,7 @@ casty::behavior<casty::projection_step> go_through(casty::journal journal,
   return behaviors::project(casty::projection{
       .journal = std::move(journal),
       .offset = [] { return std::uint64_t{0}; },
-      .on_event = casty::on_placed_event<AuditedEvents>(
+      .on_event = casty::on_positioned_event<AuditedEvents>(
           [take](const casty::event_position& place, const events::Settled& event) {
             take(place, event);
           },

@@ -54,7 +54,7 @@ casty::behavior<casty::projection_step> keep_table(casty::journal journal,
             reached.tell(Reached{at.newest.batch});
             return at.position;
           },
-      .on_event = casty::on_placed_event<TableEvents>(
+      .on_event = casty::on_positioned_event<TableEvents>(
           [table](const casty::event_position& place, const events::Settled& event) {
             table->add(account_in(place.entity), event);
           },

@@ -35,9 +35,9 @@ struct projection_step {};
 
 namespace detail {
 
-struct placed_event_tag {};
+struct positioned_event_tag {};
 template <>
-struct rules<placed_event_tag> {
+struct rules<positioned_event_tag> {
   using state = event_position;
   template <class Result, class Protocol>
   static constexpr bool allow = std::is_void_v<Result>;
@@ -49,7 +49,7 @@ struct rules<placed_event_tag> {
 ///
 ///     ([const event_position&,] Event | const Event&) -> void
 template <class EventProtocol, class... Handlers>
-[[nodiscard]] detail::handlers_of<EventProtocol, Handlers...> on_placed_event(
+[[nodiscard]] detail::handlers_of<EventProtocol, Handlers...> on_positioned_event(
     Handlers... handlers) {
   return {{{std::move(handlers)}...}};
 }
@@ -72,7 +72,7 @@ namespace detail {
 template <class OnEvent>
 class projector {
   using events = typename OnEvent::protocol;
-  using plan = served_by<events, placed_event_tag, typename OnEvent::types>;
+  using plan = served_by<events, positioned_event_tag, typename OnEvent::types>;
 
  public:
   projector(const projection<OnEvent>& parts, cell* self)
@@ -132,7 +132,7 @@ class projector {
     }
     const Event event = detail::decode_event<Event>(stored, placed.entity, placed.sequence);
     using handler = typename plan::template handler<Event>;
-    using form = typename described<events, placed_event_tag, handler>::shape;
+    using form = typename described<events, positioned_event_tag, handler>::shape;
     const handler& function =
         detail::handler_at<plan::template position<Event>>(parts_->on_event.handler_pack);
     if constexpr (form::takes_state) {
@@ -170,7 +170,8 @@ template <class OnEvent>
   if constexpr (!detail::has_clear_names<messages_of<events>>) {
     decltype(detail::explain_clash(messages_of<events>{}))::see();
     return outcome::stopped;
-  } else if constexpr (detail::all_fit<events, detail::placed_event_tag, typename OnEvent::types>) {
+  } else if constexpr (detail::all_fit<events, detail::positioned_event_tag,
+                                       typename OnEvent::types>) {
     return behaviors::setup<projection_step>(
         [parts = std::move(parts)](actor_context<projection_step>& ctx) {
           detail::cell* self = detail::ref_access::get(ctx.self()).actor;
@@ -183,7 +184,7 @@ template <class OnEvent>
   } else {
     using diagnostic =
         decltype(detail::first_complaint<projection_handler_must_return_nothing, events,
-                                         detail::placed_event_tag>(typename OnEvent::types{}));
+                                         detail::positioned_event_tag>(typename OnEvent::types{}));
     decltype(explain(diagnostic{}))::see();
     return outcome::stopped;
   }

@@ -277,7 +277,7 @@ bool dialer::take_challenge(byte_view body, wire::byte_buffer& out) {
     return refuse({refusal_reason::version, "version " + std::to_string(decoded.version)}, out);
   }
   if (expected_ && decoded.self.incarnation != *expected_) {
-    return refuse({refusal_reason::other_node, called(decoded.self) + " has answered"}, out);
+    return refuse({refusal_reason::other_node, called(decoded.self) + " has replied"}, out);
   }
   if (auto refusal = objection_to_name(decoded.self)) {
     return refuse(std::move(*refusal), out);
@@ -285,7 +285,7 @@ bool dialer::take_challenge(byte_view body, wire::byte_buffer& out) {
   // A node with two addresses would count as two peers, and their sessions would end each other.
   if (!known_as_.empty() && decoded.self.address != known_as_) {
     return refuse({refusal_reason::other_node,
-                   known_as_ + " was called, and " + called(decoded.self) + " has answered"},
+                   known_as_ + " was called, and " + called(decoded.self) + " has replied"},
                   out);
   }
   append_body(transcript_, body);

@@ -6,9 +6,9 @@ auto totals(casty::journal journal) {
       .journal = journal,
       .offset = [] { return std::uint64_t{0}; },
 #ifdef CASTY_CONTROL
-      .on_event = casty::on_placed_event<Deposited>([](const Deposited&) {}),
+      .on_event = casty::on_positioned_event<Deposited>([](const Deposited&) {}),
 #else
-      .on_event = casty::on_placed_event<Deposited>([](const Deposited&) { return 1; }),
+      .on_event = casty::on_positioned_event<Deposited>([](const Deposited&) { return 1; }),
 #endif
   });
 }

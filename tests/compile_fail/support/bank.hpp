@@ -1,4 +1,4 @@
-// What the programs here share: a protocol and its handlers. Each includes casty first
+// A protocol and its handlers, shared by these programs. Each program includes casty first
 // itself, so that the chain of includes in an error is a user's.
 #pragma once
 

@@ -1,5 +1,5 @@
 /// @file
-/// What the programs that must not compile persist.
+/// Events for the programs that must not compile.
 #pragma once
 
 #include <cstdint>

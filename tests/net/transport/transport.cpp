@@ -1,4 +1,4 @@
-// What endpoints promise, over TCP and over the simulated network.
+// The guarantees of endpoints, over TCP and over the simulated network.
 #include <algorithm>
 #include <cstddef>
 #include <functional>

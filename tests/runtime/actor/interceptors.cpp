@@ -188,7 +188,7 @@ TEST_CASE(
   });
 }
 
-// Says in its destructor whether what it refers to is still there.
+// Records in its destructor whether the object that it refers to still exists.
 struct Tenant {
   Tenant(std::shared_ptr<std::string> home, Log& to) : house(home), log(&to) {}
   Tenant(Tenant&& other) noexcept : house(other.house), log(std::exchange(other.log, nullptr)) {}

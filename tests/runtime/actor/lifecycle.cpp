@@ -16,7 +16,7 @@ using support::under_seeds;
 
 using Log = std::vector<std::string>;
 
-// Says its name when its closure is destroyed, which is when its actor has stopped.
+// Records its name when its closure is destroyed, which is when its actor has stopped.
 struct Farewell {
   Farewell(Log& to, std::string actor_name) : log(&to), name(std::move(actor_name)) {}
   Farewell(const Farewell&) = delete;

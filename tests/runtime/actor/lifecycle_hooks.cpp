@@ -36,7 +36,7 @@ behavior<Worker> made(Log& log, const std::string& name) {
   });
 }
 
-// Fails as often as `failures` says.
+// Fails `failures` times.
 auto failing(Log& log, std::string name, int failures) {
   return [left = std::make_shared<int>(failures), name = std::move(name), &log] {
     log.push_back(name);

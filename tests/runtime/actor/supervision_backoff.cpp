@@ -33,7 +33,7 @@ struct Waits {
     actor = system.spawn(behaviors::supervise(
         worker(log), one_for_one_strategy{.max_restarts = UINT32_MAX, .backoff = backoff}));
   }
-  // How long the restart after a failure now takes.
+  // Returns the current delay between a failure and the restart.
   duration wait(test_system& system) {
     const duration from = system.now();
     back.clear();

@@ -26,7 +26,7 @@ one_for_one_strategy always(directive answer) {
   return {.decider = casty::decider([=](const std::exception_ptr&) { return answer; })};
 }
 
-// Answers when it is told to.
+// Replies when the test requests it.
 struct Answer {};
 struct Keeper : casty::protocol<Count, Answer> {};
 
@@ -292,7 +292,7 @@ TEST_CASE("runtime/actor/supervision_escalation: a failure can escalate over sev
   });
 }
 
-// Has the child fail while the parent waits for an answer, which comes later.
+// Makes the child fail while the parent waits for a reply, which arrives later.
 void escalate_to_waiting(test_system& system, Home& home, directive answer) {
   home.asked = system.spawn(keeper());
   home.start(system, always(answer));

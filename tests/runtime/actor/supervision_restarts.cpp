@@ -37,7 +37,7 @@ struct Slow {
 struct Desk : casty::protocol<Keep, Release, Alarm, Look, Seen, Fail, Note> {};
 struct Library : casty::protocol<Slow, Note> {};
 
-// Answers as late as the note that follows.
+// Replies to Slow when the next Note arrives.
 behavior<Library> library(std::shared_ptr<casty::reply_to<std::string>> waiting = nullptr) {
   return behaviors::receive<Library>(
       [](const Slow& m) {

@@ -163,7 +163,7 @@ TEST_CASE("runtime/memory/trim: a new pass does not begin right after the last o
   support::release_all();
 }
 
-// As an object of a thread that says goodbye to an actor does.
+// Uses blocks in its destructor, like a thread-local object that sends a last message.
 struct late_taker {
   ~late_taker() {
     for (int each = 0; each < 2; ++each) {

@@ -207,7 +207,7 @@ TEST_CASE("runtime/messaging/ask: a mapper that throws fails its actor, and is d
 struct Crowd {
   explicit Crowd(test_system& host, World& world)
       : system(host),
-        chance(host.seed()),
+        generator(host.seed()),
         serves(host.spawn(server())),
         gone(host.spawn(server())) {
     system.stop(gone);
@@ -215,7 +215,7 @@ struct Crowd {
       clients.push_back(system.spawn(client(world, {.min = backoff, .max = 50ms})));
     }
   }
-  std::uint64_t below(std::uint64_t most) { return chance.next() % most; }
+  std::uint64_t below(std::uint64_t most) { return generator.next() % most; }
   casty::duration span(std::uint64_t most) {
     return casty::duration::milliseconds(static_cast<std::int64_t>(below(most)));
   }
@@ -262,7 +262,7 @@ struct Crowd {
   }
 
   test_system& system;
-  casty::testkit::seeded_random chance;
+  casty::testkit::seeded_random generator;
   casty::actor_ref<Server> serves;
   casty::actor_ref<Server> gone;
   std::vector<casty::actor_ref<Client>> clients;

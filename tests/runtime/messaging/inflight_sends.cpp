@@ -131,7 +131,7 @@ TEST_CASE("runtime/messaging/inflight_sends: the slots of threads that have ende
   CHECK(handled.load() == 101);
 }
 
-// Sends when the thread ends. What a thread makes first, it destroys last.
+// Sends when the thread ends. A thread destroys its first thread-local object last.
 struct late_sender {
   ~late_sender() {
     actor->tell(Item{});

@@ -54,7 +54,7 @@ behavior<Member> member(int turns) {
 struct Family {
   std::vector<casty::actor_ref<Member>> children;
 
-  // Children that have moved, as far as their seed says so, and one that has not joined.
+  // Children that may have migrated, depending on the seed, and a child that has not joined.
   void start(test_system& system, casty::directive in_failure) {
     system
         .spawn(behaviors::receive<Begin>([this](auto& ctx, Begin) {

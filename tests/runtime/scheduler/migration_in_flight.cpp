@@ -185,7 +185,7 @@ casty::task<void> notes_where(std::coroutine_handle<>& parked, std::atomic<int>&
   where = static_cast<int>(worker::current()->number);
 }
 
-// As a future does that ended before its actor left, with a slow thread that says so.
+// This happens if a future completes before the migration, and a slow thread reports it late.
 TEST_CASE(
     "runtime/scheduler/migration_in_flight: an actor that is resumed while it migrates continues "
     "on the new worker") {

@@ -1,4 +1,4 @@
-// Actors that move from worker to worker when a seed says so.
+// Actors that migrate between workers at moments that a seed selects.
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -66,7 +66,7 @@ struct World {
     using context = casty::actor_context<Step>;
     return behaviors::with_state<Step>(numbers{}, [this](context& ctx, numbers& last, Step m) {
       if (!echoes.empty() && m.number % 3 == 0) {
-        (void)ctx.ask<Get>(echoes[m.from % echoes.size()]);  // the answer is too late
+        (void)ctx.ask<Get>(echoes[m.from % echoes.size()]);  // the reply is too late
       }
       out_of_order += m.number == ++last[m.from] ? 0 : 1;
       ++handled;
@@ -146,7 +146,7 @@ TEST_CASE("runtime/scheduler/migration_seeds: messages of each sender stay in or
   all_take_part(turns);
 }
 
-// What a worker calls while it takes its inbox in is a sender, too: its actors may arrive
+// A subscriber that runs while a worker drains its inbox is a sender, too: its actors may arrive
 // between two of its messages.
 TEST_CASE(
     "runtime/scheduler/migration_seeds: messages of subscribers to dead letters stay in order") {

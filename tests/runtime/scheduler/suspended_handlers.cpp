@@ -44,7 +44,7 @@ behavior<Client> client(bool& has_ended) {
 
 /// A system whose log is kept, with a client.
 struct logged_system {
-  // What it has logged, and how long it took to end.
+  // Terminates the system, and returns the time that this took.
   casty::duration terminate() {
     const casty::duration begin = system.now();
     CHECK(system.terminate(10s));
@@ -81,7 +81,7 @@ TEST_CASE("runtime/scheduler/suspended_handlers: the log names a handler that de
   CHECK_FALSE(logged.has_ended);
 }
 
-TEST_CASE("runtime/scheduler/suspended_handlers: a drain in vain names the handler") {
+TEST_CASE("runtime/scheduler/suspended_handlers: a failed drain names the handler") {
   logged_system logged;
   std::vector<casty::reply_to<int>> replies;
   logged.actor.tell(Order{logged.system.spawn(behaviors::receive<GetQuote>([&](const GetQuote& m) {

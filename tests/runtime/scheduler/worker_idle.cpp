@@ -1,4 +1,4 @@
-// What a worker that has nothing to do does with memory that nobody uses.
+// Idle workers return unused memory to the operating system.
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -25,7 +25,7 @@ constexpr std::size_t many = 300'000;
 
 // One worker, whose time passes when it rests.
 struct resting_world final : casty::clock, casty::scheduler {
-  casty::testkit::seeded_random chance{1};
+  casty::testkit::seeded_random generator{1};
   std::function<void()> at_look;  // of the worker, at the clock
   std::function<void()> tick;     // on another thread, when all is at rest
   int ticks_left = 0;
@@ -127,7 +127,7 @@ TEST_CASE(
       std::thread(world.tick).join();
     }
   };
-  casty::actor_system system(quiet(), {&world, &world, &world.chance});
+  casty::actor_system system(quiet(), {&world, &world, &world.generator});
   const auto actor = system.spawn(behaviors::receive<Tick>([&](Tick) {
     came_at = looks;
     return behaviors::same;
@@ -147,7 +147,7 @@ TEST_CASE(
 TEST_CASE("runtime/scheduler/worker_idle: memory of messages to stopped actors is released") {
   support::release_all();
   resting_world world;
-  casty::actor_system system(quiet(), {&world, &world, &world.chance});
+  casty::actor_system system(quiet(), {&world, &world, &world.generator});
   const auto actor =
       system.spawn(behaviors::receive<Tick>([](Tick) { return behaviors::stopped; }));
   std::size_t rests_before = 0;
@@ -168,7 +168,7 @@ TEST_CASE(
     "runtime/scheduler/worker_idle: memory of a late message to a stopped actor is released") {
   support::release_all();
   resting_world world;
-  casty::actor_system system(quiet(), {&world, &world, &world.chance});
+  casty::actor_system system(quiet(), {&world, &world, &world.generator});
   const auto actor =
       system.spawn(behaviors::receive<Tick>([](Tick) { return behaviors::stopped; }));
 
@@ -187,7 +187,7 @@ TEST_CASE(
     "often") {
   const crowded memory;
   resting_world world;
-  casty::actor_system system(quiet(), {&world, &world, &world.chance});
+  casty::actor_system system(quiet(), {&world, &world, &world.generator});
   const auto actor = system.spawn(behaviors::receive<Tick>([](Tick) { return behaviors::same; }));
   world.tick = [&actor] { actor.tell(Tick{}); };
   world.ticks_left = 8;

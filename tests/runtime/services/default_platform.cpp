@@ -32,7 +32,7 @@ casty::behavior<Get> server() {
   });
 }
 
-// Where nothing happens but what a test says.
+// An I/O driver whose only events come from the test.
 class quiet_source final : public casty::io_driver {
  public:
   bool poll() noexcept override {

@@ -95,13 +95,13 @@ TEST_CASE(
     "steps") {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     CAPTURE(seed);
-    casty::testkit::seeded_random chance(seed);
+    casty::testkit::seeded_random generator(seed);
     timer_wheel wheel;
     std::multimap<std::int64_t, timer_node*> model;
     std::vector<std::unique_ptr<timer_node>> timers;
     std::int64_t now = 0;
     for (int round = 0; round < 3000; ++round) {
-      const std::uint64_t drawn = chance.next();
+      const std::uint64_t drawn = generator.next();
       if (drawn % 4 != 0) {
         auto timer = std::make_unique<timer_node>();
         timer->due = now + static_cast<std::int64_t>((drawn >> 8) % (2ULL << (drawn % 44)));

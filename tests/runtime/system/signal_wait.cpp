@@ -47,7 +47,7 @@ class plain_signals {
 
 struct Look {};
 
-// Sends the process a signal, once somebody takes it.
+// Sends a signal to the process, as soon as a handler is installed for it.
 casty::behavior<Look> sender_of(int signal, std::vector<std::string>& log) {
   return behaviors::with_lifecycle(
       behaviors::receive<Look>([=](casty::actor_context<Look>& ctx, Look) {

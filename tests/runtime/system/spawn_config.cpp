@@ -1,4 +1,4 @@
-// What a file says takes effect, for children too; what the code says goes before.
+// The configuration applies to spawned actors and their children. The code takes precedence.
 #include "runtime/system/spawn_config.hpp"
 
 #include <atomic>
@@ -59,8 +59,8 @@ test_system by_file(std::string_view file) {
   return test_system(1, {.log = casty::log_level::off, .config = parse_config(file)});
 }
 
-// How many of ten messages sent at once a mailbox takes.
-int room_of(test_system& system, const casty::actor_ref<Counter>& to) {
+// Sends ten messages at once, and returns the number that the mailbox accepts.
+int capacity_of(test_system& system, const casty::actor_ref<Counter>& to) {
   for (int each = 0; each < 10; ++each) {
     to.tell<Add>();
   }
@@ -79,25 +79,25 @@ mailbox = { capacity = 5 }
 
 TEST_CASE("runtime/system/spawn_config: the file sets the capacity of mailboxes") {
   auto system = by_file(mailboxes);
-  CHECK(room_of(system, system.spawn(counter())) == 3);
-  CHECK(room_of(system, system.spawn(counter(), "other")) == 3);
-  CHECK(room_of(system, system.spawn(counter(), "wide")) == 7);
-  CHECK(room_of(system, system.spawn(counter(), "w1")) == 5);
-  CHECK(room_of(system, system.spawn(counter(), "_own")) == 10);
+  CHECK(capacity_of(system, system.spawn(counter())) == 3);
+  CHECK(capacity_of(system, system.spawn(counter(), "other")) == 3);
+  CHECK(capacity_of(system, system.spawn(counter(), "wide")) == 7);
+  CHECK(capacity_of(system, system.spawn(counter(), "w1")) == 5);
+  CHECK(capacity_of(system, system.spawn(counter(), "_own")) == 10);
 }
 
 TEST_CASE("runtime/system/spawn_config: the file applies to children, too") {
   auto system = by_file(mailboxes);
   const auto top = system.spawn(parent(), "top");
-  CHECK(room_of(system, system.ask<Spawn>(top, "").get()) == 3);
-  CHECK(room_of(system, system.ask<Spawn>(top, "wide").get()) == 7);
-  CHECK(room_of(system, system.ask<Spawn>(top, "w2").get()) == 5);
+  CHECK(capacity_of(system, system.ask<Spawn>(top, "").get()) == 3);
+  CHECK(capacity_of(system, system.ask<Spawn>(top, "wide").get()) == 7);
+  CHECK(capacity_of(system, system.ask<Spawn>(top, "w2").get()) == 5);
 }
 
 TEST_CASE("runtime/system/spawn_config: a mailbox in code has precedence over the file") {
   auto system = by_file(mailboxes);
-  CHECK(room_of(system, system.spawn(counter(), "wide", {.mailbox = {.capacity = 4}})) == 4);
-  CHECK(room_of(system, system.spawn(counter(), "w1", {.mailbox = {.capacity = 0}})) == 10);
+  CHECK(capacity_of(system, system.spawn(counter(), "wide", {.mailbox = {.capacity = 4}})) == 4);
+  CHECK(capacity_of(system, system.spawn(counter(), "w1", {.mailbox = {.capacity = 0}})) == 10);
 }
 
 TEST_CASE("runtime/system/spawn_config: the overflow of the file holds") {
@@ -155,7 +155,7 @@ backoff_max_seconds = 2
 backoff_jitter = 0
 backoff_reset_seconds = 5
 )");
-  // How long the actor is away; negative when it has stopped.
+  // Returns the delay of the restart; negative if the actor has stopped.
   const auto fail = [&](const casty::actor_ref<Counter>& failing) {
     failing.tell<Fail>();
     const casty::duration start_time = system.now();
