@@ -27,7 +27,7 @@ BAD = [
     (["node", "old", "ca", "--host", "a"], 2, "'ca' is not a valid name"),
     (["node", "old", "../b", "--host", "a"], 2, "'../b' is not a valid name"),
     (["node", "old", "b", "--host", "a:1"], 1, "'a:1' is not a host name"),
-    (["node", "old", "b", "--host", "fe80::1%eth0"], 1, "no IP address"),
+    (["node", "old", "b", "--host", "fe80::1%eth0"], 1, "or an IP address"),
     (["node", "old", "b", "--host", "a, IP:1.2.3.4"], 1, "is not a host name"),
     (["node", "old", "b", "--host", ""], 1, "'' is not a host name"),
     (["revoke", "old", "b"], 1, "old/b.pem does not exist"),

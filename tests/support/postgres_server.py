@@ -20,7 +20,8 @@ class PostgresServer:
     """A private server, with its socket and data in a temporary folder."""
 
     def __init__(self, programs):
-        self.programs = pathlib.Path(programs)
+        # The folder may contain links to only some of the programs.
+        self.programs = (pathlib.Path(programs) / "pg_ctl").resolve().parent
         self.folder = tempfile.TemporaryDirectory()
         self.conninfo = f"host={self.folder.name} user=casty dbname=postgres"
         # PostgreSQL does not run as root.

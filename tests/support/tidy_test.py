@@ -63,7 +63,7 @@ BAD = [
         '#include "runtime/system/engine.hpp"\n',
         "which stands above it",
     ),
-    ("an unknown folder", "src/runtime/misc/x.cpp", "int x;\n", "no folder of the runtime"),
+    ("an unknown folder", "src/runtime/misc/x.cpp", "int x;\n", "is not a folder of the runtime"),
     ("a long module", "src/runtime/system/system.hpp", "#pragma once\n" * 600, "at most 600"),
     ("a vague name", "src/core/ref.cpp", "const int& of = 1;\n", "'of' does not say"),
     ("an unknown layer", "src/misc/x.cpp", "int x;\n", "'misc' is not a layer"),
