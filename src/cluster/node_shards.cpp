@@ -12,6 +12,10 @@ namespace {
 
 // Tokens of barriers count from 1.
 constexpr std::uint64_t first_token = std::uint64_t{1} << 63U;
+// Batches of moves. tests/sharding/sharded_many.cpp measures their effect.
+constexpr std::size_t batch_size_min = 2;
+constexpr std::size_t batches_max = 10;  // a leaving member has little time
+constexpr duration batch_timeout = duration::milliseconds(100);
 
 shard_definition definition_of(const casty::detail::shard_type_options& type) {
   return {.num_shards = type.num_shards, .protocol = type.protocol, .pinned_to = type.pinned_to};
@@ -118,6 +122,9 @@ void node_shards::release(const std::string& type, std::uint32_t shard, std::uin
     const std::uint64_t token = first_token + ++last_token_;
     releases_[token] = {type, shard, epoch};
     propose_(token, release_shards{type, {{.shard = shard, .epoch = epoch, .owner = to}}});
+    if (closing_.erase({type, shard}) != 0 && closing_.empty()) {
+      begin_batch();
+    }
   });
 }
 
@@ -203,8 +210,36 @@ void node_shards::lease_changed(bool is_valid) {
 void node_shards::move_requested(const shard_move& move) {
   const auto found = types_.find(move.type);
   if (found != types_.end() && move.wanted.shard < found->second.options.num_shards) {
-    found->second.observer->move_requested(move.wanted.shard, move.wanted.epoch, move.wanted.owner);
+    waiting_moves_[{move.type, move.wanted.shard}] = move.wanted;
+    if (next_batch_ == nullptr) {
+      next_batch_ = transport_.after(duration(), [this] { begin_batch(); });
+    }
   }
+}
+
+// Shards that close together are all unavailable until the workers have stopped all their entities.
+// So they close in batches. The leader repeats requests, so each batch continues behind the last
+// one: shards that are slow to close do not block the others.
+void node_shards::begin_batch() {
+  closing_.clear();
+  if (waiting_moves_.empty()) {
+    next_batch_.reset();
+    batch_size_ = 0;
+    return;
+  }
+  batch_size_ = std::max(
+      {batch_size_, batch_size_min, (waiting_moves_.size() + batches_max - 1) / batches_max});
+  while (closing_.size() < batch_size_ && !waiting_moves_.empty()) {
+    const auto next = waiting_moves_.upper_bound(last_closed_);
+    const auto move =
+        waiting_moves_.extract(next == waiting_moves_.end() ? waiting_moves_.begin() : next);
+    last_closed_ = move.key();
+    closing_.insert(last_closed_);
+    const owner_change& wanted = move.mapped();
+    types_.at(last_closed_.first)
+        .observer->move_requested(wanted.shard, wanted.epoch, wanted.owner);
+  }
+  next_batch_ = transport_.after(batch_timeout, [this] { begin_batch(); });
 }
 
 bool node_shards::change_ended(const cluster::change_ended& ended) {
@@ -232,6 +267,7 @@ bool node_shards::change_ended(const cluster::change_ended& ended) {
 void node_shards::member_ended() {
   uses_.clear();
   releases_.clear();
+  waiting_moves_.clear();
   if (std::exchange(self_, 0) != 0) {
     for (const auto& [name, type] : types_) {
       type.observer->self_changed(0, cluster_id_);

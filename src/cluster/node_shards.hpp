@@ -3,11 +3,13 @@
 #pragma once
 
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -78,6 +80,7 @@ class node_shards final : public casty::detail::shard_directory {
   };
 
   void begin(const std::string& name, open_type& type);
+  void begin_batch();
   void propose_use(const std::string& name, const open_type& type);
   void report_removed(const cluster_state& state);
   void update(const cluster_state& state, const std::string& name, open_type& type);
@@ -96,6 +99,13 @@ class node_shards final : public casty::detail::shard_directory {
   std::uint64_t last_token_ = 0;
   std::map<std::uint64_t, std::string> uses_;  // open `use_shards`, by token
   std::map<std::uint64_t, open_release> releases_;
+
+  using shard_key = std::pair<std::string, std::uint32_t>;  // the type and the number
+  std::map<shard_key, owner_change> waiting_moves_;
+  std::set<shard_key> closing_;  // shards of the current batch whose entities still run
+  shard_key last_closed_;
+  std::size_t batch_size_ = 0;
+  std::unique_ptr<net::operation> next_batch_;
 
   std::mutex mutex_;
   std::map<std::string, shard_definition> definitions_;  // of types that members use

@@ -200,6 +200,7 @@ TEST_CASE("sharding/sharded: 100,000 entities start, reply, passivate and move")
   const std::vector<double> times = probes.longest(leaving);
   MESSAGE("longest ask of each shard: median " << times[times.size() / 2] << " ms, maximum "
                                                << times.back() << " ms");
+  CHECK(times[times.size() / 2] < 200);
   CHECK(probes.failed() == 0);
 }
 

@@ -206,7 +206,7 @@ class shard_process final : public simulated_shard::parent {
     std::function<void()> ended = {};
     bool has_ended = false;
   };
-  // Only its time is used.
+  // Only its time, tasks and timers are used.
   class clock final : public casty::net::transport {
    public:
     explicit clock(shard_process& process) : process_(process) {}
@@ -231,8 +231,18 @@ class shard_process final : public simulated_shard::parent {
       return nullptr;
     }
     [[nodiscard]] std::unique_ptr<casty::net::operation> after(
-        duration /*span*/, std::function<void()> /*then*/) override {
-      return nullptr;
+        duration span, std::function<void()> then) override {
+      struct timer final : casty::net::operation {
+        std::shared_ptr<std::function<void()>> task = std::make_shared<std::function<void()>>();
+      };
+      auto made = std::make_unique<timer>();
+      *made->task = std::move(then);
+      process_.world_.schedule(now() + span, process_, [task = std::weak_ptr(made->task)] {
+        if (const auto still = task.lock()) {
+          (*still)();
+        }
+      });
+      return made;
     }
     [[nodiscard]] std::uint64_t random() override { return 1; }
 
