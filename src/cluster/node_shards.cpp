@@ -153,6 +153,10 @@ void node_shards::update(const membership& core) {
       begin(name, type);
     }
   }
+  std::erase_if(waiting_moves_, [&](const auto& each) {
+    const member* const receiver = state.find(each.second.owner);
+    return receiver == nullptr || receiver->status != member_status::up;
+  });
   last_change_ = state.get().index;
   for (auto& [name, type] : types_) {
     update(state, name, type);

@@ -102,7 +102,7 @@ class node_shards final : public casty::detail::shard_directory {
 
   using shard_key = std::pair<std::string, std::uint32_t>;  // the type and the number
   std::map<shard_key, owner_change> waiting_moves_;
-  std::set<shard_key> closing_;  // shards of the current batch whose entities still run
+  std::set<shard_key> closing_;  // the current batch, without the shards released since
   shard_key last_closed_;
   std::size_t batch_size_ = 0;
   std::unique_ptr<net::operation> next_batch_;
