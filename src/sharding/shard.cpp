@@ -155,10 +155,13 @@ void shard::route(parcel_ptr parcel, bool was_kept) {
     keep(early_, std::move(parcel));
     return;
   }
-  // A message for an earlier process at this address may come from a member that was removed before
-  // this one joined, and is therefore not in `removed_`.
-  if (const auto addressee = owners_.find(header.epoch);
-      addressee != owners_.end() && addressee->second != self_ && !is_member_(header.origin)) {
+  // `removed_` may lack the sender of a late message. The notice of its removal may still be in the
+  // mailbox. And a message for an earlier process at this address may come from a member that was
+  // removed before this one joined.
+  const auto addressee = owners_.find(header.epoch);
+  const bool is_late =
+      header.is_forwarded || (addressee != owners_.end() && addressee->second != self_);
+  if (is_late && !is_member_(header.origin)) {
     drop(std::move(parcel), dead_letter_reason::peer_lost);
     return;
   }

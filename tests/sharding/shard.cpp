@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <doctest/doctest.h>
@@ -32,6 +33,8 @@ class numbered_parcel final : public casty::detail::shard_parcel {
   std::vector<int>& delivered_;
 };
 
+constexpr std::uint64_t removed_member = 3;
+
 // A shard that member 1, this node, owns in epoch 5.
 struct owned_shard {
   owned_shard() {
@@ -42,7 +45,8 @@ struct owned_shard {
 
   std::vector<int> delivered;
   support::recording_shard_host host;
-  casty::detail::shard shard{host, "account/1", nullptr, [](std::uint64_t) { return true; }};
+  casty::detail::shard shard{host, "account/1", nullptr,
+                             [](std::uint64_t member) { return member != removed_member; }};
 };
 
 TEST_CASE_FIXTURE(owned_shard, "sharding/shard: a hand-off ends while the entity list is down") {
@@ -71,6 +75,16 @@ TEST_CASE_FIXTURE(owned_shard, "sharding/shard: a renewal of the lease does not 
   shard.woken(shard_timer::retry);
 
   CHECK(delivered == std::vector{1, 2, 3});
+}
+
+TEST_CASE_FIXTURE(owned_shard, "sharding/shard: a late message of a removed member is dropped") {
+  for (const std::uint64_t origin : {removed_member + 1, removed_member}) {
+    auto parcel = std::make_unique<numbered_parcel>(static_cast<int>(origin), delivered);
+    parcel->header = {.epoch = 5, .origin = origin, .is_forwarded = true};
+    shard.receive(std::move(parcel));
+  }
+
+  CHECK(delivered == std::vector{4});
 }
 
 }  // namespace
