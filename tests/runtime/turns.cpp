@@ -30,7 +30,10 @@ struct interrupted_threads final : casty::scheduler {
   bool stop(casty::duration until) noexcept override { return threads.stop(until); }
   void wake(unsigned worker) noexcept override { threads.wake(worker); }
   void park(unsigned worker, casty::duration until) noexcept override {
+    ++parked;
+    parked.notify_all();
     threads.park(worker, until);
+    --parked;
   }
   bool wait(const std::uint32_t& word, std::uint32_t value,
             casty::duration until) noexcept override {
@@ -40,6 +43,7 @@ struct interrupted_threads final : casty::scheduler {
 
   casty::detail::default_platform threads;
   casty::worker_loop* loops = nullptr;
+  std::atomic<int> parked{0};
 };
 
 struct Work {};
@@ -185,6 +189,7 @@ TEST_CASE("runtime/turns: actors do not start behind a long message") {
   const auto busy = system.spawn(slow(work, threads));
   busy.tell(Work{});
   wait_for_begun(work, 1);
+  threads.parked.wait(0);  // an idle worker that is still awake would count as busy, too
   threads.loops->interrupt_turns();
   threads.loops->interrupt_turns();
 

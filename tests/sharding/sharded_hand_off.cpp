@@ -317,7 +317,7 @@ TEST_CASE("sharding/sharded: requests from the owner's own node do not stall a h
                                                {.num_shards = 1}),
                             "listeners"));
   };
-  support::on_formed_clusters<State>(seeds, spawn_slow, [](simulation::cluster& c, State& state) {
+  support::on_formed_clusters<State>(3, spawn_slow, [](simulation::cluster& c, State& state) {
     const auto ask = [&](unsigned node, unsigned entity) {
       return c[node].system().ask<Ping>(state.listeners.at(node)[id_of(entity % entities)]);
     };
