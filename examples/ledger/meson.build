@@ -5,6 +5,7 @@ ledger_sources = files(
   'account.cpp',
   'bank.cpp',
   'cluster/child_process.cpp',
+  'cluster/failover_probe.cpp',
   'cluster/node.cpp',
   'cluster/private_postgres.cpp',
   'cluster/run_nodes.cpp',

@@ -1,5 +1,6 @@
 #include "ledger/options.hpp"
 
+#include <charconv>
 #include <filesystem>
 #include <iostream>
 #include <limits>
@@ -21,7 +22,8 @@ constexpr const char* about =
     "\n"
     "Exit status: 0 done, also with refused transactions and rejected lines; 1 the\n"
     "verification failed, or the account is unknown; 2 bad usage, input, output or\n"
-    "journal; 130 and 143 stopped by SIGINT and SIGTERM (then no file is written).";
+    "journal, or a failed cluster; 130 and 143 stopped by SIGINT and SIGTERM (then no\n"
+    "file is written).";
 
 constexpr const char* about_run =
     "Settles FILE.csv, whose first line is id,kind,account,amount_cents,other_account.\n"
@@ -85,6 +87,39 @@ void add_journal(CLI::App& sub, raw_journal& journal, const std::string& help_en
       ->type_name("J");
 }
 
+victim_choice victim_of(const std::string& text) {
+  using enum victim_choice::kind;
+  if (text == "random") {
+    return {random};
+  }
+  if (text == "leader" || text == "reader") {
+    return {text == "leader" ? leader : reader};
+  }
+  unsigned number = 0;
+  const char* const end = text.data() + text.size();
+  if (std::from_chars(text.data(), end, number).ptr != end || number == 0) {
+    throw CLI::ValidationError(
+        "--kill", "'" + text + "' is not valid; use leader, reader, random or a number from 1");
+  }
+  return {numbered, number};
+}
+
+void add_kill(CLI::App& sub, run_options& run) {
+  sub.add_flag("--kill-one", run.kills_one,
+               "Kill one of the nodes half-way, measure the failover, and start\n"
+               "the node again; the run fails if one of these steps fails");
+  sub.add_option_function<std::string>(
+         "--kill", [&run](const std::string& text) { run.victim = victim_of(text); },
+         "The node to kill: leader (of the cluster), reader (of the file),\n"
+         "a number from 1, or random (default)")
+      ->needs("--kill-one")
+      ->type_name("NODE");
+  sub.add_option("--kill-at", run.kill_percent, "Kill it after this part of the file (default: 50)")
+      ->check(CLI::Range(1, 90))
+      ->needs("--kill-one")
+      ->type_name("PERCENT");
+}
+
 // The options of the commands that settle a file.
 void add_results(CLI::App& sub, run_options& run) {
   sub.add_option("--balances", run.balances, "Write the balances, sorted by account")
@@ -106,12 +141,7 @@ void add_run(CLI::App& app, run_options& run, raw_journal& journal) {
                   "unless --journal names one")
       ->check(CLI::Range(1U, nodes_max))
       ->type_name("N");
-  sub->add_flag("--kill-one", run.kills_one, "Kill one of the nodes half-way, and start it again");
-  sub->add_option("--kill-at", run.kill_percent,
-                  "Kill it after this part of the file (default: 50)")
-      ->check(CLI::Range(1, 90))
-      ->needs("--kill-one")
-      ->type_name("PERCENT");
+  add_kill(*sub, run);
   add_journal(*sub, journal, "; memory for\ninput that is not a regular file)");
   sub->add_flag("--fresh", run.fresh,
                 "Begin anew, and keep a journal that is there under a numbered name");
@@ -183,6 +213,10 @@ std::string contradiction(const run_options& run, bool is_node) {
     }
     if (run.kills_one && run.nodes < 3) {
       return "--kill-one needs --nodes 3 or more: fewer nodes cannot go on without one";
+    }
+    if (run.victim.number > run.nodes) {
+      return "--kill " + std::to_string(run.victim.number) +
+             " is not a node; use a number from 1 to " + std::to_string(run.nodes);
     }
   } else if (run.kills_one) {
     return "--kill-one needs --nodes";

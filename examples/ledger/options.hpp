@@ -18,6 +18,14 @@ inline constexpr int exit_not_verified = 1;
 inline constexpr int exit_unknown_account = 1;
 inline constexpr int exit_bad_use = 2;
 
+/// The node that `--kill-one` kills.
+struct victim_choice {
+  enum class kind : std::uint8_t { random, leader, reader, numbered };
+
+  kind by = kind::random;
+  unsigned number = 0;  // from 1; only for `numbered`
+};
+
 struct run_options {
   std::string input;
   std::string rejects;  // path for rejected lines
@@ -28,6 +36,7 @@ struct run_options {
   bool fresh = false;
   unsigned nodes = 0;  // 0: settles the file in this process, without a cluster
   bool kills_one = false;
+  victim_choice victim = {};
   int kill_percent = 50;
   bool in_cluster = false;  // this process is a node; another one continues if it ends
 };

@@ -9,6 +9,7 @@ import itertools
 import os
 import pathlib
 import random
+import re
 import resource
 import signal
 import socket
@@ -732,22 +733,61 @@ class Postgres(Killed):
 
 
 class Cluster(LedgerTest):
-    """Three processes with a private PostgreSQL server."""
+    """Three processes with their journal in PostgreSQL."""
 
     JOURNAL = None
 
-    def test_a_killed_node_loses_nothing(self):
-        generate = ["generate", "--transactions", 150_000, "--accounts", 3000, "--seed", 1, "in.csv"]
+    def run_with_kill(self, transactions, *options):
+        """Checks what holds for every kill. Returns the killed node, and the messages before and after the kill."""
+        generate = ["generate", "--transactions", transactions, "--accounts", 3000, "--seed", 1, "in.csv"]
         self.assert_exit(self.ledger(*generate), 0)
-        cluster = ["--nodes", 3, "--kill-one", "--kill-at", 20, "--verify", "--balances", "out.csv"]
+        cluster = ["--nodes", 3, "--kill-one", "--verify", "--balances", "out.csv", *options]
         done = self.ledger("run", "in.csv", *cluster, timeout=3 * TIMEOUT)
         self.assert_exit(done, 0)
-        self.assertRegex(done.stderr, rb"ledger: node \d is killed\n")
-        self.assertRegex(done.stderr, rb"the accounts of node \d were back after ")
-        self.assertEqual(values_of(done.stdout).count(("verified", "yes")), 2)  # the fold, and the journal
+
+        summary, messages = values_of(done.stdout), done.stderr.decode()
+        node, seconds = dict(summary)["killed_node"], dict(summary)["failover_seconds"]
+        before, after = messages.split(f"ledger: node {node} is killed")
+        steps = [
+            f"the accounts of node {node} were back after {seconds} s",
+            f"node {node} starts again",
+            f"node {node}: this node is up",
+        ]
+        self.assertRegex(after, "(?s)" + ".*".join(map(re.escape, steps)))
+        self.assertTrue(0 < float(seconds) < 10, messages)
+        self.assertEqual(summary.count(("verified", "yes")), 2)  # the fold, and the journal
         whole = self.ledger("run", "in.csv", "--balances", "whole.csv", "--journal", "memory")
-        self.assertEqual(values_of(done.stdout)[:5], values_of(whole.stdout)[:5])
+        self.assertEqual(summary[:5], values_of(whole.stdout)[:5])
         self.assertEqual((self.folder / "out.csv").read_bytes(), (self.folder / "whole.csv").read_bytes())
+        return node, before, after
+
+    def test_another_node_continues_for_a_killed_reader(self):
+        node, before, after = self.run_with_kill(150_000, "--kill", "reader", "--kill-at", 20)
+
+        self.assertIn(f"node {node}: this node reads in.csv", before)
+        self.assertRegex(after, r"^; it was (the leader and )?the reader")
+        self.assertRegex(after, rf"node [^{node}]: this node reads in.csv")
+        for other in {"1", "2", "3"} - {node}:
+            self.assertRegex(before + after, rf"node {other}: \d+ transactions decided here")
+
+    def test_a_leader_killed_after_the_last_batch_is_replaced(self):
+        node, before, after = self.run_with_kill(2000, "--kill", "leader", "--kill-at", 90)
+
+        self.assertEqual(re.findall(r"node (\d) leads the cluster", before)[-1], node)
+        self.assertRegex(after, r"^[^\n]*; it was the leader")
+        self.assertRegex(after, rf"node [^{node}] leads the cluster")
+
+    def test_a_given_journal_has_all_transactions_after_a_chosen_node_is_killed(self):
+        server = PostgresServer(os.environ["CASTY_POSTGRES_BIN"])
+        self.addCleanup(server.stop)
+
+        node, before, _ = self.run_with_kill(200, "--kill", 2, "--journal", server.journal())
+
+        self.assertEqual(node, "2")
+        self.assertNotIn("private PostgreSQL", before)
+        verified = self.ledger("verify", "in.csv", "--journal", server.journal())
+        self.assert_exit(verified, 0)
+        self.assertIn(("lines", "201"), values_of(verified.stdout))
 
     def test_invalid_input_ends_the_run(self):
         self.put("in.csv", b"no header\n")
@@ -760,6 +800,9 @@ class Cluster(LedgerTest):
         self.assert_error(self.ledger("run", "in.csv", "--nodes", 3, "--journal", "memory"), "postgres:CONNINFO")
         self.assert_error(self.ledger("run", "in.csv", "--kill-one"), "--nodes")
         self.assert_error(self.ledger("run", "in.csv", "--kill-one", "--nodes", 2), "3 or more")
+        self.assert_error(self.ledger("run", "in.csv", "--nodes", 3, "--kill", "leader"), "--kill-one")
+        for node, text in ((4, "from 1 to 3"), (0, "'0'"), ("2x", "'2x'"), ("oldest", "leader, reader")):
+            self.assert_error(self.ledger("run", "in.csv", "--nodes", 3, "--kill-one", "--kill", node), text)
         missing = self.ledger("node", "in.csv", "--journal", "postgres:host=/none", "--config", "none.toml")
         self.assert_error(missing, "none.toml")
 

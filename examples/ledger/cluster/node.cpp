@@ -1,5 +1,6 @@
 #include "ledger/cluster/node.hpp"
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cstdint>
@@ -12,6 +13,7 @@
 #include "casty/config/load.hpp"
 
 #include "ledger/bytes.hpp"
+#include "ledger/cluster/failover_probe.hpp"
 #include "ledger/cluster/sharded_account.hpp"
 #include "ledger/cluster/sharded_bank.hpp"
 #include "ledger/journal/books.hpp"
@@ -73,6 +75,10 @@ class ledger_node {
         settings_(casty::cluster_options_of(casty::load_config(options.config))),
         journal_(share_journal(options.run.journal.value_or(journal_place()))),
         system_(start_system(settings_, stopped)),
+        leader_changes_(system_.event_stream(),
+                        system_.event_stream().subscribe([](const casty::leader_changed& changed) {
+                          say(std::string(leader_is) + changed.leader.address);
+                        })),
         accounts_(system_.spawn(
             behaviors::sharded([this](const std::string& name,
                                       const casty::sharded_ref<ShardedAccount>& accounts) {
@@ -80,7 +86,8 @@ class ledger_node {
                                      accounts[name]);
             }),
             "accounts")),
-        log_(system_.spawn(behaviors::singleton([this] { return input_log(journal_); }), "input")) {
+        log_(system_.spawn(behaviors::singleton([this] { return input_log(journal_); }), "input")),
+        probe_(system_, accounts_, sample_accounts(options.run.input, stopped)) {
     system_.spawn(show_progress(decided_));
     if (!options.run.input.empty()) {
       system_.spawn(behaviors::singleton([this] { return file_reader(readers_); }), "reader");
@@ -88,6 +95,10 @@ class ledger_node {
   }
 
   [[noreturn]] void run() {
+    while (!is_up()) {
+      stopped_.pause(look_after);
+    }
+    say(node_is_up);
     bool is_settled = false;
     while (true) {
       stopped_.pause(look_after);
@@ -98,9 +109,15 @@ class ledger_node {
   }
 
  private:
+  [[nodiscard]] bool is_up() const {
+    return std::ranges::any_of(system_.members(), [this](const casty::cluster_member& each) {
+      return each.address == system_.address() && each.status == casty::member_status::up;
+    });
+  }
+
   // Returns false if the node must try again, or if another one has taken over.
   [[nodiscard]] bool settle() {
-    say("this node reads " + options_.run.input);
+    say(std::string(node_reads) + options_.run.input);
     try {
       run_options run = options_.run;
       run.in_cluster = true;
@@ -147,8 +164,10 @@ class ledger_node {
   casty::cluster_options settings_;
   casty::journal journal_;
   casty::clustered_actor_system system_;
+  casty::scoped_subscription leader_changes_;
   casty::sharded_ref<ShardedAccount> accounts_;
   casty::actor_ref<InputLog> log_;
+  failover_probe probe_;
 };
 
 }  // namespace

@@ -34,6 +34,8 @@ using clock = std::chrono::steady_clock;
 
 constexpr std::chrono::milliseconds look_after{20};
 constexpr std::chrono::seconds end_timeout{30};
+// For each of: finding the node to kill, the failover, and the restart.
+constexpr std::chrono::seconds step_timeout{60};
 constexpr unsigned first_port = 25520;
 constexpr std::string_view message_begin = "ledger: ";
 
@@ -42,8 +44,17 @@ double seconds_between(clock::time_point begin, clock::time_point end) {
 }
 
 std::string seconds_text(double seconds) {
-  std::string text = std::to_string(seconds);
-  return text.substr(0, text.find('.') + 2) + " s";
+  const std::string text = std::to_string(seconds);
+  return text.substr(0, text.find('.') + 2);
+}
+
+std::string node_name(std::size_t index) { return "node " + std::to_string(index + 1); }
+
+std::string roles_text(bool is_leader, bool is_reader) {
+  if (is_leader) {
+    return is_reader ? "the leader and the reader" : "the leader, but not the reader";
+  }
+  return is_reader ? "the reader, but not the leader" : "neither the leader nor the reader";
 }
 
 // Each run has its own address on the loopback interface, so that runs do not disturb each other.
@@ -52,27 +63,14 @@ std::string loopback_host() {
   return "127.5." + std::to_string(run / 250 % 250) + "." + std::to_string(run % 250 + 1);
 }
 
-// Measures the longest time without a finished batch after a node was killed.
-class failover_time {
- public:
-  void begin() { last_ = clock::now(); }
-  /// Returns true when the result is complete: the accounts of the node reply again.
-  [[nodiscard]] bool add_batch() {
-    if (!last_ || batches_ == 2) {
-      return false;
-    }
-    // The batch under way may already have had all replies of the node. The next one had none.
-    const clock::time_point now = clock::now();
-    longest_ = std::max(longest_, seconds_between(*last_, now));
-    last_ = now;
-    return ++batches_ == 2;
-  }
-  [[nodiscard]] double seconds() const noexcept { return longest_; }
-
- private:
-  std::optional<clock::time_point> last_;
-  int batches_ = 0;
-  double longest_ = 0;
+// The steps of `--kill-one`, in their order. A run does not end before `done`.
+enum class kill_step : std::uint8_t {
+  too_early,    // the reader has not reached `--kill-at`
+  planned,      // waits for the moment, and until the leader is known
+  killed,       // waits until the accounts of the node reply
+  failed_over,  // waits for the end of a batch, or of the file
+  restarted,    // waits until the node is up
+  done,
 };
 
 class cluster_run {
@@ -94,7 +92,7 @@ class cluster_run {
   }
 
   [[nodiscard]] int run() {
-    while (!is_settled_) {
+    while (!is_settled_ || step_ != kill_step::done) {
       stopped_.pause(look_after);
       if (server_) {
         server_->check();
@@ -102,15 +100,13 @@ class cluster_run {
       for (std::size_t index = 0; index < nodes_.size(); ++index) {
         read_messages(index);
       }
-      if (kill_time_ && !killed_ && !is_settled_ && clock::now() >= *kill_time_) {
-        kill_one();
-      }
+      continue_kill();
     }
     end_nodes();
     exclusive_.reset();
-    if (options_.kills_one && !is_replaced_) {
-      say(killed_ ? "the file ended before the failover could be measured"
-                  : "the file was settled before a node could be killed");
+    if (options_.kills_one) {
+      summary_ += "killed_node: " + std::to_string(victim_ + 1) + "\n";
+      summary_ += "failover_seconds: " + seconds_text(failover_seconds_) + "\n";
     }
     standard_output output(stopped_);
     output.write(summary_);
@@ -166,54 +162,140 @@ class cluster_run {
 
   void read_messages(std::size_t index) {
     child_process& node = nodes_[index];
-    const bool is_down = killed_ == index && !is_replaced_;
+    const bool is_down =
+        index == victim_ && (step_ == kill_step::killed || step_ == kill_step::failed_over);
     const std::optional<int> ended = node.status();
     for (const std::string& line : node.errors().lines()) {
-      const std::string message =
-          line.starts_with(message_begin) ? line.substr(message_begin.size()) : line;
-      if (message.starts_with(batch_settled)) {
-        plan_kill(std::stoull(message.substr(batch_settled.size())));
-        count_batch();
-        continue;
-      }
-      say("node " + std::to_string(index + 1) + ": " + message);
-      if (message == file_settled) {
-        is_settled_ = true;
-        reader_ = index;
-      }
+      take_message(index,
+                   line.starts_with(message_begin) ? line.substr(message_begin.size()) : line);
     }
     if (ended && !is_down) {
-      throw file_error("node " + std::to_string(index + 1) + " has ended with status " +
-                       std::to_string(*ended));
+      throw file_error(node_name(index) + " has ended with status " + std::to_string(*ended));
     }
   }
 
-  // The node dies at a random moment of the next batch.
-  void plan_kill(std::uint64_t settled_bytes) {
+  void take_message(std::size_t index, const std::string& message) {
+    if (message.starts_with(batch_settled)) {
+      reader_ = index;
+      count_batch(std::stoull(message.substr(batch_settled.size())));
+    } else if (message.starts_with(leader_is)) {
+      set_leader(message.substr(leader_is.size()));
+    } else if (message.starts_with(accounts_reply)) {
+      end_failover(message.substr(accounts_reply.size()));
+    } else {
+      say(node_name(index) + ": " + message);
+    }
+    if (message.starts_with(node_reads)) {
+      reader_ = index;
+    } else if (message == file_settled) {
+      is_settled_ = true;
+      summary_.clear();
+      for (const std::string& line : nodes_[index].output().lines()) {
+        summary_ += line + "\n";
+      }
+    } else if (message == node_is_up && step_ == kill_step::restarted && index == victim_) {
+      begin_step(kill_step::done);
+    }
+  }
+
+  // All nodes report each leader.
+  void set_leader(const std::string& leader_address) {
+    for (unsigned index = 0; index < options_.nodes; ++index) {
+      if (address(index + 1) == leader_address && leader_ != index) {
+        leader_ = index;
+        say(node_name(index) + " leads the cluster");
+      }
+    }
+  }
+
+  void count_batch(std::uint64_t settled_bytes) {
     const clock::time_point now = clock::now();
     const clock::duration batch_time = now - std::exchange(last_batch_, now).value_or(now);
-    if (options_.kills_one && !kill_time_ &&
+    if (step_ == kill_step::too_early &&
         settled_bytes * 100 >= std::filesystem::file_size(options_.input) *
                                    static_cast<unsigned>(options_.kill_percent)) {
-      kill_time_ = now + batch_time * (random_() % 100) / 100;
+      // The node dies at a random moment of the next batch.
+      begin_step(kill_step::planned, now + batch_time * (random_() % 100) / 100);
     }
   }
 
-  void kill_one() {
-    killed_ = random_() % nodes_.size();
-    nodes_[*killed_].send_signal(SIGKILL);
-    failover_.begin();
-    say("node " + std::to_string(*killed_ + 1) + " is killed");
+  void begin_step(kill_step step, clock::time_point begin = clock::now()) {
+    step_ = step;
+    step_begin_ = begin;
   }
 
-  void count_batch() {
-    if (failover_.add_batch()) {
-      is_replaced_ = true;
-      const std::string name = "node " + std::to_string(*killed_ + 1);
-      say("the accounts of " + name + " were back after " + seconds_text(failover_.seconds()));
-      (void)nodes_[*killed_].wait();
-      nodes_[*killed_] = start(static_cast<unsigned>(*killed_) + 1);
-      say(name + " starts again");
+  void check_timeout(const std::string& failure) const {
+    if (clock::now() - step_begin_ > step_timeout) {
+      throw file_error("--kill-one has failed: " + failure + " within " +
+                       std::to_string(step_timeout.count()) + " s");
+    }
+  }
+
+  void continue_kill() {
+    switch (step_) {
+      case kill_step::too_early:
+        if (is_settled_) {
+          begin_step(kill_step::planned);
+        }
+        break;
+      case kill_step::planned:
+        if (!leader_) {
+          check_timeout("the nodes did not report a leader");
+        } else if (is_settled_ || clock::now() >= step_begin_) {
+          kill(choose_victim(*leader_));
+        }
+        break;
+      case kill_step::killed:
+        check_timeout("the accounts of " + node_name(victim_) + " did not reply");
+        break;
+      case kill_step::failed_over:
+        // A node that joins takes over accounts, which would interrupt the same batch again.
+        if (is_settled_ || last_batch_ > step_begin_) {
+          nodes_[victim_] = start(static_cast<unsigned>(victim_) + 1);
+          begin_step(kill_step::restarted);
+          say(node_name(victim_) + " starts again");
+        }
+        break;
+      case kill_step::restarted:
+        check_timeout(node_name(victim_) + " did not join the cluster again");
+        break;
+      case kill_step::done:
+        break;
+    }
+  }
+
+  [[nodiscard]] std::size_t choose_victim(std::size_t leader) {
+    switch (options_.victim.by) {
+      case victim_choice::kind::leader:
+        return leader;
+      case victim_choice::kind::reader:
+        return reader_;
+      case victim_choice::kind::numbered:
+        return options_.victim.number - 1;
+      case victim_choice::kind::random:
+        break;
+    }
+    return random_() % nodes_.size();
+  }
+
+  void kill(std::size_t victim) {
+    victim_ = victim;
+    begin_step(kill_step::killed);
+    nodes_[victim].send_signal(SIGKILL);
+    (void)nodes_[victim].wait();
+    read_messages(victim);
+    say(node_name(victim) + " is killed" + (is_settled_ ? " after the end of the file" : "") +
+        "; it was " + roles_text(victim == leader_, victim == reader_));
+  }
+
+  // All remaining nodes report the end. The first report counts.
+  void end_failover(const std::string& failed_address) {
+    if (step_ == kill_step::killed &&
+        failed_address == address(static_cast<unsigned>(victim_) + 1)) {
+      failover_seconds_ = seconds_between(step_begin_, clock::now());
+      begin_step(kill_step::failed_over);
+      say("the accounts of " + node_name(victim_) + " were back after " +
+          seconds_text(failover_seconds_) + " s");
     }
   }
 
@@ -226,9 +308,6 @@ class cluster_run {
     while (clock::now() < deadline &&
            std::ranges::any_of(nodes_, [](child_process& each) { return !each.status(); })) {
       stopped_.pause(look_after);
-    }
-    for (const std::string& line : nodes_[reader_].output().lines()) {
-      summary_ += line + "\n";
     }
     nodes_.clear();
   }
@@ -243,13 +322,15 @@ class cluster_run {
   std::optional<casty::journal> exclusive_;  // keeps other runs from using the journal
   std::string summary_;
   bool is_settled_ = false;
-  std::size_t reader_ = 0;             // the index of the node that has settled the last line
-  std::optional<std::size_t> killed_;  // the index of the killed node
-  bool is_replaced_ = false;
-  failover_time failover_;
+  // Indices of nodes.
+  std::size_t reader_ = 0;
+  std::optional<std::size_t> leader_;
+  std::size_t victim_ = 0;
+  kill_step step_ = options_.kills_one ? kill_step::too_early : kill_step::done;
+  clock::time_point step_begin_;
+  double failover_seconds_ = 0;
   std::minstd_rand random_{static_cast<unsigned>(clock::now().time_since_epoch().count())};
   std::optional<clock::time_point> last_batch_;
-  std::optional<clock::time_point> kill_time_;
 };
 
 }  // namespace

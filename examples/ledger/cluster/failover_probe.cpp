@@ -1,0 +1,100 @@
+#include "ledger/cluster/failover_probe.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <filesystem>
+#include <set>
+#include <utility>
+
+#include "ledger/cluster/node.hpp"
+#include "ledger/progress.hpp"
+#include "ledger/transaction_reader.hpp"
+
+namespace ledger {
+
+namespace {
+
+// About five accounts for each of the 100 shards.
+constexpr std::size_t sample_size = 512;
+constexpr std::uint64_t sample_lines_max = 10'000;
+constexpr casty::duration ask_timeout = casty::duration::seconds(1);
+constexpr std::chrono::milliseconds retry_after{20};
+
+}  // namespace
+
+std::vector<std::string> sample_accounts(const std::string& input, signals& stopped) {
+  std::set<std::string> names;
+  // A pipe cannot be read twice.
+  if (std::filesystem::is_regular_file(input)) {
+    transaction_reader reader(input, stopped);
+    reader.read_header();
+    while (names.size() < sample_size && reader.line_number() < sample_lines_max &&
+           reader.next(nullptr)) {
+      if (const auto& next = reader.found()) {
+        names.emplace(next->account);
+      }
+    }
+  }
+  for (std::size_t number = 0; names.size() < sample_size; ++number) {
+    names.insert("probe-" + std::to_string(number));
+  }
+  return {names.begin(), names.end()};
+}
+
+failover_probe::failover_probe(casty::clustered_actor_system& node,
+                               casty::sharded_ref<ShardedAccount> accounts,
+                               std::vector<std::string> sample)
+    : node_(node),
+      accounts_(std::move(accounts)),
+      sample_(std::move(sample)),
+      removed_(node.event_stream(),
+               node.event_stream().subscribe([this](const casty::member_removed& removed) {
+                 if (removed.member.status != casty::member_status::leaving) {
+                   const std::lock_guard lock(guard_);
+                   failed_.push_back(removed.member.address);
+                   has_failed_.notify_one();
+                 }
+               })),
+      thread_([this](const std::stop_token& stop) { run(stop); }) {}
+
+void failover_probe::run(const std::stop_token& stop) {
+  while (true) {
+    std::unique_lock lock(guard_);
+    if (!has_failed_.wait(lock, stop, [this] { return !failed_.empty(); })) {
+      return;
+    }
+    const std::string address = std::move(failed_.front());
+    failed_.pop_front();
+    lock.unlock();
+
+    for (auto silent = ask(sample_, stop); !silent.empty(); silent = ask(silent, stop)) {
+      // The pause limits the rate of asks that fail at once. Only a stop ends it early.
+      lock.lock();
+      has_failed_.wait_for(lock, stop, retry_after, [] { return false; });
+      lock.unlock();
+      if (stop.stop_requested()) {
+        return;
+      }
+    }
+    say(std::string(accounts_reply) + address);
+  }
+}
+
+std::vector<std::string> failover_probe::ask(const std::vector<std::string>& names,
+                                             const std::stop_token& stop) {
+  std::vector<casty::future<Balance>> replies;
+  replies.reserve(names.size());
+  for (const std::string& name : names) {
+    replies.push_back(node_.ask<GetBalance>(accounts_[name]).within(ask_timeout));
+  }
+  std::vector<std::string> silent;
+  for (std::size_t at = 0; at < names.size(); ++at) {
+    if (stop.stop_requested() || !replies[at].wait()) {
+      silent.push_back(names[at]);
+    }
+  }
+  return silent;
+}
+
+}  // namespace ledger
