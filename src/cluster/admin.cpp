@@ -30,6 +30,43 @@ std::vector<std::string> missing_pinned_owners(const shard_type& type) {
   return {missing.begin(), missing.end()};
 }
 
+// The shards of a member, or those without an owner: "0-3,7".
+std::string shard_ranges(const shard_type& type, member_id owner) {
+  std::string ranges;
+  for (std::size_t shard = 0; shard < type.rows.size(); ++shard) {
+    if (type.rows[shard].owner != owner) {
+      continue;
+    }
+    const std::size_t first = shard;
+    while (shard + 1 < type.rows.size() && type.rows[shard + 1].owner == owner) {
+      ++shard;
+    }
+    ranges += (ranges.empty() ? "" : ",") + std::to_string(first);
+    if (shard != first) {
+      ranges += '-' + std::to_string(shard);
+    }
+  }
+  return ranges;
+}
+
+std::vector<std::string> describe_moves(const cluster_state& state,
+                                        const shard_strategies* strategies, const std::string& type,
+                                        const std::map<member_id, std::vector<shard_move>>& moves) {
+  std::vector<std::string> described;
+  for (const auto& [owner, planned] : moves) {
+    for (const shard_move& each : planned) {
+      if (each.type == type) {
+        described.push_back(json_object(
+            {{"shard", std::to_string(each.wanted.shard)},
+             {"from", json_string(state.find(owner)->node.address)},
+             {"to", json_string(state.find(each.wanted.owner)->node.address)},
+             {"reason", json_string(reason_of_moves(state, strategies, type, owner))}}));
+      }
+    }
+  }
+  return described;
+}
+
 std::string_view text_of(member_status status) noexcept {
   switch (status) {
     case member_status::joining:
@@ -185,7 +222,7 @@ std::string admin::describe(duration now, const member& described) const {
                       {"votes", json_bool(votes)}});
 }
 
-// For each type: how many shards the members own, and how many of them move elsewhere.
+// For each type: the shards that the members own, and the moves that the leader requests next.
 std::vector<std::string> admin::describe_shards() const {
   const cluster_state& state = *driver_.core()->state();
   const std::map<member_id, std::vector<shard_move>> moves =
@@ -205,14 +242,18 @@ std::vector<std::string> admin::describe_shards() const {
           moving == 0 ? "" : reason_of_moves(state, driver_.strategies(), name, id);
       hosts.push_back(json_object({{"address", json_string(state.find(id)->node.address)},
                                    {"shards", owned_by(id)},
+                                   {"shard_numbers", json_string(shard_ranges(type, id))},
                                    {"moving", std::to_string(moving)},
                                    {"reason", json_string(reason)}}));
     }
-    types.push_back(json_object({{"type", json_string(name)},
-                                 {"protocol", json_string(type.definition.protocol)},
-                                 {"num_shards", std::to_string(type.rows.size())},
-                                 {"without_owner", owned_by(0)},
-                                 {"hosts", json_array(hosts)}}));
+    types.push_back(json_object(
+        {{"type", json_string(name)},
+         {"protocol", json_string(type.definition.protocol)},
+         {"num_shards", std::to_string(type.rows.size())},
+         {"without_owner", owned_by(0)},
+         {"without_owner_numbers", json_string(shard_ranges(type, 0))},
+         {"hosts", json_array(hosts)},
+         {"moves", json_array(describe_moves(state, driver_.strategies(), name, moves))}}));
   }
   return types;
 }

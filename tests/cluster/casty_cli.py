@@ -4,6 +4,7 @@
 usage: casty_cli.py CASTY NODE [TEST...]
 """
 
+import contextlib
 import json
 import os
 import pathlib
@@ -14,6 +15,7 @@ import stat
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 import unittest
 
@@ -93,6 +95,21 @@ def shards(status):
     return {host["address"]: host["shards"] for host in accounts["hosts"]}
 
 
+def numbers_in(ranges):
+    """The numbers in a text such as 0-3,7."""
+    bounds = [[int(each) for each in part.split("-")] for part in ranges.split(",")]
+    return [number for each in bounds for number in range(each[0], each[-1] + 1)]
+
+
+def reply_with(server, status):
+    """Replies to each request with this status, until the socket is closed."""
+    with contextlib.suppress(OSError):
+        while True:
+            with server.accept()[0] as connection:
+                connection.recv(4096)
+                connection.sendall(json.dumps(status).encode() + b"\n")
+
+
 def reasons_of(status):
     return [each["reason"] for each in status["waiting"]]
 
@@ -140,14 +157,41 @@ class Members(CliTest):
         done = self.casty("shards", "--node", nodes[0])
         self.assert_done(done, 0, f"cluster bank, seen from {nodes[0]}")
         rows = [line.split() for line in done.stdout.splitlines()[2:]]
-        self.assertEqual(rows[0], ["TYPE", "MEMBER", "SHARDS", "MOVING"])
-        self.assertEqual(rows[1], ["accounts", nodes[0], "4", "0"])
-        self.assertEqual(rows[2:], [[node, "4", "0"] for node in nodes[1:]])
+        self.assertEqual(rows[0], ["TYPE", "MEMBER", "SHARDS", "MOVING", "NUMBERS"])
+        self.assertEqual(rows[1][:-1], ["accounts", nodes[0], "4", "0"])
+        self.assertEqual([row[:-1] for row in rows[2:]], [[node, "4", "0"] for node in nodes[1:]])
+        owned = [numbers_in(row[-1]) for row in rows[1:]]
+        self.assertEqual([len(each) for each in owned], [4, 4, 4])
+        self.assertEqual(sorted(sum(owned, [])), list(range(12)))
 
         self.assert_done(self.casty("leave", "--yes", "--node", nodes[2]))
         self.wait_for(nodes[0], lambda status: shards(status) == dict.fromkeys(nodes[:2], 6))
         shown = self.casty("shards", "--node", nodes[0], "--json")
         self.assertEqual(json.loads(shown.stdout)["shards"][0]["num_shards"], 12)
+
+    def test_planned_moves_are_shown_with_their_reasons(self):
+        nodes = self.form(3)
+        self.wait_for(nodes[0], lambda status: shards(status) == dict.fromkeys(nodes, 4))
+        # Real moves end too soon to be seen reliably, so a socket of the test replies for the node.
+        status = self.status(nodes[0])
+        status["shards"][0]["moves"] = [
+            {"shard": 3, "from": nodes[0], "to": nodes[1], "reason": "rebalancing"},
+            {"shard": 11, "from": nodes[2], "to": nodes[0], "reason": "leaving"},
+        ]
+        [path] = self.runtime.rglob(f"{nodes[0]}.sock")
+        self.kill(nodes[0])
+        path.unlink()
+        with socket.socket(socket.AF_UNIX) as server:
+            server.bind(str(path))
+            server.listen()
+            threading.Thread(target=reply_with, args=(server, status), daemon=True).start()
+            done = self.casty("shards", "--node", nodes[0])
+
+        self.assert_done(done)
+        rows = [line.split() for line in done.stdout.split("\n\n")[2].splitlines()]
+        self.assertEqual(rows[0], ["TYPE", "SHARD", "FROM", "TO", "REASON"])
+        self.assertEqual(rows[1], ["accounts", "3", nodes[0], nodes[1], "rebalancing"])
+        self.assertEqual(rows[2:], [["11", nodes[2], nodes[0], "leaving"]])
 
     def test_a_member_that_gets_a_signal_hands_off_its_shards(self):
         nodes = self.form(3)

@@ -63,6 +63,25 @@ TEST_CASE("sharding/sharded: a pinned shard waits for its node, and keeps its ev
   });
 }
 
+TEST_CASE("sharding/sharded: spawn warns that pinned shards have no failover") {
+  std::vector<std::string> types;
+  simulation::options options = support::three_founders(1);
+  options.node.log = casty::log_level::warning;
+  options.node.log_to = [&](const casty::log_line& line) {
+    if (line.level == casty::log_level::warning &&
+        line.text.starts_with("pinned shards have no failover")) {
+      types.emplace_back(line.fields.begin()->value.text());
+    }
+  };
+
+  (void)simulation::run<State>(options, spawn, [](simulation::cluster& c, State& state) {
+    (void)c[0].system().spawn(accounts_in(state.journal, {}), "movable");
+    c.run_for(duration::seconds(1));
+  });
+
+  CHECK(types == std::vector<std::string>(3, "accounts"));
+}
+
 TEST_CASE("sharding/sharded: pinned entities find their SQLite files after all nodes restart") {
   const support::folder folder;
   const std::vector<std::string> addresses = support::free_addresses(2);
@@ -124,6 +143,64 @@ TEST_CASE("sharding/sharded: entities run on the member that the strategy choose
 
     CHECK(state.hosts == std::set{c[0].system().members().back().address});
   });
+}
+
+// Only node 0 has the type at first, so it owns all shards. Then node 1 starts the type, too, and
+// the leader waits for a second before it requests moves.
+template <class Scenario>
+void before_moves_to_node_1(const casty::sharding_options& options, const Scenario& scenario) {
+  const auto no_program = [](simulation::node&, State&) {};
+  support::on_formed_clusters<State>(3, no_program, [&](simulation::cluster& c, State& state) {
+    const auto account = [&state](const std::string& id) {
+      return support::account(id, state.journal);
+    };
+    (void)c[0].system().spawn(casty::behaviors::sharded(account, options), "accounts");
+    c.run_for(duration::seconds(2));
+    (void)c[1].system().spawn(casty::behaviors::sharded(account, options), "accounts");
+    c.run_for(duration::milliseconds(500));
+    scenario(c);
+  });
+}
+
+void check_status(simulation::cluster& c, const std::string& part) {
+  const std::string status = support::admin_request(c, 0, "status");
+  CHECK_MESSAGE(status.find(part) != std::string::npos, part, " is not in ", status);
+}
+
+TEST_CASE("sharding/sharded: the status shows owners, and moves with the reason rebalancing") {
+  before_moves_to_node_1({.num_shards = 4}, [](simulation::cluster& c) {
+    check_status(c,
+                 R"("node0:1","shards":4,"shard_numbers":"0-3","moving":2,"reason":"rebalancing")");
+    check_status(c,
+                 R"("moves":[{"shard":3,"from":"node0:1","to":"node1:1","reason":"rebalancing"},)"
+                 R"({"shard":2,"from":"node0:1","to":"node1:1","reason":"rebalancing"}])");
+
+    c.run_for(duration::seconds(2));
+
+    check_status(c, R"("node0:1","shards":2,"shard_numbers":"0-1","moving":0)");
+    check_status(c, R"("node1:1","shards":2,"shard_numbers":"2-3","moving":0)");
+    check_status(c, R"("moves":[])");
+  });
+}
+
+TEST_CASE("sharding/sharded: the status shows owners, and moves with the reason strategy") {
+  const auto shard_4_on_node_1 = [](const std::vector<casty::cluster_member>& members,
+                                    std::vector<std::uint64_t> owners) {
+    for (const casty::cluster_member& each : members) {
+      owners[4] = each.address == simulation::address_of(1) ? each.id : owners[4];
+    }
+    return owners;
+  };
+  before_moves_to_node_1(
+      {.num_shards = 6, .strategy = shard_4_on_node_1}, [](simulation::cluster& c) {
+        check_status(
+            c, R"("moves":[{"shard":4,"from":"node0:1","to":"node1:1","reason":"strategy"}])");
+
+        c.run_for(duration::seconds(2));
+
+        check_status(c, R"("node0:1","shards":5,"shard_numbers":"0-3,5","moving":0)");
+        check_status(c, R"("node1:1","shards":1,"shard_numbers":"4","moving":0)");
+      });
 }
 
 }  // namespace

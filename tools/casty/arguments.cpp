@@ -18,7 +18,7 @@ user of the node.
 
   members           the members, and why the cluster waits if it does
   leader            the member that leads
-  shards            how many shards of each type the members own
+  shards            the shards that the members own, and planned moves
   leave             the node leaves its cluster in order
   remove HOST:PORT  another member leaves the cluster
   form              the cluster forms without founders that do not run
@@ -65,8 +65,13 @@ example:
     description{"shards", command::shards, false,
                 R"(usage: casty cluster shards [--node HOST:PORT] [--json]
 
-Prints how many shards of each type of entities the members own. MOVING counts those that a
-member hands off next, because it leaves or others have fewer.
+Prints for each type of entities how many shards the members own, and their NUMBERS. MOVING
+counts the shards that a member hands off next. A second table lists these moves, each with
+its reason:
+
+  leaving       the owner leaves the cluster
+  rebalancing   other members have fewer shards
+  strategy      the strategy of the type chooses another member
 
 example:
   casty cluster shards

@@ -58,13 +58,17 @@ row member_row(const json::object& member, const std::string& leader) {
 
 // Columns are as wide as their longest text.
 std::string table(const std::vector<row>& rows) {
+  std::vector<std::size_t> widths(rows.front().size());
+  for (const row& each : rows) {
+    for (std::size_t column = 0; column < each.size(); ++column) {
+      widths[column] = std::max(widths[column], each[column].size());
+    }
+  }
   std::string result;
   for (const row& each : rows) {
     std::string line;
     for (std::size_t column = 0; column < each.size(); ++column) {
-      const auto longest = std::ranges::max_element(
-          rows, {}, [&](const row& other) { return other[column].size(); });
-      line += each[column] + std::string((*longest)[column].size() - each[column].size() + 2, ' ');
+      line += each[column] + std::string(widths[column] - each[column].size() + 2, ' ');
     }
     line.erase(line.find_last_not_of(' ') + 1);
     result += line + '\n';
@@ -79,19 +83,36 @@ std::string title(const json::object& status) {
 // The first row of a type names it.
 void add_rows(std::vector<row>& rows, const json::object& type) {
   std::string name = text(type, "type");
-  const auto add = [&](const std::string& member, const json::value& shards, std::string moving) {
-    rows.push_back({std::exchange(name, ""), member, json::serialize(shards), std::move(moving)});
+  const auto add = [&](const std::string& member, const json::value& shards, std::string moving,
+                       const std::string& numbers) {
+    rows.push_back({std::exchange(name, ""), member, json::serialize(shards), std::move(moving),
+                    numbers.empty() ? "-" : numbers});
   };
   for (const json::value& each : type.at("hosts").as_array()) {
     const json::object& host = each.as_object();
     const std::string reason = text(host, "reason");
     add(text(host, "address"), host.at("shards"),
-        json::serialize(host.at("moving")) + (reason.empty() ? "" : " (" + reason + ")"));
+        json::serialize(host.at("moving")) + (reason.empty() ? "" : " (" + reason + ")"),
+        text(host, "shard_numbers"));
   }
   if (const json::value& free = type.at("without_owner");
       json::value_to<std::uint64_t>(free) != 0) {
-    add("no owner", free, "-");
+    add("no owner", free, "-", text(type, "without_owner_numbers"));
   }
+}
+
+// Empty if no move is planned.
+std::string moves_text(const json::object& status) {
+  std::vector<row> rows{{"TYPE", "SHARD", "FROM", "TO", "REASON"}};
+  for (const json::value& type : status.at("shards").as_array()) {
+    std::string name = text(type.as_object(), "type");
+    for (const json::value& each : type.as_object().at("moves").as_array()) {
+      const json::object& move = each.as_object();
+      rows.push_back({std::exchange(name, ""), json::serialize(move.at("shard")),
+                      text(move, "from"), text(move, "to"), text(move, "reason")});
+    }
+  }
+  return rows.size() > 1 ? '\n' + table(rows) : "";
 }
 
 }  // namespace
@@ -135,14 +156,14 @@ std::string members_text(const json::object& status) {
 }
 
 std::string shards_text(const json::object& status) {
-  std::vector<row> rows{{"TYPE", "MEMBER", "SHARDS", "MOVING"}};
+  std::vector<row> rows{{"TYPE", "MEMBER", "SHARDS", "MOVING", "NUMBERS"}};
   for (const json::value& each : status.at("shards").as_array()) {
     add_rows(rows, each.as_object());
   }
   const std::string waiting = waiting_text(status);
   return title(status) + '\n' +
          (rows.size() > 1 ? table(rows) : "No member has started a type of entities.\n") +
-         (waiting.empty() ? "" : '\n' + waiting);
+         moves_text(status) + (waiting.empty() ? "" : '\n' + waiting);
 }
 
 }  // namespace tool
