@@ -31,6 +31,8 @@ SERVER = None
 REMOVED_WITHIN = 8
 # The promise, from the failure to the replies of the last entities.
 SERVED_WITHIN = 10
+# Much longer than all timeouts of members and connections.
+PAUSE = 30
 
 
 def ids_of(status):
@@ -291,7 +293,13 @@ class InMemory(FiveHosts):
         begun = time.monotonic()
         self.nodes[paused].send_signal(signal.SIGSTOP)
         self.wait_until_served(others[0], others, begun)
-        self.wait_until_whole(others)
+        status, _ = self.wait_until_whole(others)
+        served = time.monotonic()
+        while time.monotonic() - begun < PAUSE:
+            if set(self.places(others[0])) <= set(others):
+                served = time.monotonic()
+            self.assertLess(time.monotonic() - served, SERVED_WITHIN)
+            self.assertEqual(ids_of(self.status(others[0])), ids_of(status))
         self.nodes[paused].send_signal(signal.SIGCONT)
         self.assertNotIn(paused, self.places(paused))
         self.wait_until_whole(self.all)

@@ -6,6 +6,7 @@
 
 #include "support/seed_range.hpp"
 #include "support/shard_faults.hpp"
+#include "support/shard_lease_faults.hpp"
 
 namespace {
 
@@ -31,6 +32,15 @@ TEST_CASE("sharding/shard: keeps its promises under random faults, and recovers"
         "a message is dropped because the old path was closed"}) {
     CAPTURE(state);
     CHECK(seen[state] > 0);
+  }
+}
+
+TEST_CASE("sharding/shard: has one owner when faults attack the member lease, and recovers") {
+  const support::seed_range seeds = support::chosen_seeds();
+  for (std::uint64_t seed = seeds.first; seed <= seeds.last; ++seed) {
+    CAPTURE(seed);
+    support::shard_world world(seed, {.has_skewed_clocks = true}, {.remembers = seed % 2 == 0});
+    CHECK_NOTHROW((support::run_with_lease_fault(world, seed), world.check_recovery()));
   }
 }
 

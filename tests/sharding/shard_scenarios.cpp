@@ -2,6 +2,7 @@
 // `seed_range`. -sc="9:*" selects a scenario.
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -21,6 +22,9 @@ using support::shard_world;
 constexpr duration failover_max = duration::seconds(10);
 // A cut-off member stops after 3.6 s at the latest. Its clock may be 2 % slow.
 constexpr duration lease_max = duration::milliseconds(3700);
+constexpr duration member_heartbeat = duration::milliseconds(500);
+
+constexpr const char* served_throughout = "the other members serve during the whole failover";
 
 void require(bool is_kept, const char* broken) { shard_world::require(is_kept, broken); }
 
@@ -40,20 +44,49 @@ void kill_member(shard_world& world) {
   require_replies(world);
 }
 
+// Repeated elections can outlast the member leases.
+bool has_lapsed_lease(shard_world& world) {
+  for (std::size_t at = 0; at < world.members.size(); ++at) {
+    if (world.members.runs(at) && !world.members.may_act(at)) {
+      return true;
+    }
+  }
+  return world.members.checks().seen().contains("a lapsed lease is renewed");
+}
+
 void kill_leader(shard_world& world) {
   const std::size_t leader = world.members.leader().value();
   const std::set<std::uint32_t> own = world.entities_of(leader);
+  const casty::cluster::member_id killed = world.members.core(leader).self();
+  const std::vector<casty::cluster::shard_row> before = world.rows();
+  const duration deadline = world.members.now() + failover_max;
   kill(world, leader);
   for (int step = 0; step < 10; ++step) {
     require(world.has_replies(duration::milliseconds(400), own),
             "shards of other members do not serve while there is no leader");
   }
-  require_replies(world);
+  while (!world.members.is_whole() || !world.is_balanced()) {
+    require(world.members.now() < deadline, "the shards of the leader get no owners in time");
+    require(world.has_replies(duration::milliseconds(400), own) || has_lapsed_lease(world),
+            "shards of other members do not serve during the failover");
+  }
+  world.checks.count(served_throughout, !has_lapsed_lease(world));
+  const std::vector<casty::cluster::shard_row> after = world.rows();
+  for (std::size_t shard = 0; shard < before.size(); ++shard) {
+    require(before[shard].owner == killed || after.at(shard) == before[shard],
+            "a shard of another member gets a new owner or epoch");
+  }
+  require(world.has_replies(deadline - world.members.now()), "an entity does not reply in time");
 }
 
 void kill_leader_in_hand_off(shard_world& world) {
-  support::stop_in_hand_off(world);
+  // The hand-off may have ended when `stop_in_hand_off` returns.
+  for (int tries = 0; tries < 200 && !world.is_handing_off(); ++tries) {
+    support::stop_in_hand_off(world);
+  }
   kill(world, world.members.leader().value());
+  require(world.checks.seen().contains("the leader is killed during a hand-off"),
+          "no hand-off is open when the leader is killed");
   require_replies(world);
 }
 
@@ -79,10 +112,18 @@ void cut_link(shard_world& world) {
 void pause_owner(shard_world& world) {
   const std::size_t paused = world.members.pick(5);
   support::stop_in_hand_off(world);
+  world.habits.head_start = support::up_to(world.members, 30);
   world.members.pause(paused, duration::seconds(30));
   require_replies(world);
-  world.members.run(duration::seconds(20));
-  require(!world.members.may_act(paused), "a paused member acts when it continues");
+  world.members.run(world.members.paused_until(paused) - world.members.now());
+  const std::vector<casty::cluster::ending>& endings = world.members.endings();
+  const auto has_ended = [&] {
+    require(!world.members.may_act(paused), "a paused member acts when it continues");
+    return !world.members.runs(paused);
+  };
+  require(world.members.runs_until(has_ended, member_heartbeat, duration::milliseconds(1)) &&
+              endings.back().reason == casty::cluster::end_reason::removed,
+          "a paused member does not notice its removal within one member heartbeat");
 }
 
 void restart_at_once(shard_world& world) {
@@ -188,6 +229,9 @@ void kill_majority(shard_world& world) {
   require(world.checks.written() == written, "a minority writes events");
   world.members.start(killed[0]);
   world.members.start(killed[1]);
+  // The third node stays away. Its failover begins when the others have elected a leader.
+  require(world.has_replies(duration::seconds(5) + failover_max),
+          "an entity does not reply when a majority has returned");
 }
 
 struct scenario {
@@ -195,6 +239,7 @@ struct scenario {
   void (*faults)(shard_world&);
   shard_habits habits = {};
   support::membership_world::options nodes = {.has_skewed_clocks = true};
+  const char* sometimes = nullptr;  // a state that some seed must reach
 };
 
 const support::membership_world::options with_logs{.has_skewed_clocks = true,
@@ -202,7 +247,7 @@ const support::membership_world::options with_logs{.has_skewed_clocks = true,
 
 const std::vector<scenario> scenarios{
     {"1: a member is killed", kill_member},
-    {"2: the leader is killed", kill_leader},
+    {.name = "2: the leader is killed", .faults = kill_leader, .sometimes = served_throughout},
     {"3: the leader is killed during a hand-off", kill_leader_in_hand_off},
     {"4: a partition 3/2", divide_three_two},
     {"7: one link breaks", cut_link},
@@ -210,7 +255,10 @@ const std::vector<scenario> scenarios{
     {"12: a node restarts at once", restart_at_once},
     {"13: all nodes restart", restart_all},
     {"13: all nodes restart with their logs", restart_all, {}, with_logs},
-    {"20: two incarnations of an entity write", let_two_write, {.slow = 0.01, .relays = 0.05}},
+    {.name = "20: two incarnations of an entity write",
+     .faults = let_two_write,
+     .habits = {.slow = 0.01, .relays = 0.05},
+     .sometimes = "a journal refuses a former owner"},
     {"23: the cluster grows to 20 nodes, and shrinks again",
      grow_and_shrink,
      {.shards = 40, .entities = 40, .send_interval = duration::milliseconds(50)},
@@ -230,7 +278,8 @@ const std::vector<scenario> scenarios{
     {"35: three of five nodes are killed", kill_majority, {}, with_logs},
 };
 
-void run(const scenario& chosen, std::uint64_t seed) {
+// Counts the runs that reach the `sometimes` state of the scenario.
+void run(const scenario& chosen, std::uint64_t seed, std::map<std::string, unsigned>& reached) {
   shard_habits habits = chosen.habits;
   habits.remembers = seed % 2 == 0;
   shard_world world(seed, chosen.nodes, habits);
@@ -238,10 +287,23 @@ void run(const scenario& chosen, std::uint64_t seed) {
   chosen.faults(world);
   // Nodes that have left stay away.
   chosen.faults == grow_and_shrink ? world.check_progress() : world.check_recovery();
+  if (chosen.sometimes != nullptr) {
+    reached[chosen.sometimes] += world.checks.seen().contains(chosen.sometimes) ? 1U : 0U;
+  }
 }
 
 TEST_CASE("sharding/shard: keeps its promises in each fault scenario, and recovers") {
-  support::run_scenarios(scenarios, run);
+  std::map<std::string, unsigned> reached;
+  support::run_scenarios(
+      scenarios, [&](const scenario& chosen, std::uint64_t seed) { run(chosen, seed, reached); });
+
+  if (!support::chosen_seeds().is_long()) {
+    return;  // some states are rare
+  }
+  for (const auto& each : reached) {
+    CAPTURE(each.first);
+    CHECK(each.second > 0);
+  }
 }
 
 }  // namespace

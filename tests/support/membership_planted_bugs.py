@@ -23,7 +23,7 @@ BUGS = {
         ("if (is_new || !leads) {", "if (!BUG && (is_new || !leads)) {"),
     ],
     "shards move before the lease has ended": [
-        ("return (latest != nullptr && latest->has_stopped) ||", "return BUG || (latest != nullptr && latest->has_stopped) ||"),
+        ("return (latest != nullptr && latest->has_stopped) ||", "return (BUG && id != self_) || (latest != nullptr && latest->has_stopped) ||"),
     ],
     "a renewal is confirmed after the removal was proposed": [
         ("if (removing_.contains(from))", "if (!BUG && removing_.contains(from))"),
@@ -35,7 +35,7 @@ BUGS = {
         ),
     ],
     "a new leader does not count from its election": [
-        ("return std::max(renewed_at, elected_at_);", "return BUG ? renewed_at : std::max(renewed_at, elected_at_);"),
+        ("return std::max(renewed_at, elected_at_);", "return BUG && id != self_ ? renewed_at : std::max(renewed_at, elected_at_);"),
     ],
     "a removal is proposed without a term": [
         (

@@ -7,6 +7,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
+#include <stdexcept>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,6 +16,11 @@
 #include "support/membership_checks.hpp"
 
 namespace support {
+
+/// A check of sharding has failed. Other exceptions come from membership, the library or the test.
+struct broken_promise : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
 
 enum class message_fate : std::uint8_t { open, handled, dead_letter, killed };
 enum class ask_state : std::uint8_t { none, open, replied, failed };
@@ -77,6 +84,11 @@ class shard_checks {
     require(epoch >= shards_[shard].served, "two members serve a shard");
     shards_[shard].served = epoch;
   }
+  /// An epoch belongs to one member. Otherwise the journal cannot refuse a former owner.
+  void epoch_used(std::uint32_t shard, std::uint64_t epoch, std::uint64_t member) {
+    require(shards_[shard].owners.try_emplace(epoch, member).first->second == member,
+            "two members serve a shard in one epoch");
+  }
 
   // The journal, which all members share.
 
@@ -139,7 +151,9 @@ class shard_checks {
   }
   [[nodiscard]] const membership_checks::sightings& seen() const { return seen_; }
   static void require(bool is_kept, const char* broken) {
-    membership_checks::require(is_kept, broken);
+    if (!is_kept) {
+      throw broken_promise(broken);
+    }
   }
 
   std::size_t releases = 0;  // of shards, by their owners
@@ -149,6 +163,7 @@ class shard_checks {
     std::uint64_t served = 0;  // the newest epoch in which an owner served the shard
     std::uint64_t writer = 0;  // the newest epoch that the journal has admitted
     std::set<std::string> list = {};
+    std::map<std::uint64_t, std::uint64_t> owners = {};  // by epoch
   };
   struct entity {
     std::map<std::pair<std::uint64_t, std::uint64_t>, std::uint64_t> taken = {};

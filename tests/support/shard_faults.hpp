@@ -86,7 +86,7 @@ inline void disturb(shard_world& world) {
   move_shards(world, up_to(world.members, 2000));
 }
 
-/// @throws  `std::runtime_error`, if a promise of sharding is broken.
+/// @throws  `broken_promise`, if a promise of sharding is broken.
 inline void run_with_faults(shard_world& world, std::uint64_t seed) {
   world.start();
   if (seed % 4 == 0) {

@@ -22,12 +22,13 @@ struct shard_habits {
   duration send_interval = duration::milliseconds(25);     // of each process; 0: it sends nothing
   duration passivate_after = duration::milliseconds(500);  // 0: entities run until they end
   duration work_max = duration::nanoseconds(300'000);      // for one message
-  double slow = 0;         // the part of the messages that take up to 8 s
-  double relays = 0;       // the part after which an entity asks another one of its shard
-  double ends = 0;         // the part after which an entity stops by its own decision
-  double refuses = 0;      // the part of the requests to stop that find an entity busy
-  double repeats = 0;      // the part of the commands that are proposed again, up to 1 s later
-  bool remembers = false;  // entities start again after a move of their shard
+  double slow = 0;           // the part of the messages that take up to 8 s
+  double relays = 0;         // the part after which an entity asks another one of its shard
+  double ends = 0;           // the part after which an entity stops by its own decision
+  double refuses = 0;        // the part of the requests to stop that find an entity busy
+  double repeats = 0;        // the part of the commands that are proposed again, up to 1 s later
+  bool remembers = false;    // entities start again after a move of their shard
+  duration head_start = {};  // after a pause, the actors continue this long before the membership
 };
 
 class shard_surroundings {

@@ -75,6 +75,12 @@ class shard_world final : private membership_world::application, private shard_s
     members.send_event(at, cluster::leave_requested{});
   }
 
+  /// The owners and epochs of all shards. Empty if no member may act.
+  [[nodiscard]] std::vector<cluster::shard_row> rows() const {
+    const cluster::cluster_state* const state = newest_state();
+    return state == nullptr ? std::vector<cluster::shard_row>()
+                            : state->get().shards.at("entities").rows;
+  }
   /// The entities whose shards a node owns.
   [[nodiscard]] std::set<std::uint32_t> entities_of(std::size_t at) const {
     std::set<std::uint32_t> owned;
@@ -130,7 +136,8 @@ class shard_world final : private membership_world::application, private shard_s
     support::check_recovery(members);
     check_progress();
   }
-  /// Every entity replies, all messages arrive, and no hand-off is stuck.
+  /// Every entity replies, all messages arrive, and no hand-off is stuck. A message in a queue of a
+  /// shard is open, so these queues have drained.
   void check_progress() {
     habits.send_interval = std::max(habits.send_interval, duration::milliseconds(25));
     require(has_replies(duration::seconds(10)) || members.needs_operator(),
@@ -153,9 +160,10 @@ class shard_world final : private membership_world::application, private shard_s
   using shard_surroundings::habits;
   using shard_surroundings::poisoned;
   using shard_surroundings::up_to;
-  static void require(bool is_kept, const char* broken) {
-    membership_checks::require(is_kept, broken);
-  }
+  static void require(bool is_kept, const char* broken) { shard_checks::require(is_kept, broken); }
+  /// False: `membership_checks` does not compare the leases of members. A run with a wrong lease
+  /// then continues until the shards show the damage.
+  bool compares_leases = true;
 
  private:
   [[nodiscard]] bool remembered_entities_run() {
@@ -230,6 +238,9 @@ class shard_world final : private membership_world::application, private shard_s
   }
   void stepped(const member_process& member, const cluster::membership_output& output) override {
     shard_process* const process = process_at(member.machine());
+    if (!compares_leases) {
+      members.checks().stopped(member);
+    }
     process->stepped(member, output);
     if (output.ended && !output.ended->restart_after) {
       process->leave();
@@ -294,7 +305,7 @@ class shard_world final : private membership_world::application, private shard_s
     return members.is_connected(machine, other);
   }
   [[nodiscard]] duration paused_until(std::size_t machine) const override {
-    return members.paused_until(machine);
+    return members.paused_until(machine) - habits.head_start;
   }
   void propose(std::size_t machine, std::uint64_t token, const cluster::change& wanted) override {
     if (members.runs(machine)) {
