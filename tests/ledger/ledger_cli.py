@@ -749,11 +749,12 @@ class Cluster(LedgerTest):
         node, seconds = dict(summary)["killed_node"], dict(summary)["failover_seconds"]
         before, after = messages.split(f"ledger: node {node} is killed")
         steps = [
-            f"the accounts of node {node} were back after {seconds} s",
+            f"a sample of 512 accounts replied {seconds} s after the kill of node {node}",
             f"node {node} starts again",
             f"node {node}: this node is up",
         ]
         self.assertRegex(after, "(?s)" + ".*".join(map(re.escape, steps)))
+        self.assertIn(f"node {node}: this node runs accounts", before)
         self.assertTrue(0 < float(seconds) < 10, messages)
         self.assertEqual(summary.count(("verified", "yes")), 2)  # the fold, and the journal
         whole = self.ledger("run", "in.csv", "--balances", "whole.csv", "--journal", "memory")
@@ -767,6 +768,7 @@ class Cluster(LedgerTest):
         self.assertIn(f"node {node}: this node reads in.csv", before)
         self.assertRegex(after, r"^; it was (the leader and )?the reader")
         self.assertRegex(after, rf"node [^{node}]: this node reads in.csv")
+        self.assertRegex(after, r"settling was interrupted for \d+\.\d s")
         for other in {"1", "2", "3"} - {node}:
             self.assertRegex(before + after, rf"node {other}: \d+ transactions decided here")
 
@@ -774,7 +776,9 @@ class Cluster(LedgerTest):
         node, before, after = self.run_with_kill(2000, "--kill", "leader", "--kill-at", 90)
 
         self.assertEqual(re.findall(r"node (\d) leads the cluster", before)[-1], node)
-        self.assertRegex(after, r"^[^\n]*; it was the leader")
+        self.assertRegex(after, r"^ after the end of the file; it was the leader")
+        self.assertNotIn("settling was interrupted", after)
+        self.assertNotIn(f"node {node} leads the cluster", after)
         self.assertRegex(after, rf"node [^{node}] leads the cluster")
 
     def test_a_given_journal_has_all_transactions_after_a_chosen_node_is_killed(self):

@@ -15,11 +15,10 @@ namespace ledger {
 
 namespace {
 
-// About five accounts for each of the 100 shards.
-constexpr std::size_t sample_size = 512;
 constexpr std::uint64_t sample_lines_max = 10'000;
 constexpr casty::duration ask_timeout = casty::duration::seconds(1);
 constexpr std::chrono::milliseconds retry_after{20};
+constexpr std::chrono::seconds start_accounts_after{1};
 
 }  // namespace
 
@@ -44,10 +43,12 @@ std::vector<std::string> sample_accounts(const std::string& input, signals& stop
 
 failover_probe::failover_probe(casty::clustered_actor_system& node,
                                casty::sharded_ref<ShardedAccount> accounts,
-                               std::vector<std::string> sample)
+                               std::vector<std::string> sample,
+                               const std::atomic<bool>& runs_accounts)
     : node_(node),
       accounts_(std::move(accounts)),
       sample_(std::move(sample)),
+      runs_accounts_(runs_accounts),
       removed_(node.event_stream(),
                node.event_stream().subscribe([this](const casty::member_removed& removed) {
                  if (removed.member.status != casty::member_status::leaving) {
@@ -59,10 +60,15 @@ failover_probe::failover_probe(casty::clustered_actor_system& node,
       thread_([this](const std::stop_token& stop) { run(stop); }) {}
 
 void failover_probe::run(const std::stop_token& stop) {
-  while (true) {
+  while (!stop.stop_requested()) {
     std::unique_lock lock(guard_);
-    if (!has_failed_.wait(lock, stop, [this] { return !failed_.empty(); })) {
-      return;
+    if (!has_failed_.wait_for(lock, stop, start_accounts_after,
+                              [this] { return !failed_.empty(); })) {
+      lock.unlock();
+      if (!runs_accounts_ && !stop.stop_requested()) {
+        (void)ask(sample_, stop);
+      }
+      continue;
     }
     const std::string address = std::move(failed_.front());
     failed_.pop_front();

@@ -1,8 +1,10 @@
 /// @file
-/// Reports when the accounts of a failed node reply again.
+/// Reports when a sample of accounts replies after the failure of a node.
 #pragma once
 
+#include <atomic>
 #include <condition_variable>
+#include <cstddef>
 #include <deque>
 #include <mutex>
 #include <stop_token>
@@ -14,6 +16,9 @@
 #include "ledger/signals.hpp"
 
 namespace ledger {
+
+/// About five accounts for each of the 100 shards.
+inline constexpr std::size_t sample_size = 512;
 
 /// Returns the names of the first accounts of a file. Made-up names complete the sample of a short
 /// file, so that each node has some of the accounts.
@@ -27,8 +32,10 @@ namespace ledger {
 /// file, so it also works between batches and after the last one.
 class failover_probe {
  public:
+  /// @param runs_accounts  Whether an account has started on this node. Until then the probe asks
+  ///                       the sample regularly, because a short file may not reach every node.
   failover_probe(casty::clustered_actor_system& node, casty::sharded_ref<ShardedAccount> accounts,
-                 std::vector<std::string> sample);
+                 std::vector<std::string> sample, const std::atomic<bool>& runs_accounts);
 
  private:
   void run(const std::stop_token& stop);
@@ -39,6 +46,7 @@ class failover_probe {
   casty::clustered_actor_system& node_;
   casty::sharded_ref<ShardedAccount> accounts_;
   std::vector<std::string> sample_;
+  const std::atomic<bool>& runs_accounts_;
   std::mutex guard_;
   std::condition_variable_any has_failed_;
   std::deque<std::string> failed_;  // addresses of members

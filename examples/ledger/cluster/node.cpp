@@ -58,6 +58,29 @@ casty::behavior<ShowProgress> show_progress(const std::atomic<std::uint64_t>& de
   });
 }
 
+struct FirstAccountStarted {};
+struct NodeEvents : casty::protocol<casty::leader_changed, FirstAccountStarted> {};
+
+casty::behavior<NodeEvents> event_printer() {
+  return behaviors::receive<NodeEvents>(
+      [](const casty::leader_changed& changed) {
+        say(std::string(leader_is) + changed.leader.address);
+        return behaviors::same;
+      },
+      [](FirstAccountStarted) {
+        say(node_runs_accounts);
+        return behaviors::same;
+      });
+}
+
+// Printing may block, so the actor has a dedicated thread.
+casty::actor_ref<NodeEvents> spawn_event_printer(casty::actor_system& system) {
+  auto printer =
+      system.spawn(event_printer(), "events", {.dispatcher = casty::dispatcher::blocking});
+  system.event_stream().subscribe<casty::leader_changed>(printer);
+  return printer;
+}
+
 // The constructor waits until `required_quorum` members are up, for a minute by default.
 casty::clustered_actor_system start_system(const casty::cluster_options& options,
                                            const signals& stopped) {
@@ -75,19 +98,20 @@ class ledger_node {
         settings_(casty::cluster_options_of(casty::load_config(options.config))),
         journal_(share_journal(options.run.journal.value_or(journal_place()))),
         system_(start_system(settings_, stopped)),
-        leader_changes_(system_.event_stream(),
-                        system_.event_stream().subscribe([](const casty::leader_changed& changed) {
-                          say(std::string(leader_is) + changed.leader.address);
-                        })),
+        printer_(spawn_event_printer(system_)),
         accounts_(system_.spawn(
-            behaviors::sharded([this](const std::string& name,
-                                      const casty::sharded_ref<ShardedAccount>& accounts) {
-              return sharded_account({.name = name, .journal = journal_, .decided = &decided_},
-                                     accounts[name]);
-            }),
+            behaviors::sharded(
+                [this, printer = printer_](const std::string& name,
+                                           const casty::sharded_ref<ShardedAccount>& accounts) {
+                  if (!runs_accounts_.exchange(true)) {
+                    printer.tell(FirstAccountStarted{});
+                  }
+                  return sharded_account({.name = name, .journal = journal_, .decided = &decided_},
+                                         accounts[name]);
+                }),
             "accounts")),
         log_(system_.spawn(behaviors::singleton([this] { return input_log(journal_); }), "input")),
-        probe_(system_, accounts_, sample_accounts(options.run.input, stopped)) {
+        probe_(system_, accounts_, sample_accounts(options.run.input, stopped), runs_accounts_) {
     system_.spawn(show_progress(decided_));
     if (!options.run.input.empty()) {
       system_.spawn(behaviors::singleton([this] { return file_reader(readers_); }), "reader");
@@ -161,10 +185,11 @@ class ledger_node {
   signals& stopped_;
   std::atomic<std::uint64_t> decided_ = 0;
   std::atomic<int> readers_ = 0;
+  std::atomic<bool> runs_accounts_ = false;
   casty::cluster_options settings_;
   casty::journal journal_;
   casty::clustered_actor_system system_;
-  casty::scoped_subscription leader_changes_;
+  casty::actor_ref<NodeEvents> printer_;
   casty::sharded_ref<ShardedAccount> accounts_;
   casty::actor_ref<InputLog> log_;
   failover_probe probe_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cmath>
 #include <csignal>
 #include <cstddef>
 #include <cstdint>
@@ -9,6 +10,7 @@
 #include <fstream>
 #include <optional>
 #include <random>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -18,6 +20,7 @@
 
 #include "ledger/bytes.hpp"
 #include "ledger/cluster/child_process.hpp"
+#include "ledger/cluster/failover_probe.hpp"
 #include "ledger/cluster/node.hpp"
 #include "ledger/cluster/private_postgres.hpp"
 #include "ledger/journal/place.hpp"
@@ -38,14 +41,16 @@ constexpr std::chrono::seconds end_timeout{30};
 constexpr std::chrono::seconds step_timeout{60};
 constexpr unsigned first_port = 25520;
 constexpr std::string_view message_begin = "ledger: ";
+constexpr std::string_view not_verified = "verified: no\n";
 
 double seconds_between(clock::time_point begin, clock::time_point end) {
   return std::chrono::duration<double>(end - begin).count();
 }
 
+// Rounds up to tenths, so that a result is never better than the measurement.
 std::string seconds_text(double seconds) {
-  const std::string text = std::to_string(seconds);
-  return text.substr(0, text.find('.') + 2);
+  const auto tenths = static_cast<std::uint64_t>(std::ceil(seconds * 10));
+  return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10);
 }
 
 std::string node_name(std::size_t index) { return "node " + std::to_string(index + 1); }
@@ -66,8 +71,8 @@ std::string loopback_host() {
 // The steps of `--kill-one`, in their order. A run does not end before `done`.
 enum class kill_step : std::uint8_t {
   too_early,    // the reader has not reached `--kill-at`
-  planned,      // waits for the moment, and until the leader is known
-  killed,       // waits until the accounts of the node reply
+  planned,      // waits for the moment, for a leader, and until all nodes own shards
+  killed,       // waits until the sample of accounts replies
   failed_over,  // waits for the end of a batch, or of the file
   restarted,    // waits until the node is up
   done,
@@ -111,7 +116,7 @@ class cluster_run {
     standard_output output(stopped_);
     output.write(summary_);
     output.flush();
-    if (summary_.find("verified: no") != std::string::npos) {
+    if (summary_.find(not_verified) != std::string::npos) {
       return exit_not_verified;
     }
     return options_.verify ? verify_file({options_.input, journal_, {}}, stopped_) : exit_done;
@@ -179,7 +184,7 @@ class cluster_run {
       reader_ = index;
       count_batch(std::stoull(message.substr(batch_settled.size())));
     } else if (message.starts_with(leader_is)) {
-      set_leader(message.substr(leader_is.size()));
+      set_leader(index, message.substr(leader_is.size()));
     } else if (message.starts_with(accounts_reply)) {
       end_failover(message.substr(accounts_reply.size()));
     } else {
@@ -187,19 +192,40 @@ class cluster_run {
     }
     if (message.starts_with(node_reads)) {
       reader_ = index;
+      if (step_ == kill_step::too_early) {
+        last_batch_ = clock::now();
+      }
+    } else if (message == node_runs_accounts) {
+      shard_owners_.insert(index);
     } else if (message == file_settled) {
       is_settled_ = true;
-      summary_.clear();
-      for (const std::string& line : nodes_[index].output().lines()) {
-        summary_ += line + "\n";
-      }
+      take_summary(index);
     } else if (message == node_is_up && step_ == kill_step::restarted && index == victim_) {
       begin_step(kill_step::done);
     }
   }
 
-  // All nodes report each leader.
-  void set_leader(const std::string& leader_address) {
+  // Keeps the first summary. The successor of a killed reader prints another one, although it may
+  // have settled nothing. Only a failed verification is taken from that summary.
+  void take_summary(std::size_t index) {
+    std::string printed;
+    for (const std::string& line : nodes_[index].output().lines()) {
+      printed += line + "\n";
+    }
+    if (summary_.empty()) {
+      summary_ = printed;
+    } else if (printed.find(not_verified) != std::string::npos) {
+      say("the repeated verification on " + node_name(index) + " has failed");
+      summary_ += not_verified;
+    }
+  }
+
+  // All nodes report each leader. The restarted node replays the agreed log, so its reports may
+  // name former leaders.
+  void set_leader(std::size_t reporter, const std::string& leader_address) {
+    if (options_.kills_one && step_ >= kill_step::restarted && reporter == victim_) {
+      return;
+    }
     for (unsigned index = 0; index < options_.nodes; ++index) {
       if (address(index + 1) == leader_address && leader_ != index) {
         leader_ = index;
@@ -210,12 +236,20 @@ class cluster_run {
 
   void count_batch(std::uint64_t settled_bytes) {
     const clock::time_point now = clock::now();
-    const clock::duration batch_time = now - std::exchange(last_batch_, now).value_or(now);
+    const clock::duration batch_time = now - std::exchange(last_batch_, now);
+    if (step_ == kill_step::done) {
+      return;
+    }
+    const std::uint64_t file_bytes = std::filesystem::file_size(options_.input);
+    has_last_batch_ended_ = settled_bytes >= file_bytes;
     if (step_ == kill_step::too_early &&
-        settled_bytes * 100 >= std::filesystem::file_size(options_.input) *
-                                   static_cast<unsigned>(options_.kill_percent)) {
+        settled_bytes * 100 >= file_bytes * static_cast<unsigned>(options_.kill_percent)) {
       // The node dies at a random moment of the next batch.
       begin_step(kill_step::planned, now + batch_time * (random_() % 100) / 100);
+    } else if (killed_at_) {
+      // The batch under way may already have had all replies of the node, so the longest counts.
+      const double gap = seconds_between(std::max(*killed_at_, now - batch_time), now);
+      interruption_seconds_ = std::max(interruption_seconds_.value_or(0), gap);
     }
   }
 
@@ -241,19 +275,19 @@ class cluster_run {
       case kill_step::planned:
         if (!leader_) {
           check_timeout("the nodes did not report a leader");
+        } else if (shard_owners_.size() < nodes_.size()) {
+          check_timeout("some nodes did not receive accounts");
         } else if (is_settled_ || clock::now() >= step_begin_) {
           kill(choose_victim(*leader_));
         }
         break;
       case kill_step::killed:
-        check_timeout("the accounts of " + node_name(victim_) + " did not reply");
+        check_timeout("the sample of accounts did not reply");
         break;
       case kill_step::failed_over:
         // A node that joins takes over accounts, which would interrupt the same batch again.
         if (is_settled_ || last_batch_ > step_begin_) {
-          nodes_[victim_] = start(static_cast<unsigned>(victim_) + 1);
-          begin_step(kill_step::restarted);
-          say(node_name(victim_) + " starts again");
+          restart();
         }
         break;
       case kill_step::restarted:
@@ -284,8 +318,20 @@ class cluster_run {
     nodes_[victim].send_signal(SIGKILL);
     (void)nodes_[victim].wait();
     read_messages(victim);
-    say(node_name(victim) + " is killed" + (is_settled_ ? " after the end of the file" : "") +
+    take_summary(victim);
+    killed_at_ = step_begin_;
+    const bool has_file_ended = is_settled_ || has_last_batch_ended_;
+    say(node_name(victim) + " is killed" + (has_file_ended ? " after the end of the file" : "") +
         "; it was " + roles_text(victim == leader_, victim == reader_));
+  }
+
+  void restart() {
+    if (interruption_seconds_) {
+      say("settling was interrupted for " + seconds_text(*interruption_seconds_) + " s");
+    }
+    nodes_[victim_] = start(static_cast<unsigned>(victim_) + 1);
+    begin_step(kill_step::restarted);
+    say(node_name(victim_) + " starts again");
   }
 
   // All remaining nodes report the end. The first report counts.
@@ -294,8 +340,8 @@ class cluster_run {
         failed_address == address(static_cast<unsigned>(victim_) + 1)) {
       failover_seconds_ = seconds_between(step_begin_, clock::now());
       begin_step(kill_step::failed_over);
-      say("the accounts of " + node_name(victim_) + " were back after " +
-          seconds_text(failover_seconds_) + " s");
+      say("a sample of " + std::to_string(sample_size) + " accounts replied " +
+          seconds_text(failover_seconds_) + " s after the kill of " + node_name(victim_));
     }
   }
 
@@ -308,6 +354,9 @@ class cluster_run {
     while (clock::now() < deadline &&
            std::ranges::any_of(nodes_, [](child_process& each) { return !each.status(); })) {
       stopped_.pause(look_after);
+    }
+    for (std::size_t index = 0; index < nodes_.size(); ++index) {
+      take_summary(index);
     }
     nodes_.clear();
   }
@@ -322,15 +371,19 @@ class cluster_run {
   std::optional<casty::journal> exclusive_;  // keeps other runs from using the journal
   std::string summary_;
   bool is_settled_ = false;
+  bool has_last_batch_ended_ = false;
   // Indices of nodes.
+  std::set<std::size_t> shard_owners_;
   std::size_t reader_ = 0;
   std::optional<std::size_t> leader_;
   std::size_t victim_ = 0;
   kill_step step_ = options_.kills_one ? kill_step::too_early : kill_step::done;
   clock::time_point step_begin_;
+  std::optional<clock::time_point> killed_at_;
   double failover_seconds_ = 0;
+  std::optional<double> interruption_seconds_;  // the longest wait for a batch since the kill
   std::minstd_rand random_{static_cast<unsigned>(clock::now().time_since_epoch().count())};
-  std::optional<clock::time_point> last_batch_;
+  clock::time_point last_batch_ = clock::now();  // its end; at first, the start of the reader
 };
 
 }  // namespace
