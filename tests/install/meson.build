@@ -1,3 +1,8 @@
+installed_targets = [core_lib]
+if libcrypto.found() and libssl.found()
+  installed_targets += [cluster_lib, casty_tool]
+endif
+
 # casty as others use it. Slow the first time: the library is compiled once more, unoptimized.
 foreach way : ['subproject', 'installed']
   test(
@@ -12,7 +17,7 @@ foreach way : ['subproject', 'installed']
       meson.current_build_dir() / way,
       cpp.cmd_array(),
     ],
-    depends: core_lib,
+    depends: installed_targets,
     suite: 'install',
     timeout: 1800,
   )
