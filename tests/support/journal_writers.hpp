@@ -28,7 +28,9 @@ inline void check_writers(casty::testkit::blocking_journal& journal) {
   CHECK(journal.admit(older).failure == errc::conflict);
   const casty::journal_status refused = journal.persist_as(older, "alice", 1, event);
   CHECK(refused.failure == errc::conflict);
-  CHECK(refused.detail == "another node owns accounts:70 now; epoch 5 may not write any more");
+  CHECK(refused.detail ==
+        "another node owns accounts:70 now; epoch 5 may not write any more. If no other node owns "
+        "it, the cluster was formed with a clock that is behind: see docs/operating.md");
   CHECK(journal.persist_as(newer, "alice", 1, event).detail == "");
 
   // Other groups, and entities without one, are not concerned.
