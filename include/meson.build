@@ -113,6 +113,7 @@ if libcrypto.found() and libssl.found()
     'casty/sharding/detail/shard_peers.hpp',
     'casty/sharding/detail/shard_region.hpp',
   'casty/sharding/detail/shard_requests.hpp',
+  'casty/sharding/detail/shard_token.hpp',
   'casty/sharding/detail/typed_request.hpp',
     'casty/sharding/entity_ref.hpp',
     'casty/sharding/sharded.hpp',

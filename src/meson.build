@@ -198,6 +198,7 @@ if libcrypto.found() and libssl.found()
     'sharding/entity_list.cpp',
     'sharding/shard.cpp',
     'sharding/shard_entities.cpp',
+    'sharding/shard_hand_off.cpp',
     'sharding/shard_number.cpp',
     'sharding/shard_peers.cpp',
     'sharding/shard_requests.cpp',

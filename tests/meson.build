@@ -180,6 +180,7 @@ unit_tests = {
     'sharding/shard_requests_faults.cpp',
     'sharding/shard_scenarios.cpp',
     'sharding/sharded_event_sourced.cpp',
+    'sharding/sharded_failures.cpp',
     'sharding/sharded_hand_off.cpp',
     'sharding/sharded.cpp',
   ),
@@ -402,6 +403,7 @@ if libcrypto.found() and libssl.found() and not sanitized
       'test_shard_planted_bugs',
       'sharding/shard_planted_bugs.cpp',
       '../src/cluster/node_shards.cpp',
+      '../src/sharding/shard_number.cpp',
       '../src/sharding/shard_peers.cpp',
       '../src/sharding/shard_requests.cpp',
       custom_target(
@@ -410,12 +412,14 @@ if libcrypto.found() and libssl.found() and not sanitized
           '../src/cluster/shard_table.cpp',  # replaces that of the library
           '../src/sharding/shard.cpp',
           '../src/sharding/shard_entities.cpp',
+          '../src/sharding/shard_hand_off.cpp',
         ],
         output: 'shard_with_bugs.cc',
         command: [python, files('support/shard_planted_bugs.py'), '@INPUT@', '@OUTPUT@'],
         depend_files: files('support/planted_bugs.py'),
       ),
-      cpp_args: '-w',
+      cpp_args: ['-w', '-ffunction-sections'],
+      link_args: '-Wl,--gc-sections',  # the rest of shard_number.cpp needs the whole library
       include_directories: [private, include_directories('.')],
       link_with: [doctest_main, membership_with_bugs],
       dependencies: [casty_core_dep, doctest],

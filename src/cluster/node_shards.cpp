@@ -94,14 +94,15 @@ std::shared_ptr<casty::detail::shard_observer> node_shards::find(std::string_vie
 
 bool node_shards::is_member(std::uint64_t member) {
   const std::lock_guard lock(mutex_);
-  return std::ranges::binary_search(members_, member);
+  return std::ranges::binary_search(*members_, member);
 }
 
 // Proposes that this member uses the type. The observer gets its rows with the next change.
 void node_shards::begin(const std::string& name, open_type& type) {
   type.seen = 0;
   type.rows.assign(type.options.num_shards, {});
-  type.observer->self_changed(self_, cluster_id_);
+  type.observer->self_changed(self_);
+  type.observer->members_changed(members_);
   propose_use(name, type);
 }
 
@@ -133,12 +134,12 @@ void node_shards::update(const membership& core) {
     return;
   }
   const cluster_state& state = *core.state();
-  if (self_ == core.self()) {
-    report_removed(state);
-  }
+  const casty::detail::member_list former_members = members_;
   {
     const std::lock_guard lock(mutex_);
-    members_ = state.member_ids();
+    if (std::vector<member_id> current = state.member_ids(); current != *members_) {
+      members_ = std::make_shared<const std::vector<member_id>>(std::move(current));
+    }
     definitions_.clear();
     for (const auto& [name, type] : state.get().shards) {
       if (!type.users.empty()) {
@@ -148,10 +149,11 @@ void node_shards::update(const membership& core) {
   }
   if (self_ != core.self()) {
     self_ = core.self();
-    cluster_id_ = core.cluster_id();
     for (auto& [name, type] : types_) {
       begin(name, type);
     }
+  } else if (members_ != former_members) {
+    report_members(*former_members);
   }
   std::erase_if(waiting_moves_, [&](const auto& each) {
     const member* const receiver = state.find(each.second.owner);
@@ -165,9 +167,12 @@ void node_shards::update(const membership& core) {
 
 // Called before new owners are reported. Otherwise a shard could give old messages of a removed
 // member to its entities, after messages of the member's next incarnation.
-void node_shards::report_removed(const cluster_state& state) {
-  for (const member_id each : members_) {
-    if (state.find(each) != nullptr) {
+void node_shards::report_members(const std::vector<member_id>& former_members) {
+  for (const auto& [name, type] : types_) {
+    type.observer->members_changed(members_);
+  }
+  for (const member_id each : former_members) {
+    if (std::ranges::binary_search(*members_, each)) {
       continue;
     }
     for (const auto& [name, type] : types_) {
@@ -274,7 +279,7 @@ void node_shards::member_ended() {
   waiting_moves_.clear();
   if (std::exchange(self_, 0) != 0) {
     for (const auto& [name, type] : types_) {
-      type.observer->self_changed(0, cluster_id_);
+      type.observer->self_changed(0);
     }
   }
 }

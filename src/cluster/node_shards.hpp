@@ -82,7 +82,7 @@ class node_shards final : public casty::detail::shard_directory {
   void begin(const std::string& name, open_type& type);
   void begin_batch();
   void propose_use(const std::string& name, const open_type& type);
-  void report_removed(const cluster_state& state);
+  void report_members(const std::vector<member_id>& former_members);
   void update(const cluster_state& state, const std::string& name, open_type& type);
 
   logger log_;
@@ -92,7 +92,6 @@ class node_shards final : public casty::detail::shard_directory {
   std::atomic<std::int64_t> acts_until_ = 0;
 
   member_id self_ = 0;
-  std::uint64_t cluster_id_ = 0;
   std::map<std::string, open_type> types_;
   shard_strategies strategies_;
   std::uint64_t last_change_ = 0;  // the index of the newest command
@@ -109,7 +108,7 @@ class node_shards final : public casty::detail::shard_directory {
 
   std::mutex mutex_;
   std::map<std::string, shard_definition> definitions_;  // of types that members use
-  std::vector<member_id> members_;                       // in ascending order
+  casty::detail::member_list members_ = std::make_shared<const std::vector<member_id>>();
   std::map<std::string, std::shared_ptr<casty::detail::shard_observer>, std::less<>> observers_;
 };
 

@@ -9,25 +9,10 @@ namespace casty::detail {
 
 namespace {
 
-constexpr std::size_t owners_max = 64;    // former owners that a shard remembers
-constexpr std::size_t removed_max = 256;  // removed members
-constexpr duration retry_interval = duration::milliseconds(20);
+constexpr std::size_t owners_max = 64;  // former owners that a shard remembers
 constexpr duration flush_timeout = duration::seconds(2);
 constexpr duration newer_table_timeout = duration::seconds(2);
-constexpr duration stop_timeout = duration::seconds(5);
 constexpr unsigned started_at_once = 100;  // listed entities
-
-// An entity of a closing shard may be waiting for the reply of another one, so it needs the
-// messages from its own node. But the shard cannot tell these from a steady load, which would keep
-// its entities running until `stop_timeout`. So it delivers them in phases, with growing pauses.
-bool delivers_own_messages(duration closing_time) noexcept {
-  constexpr std::pair<std::int64_t, std::int64_t> phases_ms[] = {
-      {100, 200}, {500, 800}, {1800, 4500}};
-  return std::ranges::any_of(phases_ms, [&](const auto& phase) {
-    return closing_time >= duration::milliseconds(phase.first) &&
-           closing_time < duration::milliseconds(phase.second);
-  });
-}
 
 // A message between shard actors, which takes the same path as the messages to entities.
 template <class Message>
@@ -89,7 +74,8 @@ const actor_handle* shard::peer_for(shard_header& header) {
   }
   const actor_handle* const peer = peers_.find(owner_);
   if (peer != nullptr) {
-    header = {.epoch = epoch_, .origin = self_};
+    header.epoch = epoch_;
+    header.origin = self_;
     has_sent_ = true;
   }
   return peer;
@@ -100,7 +86,9 @@ void shard::drop(parcel_ptr parcel, dead_letter_reason reason) {
 }
 
 void shard::keep(parcel_queue& queue, parcel_ptr parcel) {
-  if (queue.size() < waiting_max || parcel->flush != 0) {
+  // A load that fills the queue must not keep out the asks that a hand-off waits for.
+  const std::size_t size_max = is_blocking(*parcel) ? 2 * waiting_max : waiting_max;
+  if (queue.size() < size_max || parcel->flush != 0) {
     queue.push_back(std::move(parcel));
   } else {
     drop(std::move(parcel), dead_letter_reason::overflow);
@@ -121,7 +109,7 @@ void shard::receive(const shard_flush& flush) {
     return;  // no member sends this number, which marks the messages to entities
   }
   const auto is_origin = [&](const auto& owner) { return owner.second == flush.header.origin; };
-  if (std::ranges::none_of(owners_, is_origin)) {
+  if (std::ranges::none_of(owners_, is_origin) && !is_removed(flush.header.origin)) {
     peers_.set_address(flush.header.origin, flush.sender);
   }
   route(pack(host_, flush), false);
@@ -144,25 +132,16 @@ void shard::receive_local(parcel_ptr parcel) {
 
 void shard::route(parcel_ptr parcel, bool was_kept) {
   const shard_header& header = parcel->header;
-  if (removed_.contains(header.origin)) {
+  // The node of a removed member may be a member again. Then newer messages may have arrived.
+  if (is_removed(header.origin)) {
     drop(std::move(parcel), dead_letter_reason::peer_lost);
     return;
   }
-  if (header.epoch > epoch_) {
+  if (header.epoch > epoch_ || header.origin > newest_member_) {
     if (early_.empty()) {
       host_.wake_after(shard_timer::newer_table, newer_table_timeout);
     }
     keep(early_, std::move(parcel));
-    return;
-  }
-  // `removed_` may lack the sender of a late message. The notice of its removal may still be in the
-  // mailbox. And a message for an earlier process at this address may come from a member that was
-  // removed before this one joined.
-  const auto addressee = owners_.find(header.epoch);
-  const bool is_late =
-      header.is_forwarded || (addressee != owners_.end() && addressee->second != self_);
-  if (is_late && !is_member_(header.origin)) {
-    drop(std::move(parcel), dead_letter_reason::peer_lost);
     return;
   }
   if (parcel->flush == 0 && !was_kept) {
@@ -185,7 +164,17 @@ void shard::route(parcel_ptr parcel, bool was_kept) {
     if (kept_.empty() && !is_closing_) {
       host_.wake_after(shard_timer::retry, retry_interval);
     }
+    if (is_closing_ && is_blocking(*parcel) && !std::exchange(has_blocking_asks_, true)) {
+      host_.wake_after(shard_timer::blocking_asks, duration());
+    }
     keep(kept_, std::move(parcel));
+  }
+}
+
+void shard::route_early() {
+  old_early_ = 0;
+  for (parcel_ptr& each : std::exchange(early_, {})) {
+    route(std::move(each), false);
   }
 }
 
@@ -213,7 +202,7 @@ void shard::deliver(parcel_ptr parcel) {
     keep_undelivered();
   } else if (parcel->header.origin == self_) {
     flushed(parcel->flush);
-  } else if (is_member_(parcel->header.origin)) {  // other lookups would be repeated forever
+  } else {
     peers_.send(parcel->header.origin, pack(host_, shard_flushed{parcel->flush}));
   }
 }
@@ -229,22 +218,6 @@ void shard::deliver_kept() {
   for (parcel_ptr& each : std::exchange(kept_, {})) {
     route(std::move(each), true);
   }
-}
-
-void shard::deliver_own() {
-  if (!host_.has_lease()) {
-    return;
-  }
-  parcel_queue others;
-  for (parcel_ptr& each : std::exchange(kept_, {})) {
-    if (each->flush == 0 && each->header.origin == self_) {
-      entities_.deliver(std::move(each));
-    } else {
-      others.push_back(std::move(each));
-    }
-  }
-  kept_ = std::move(others);
-  keep_undelivered();
 }
 
 void shard::send_held() {
@@ -263,7 +236,7 @@ void shard::flushed(std::uint64_t number) {
 }
 
 // Without a membership, the entities end, and messages from local actors wait.
-void shard::self_changed(std::uint64_t self, std::uint64_t cluster) {
+void shard::self_changed(std::uint64_t self) {
   end_ownership();
   parcel_queue held = std::exchange(held_, {});
   drop_all();
@@ -277,11 +250,10 @@ void shard::self_changed(std::uint64_t self, std::uint64_t cluster) {
   owners_.clear();
   direct_.clear();
   last_direct_ = {};
-  if (std::exchange(cluster_, cluster) != cluster) {
-    removed_.clear();  // the numbers of members begin again
-  }
   requests_.end_session();
   self_ = self;
+  members_ = nullptr;
+  newest_member_ = 0;
   owner_ = 0;
   epoch_ = 0;
   has_sent_ = false;
@@ -310,9 +282,10 @@ void shard::end_ownership() {
   host_.close_list();
   keep_left_over();
   to_start_.clear();
-  is_closing_ = false;
+  set_closing(false);
   has_stopped_ = false;
   new_owner_ = 0;
+  postponed_to_ = 0;
 }
 
 void shard::owner_changed(const shard_owner& owner) {
@@ -331,10 +304,13 @@ void shard::begin_epoch(const shard_owner& owner) {
   const std::uint64_t former_epoch = std::exchange(epoch_, owner.epoch);
   const bool had_sent = std::exchange(has_sent_, false);
   owners_[epoch_] = owner_;
+  postponed_to_ = 0;
+  postponements_ = 0;
+  time_in_attempts_ = {};
   if (is_owner() && former_owner == self_) {
     token_->epoch = epoch_;
   } else if (is_owner()) {
-    token_ = std::make_shared<fencing_token>(name_, epoch_, is_member_, may_move_);
+    token_ = std::make_shared<shard_token>(name_, epoch_, is_member_, may_move_);
     if (permanent_entity_ == nullptr && host_.keeps_list()) {
       host_.open_list();  // before the messages that have waited: they may add entities
     }
@@ -348,7 +324,7 @@ void shard::begin_epoch(const shard_owner& owner) {
       end_ownership();
       has_sent_ = true;  // the messages that are forwarded now
     } else {
-      is_closing_ = false;  // only the epoch is new
+      set_closing(false);  // only the epoch is new
       has_stopped_ = false;
       entities_.resume();
       keep_undelivered();
@@ -359,9 +335,7 @@ void shard::begin_epoch(const shard_owner& owner) {
   for (parcel_ptr& each : std::exchange(kept_, {})) {
     route(std::move(each), true);
   }
-  for (parcel_ptr& each : std::exchange(early_, {})) {
-    route(std::move(each), false);
-  }
+  route_early();
   send_held();
   if (is_owner() && former_owner != self_ && permanent_entity_ != nullptr) {
     list_opened({*permanent_entity_});
@@ -402,11 +376,20 @@ void shard::switch_path(std::uint64_t former_owner, std::uint64_t former_epoch) 
   host_.wake_after(shard_timer::flush_timeout, flush_timeout);
 }
 
-void shard::member_removed(std::uint64_t member) {
-  removed_.insert(member);
-  if (removed_.size() > removed_max) {
-    removed_.erase(removed_.begin());
+void shard::members_changed(member_list members) {
+  members_ = std::move(members);
+  if (!members_->empty()) {
+    newest_member_ = std::max(newest_member_, members_->back());
   }
+  route_early();
+}
+
+bool shard::is_removed(std::uint64_t member) const noexcept {
+  return members_ != nullptr && member <= newest_member_ &&
+         !std::ranges::binary_search(*members_, member);
+}
+
+void shard::member_removed(std::uint64_t member) {
   for (auto& [epoch, owner] : owners_) {
     owner = owner == member ? 0 : owner;
   }
@@ -417,56 +400,18 @@ void shard::member_removed(std::uint64_t member) {
   if (is_closing_ && new_owner_ == member) {
     reopen();
   }
-}
-
-void shard::move_requested(std::uint64_t epoch, std::uint64_t to) {
-  if (!is_owner() || epoch != epoch_ || is_closing_ || to == self_) {
-    return;
-  }
-  is_closing_ = true;
-  closing_time_ = {};
-  new_owner_ = to;
-  entities_.stop_all();
-  host_.wake_after(shard_timer::stop_timeout, stop_timeout);
-  host_.wake_after(shard_timer::retry, retry_interval);
-  continue_closing();
-}
-
-void shard::continue_closing() {
-  if (!is_closing_ || has_stopped_ || !entities_.empty()) {
-    return;
-  }
-  has_stopped_ = true;
-  keep_left_over();
-  host_.release(epoch_, new_owner_);
-}
-
-// If the shard may have been released, this node first gets a new epoch. Then a late release has no
-// effect.
-void shard::reopen() {
-  if (has_stopped_) {
-    new_owner_ = self_;
-    host_.release(epoch_, self_);
-    return;
-  }
-  is_closing_ = false;
-  new_owner_ = 0;
-  entities_.resume();
-  keep_undelivered();
-  deliver_kept();
-  start_listed();
-}
-
-void shard::release_refused(std::uint64_t epoch) {
-  if (is_closing_ && is_owner() && epoch == epoch_) {
-    reopen();
+  if (postponed_to_ == member) {
+    postponed_to_ = 0;
   }
 }
 
 void shard::entity_ended(const std::string& id, std::uint64_t run) {
+  if (is_closing_ && entities_.is_slow_to_stop(id)) {
+    last_progress_ = closing_time_;
+  }
   const bool was_stopped = entities_.ended(id, run);
   keep_undelivered();
-  if (was_stopped && (is_closing_ || permanent_entity_ != nullptr) &&
+  if (was_stopped && (is_closing_ || postponed_to_ != 0 || permanent_entity_ != nullptr) &&
       entities_.listed().contains(id)) {
     to_start_.push_back(id);  // perhaps the shard stays here after all
   }
@@ -505,11 +450,7 @@ void shard::woken(shard_timer timer) {
   switch (timer) {
     case shard_timer::retry:
       if (is_closing_ && !entities_.empty()) {
-        closing_time_ = closing_time_ + retry_interval;
-        if (delivers_own_messages(closing_time_)) {
-          deliver_own();
-        }
-        host_.wake_after(shard_timer::retry, retry_interval);
+        retry_closing();
       }
       entities_.continue_stopping();
       peers_.retry_lookups();
@@ -535,6 +476,14 @@ void shard::woken(shard_timer timer) {
         entities_.abandon();
         keep_left_over();  // includes the messages that wait for an unavailable entity list
         continue_closing();
+      }
+      break;
+    case shard_timer::blocking_asks:
+      deliver_blocking_asks();
+      break;
+    case shard_timer::close_again:
+      if (postponed_to_ != 0) {
+        begin_closing(std::exchange(postponed_to_, 0));
       }
       break;
     case shard_timer::passivation_scan:

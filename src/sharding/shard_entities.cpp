@@ -34,10 +34,12 @@ void shard_entities::deliver(parcel_ptr parcel) {
   }
   entity& receiver = found == entities_.end() ? start(parcel->entity()) : found->second;
   receiver.used_in = scan_;
-  if (receiver.is_stopping) {
+  if (!receiver.is_stopping) {
+    parcel->deliver(receiver.actor);
+  } else if (receiver.waiting.size() < waiting_max) {
     receiver.waiting.push_back(std::move(parcel));
   } else {
-    parcel->deliver(receiver.actor);
+    parcel->drop(host_.self(), dead_letter_reason::overflow);
   }
 }
 
@@ -101,11 +103,22 @@ void shard_entities::stop(entity_table::value_type& stopped) {
 
 void shard_entities::stop_all() {
   is_closing_ = true;
+  last_run_before_closing_ = last_run_;
   for (auto& each : entities_) {
     if (!each.second.is_stopping) {
       stop(each);
     }
   }
+}
+
+bool shard_entities::is_slow_to_stop(const std::string& id) const noexcept {
+  const auto found = entities_.find(id);
+  return found != entities_.end() && found->second.run <= last_run_before_closing_;
+}
+
+bool shard_entities::is_any_slow_to_stop() const noexcept {
+  return std::ranges::any_of(
+      entities_, [&](const auto& each) { return each.second.run <= last_run_before_closing_; });
 }
 
 void shard_entities::continue_stopping() {

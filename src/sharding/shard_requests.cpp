@@ -56,9 +56,11 @@ void shard_requests::send(std::uint64_t number, const open_request& sent) {
     return each.second.request->entity() == sent.request->entity();
   });
   const std::uint32_t doublings = std::min(sent.failures, doublings_max);
-  sent.request->send(
-      host_, {.request = number, .older = static_cast<std::uint32_t>(number - oldest->first)},
-      duration::nanoseconds(first_timeout.count() << doublings));
+  sent.request->send(host_,
+                     {.request = number,
+                      .older = static_cast<std::uint32_t>(number - oldest->first),
+                      .sender = sent.request->sender},
+                     duration::nanoseconds(first_timeout.count() << doublings));
 }
 
 void shard_requests::ended(std::uint64_t number, errc failure) {

@@ -17,9 +17,10 @@ using casty::detail::shard_owner;
 
 struct recording_observer final : casty::detail::shard_observer {
   [[nodiscard]] const void* protocol() const noexcept override { return nullptr; }
-  void self_changed(std::uint64_t /*self*/, std::uint64_t /*cluster*/) override {}
+  void self_changed(std::uint64_t /*self*/) override {}
   void lease_changed(bool /*is_valid*/) override {}
   void owner_changed(std::uint32_t /*shard*/, const shard_owner& /*owner*/) override {}
+  void members_changed(const casty::detail::member_list& /*members*/) override {}
   void member_removed(std::uint64_t /*member*/) override {}
   void move_requested(std::uint32_t shard, std::uint64_t /*epoch*/, std::uint64_t /*to*/) override {
     moved.push_back(shard);

@@ -14,6 +14,7 @@
 namespace {
 
 using casty::detail::actor_handle;
+using casty::detail::sender_kind;
 using casty::detail::shard_timer;
 
 // A message from a local actor to the entity "alice".
@@ -34,19 +35,31 @@ class numbered_parcel final : public casty::detail::shard_parcel {
 };
 
 constexpr std::uint64_t removed_member = 3;
+constexpr std::uint64_t newest_member = 4;
 
 // A shard that member 1, this node, owns in epoch 5.
 struct owned_shard {
   owned_shard() {
-    shard.self_changed(1, 7);
+    shard.self_changed(1);
+    shard.members_changed(support::members({1, 2, newest_member}));
     shard.owner_changed({.epoch = 5, .member = 1, .address = host.own_address});
   }
   void tell(int number) { shard.receive(std::make_unique<numbered_parcel>(number, delivered)); }
+  void receive(int number, const casty::detail::shard_header& header) {
+    auto parcel = std::make_unique<numbered_parcel>(number, delivered);
+    parcel->header = header;
+    shard.receive(std::move(parcel));
+  }
+  void pass(int milliseconds) {
+    for (int passed = 0; passed < milliseconds; passed += 20) {
+      shard.woken(shard_timer::retry);
+    }
+  }
 
   std::vector<int> delivered;
   support::recording_shard_host host;
   casty::detail::shard shard{host, "account/1", nullptr,
-                             [](std::uint64_t member) { return member != removed_member; }};
+                             [](std::uint64_t member) { return member == 1; }};
 };
 
 TEST_CASE_FIXTURE(owned_shard, "sharding/shard: a hand-off ends while the entity list is down") {
@@ -77,14 +90,100 @@ TEST_CASE_FIXTURE(owned_shard, "sharding/shard: a renewal of the lease does not 
   CHECK(delivered == std::vector{1, 2, 3});
 }
 
+// The node has already removed both members. The shard has received only the first removal.
 TEST_CASE_FIXTURE(owned_shard, "sharding/shard: a late message of a removed member is dropped") {
-  for (const std::uint64_t origin : {removed_member + 1, removed_member}) {
-    auto parcel = std::make_unique<numbered_parcel>(static_cast<int>(origin), delivered);
-    parcel->header = {.epoch = 5, .origin = origin, .is_forwarded = true};
-    shard.receive(std::move(parcel));
+  receive(1, {.epoch = 5, .origin = newest_member, .is_forwarded = true});
+  receive(2, {.epoch = 5, .origin = removed_member, .is_forwarded = true});
+
+  CHECK(delivered == std::vector{1});
+}
+
+// Member 9 is the next incarnation of member 2.
+TEST_CASE_FIXTURE(owned_shard, "sharding/shard: messages of a member wait for its admission") {
+  tell(1);
+  CHECK(shard.entity_for({.epoch = 5, .origin = 9}, "alice", true) == nullptr);
+  receive(3, {.epoch = 5, .origin = 9});
+  receive(4, {.epoch = 5, .origin = 9});
+  receive(2, {.epoch = 5, .origin = 2, .is_forwarded = true});
+
+  shard.members_changed(support::members({1, 9}));
+
+  CHECK(delivered == std::vector{1, 2, 3, 4});
+  CHECK(shard.entity_for({.epoch = 5, .origin = 9}, "alice", true) != nullptr);
+}
+
+TEST_CASE_FIXTURE(owned_shard, "sharding/shard: messages of an invented member expire") {
+  receive(1, {.epoch = 5, .origin = 9});
+
+  shard.woken(shard_timer::newer_table);
+  shard.woken(shard_timer::newer_table);
+  shard.members_changed(support::members({1, 9}));
+
+  CHECK(delivered.empty());
+}
+
+TEST_CASE_FIXTURE(owned_shard, "sharding/shard: a blocking ask overtakes only other senders") {
+  tell(1);
+  shard.move_requested(5, 2);
+  shard.entity_busy("alice", 1);
+  receive(2, {.epoch = 5, .origin = 2, .sender = sender_kind::not_an_entity});
+  receive(3, {.epoch = 5, .origin = 2});
+  receive(0, {.epoch = 5, .origin = 2, .sender = sender_kind::not_an_entity});
+  receive(0, {.epoch = 5, .origin = newest_member});
+  receive(4, {.epoch = 5, .origin = 2, .sender = sender_kind::closing_entity});
+  receive(0, {.epoch = 5, .origin = 2});
+
+  SUBCASE("with a lease") { shard.woken(shard_timer::blocking_asks); }
+  SUBCASE("after a renewal of the lease") {
+    host.checks_without_lease = 1;
+    shard.woken(shard_timer::blocking_asks);
+    pass(20);
   }
 
-  CHECK(delivered == std::vector{4});
+  CHECK(delivered == std::vector{1, 2, 3, 4});
+}
+
+TEST_CASE_FIXTURE(owned_shard, "sharding/shard: a late remote message postpones a hand-off, too") {
+  tell(1);
+  shard.move_requested(5, 2);
+  pass(400);
+
+  receive(2, {.epoch = 5, .origin = 2});
+  pass(20);
+  shard.entity_busy("alice", 1);
+
+  CHECK(delivered == std::vector{1, 2});
+}
+
+TEST_CASE_FIXTURE(owned_shard, "sharding/shard: a hand-off is postponed three times at most") {
+  tell(0);  // the entity never stops
+  shard.move_requested(5, 2);
+
+  for (int number = 1; number <= 4; ++number) {
+    receive(number, {.epoch = 5, .origin = 2});
+    pass(300);
+    shard.entity_busy("alice", 1);
+    shard.woken(shard_timer::close_again);
+  }
+  shard.woken(shard_timer::stop_timeout);
+
+  CHECK(delivered == std::vector{0, 1, 2, 3});
+  CHECK(host.new_owners == std::vector<std::uint64_t>{2});
+}
+
+TEST_CASE_FIXTURE(
+    owned_shard,
+    "sharding/shard: a postponed hand-off is cancelled when its new owner is removed") {
+  tell(1);
+  shard.move_requested(5, 2);
+  receive(2, {.epoch = 5, .origin = newest_member});
+  pass(300);
+
+  shard.member_removed(2);
+  shard.woken(shard_timer::close_again);
+  shard.woken(shard_timer::stop_timeout);
+
+  CHECK(host.new_owners.empty());
 }
 
 }  // namespace

@@ -12,23 +12,35 @@ namespace {
 
 using casty::detail::shard_flush;
 
-TEST_CASE("sharding/shard_peers: no member can divert the messages to the owner of a shard") {
+// A shard on member 1, in a cluster of the members 1, 2 and 10.
+struct routing_shard {
+  routing_shard() {
+    shard.self_changed(1);
+    shard.members_changed(support::members({1, 2, 10}));
+  }
+  void flush_from(std::uint64_t origin) {
+    shard.receive(
+        shard_flush{.header = {.epoch = 5, .origin = origin}, .number = 1, .sender = "other:1"});
+  }
+
   support::recording_shard_host host;
-  casty::detail::shard shard(host, "account/1", nullptr, [](std::uint64_t) { return true; });
-  shard.self_changed(1, 7);
+  casty::detail::shard shard{host, "account/1", nullptr, [](std::uint64_t) { return true; }};
+};
+
+TEST_CASE_FIXTURE(
+    routing_shard,
+    "sharding/shard_peers: no member can divert the messages to the owner of a shard") {
   shard.owner_changed({.epoch = 5, .member = 2, .address = "b:1"});
 
-  shard.receive(shard_flush{.header = {.epoch = 5, .origin = 2}, .number = 1, .sender = "other:1"});
+  flush_from(2);
 
   CHECK(host.searched_addresses == std::vector<std::string>{"b:1"});
 }
 
-TEST_CASE("sharding/shard_peers: the result of a lookup at a former address is ignored") {
-  support::recording_shard_host host;
-  casty::detail::shard shard(host, "account/1", nullptr, [](std::uint64_t) { return true; });
-  shard.self_changed(1, 7);
+TEST_CASE_FIXTURE(routing_shard,
+                  "sharding/shard_peers: the result of a lookup at a former address is ignored") {
   shard.owner_changed({.epoch = 5, .member = 1, .address = "a:1"});
-  shard.receive(shard_flush{.header = {.epoch = 5, .origin = 2}, .number = 1, .sender = "other:1"});
+  flush_from(2);
 
   shard.owner_changed({.epoch = 6, .member = 2, .address = "b:1"});
   shard.peer_found(2, {.actor = reinterpret_cast<casty::detail::cell*>(&host)});
@@ -38,14 +50,12 @@ TEST_CASE("sharding/shard_peers: the result of a lookup at a former address is i
   CHECK(host.searched_addresses == std::vector<std::string>{"other:1", "b:1"});
 }
 
-TEST_CASE("sharding/shard_peers: a flush from an invented member causes no lookup") {
-  support::recording_shard_host host;
-  casty::detail::shard shard(host, "account/1", nullptr,
-                             [](std::uint64_t member) { return member == 1; });
-  shard.self_changed(1, 7);
+TEST_CASE_FIXTURE(routing_shard,
+                  "sharding/shard_peers: a flush from an invented member causes no lookup") {
   shard.owner_changed({.epoch = 5, .member = 1, .address = "a:1"});
 
-  shard.receive(shard_flush{.header = {.epoch = 5, .origin = 9}, .number = 1, .sender = "other:1"});
+  flush_from(9);
+  flush_from(11);
 
   CHECK(host.searched_addresses.empty());
 }

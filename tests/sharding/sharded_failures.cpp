@@ -12,6 +12,7 @@
 #include <doctest/doctest.h>
 
 #include "casty/simulation.hpp"
+#include "support/admin_request.hpp"
 #include "support/sharded_accounts.hpp"
 #include "support/simulated_members.hpp"
 
@@ -153,12 +154,14 @@ TEST_CASE("sharding/sharded: a shard is handed off although an entity fails at e
     c.run_for(duration::seconds(15));
 
     const duration begin = c.now();
-    c[owner].stop();
+    (void)support::admin_request(c, owner, "leave");
 
-    CHECK(deposit(c, state, asker, "alice").get() == 2);
-    CHECK(state.hosts.at("alice") != owner);
-    // An entity has 5 s to stop. Without a hand-off, the member would give up after 10 s.
-    CHECK(c.now() - begin < duration::seconds(8));
+    for (std::int64_t round = 2; state.hosts.at("alice") == owner; ++round) {
+      // Without a hand-off, the member would give up after 10 s.
+      REQUIRE(c.now() - begin < duration::milliseconds(9500));
+      CHECK(deposit(c, state, asker, "alice").within(duration::milliseconds(1500)).get() == round);
+      c.run_for(duration::milliseconds(50));
+    }
     state.is_poisoned = false;
     CHECK(c[asker].system().ask<GetBalance>(state.accounts.at(asker)["poisoned"]).get() == 1);
   });

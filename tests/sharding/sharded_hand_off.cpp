@@ -2,9 +2,11 @@
 #include "casty/sharding/sharded.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <random>
 #include <set>
 #include <string>
 #include <utility>
@@ -12,6 +14,7 @@
 
 #include <doctest/doctest.h>
 
+#include "casty/sharding/detail/shard_number.hpp"
 #include "casty/simulation.hpp"
 #include "support/admin_request.hpp"
 #include "support/simulated_members.hpp"
@@ -171,7 +174,15 @@ struct Relay {
 };
 struct Friend : casty::protocol<Relay> {};
 
-// Passes the question on to another entity of the same shard, and waits for its reply.
+casty::behavior<Friend> helper_for(const casty::entity_ref<Friend>& target) {
+  return behaviors::receive<Friend>([target](Relay m) {
+    target.tell(std::move(m));
+    return behaviors::stopped;
+  });
+}
+
+// Passes the question on to another entity of the same type, and waits for its reply. It reaches
+// entities with the prefix "indirect" through a helper actor.
 casty::behavior<Friend> friend_of(const casty::sharded_ref<Friend>* friends) {
   return behaviors::receive<Friend>([friends](casty::actor_context<Friend>& ctx,
                                               Relay m) -> casty::task<casty::behavior<Friend>> {
@@ -179,30 +190,38 @@ casty::behavior<Friend> friend_of(const casty::sharded_ref<Friend>* friends) {
       m.reply_to.tell(casty::node_of(ctx.system()).address());
     } else {
       co_await ctx.sleep(duration::milliseconds(20));
-      auto asked = ctx.ask<Relay>((*friends)[m.to], "");
+      const casty::entity_ref<Friend> target = (*friends)[m.to];
+      auto asked = m.to.starts_with("indirect") ? ctx.ask<Relay>(ctx.spawn(helper_for(target)), "")
+                                                : ctx.ask<Relay>(target, "");
       m.reply_to.tell(co_await asked);
     }
     co_return behaviors::same;
   });
 }
 
+using friends = std::map<unsigned, std::unique_ptr<casty::sharded_ref<Friend>>>;
+
+void spawn_friends(simulation::node& node, friends& refs, std::uint32_t num_shards) {
+  auto& own = refs[node.number()];
+  const auto make = [&own](const std::string&) { return friend_of(own.get()); };
+  own = std::make_unique<casty::sharded_ref<Friend>>(
+      node.system().spawn(behaviors::sharded(make, {.num_shards = num_shards}), "friends"));
+}
+
 TEST_CASE("sharding/sharded: entities of a moving shard can wait for each other") {
-  using friends = std::map<unsigned, std::unique_ptr<casty::sharded_ref<Friend>>>;
+  std::string target;
+  SUBCASE("directly") { target = "bob"; }
+  SUBCASE("through a helper") { target = "indirect bob"; }
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     CAPTURE(seed);
     (void)simulation::run<friends>(
         support::three_founders(seed),
-        [](simulation::node& node, friends& refs) {
-          auto& own = refs[node.number()];
-          const auto make = [&own](const std::string&) { return friend_of(own.get()); };
-          own = std::make_unique<casty::sharded_ref<Friend>>(
-              node.system().spawn(behaviors::sharded(make, {.num_shards = 1}), "friends"));
-        },
-        [](simulation::cluster& c, friends& refs) {
+        [](simulation::node& node, friends& refs) { spawn_friends(node, refs, 1); },
+        [&](simulation::cluster& c, friends& refs) {
           c.eventually("one cluster", [&] { return support::is_whole(c); }, duration::seconds(10));
           c.run_for(duration::seconds(2));
           const auto ask = [&](unsigned node) {
-            return c[node].system().ask<Relay>((*refs.at(node))["alice"], "bob");
+            return c[node].system().ask<Relay>((*refs.at(node))["alice"], target);
           };
           const std::string owner = ask(0).get();
           const auto leaving = static_cast<unsigned>(owner[4] - '0');
@@ -220,6 +239,78 @@ TEST_CASE("sharding/sharded: entities of a moving shard can wait for each other"
           }
           CHECK(ask(asker).get() != owner);
         });
+  }
+}
+
+constexpr std::uint32_t few_shards = 8;
+
+struct relayed_asks {
+  std::size_t failed = 0;
+  duration longest = {};
+  bool has_reached_new_member = false;
+};
+
+// A fourth member joins, so two others hand off a shard at the same time. Meanwhile, all members
+// make entities ask each other, 8,000 times per second.
+template <class Filter>
+relayed_asks relay_during_join(std::uint64_t seed, const std::string& prefix, Filter is_wanted) {
+  relayed_asks outcome;
+  const auto scenario = [&](simulation::cluster& c, friends& refs) {
+    c[3].stop();
+    c.eventually("one cluster", [&] { return support::is_whole(c); }, duration::seconds(10));
+    c.run_for(duration::seconds(3));
+    std::minstd_rand random(seed);
+    c[3].start();
+    for (unsigned step = 0; step < 40'000; ++step) {
+      const std::string relay = "relay" + std::to_string(step % 400);
+      const std::string target = prefix + std::to_string(random() % 200);
+      if (is_wanted(relay, target)) {
+        c[step % 3]
+            .system()
+            .ask<Relay>((*refs.at(step % 3))[relay], target)
+            .then([&outcome, &c, begin = c.now()](const casty::result<std::string>& reply) {
+              outcome.failed += reply ? 0 : 1;
+              outcome.longest = std::max(outcome.longest, c.now() - begin);
+              outcome.has_reached_new_member |= reply && *reply == "node3:1";
+            });
+      }
+      c.run_for(std::chrono::microseconds(125));
+    }
+    c.run_for(duration::seconds(6));
+  };
+  (void)simulation::run<friends>(
+      support::three_founders(seed, 4),
+      [](simulation::node& node, friends& refs) { spawn_friends(node, refs, few_shards); },
+      scenario);
+  return outcome;
+}
+
+TEST_CASE("sharding/sharded: asks between entities do not stall a hand-off under load") {
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+    CAPTURE(seed);
+
+    const relayed_asks asks =
+        relay_during_join(seed, "target", [](const auto&, const auto&) { return true; });
+
+    CHECK(asks.failed == 0);
+    // An ask that was on its way when the shard closed waits for the first phase of decision 52.
+    CHECK(asks.longest < duration::milliseconds(400));
+    CHECK(asks.has_reached_new_member);
+  }
+}
+
+TEST_CASE("sharding/sharded: closing shards that block each other fail no ask") {
+  const auto is_other_shard = [](const std::string& relay, const std::string& target) {
+    return casty::detail::shard_number(relay, few_shards) !=
+           casty::detail::shard_number(target, few_shards);
+  };
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+    CAPTURE(seed);
+
+    const relayed_asks asks = relay_during_join(seed, "indirect", is_other_shard);
+
+    CHECK(asks.failed == 0);
+    CHECK(asks.has_reached_new_member);
   }
 }
 

@@ -3,12 +3,19 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "casty/cluster/detail/shard_directory.hpp"
 #include "casty/sharding/detail/shard_host.hpp"
 
 namespace support {
+
+inline casty::detail::member_list members(std::vector<std::uint64_t> numbers) {
+  return std::make_shared<const std::vector<std::uint64_t>>(std::move(numbers));
+}
 
 /// Never finds a peer, and its entity list never replies.
 struct recording_shard_host final : casty::detail::shard_host {

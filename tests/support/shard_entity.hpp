@@ -10,7 +10,7 @@
 #include <optional>
 #include <utility>
 
-#include "casty/core/detail/fencing_token.hpp"
+#include "casty/sharding/detail/shard_token.hpp"
 #include "support/shard_surroundings.hpp"
 
 namespace support {
@@ -28,7 +28,8 @@ class shard_entity : public std::enable_shared_from_this<shard_entity> {
     virtual void passivate(const shard_entity& entity) = 0;
     virtual void reply(message_id message) = 0;
     /// Asks another entity. The result is passed on.
-    virtual void ask(std::uint32_t entity, std::function<void()> ended) = 0;
+    virtual void ask(std::uint32_t entity, casty::detail::sender_kind kind,
+                     std::function<void()> ended) = 0;
     [[nodiscard]] virtual bool has_lease() const noexcept = 0;
 
    protected:
@@ -42,7 +43,7 @@ class shard_entity : public std::enable_shared_from_this<shard_entity> {
   };
 
   shard_entity(shard_surroundings& world, shard_process& process, parent& shard,
-               const identity& self, std::shared_ptr<const casty::detail::fencing_token> token)
+               const identity& self, std::shared_ptr<const casty::detail::shard_token> token)
       : world_(world), process_(process), parent_(shard), self_(self), token_(std::move(token)) {}
 
   void start() { later(world_.up_to(duration::milliseconds(2)), &shard_entity::recover); }
@@ -137,7 +138,7 @@ class shard_entity : public std::enable_shared_from_this<shard_entity> {
     parent_.reply(handled_);
     const double next = world_.random_fraction();
     if (next < world_.habits.relays && friend_ < world_.habits.entities) {
-      parent_.ask(friend_, [self = shared_from_this()] {
+      parent_.ask(friend_, token_->kind_of_entities(), [self = shared_from_this()] {
         if (!self->has_ended_) {
           self->take_next();
         }
@@ -156,7 +157,7 @@ class shard_entity : public std::enable_shared_from_this<shard_entity> {
   shard_process& process_;
   parent& parent_;
   identity self_;
-  std::shared_ptr<const casty::detail::fencing_token> token_;
+  std::shared_ptr<const casty::detail::shard_token> token_;
   std::deque<mail> mailbox_;
   message_id handled_ = 0;
   std::size_t events_ = 0;  // that this incarnation knows

@@ -18,8 +18,8 @@ BUGS = {
             f"const actor_handle* const peer = peers_.find(is_old ? {FORMER}->second : owner_);",
         ),
         (
-            "    header = {.epoch = epoch_, .origin = self_};",
-            f"    header = {{.epoch = is_old ? {FORMER}->first : epoch_, .origin = self_}};",
+            "    header.epoch = epoch_;",
+            f"    header.epoch = is_old ? {FORMER}->first : epoch_;",
         ),
     ],
     "no flush is sent": [
@@ -58,6 +58,20 @@ BUGS = {
     ],
     "a release with an old epoch is accepted": [
         ("type.rows[each.shard].epoch == each.epoch &&", "(BUG || type.rows[each.shard].epoch == each.epoch) &&"),
+    ],
+    # The id of a member is the index of its admission. That command changes a type only if it
+    # removes an earlier incarnation.
+    "a restarted owner keeps its epoch": [
+        (
+            "  insert(type.users, proposer);",
+            "  for (shard_row& row : type.rows) {"
+            "    if (BUG && type.changed_at == proposer && row.owner == 0 && row.epoch != 0) {"
+            "      row = {.epoch = row.epoch, .owner = proposer};"
+            "    }"
+            "  }"
+            "  insert(type.users, proposer);",
+        ),
+        ("  if (owner.epoch == epoch_) {", "  if (owner.epoch == epoch_ && !(BUG && owner.member != 0)) {"),
     ],
 }
 

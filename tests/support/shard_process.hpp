@@ -58,7 +58,8 @@ class shard_process final : public simulated_shard::parent {
   /// In the order of `node_membership`.
   void stepped(const member_process& member, const cluster::membership_output& output) {
     const duration until = member.core().may_act_until();
-    table_.set_lease(until == duration() ? until : member.world_time(until));
+    const bool is_finite = until != duration() && until != duration::max();
+    table_.set_lease(is_finite ? member.world_time(until) : until);
     if (output.has_new_members || output.has_new_state || !output.events.empty()) {
       table_.update(member.core());
     }
@@ -105,7 +106,9 @@ class shard_process final : public simulated_shard::parent {
 
   /// Sends a message to an entity.
   message_id send(std::uint32_t entity, bool is_ask) {
-    return send({.entity = entity, .sender = number_, .number = ++sent_}, is_ask, {});
+    return send({.entity = entity, .sender = number_, .number = ++sent_}, is_ask, {},
+                {.sender = is_ask ? casty::detail::sender_kind::not_an_entity
+                                  : casty::detail::sender_kind::unknown});
   }
   void end_ask(message_id message, bool is_reply) {
     if (auto open = asks_.extract(message); !open.empty()) {
@@ -189,9 +192,11 @@ class shard_process final : public simulated_shard::parent {
                   }
                 }});
   }
-  void ask(std::uint32_t entity, std::function<void()> ended) override {
+  void ask(std::uint32_t entity, casty::detail::sender_kind kind,
+           std::function<void()> ended) override {
     const std::uint64_t sender = (std::uint64_t{1} << 32U) + next_incarnation();
-    send({.entity = entity, .sender = sender, .number = 1}, true, std::move(ended));
+    send({.entity = entity, .sender = sender, .number = 1}, true, std::move(ended),
+         {.sender = kind});
   }
   [[nodiscard]] bool has_lease() const noexcept override { return table_.has_lease(); }
   [[nodiscard]] bool is_member(std::uint64_t member) override { return table_.is_member(member); }
@@ -254,9 +259,9 @@ class shard_process final : public simulated_shard::parent {
     explicit region(shard_process& process) : process_(process) {}
 
     [[nodiscard]] const void* protocol() const noexcept override { return nullptr; }
-    void self_changed(std::uint64_t self, std::uint64_t cluster) override {
+    void self_changed(std::uint64_t self) override {
       for (const auto& each : process_.shards_) {
-        each->self_changed(self, cluster);
+        each->self_changed(self);
       }
     }
     void lease_changed(bool is_valid) override {
@@ -266,6 +271,11 @@ class shard_process final : public simulated_shard::parent {
     }
     void owner_changed(std::uint32_t shard, const casty::detail::shard_owner& owner) override {
       process_.shards_[shard]->owner_changed(owner);
+    }
+    void members_changed(const casty::detail::member_list& members) override {
+      for (const auto& each : process_.shards_) {
+        each->post([=](casty::detail::shard& logic) { logic.members_changed(members); });
+      }
     }
     void member_removed(std::uint64_t member) override {
       for (const auto& each : process_.shards_) {
@@ -332,7 +342,8 @@ class shard_process final : public simulated_shard::parent {
     world_.schedule(world_.now() + delay, *this,
                     [this, token, wanted] { world_.propose(machine_, token, wanted); });
   }
-  message_id send(sent_message message, bool is_ask, std::function<void()> ended) {
+  message_id send(sent_message message, bool is_ask, std::function<void()> ended,
+                  const shard_header& header = {}) {
     message.home = number_;
     message.machine = machine_;
     const message_id sent = world_.checks.sent(message);
@@ -341,7 +352,7 @@ class shard_process final : public simulated_shard::parent {
       asks_[sent] = std::move(ended);
       deadlines_.emplace_back(world_.now() + ask_timeout, sent);
     }
-    shards_[message.entity % world_.habits.shards]->receive(shard_header(), sent);
+    shards_[message.entity % world_.habits.shards]->receive(header, sent);
     return sent;
   }
   void send_next() {

@@ -51,7 +51,8 @@ class simulated_shard final : public casty::detail::shard_host, public shard_ent
     virtual void send(const actor_handle& peer, std::function<void(simulated_shard&)> received) = 0;
     virtual void release(std::uint32_t shard, std::uint64_t epoch, std::uint64_t to) = 0;
     virtual void reply(message_id message) = 0;
-    virtual void ask(std::uint32_t entity, std::function<void()> ended) = 0;
+    virtual void ask(std::uint32_t entity, casty::detail::sender_kind kind,
+                     std::function<void()> ended) = 0;
     [[nodiscard]] virtual bool has_lease() const noexcept = 0;
     [[nodiscard]] virtual bool is_member(std::uint64_t member) = 0;
     [[nodiscard]] virtual const std::string& address() const = 0;
@@ -96,11 +97,11 @@ class simulated_shard final : public casty::detail::shard_host, public shard_ent
     logic_.reset();
   }
 
-  void self_changed(std::uint64_t self, std::uint64_t cluster) {
+  void self_changed(std::uint64_t self) {
     post([=, this](casty::detail::shard& logic) {
       self_ = self;
       moves_to_ = 0;
-      logic.self_changed(self, cluster);
+      logic.self_changed(self);
     });
   }
   void owner_changed(const casty::detail::shard_owner& owner) {
@@ -244,8 +245,9 @@ class simulated_shard final : public casty::detail::shard_host, public shard_ent
     post([handle = handle_of(entity)](casty::detail::shard& logic) { logic.passivate(handle); });
   }
   void reply(message_id message) override { node_.reply(message); }
-  void ask(std::uint32_t entity, std::function<void()> ended) override {
-    node_.ask(entity, std::move(ended));
+  void ask(std::uint32_t entity, casty::detail::sender_kind kind,
+           std::function<void()> ended) override {
+    node_.ask(entity, kind, std::move(ended));
   }
 
  private:
@@ -289,6 +291,7 @@ class simulated_shard final : public casty::detail::shard_host, public shard_ent
   }
   void deliver(const actor_handle& entity, message_id message) {
     world_.checks.served(number_, logic_->token()->epoch);
+    world_.checks.epoch_used(number_, logic_->token()->epoch, self_);
     if (const auto found = find(entity)) {
       found->deliver(message);
     } else {

@@ -16,6 +16,7 @@
 #include "casty/actor.hpp"
 #include "casty/sharding/detail/shard_actor.hpp"
 #include "casty/sharding/detail/shard_number.hpp"
+#include "casty/sharding/detail/shard_token.hpp"
 #include "casty/sharding/detail/typed_request.hpp"
 
 namespace casty {
@@ -105,11 +106,13 @@ class exactly_once_ref {
     } else {
       return detail::ask_entity<Ask, Message>(
           asker, shard_,
-          [this](detail::ask_state* ask, Message&& request) {
+          [this, asker](detail::ask_state* ask, Message&& request) {
             detail::set_timeout(ask, deadline_);
-            using sent = detail::typed_request<Protocol, Message>;
+            auto sent = std::make_unique<detail::typed_request<Protocol, Message>>(
+                id_, std::move(request), deadline_);
+            sent->sender = detail::kind_of_asker(asker);
             detail::ref_access::make<detail::shard_messages<Protocol>>(shard_).tell(
-                detail::new_request{std::make_unique<sent>(id_, std::move(request), deadline_)});
+                detail::new_request{std::move(sent)});
           },
           std::forward<Fields>(fields)...);
     }
@@ -194,8 +197,8 @@ class entity_ref {
   [[nodiscard]] auto ask_from(Asker* asker, Fields&&... fields) const {
     return detail::ask_entity<Ask, Message>(
         asker, shard_,
-        [this](detail::ask_state* /*ask*/, Message&& request) {
-          send<Message>(std::move(request));
+        [this, asker](detail::ask_state* /*ask*/, Message&& request) {
+          send<Message>(std::move(request), detail::kind_of_asker(asker));
         },
         std::forward<Fields>(fields)...);
   }
@@ -209,8 +212,8 @@ class entity_ref {
       : shard_(shard), id_(std::move(id)) {}
 
   template <class Message, class Given>
-  void send(Given&& message) const {
-    shard().template tell<detail::routed<Message>>(detail::unaddressed(), id_,
+  void send(Given&& message, detail::sender_kind sender = detail::sender_kind::unknown) const {
+    shard().template tell<detail::routed<Message>>(detail::unaddressed(sender), id_,
                                                    std::forward<Given>(message));
   }
   // A template, because a message of `Protocol` may contain this ref: then `Protocol` is incomplete

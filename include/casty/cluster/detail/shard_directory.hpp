@@ -25,6 +25,9 @@ struct shard_owner {
   std::string address = {};  // of the member
 };
 
+/// The numbers of all members, in ascending order. Later members have greater numbers.
+using member_list = std::shared_ptr<const std::vector<std::uint64_t>>;
+
 /// Receives the decisions about one type. All numbers name members.
 ///
 /// @thread  The network's.
@@ -34,9 +37,11 @@ class shard_observer {
   /// The address of the `protocol_key` of the entities.
   [[nodiscard]] virtual const void* protocol() const noexcept = 0;
   /// This node has become a member, or none (0). It owns no shards at this moment.
-  virtual void self_changed(std::uint64_t self, std::uint64_t cluster) = 0;
+  virtual void self_changed(std::uint64_t self) = 0;
   virtual void lease_changed(bool is_valid) = 0;
   virtual void owner_changed(std::uint32_t shard, const shard_owner& owner) = 0;
+  /// Comes before the other consequences of the same change.
+  virtual void members_changed(const member_list& members) = 0;
   virtual void member_removed(std::uint64_t member) = 0;
   /// The leader requests a hand-off. It may repeat the request.
   virtual void move_requested(std::uint32_t shard, std::uint64_t epoch, std::uint64_t to) = 0;

@@ -9,11 +9,14 @@
 ///   owner that followed, so they cannot overtake each other.
 /// - When the owner changes, a sender holds back new messages until the earlier ones have arrived:
 ///   a `shard_flush` follows them, and the new owner replies to it.
+/// - Messages of a member wait until this node has applied the member's admission. So they cannot
+///   overtake messages of an earlier incarnation of the same node.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -22,12 +25,12 @@
 #include <vector>
 
 #include "casty/cluster/detail/shard_directory.hpp"
-#include "casty/core/detail/fencing_token.hpp"
 #include "casty/sharding/detail/shard_entities.hpp"
 #include "casty/sharding/detail/shard_host.hpp"
 #include "casty/sharding/detail/shard_parcel.hpp"
 #include "casty/sharding/detail/shard_peers.hpp"
 #include "casty/sharding/detail/shard_requests.hpp"
+#include "casty/sharding/detail/shard_token.hpp"
 
 namespace casty::detail {
 
@@ -64,6 +67,9 @@ class shard {
     }
     const std::pair sender(epoch_, is_local ? self_ : header.origin);
     if (sender != last_direct_) [[unlikely]] {
+      if (sender.second > newest_member_) {
+        return nullptr;
+      }
       direct_.insert(sender);
       last_direct_ = sender;
     }
@@ -76,11 +82,11 @@ class shard {
   void receive(const shard_flush& flush);
   void flushed(std::uint64_t number);
 
-  /// @param self     0: this node is not a member.
-  /// @param cluster  Members of another cluster have the same numbers.
-  void self_changed(std::uint64_t self, std::uint64_t cluster);
+  /// @param self  0: this node is not a member.
+  void self_changed(std::uint64_t self);
   void lease_changed(bool is_valid);
   void owner_changed(const shard_owner& owner);
+  void members_changed(member_list members);
   void member_removed(std::uint64_t member);
   void move_requested(std::uint64_t epoch, std::uint64_t to);
   void release_refused(std::uint64_t epoch);
@@ -102,21 +108,28 @@ class shard {
   }
   void attempt_ended(std::uint64_t number, errc failure) { requests_.ended(number, failure); }
   /// For the entities that are started now.
-  [[nodiscard]] const std::shared_ptr<fencing_token>& token() const noexcept { return token_; }
+  [[nodiscard]] const std::shared_ptr<shard_token>& token() const noexcept { return token_; }
 
  private:
+  static constexpr duration retry_interval = duration::milliseconds(20);
+
   [[nodiscard]] bool is_owner() const noexcept { return owner_ != 0 && owner_ == self_; }
   [[nodiscard]] bool is_open() const noexcept {
     return is_owner() && !is_closing_ && kept_.empty();
   }
+  [[nodiscard]] bool is_removed(std::uint64_t member) const noexcept;
   void keep(parcel_queue& queue, parcel_ptr parcel);
   void drop(parcel_ptr parcel, dead_letter_reason reason);
   void drop_all();
   void receive_local(parcel_ptr parcel);
   void route(parcel_ptr parcel, bool was_kept);
+  void route_early();
   void deliver(parcel_ptr parcel);
   void deliver_kept();
-  void deliver_own();
+  void deliver_blocking_asks();
+  /// Delivers the kept messages that `is_chosen` accepts. The caller keeps the order of each
+  /// sender.
+  void deliver_while_closing(const std::function<bool(const shard_parcel&)>& is_chosen);
   void send_held();
   void forward(parcel_ptr parcel);
   void begin_epoch(const shard_owner& owner);
@@ -126,14 +139,19 @@ class shard {
   void end_ownership();
   void start_listed();
   void switch_path(std::uint64_t former_owner, std::uint64_t former_epoch);
+  void set_closing(bool is_closing);
+  void begin_closing(std::uint64_t to);
+  void retry_closing();
   void continue_closing();
+  [[nodiscard]] bool should_postpone() const;
+  void postpone_move();
   void reopen();
 
   shard_host& host_;
   std::string name_;
   fencing_token::member_check is_member_;
   bool may_move_;
-  std::shared_ptr<fencing_token> token_;  // of the last time that this node became the owner
+  std::shared_ptr<shard_token> token_;  // of the last time that this node became the owner
   shard_entities entities_;
   shard_peers peers_;
   shard_requests requests_;  // of actors of this node
@@ -141,28 +159,32 @@ class shard {
   std::deque<std::string> to_start_;  // listed entities that do not run
 
   std::uint64_t self_ = 0;
-  std::uint64_t cluster_ = 0;
+  member_list members_;              // in the order of the mailbox, unlike `is_member_`
+  std::uint64_t newest_member_ = 0;  // it may have been removed
   std::uint64_t owner_ = 0;
   std::uint64_t epoch_ = 0;
   std::map<std::uint64_t, std::uint64_t> owners_;  // by epoch; 0: has been removed
   bool has_sent_ = false;                          // to the current owner
   std::uint64_t flushing_ = 0;                     // the number of the open flush; 0: none
   std::uint64_t former_owner_ = 0;                 // which receives that flush
-  // Their nodes may be members again. Then late messages would arrive after newer ones.
-  std::set<std::uint64_t> removed_;
   // Epochs and senders of direct messages. Forwarded ones of the same sender come too late.
   std::set<std::pair<std::uint64_t, std::uint64_t>> direct_;
   std::pair<std::uint64_t, std::uint64_t> last_direct_;  // one of them, which saves a search
 
   parcel_queue kept_;          // for the owner: this node
   parcel_queue held_;          // from local actors
-  parcel_queue early_;         // of a newer epoch than this node knows
+  parcel_queue early_;         // of an epoch or a member that is newer than this node's state
   std::size_t old_early_ = 0;  // so many of them have waited for the last `newer_table`
 
   bool is_closing_ = false;
-  duration closing_time_ = {};   // the sum of the retry intervals since it began to close
-  std::uint64_t new_owner_ = 0;  // while closing
-  bool has_stopped_ = false;     // the entities; the shard is released
+  duration closing_time_ = {};      // the sum of the retry intervals since it began to close
+  duration last_progress_ = {};     // the `closing_time_` at which an entity has last stopped
+  bool has_blocking_asks_ = false;  // their timer is set
+  std::uint64_t new_owner_ = 0;     // while closing
+  bool has_stopped_ = false;        // the entities; the shard is released
+  std::uint64_t postponed_to_ = 0;  // the new owner of a postponed hand-off; 0: none
+  unsigned postponements_ = 0;      // in this epoch
+  duration time_in_attempts_ = {};  // that were postponed
 };
 
 }  // namespace casty::detail

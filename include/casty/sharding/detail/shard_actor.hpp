@@ -101,9 +101,10 @@ class shard_actor final : public shard_host {
   }
   void take(const shard_flush& m) { shard_.receive(m); }
   void take(const shard_flushed& m) { shard_.flushed(m.number); }
-  void take(const self_update& m) { shard_.self_changed(m.self, m.cluster); }
+  void take(const self_update& m) { shard_.self_changed(m.self); }
   void take(const lease_update& m) { shard_.lease_changed(m.is_valid); }
   void take(const shard_owner& m) { shard_.owner_changed(m); }
+  void take(const members_update& m) { shard_.members_changed(m.members); }
   void take(const removed_peer& m) { shard_.member_removed(m.member); }
   void take(const shard_move_request& m) { shard_.move_requested(m.epoch, m.to); }
   void take(const refused_release& m) { shard_.release_refused(m.epoch); }

@@ -51,6 +51,9 @@ class shard_entities {
 
   /// Begins to stop all entities.
   void stop_all();
+  /// The entity has been running since before `stop_all`.
+  [[nodiscard]] bool is_slow_to_stop(const std::string& id) const noexcept;
+  [[nodiscard]] bool is_any_slow_to_stop() const noexcept;
   /// Tries again, for entities that were busy, and for those that were started since.
   void continue_stopping();
   /// Stops them at once, and forgets them.
@@ -100,6 +103,7 @@ class shard_entities {
   parcel_queue undelivered_;
   bool is_closing_ = false;
   std::uint64_t last_run_ = 0;
+  std::uint64_t last_run_before_closing_ = 0;
   std::uint64_t scan_ = 0;
 };
 

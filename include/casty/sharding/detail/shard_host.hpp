@@ -18,6 +18,8 @@ enum class shard_timer : std::uint8_t {
   flush_timeout,     // messages on the old path have not arrived
   newer_table,       // messages wait for a newer shard table
   stop_timeout,      // entities have not stopped
+  blocking_asks,     // asks of closing entities have arrived
+  close_again,       // a postponed hand-off is due
   passivation_scan,  //
   requests,          // requests may have to be repeated
 };

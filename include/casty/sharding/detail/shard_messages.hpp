@@ -28,10 +28,12 @@ namespace detail {
 // Messages from the node.
 struct self_update {
   std::uint64_t self;
-  std::uint64_t cluster;
 };
 struct lease_update {
   bool is_valid;
+};
+struct members_update {
+  member_list members;
 };
 struct removed_peer {
   std::uint64_t member;
@@ -106,10 +108,10 @@ struct shard_schema {
 };
 
 /// The messages of a shard actor from its own node.
-using shard_events =
-    meta::type_list<self_update, lease_update, shard_owner, removed_peer, shard_move_request,
-                    refused_release, entity_end, idle_entity, busy_entity, passivation, found_peer,
-                    lost_peer, shard_wakeup, listed_entities, new_request, ended_attempt>;
+using shard_events = meta::type_list<self_update, lease_update, shard_owner, members_update,
+                                     removed_peer, shard_move_request, refused_release, entity_end,
+                                     idle_entity, busy_entity, passivation, found_peer, lost_peer,
+                                     shard_wakeup, listed_entities, new_request, ended_attempt>;
 
 /// All messages of a shard actor. Those of other nodes are the first ones, so refs to them convert
 /// at no cost.

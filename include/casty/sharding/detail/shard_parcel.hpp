@@ -17,6 +17,13 @@
 
 namespace casty::detail {
 
+/// What a closing shard needs to know about the sender of a message.
+enum class sender_kind : std::uint8_t {
+  unknown,
+  not_an_entity,
+  closing_entity,  // it waits for the reply, and its shard cannot move before that
+};
+
 /// The route of a message to a shard. The shard actor on the sender's node fills it in.
 struct shard_header {
   std::uint64_t epoch = 0;    // of the owner that should handle it; 0: not addressed yet
@@ -24,9 +31,12 @@ struct shard_header {
   std::uint64_t request = 0;  // the number of a request that is applied once; 0: another message
   std::uint32_t older = 0;    // the lowest number that its sender still waits for is so much lower
   bool is_forwarded = false;  // by a former owner
+  sender_kind sender = sender_kind::unknown;
 };
 // With `{}` in its place, g++ clears a whole `routed` before it is built, which takes some 10 ns.
-[[nodiscard]] inline shard_header unaddressed() noexcept { return {}; }
+[[nodiscard]] inline shard_header unaddressed(sender_kind sender) noexcept {
+  return {.sender = sender};
+}
 
 /// A message to an entity.
 template <class Message>
@@ -66,6 +76,10 @@ class shard_parcel {
   shard_header header;
   std::uint64_t flush = 0;  // the number of a `shard_flush`; 0: a message
 };
+/// The hand-off of the sender's shard waits for the reply to this message.
+[[nodiscard]] inline bool is_blocking(const shard_parcel& parcel) noexcept {
+  return parcel.header.sender == sender_kind::closing_entity;
+}
 using parcel_ptr = std::unique_ptr<shard_parcel>;
 using parcel_queue = std::deque<parcel_ptr>;
 /// The most messages that wait in a queue. Further ones become dead letters.

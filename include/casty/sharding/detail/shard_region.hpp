@@ -36,9 +36,9 @@ class shard_region final : public shard_observer {
   [[nodiscard]] const std::shared_ptr<const shard_refs>& shards() const noexcept { return shards_; }
 
   [[nodiscard]] const void* protocol() const noexcept override { return &protocol_key<Protocol>; }
-  void self_changed(std::uint64_t self, std::uint64_t cluster) override {
+  void self_changed(std::uint64_t self) override {
     for (const auto& each : *shards_) {
-      each.tell(self_update{self, cluster});
+      each.tell(self_update{self});
     }
   }
   void lease_changed(bool is_valid) override {
@@ -48,6 +48,11 @@ class shard_region final : public shard_observer {
   }
   void owner_changed(std::uint32_t shard, const shard_owner& owner) override {
     shards_->at(shard).tell(owner);
+  }
+  void members_changed(const member_list& members) override {
+    for (const auto& each : *shards_) {
+      each.tell(members_update{members});
+    }
   }
   void member_removed(std::uint64_t member) override {
     for (const auto& each : *shards_) {

@@ -30,6 +30,7 @@ class repeated_request {
   virtual void fail(errc failure) = 0;
 
   const duration deadline;  // from the start of the request
+  sender_kind sender = sender_kind::unknown;
 };
 
 /// The requests that this node sends to one shard.
