@@ -409,10 +409,11 @@ void shard::entity_ended(const std::string& id, std::uint64_t run) {
   if (is_closing_ && entities_.is_slow_to_stop(id)) {
     last_progress_ = closing_time_;
   }
+  const bool should_run =
+      is_closing_ || entities_.stops_for_move(id) || permanent_entity_ != nullptr;
   const bool was_stopped = entities_.ended(id, run);
   keep_undelivered();
-  if (was_stopped && (is_closing_ || postponed_to_ != 0 || permanent_entity_ != nullptr) &&
-      entities_.listed().contains(id)) {
+  if (was_stopped && should_run && entities_.listed().contains(id)) {
     to_start_.push_back(id);  // perhaps the shard stays here after all
   }
   start_listed();
@@ -422,10 +423,11 @@ void shard::entity_ended(const std::string& id, std::uint64_t run) {
 // Without a lease, other members may run the listed entities from now on. Entities that are not
 // listed do nothing without messages.
 void shard::lease_changed(bool is_valid) {
-  if (!is_valid && !entities_.listed().empty() && is_owner() && !is_closing_) {
+  if (!is_valid && !entities_.listed().empty() && is_owner()) {
     entities_.abandon();
     keep_left_over();
     to_start_.assign(entities_.listed().begin(), entities_.listed().end());
+    continue_closing();
   }
   start_listed();
   deliver_kept();
@@ -470,6 +472,9 @@ void shard::woken(shard_timer timer) {
       if (!early_.empty()) {
         host_.wake_after(shard_timer::newer_table, newer_table_timeout);
       }
+      break;
+    case shard_timer::drain:
+      is_draining_ = true;
       break;
     case shard_timer::stop_timeout:
       if (is_closing_ && !has_stopped_) {

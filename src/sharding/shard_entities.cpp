@@ -98,6 +98,7 @@ void shard_entities::ensure_running(const std::string& id) {
 
 void shard_entities::stop(entity_table::value_type& stopped) {
   stopped.second.is_stopping = true;
+  stopped.second.stops_for_move = is_closing_;
   host_.stop_when_idle(stopped.second.actor, stopped.first, stopped.second.run);
 }
 
@@ -119,6 +120,11 @@ bool shard_entities::is_slow_to_stop(const std::string& id) const noexcept {
 bool shard_entities::is_any_slow_to_stop() const noexcept {
   return std::ranges::any_of(
       entities_, [&](const auto& each) { return each.second.run <= last_run_before_closing_; });
+}
+
+bool shard_entities::stops_for_move(const std::string& id) const noexcept {
+  const auto found = entities_.find(id);
+  return found != entities_.end() && found->second.stops_for_move;
 }
 
 void shard_entities::continue_stopping() {

@@ -19,6 +19,8 @@ namespace casty::detail {
 namespace {
 
 constexpr duration stop_timeout = duration::seconds(5);
+// Messages that are delivered later could be abandoned with their entity.
+constexpr duration drain_after = duration::milliseconds(4500);
 // A closing shard that may be blocking another member opens again for a while. That delays its last
 // attempt by up to 2.7 s. With `stop_timeout`, this fits into the 10 s that a leaving member has.
 constexpr duration postpone_after = duration::milliseconds(300);
@@ -57,12 +59,7 @@ void shard::set_closing(bool is_closing) {
 }
 
 void shard::move_requested(std::uint64_t epoch, std::uint64_t to) {
-  if (!is_owner() || epoch != epoch_ || is_closing_ || to == self_) {
-    return;
-  }
-  if (postponed_to_ != 0) {
-    postponed_to_ = to;
-  } else {
+  if (is_owner() && epoch == epoch_ && !is_closing_ && postponed_to_ == 0 && to != self_) {
     begin_closing(to);
   }
 }
@@ -71,15 +68,17 @@ void shard::begin_closing(std::uint64_t to) {
   set_closing(true);
   closing_time_ = {};
   last_progress_ = {};
+  is_draining_ = false;
   new_owner_ = to;
   entities_.stop_all();
+  host_.wake_after(shard_timer::drain, drain_after);
   host_.wake_after(shard_timer::stop_timeout, stop_timeout);
   host_.wake_after(shard_timer::retry, retry_interval);
   continue_closing();
 }
 
 void shard::deliver_while_closing(const std::function<bool(const shard_parcel&)>& is_chosen) {
-  if (!host_.has_lease()) {
+  if (is_draining_ || !host_.has_lease()) {
     return;
   }
   parcel_queue others;

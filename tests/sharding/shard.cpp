@@ -186,4 +186,40 @@ TEST_CASE_FIXTURE(
   CHECK(host.new_owners.empty());
 }
 
+TEST_CASE_FIXTURE(owned_shard,
+                  "sharding/shard: nothing is delivered just before the stop timeout") {
+  tell(1);
+  shard.move_requested(5, 2);
+  shard.entity_busy("alice", 1);
+
+  shard.woken(shard_timer::drain);
+  receive(2, {.epoch = 5, .origin = 2, .sender = sender_kind::closing_entity});
+  shard.woken(shard_timer::blocking_asks);
+
+  CHECK(delivered == std::vector{1});
+}
+
+TEST_CASE_FIXTURE(owned_shard,
+                  "sharding/shard: a closing shard stops listed entities without a lease") {
+  shard.list_opened({"alice"});
+  shard.move_requested(5, 2);
+
+  shard.lease_changed(false);
+
+  CHECK(host.forced_stops == 1);
+  CHECK(host.new_owners == std::vector<std::uint64_t>{2});
+}
+
+TEST_CASE_FIXTURE(owned_shard,
+                  "sharding/shard: a listed entity restarts after a cancelled hand-off") {
+  shard.list_opened({"alice"});
+  shard.move_requested(5, 2);
+  shard.member_removed(2);
+
+  shard.entity_idle("alice", 1);
+  shard.entity_ended("alice", 1);
+
+  CHECK(host.starts == 2);
+}
+
 }  // namespace

@@ -22,11 +22,12 @@ struct recording_shard_host final : casty::detail::shard_host {
   using actor_handle = casty::detail::actor_handle;
 
   actor_handle start_entity(const std::string& /*id*/, std::uint64_t /*run*/) override {
+    ++starts;
     return {};
   }
   void stop_when_idle(const actor_handle& /*entity*/, const std::string& /*id*/,
                       std::uint64_t /*run*/) override {}
-  void stop_now(const actor_handle& /*entity*/) override {}
+  void stop_now(const actor_handle& /*entity*/) override { ++forced_stops; }
   [[nodiscard]] bool keeps_list() const noexcept override { return has_list; }
   void open_list() override {}
   void close_list() override {}
@@ -52,6 +53,8 @@ struct recording_shard_host final : casty::detail::shard_host {
 
   std::string own_address = "a:1";
   bool has_list = false;
+  unsigned starts = 0;
+  unsigned forced_stops = 0;
   mutable unsigned checks_without_lease = 0;  // the lease is renewed after so many checks
   std::vector<std::string> searched_addresses;
   std::vector<std::uint64_t> new_owners;

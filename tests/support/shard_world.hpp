@@ -143,13 +143,13 @@ class shard_world final : private membership_world::application, private shard_s
     require(has_replies(duration::seconds(10)) || members.needs_operator(),
             "an entity does not reply");
     habits.send_interval = duration();
-    require(members.runs_until(
-                [&] {
-                  return checks.open_messages() == 0 && checks.open_asks() == 0 &&
-                         !is_handing_off() && is_balanced();
-                },
-                duration::seconds(40), duration::milliseconds(200)) ||
-                members.needs_operator(),
+    const bool has_settled = members.runs_until(
+        [&] {
+          return checks.open_messages() == 0 && checks.open_asks() == 0 && !is_handing_off() &&
+                 is_balanced();
+        },
+        duration::seconds(40), duration::milliseconds(200));
+    require(has_settled || members.needs_operator(),
             checks.open_messages() != 0 ? "messages are forgotten" : "a hand-off does not end");
     require(habits.passivate_after != duration() || members.needs_operator() ||
                 members.runs_until([&] { return remembered_entities_run(); }, duration::seconds(1)),

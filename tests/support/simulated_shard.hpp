@@ -355,7 +355,7 @@ class simulated_shard final : public casty::detail::shard_host, public shard_ent
   parent& node_;
   const std::uint32_t number_;
   duration ready_at_ = {};
-  std::array<std::uint64_t, 8> timers_ = {};                         // how often each was set
+  std::array<std::uint64_t, 16> timers_ = {};                        // how often each was set
   std::map<std::uint32_t, std::shared_ptr<shard_entity>> entities_;  // by incarnation
   std::uint64_t list_ = 0;                                           // the number of the open one
   std::optional<casty::detail::shard> logic_;

@@ -181,6 +181,7 @@ class shard {
   duration last_progress_ = {};     // the `closing_time_` at which an entity has last stopped
   bool has_blocking_asks_ = false;  // their timer is set
   std::uint64_t new_owner_ = 0;     // while closing
+  bool is_draining_ = false;        // the entities get no more messages
   bool has_stopped_ = false;        // the entities; the shard is released
   std::uint64_t postponed_to_ = 0;  // the new owner of a postponed hand-off; 0: none
   unsigned postponements_ = 0;      // in this epoch

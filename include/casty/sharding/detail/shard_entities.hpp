@@ -54,6 +54,8 @@ class shard_entities {
   /// The entity has been running since before `stop_all`.
   [[nodiscard]] bool is_slow_to_stop(const std::string& id) const noexcept;
   [[nodiscard]] bool is_any_slow_to_stop() const noexcept;
+  /// The entity was told to stop because the shard was closing.
+  [[nodiscard]] bool stops_for_move(const std::string& id) const noexcept;
   /// Tries again, for entities that were busy, and for those that were started since.
   void continue_stopping();
   /// Stops them at once, and forgets them.
@@ -80,6 +82,7 @@ class shard_entities {
     actor_handle actor = {};
     std::uint64_t run = 0;
     bool is_stopping = false;
+    bool stops_for_move = false;
     bool was_idle = false;      // when it should stop
     std::uint64_t used_in = 0;  // the scan in which it got its last message
     parcel_queue waiting = {};

@@ -17,6 +17,7 @@ enum class shard_timer : std::uint8_t {
   retry,             // something that was not possible may be possible now
   flush_timeout,     // messages on the old path have not arrived
   newer_table,       // messages wait for a newer shard table
+  drain,             // the stop timeout is near
   stop_timeout,      // entities have not stopped
   blocking_asks,     // asks of closing entities have arrived
   close_again,       // a postponed hand-off is due
