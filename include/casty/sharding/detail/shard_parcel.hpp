@@ -17,7 +17,7 @@
 
 namespace casty::detail {
 
-/// What a closing shard needs to know about the sender of a message.
+/// The kind of a sender. A closing shard uses it to choose the messages that it still delivers.
 enum class sender_kind : std::uint8_t {
   unknown,
   not_an_entity,
