@@ -102,6 +102,7 @@ if libcrypto.found() and libssl.found()
     'casty/cluster/members.hpp',
     'casty/cluster/system.hpp',
     'casty/sharding/detail/entity_list.hpp',
+    'casty/sharding/detail/hand_off.hpp',
     'casty/sharding/detail/request_reply.hpp',
   'casty/sharding/detail/shard.hpp',
     'casty/sharding/detail/shard_actor.hpp',

@@ -196,6 +196,7 @@ if libcrypto.found() and libssl.found()
     'remote/refusal_log.cpp',
     'remote/secret_numbers.cpp',
     'sharding/entity_list.cpp',
+    'sharding/hand_off.cpp',
     'sharding/shard.cpp',
     'sharding/shard_entities.cpp',
     'sharding/shard_hand_off.cpp',

@@ -403,6 +403,7 @@ if libcrypto.found() and libssl.found() and not sanitized
       'test_shard_planted_bugs',
       'sharding/shard_planted_bugs.cpp',
       '../src/cluster/node_shards.cpp',
+      '../src/sharding/hand_off.cpp',
       '../src/sharding/shard_number.cpp',
       '../src/sharding/shard_peers.cpp',
       '../src/sharding/shard_requests.cpp',

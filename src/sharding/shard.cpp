@@ -161,10 +161,11 @@ void shard::route(parcel_ptr parcel, bool was_kept) {
     parcel->header.is_forwarded = true;
     peers_.send(owner_, std::move(parcel));
   } else {
-    if (kept_.empty() && !is_closing_) {
+    if (kept_.empty() && !hand_off_.is_closing()) {
       host_.wake_after(shard_timer::retry, retry_interval);
     }
-    if (is_closing_ && is_blocking(*parcel) && !std::exchange(has_blocking_asks_, true)) {
+    if (hand_off_.is_closing() && is_blocking(*parcel) &&
+        !std::exchange(has_blocking_asks_, true)) {
       host_.wake_after(shard_timer::blocking_asks, duration());
     }
     keep(kept_, std::move(parcel));
@@ -208,7 +209,7 @@ void shard::deliver(parcel_ptr parcel) {
 }
 
 void shard::deliver_kept() {
-  if (kept_.empty() || !is_owner() || is_closing_) {
+  if (kept_.empty() || !is_owner() || hand_off_.is_closing()) {
     return;
   }
   if (!host_.has_lease()) {
@@ -282,10 +283,8 @@ void shard::end_ownership() {
   host_.close_list();
   keep_left_over();
   to_start_.clear();
-  set_closing(false);
-  has_stopped_ = false;
-  new_owner_ = 0;
-  postponed_to_ = 0;
+  hand_off_.cancel();
+  update_token();
 }
 
 void shard::owner_changed(const shard_owner& owner) {
@@ -304,9 +303,8 @@ void shard::begin_epoch(const shard_owner& owner) {
   const std::uint64_t former_epoch = std::exchange(epoch_, owner.epoch);
   const bool had_sent = std::exchange(has_sent_, false);
   owners_[epoch_] = owner_;
-  postponed_to_ = 0;
-  postponements_ = 0;
-  time_in_attempts_ = {};
+  hand_off_ = {};
+  update_token();
   if (is_owner() && former_owner == self_) {
     token_->epoch = epoch_;
   } else if (is_owner()) {
@@ -323,9 +321,7 @@ void shard::begin_epoch(const shard_owner& owner) {
     if (!is_owner()) {
       end_ownership();
       has_sent_ = true;  // the messages that are forwarded now
-    } else {
-      set_closing(false);  // only the epoch is new
-      has_stopped_ = false;
+    } else {             // only the epoch is new
       entities_.resume();
       keep_undelivered();
     }
@@ -353,7 +349,7 @@ void shard::list_opened(const std::vector<std::string>& ids) {
 }
 
 void shard::start_listed() {
-  if (to_start_.empty() || !is_owner() || is_closing_) {
+  if (to_start_.empty() || !is_owner() || hand_off_.is_closing()) {
     return;
   }
   for (unsigned count = 0; count < started_at_once && !to_start_.empty() && host_.has_lease();
@@ -397,20 +393,17 @@ void shard::member_removed(std::uint64_t member) {
   if (flushing_ != 0 && former_owner_ == member) {
     flushed(flushing_);
   }
-  if (is_closing_ && new_owner_ == member) {
-    reopen();
-  }
-  if (postponed_to_ == member) {
-    postponed_to_ = 0;
+  if (hand_off_.new_owner() == member) {
+    cancel_hand_off();
   }
 }
 
 void shard::entity_ended(const std::string& id, std::uint64_t run) {
-  if (is_closing_ && entities_.is_slow_to_stop(id)) {
-    last_progress_ = closing_time_;
+  if (hand_off_.is_closing() && entities_.is_slow_to_stop(id)) {
+    hand_off_.record_progress();
   }
   const bool should_run =
-      is_closing_ || entities_.stops_for_move(id) || permanent_entity_ != nullptr;
+      hand_off_.is_closing() || entities_.stops_for_move(id) || permanent_entity_ != nullptr;
   const bool was_stopped = entities_.ended(id, run);
   keep_undelivered();
   if (was_stopped && should_run && entities_.listed().contains(id)) {
@@ -451,7 +444,7 @@ void shard::entity_listed(const std::string& id) {
 void shard::woken(shard_timer timer) {
   switch (timer) {
     case shard_timer::retry:
-      if (is_closing_ && !entities_.empty()) {
+      if (hand_off_.waits_for_entities()) {
         retry_closing();
       }
       entities_.continue_stopping();
@@ -474,10 +467,10 @@ void shard::woken(shard_timer timer) {
       }
       break;
     case shard_timer::drain:
-      is_draining_ = true;
+      hand_off_.drain();
       break;
     case shard_timer::stop_timeout:
-      if (is_closing_ && !has_stopped_) {
+      if (hand_off_.waits_for_entities()) {
         entities_.abandon();
         keep_left_over();  // includes the messages that wait for an unavailable entity list
         continue_closing();
@@ -487,12 +480,12 @@ void shard::woken(shard_timer timer) {
       deliver_blocking_asks();
       break;
     case shard_timer::close_again:
-      if (postponed_to_ != 0) {
-        begin_closing(std::exchange(postponed_to_, 0));
+      if (hand_off_.is_at(hand_off::step::postponed)) {
+        begin_closing(hand_off_.new_owner());
       }
       break;
     case shard_timer::passivation_scan:
-      if (!is_closing_) {
+      if (!hand_off_.is_closing()) {
         entities_.passivate_idle();
       }
       break;

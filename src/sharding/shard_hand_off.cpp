@@ -12,73 +12,38 @@
 #include <string_view>
 #include <utility>
 
-#include "casty/sharding/detail/shard_number.hpp"
-
 namespace casty::detail {
 
-namespace {
-
-constexpr duration stop_timeout = duration::seconds(5);
-// Messages that are delivered later could be abandoned with their entity.
-constexpr duration drain_after = duration::milliseconds(4500);
-// A closing shard that may be blocking another member opens again for a while. That delays its last
-// attempt by up to 2.7 s. With `stop_timeout`, this fits into the 10 s that a leaving member has.
-constexpr duration postpone_after = duration::milliseconds(300);
-constexpr duration progress_timeout = duration::milliseconds(200);
-constexpr duration time_in_attempts_max = duration::milliseconds(1200);
-constexpr unsigned postponements_max = 3;
-constexpr std::uint32_t postponement_ms_min = 100;
-constexpr std::uint32_t postponement_ms_max = 500;
-
-// An entity of a closing shard may wait for another entity through a message that is not a blocking
-// ask, for example one that a helper actor has sent. The shard cannot tell such
-// messages from a steady load, which would keep its entities running until `stop_timeout`. So it
-// delivers the messages of its own node in phases, with growing pauses.
-bool delivers_own_messages(duration closing_time) noexcept {
-  constexpr std::pair<std::int64_t, std::int64_t> phases_ms[] = {
-      {100, 200}, {500, 800}, {1800, 4500}};
-  return std::ranges::any_of(phases_ms, [&](const auto& phase) {
-    return closing_time >= duration::milliseconds(phase.first) &&
-           closing_time < duration::milliseconds(phase.second);
-  });
-}
-
-}  // namespace
-
 // Only shards give fencing tokens to actors.
-sender_kind kind_of_asker(const cell* asker) {
-  const auto token = std::static_pointer_cast<const shard_token>(fencing_token_of(asker));
+sender_kind kind_of_asker(const cell* asker) noexcept {
+  const auto* const token = static_cast<const shard_token*>(fencing_token_of(asker).get());
   return token == nullptr ? sender_kind::not_an_entity : token->kind_of_entities();
 }
 
-void shard::set_closing(bool is_closing) {
-  is_closing_ = is_closing;
+void shard::update_token() {
   if (token_ != nullptr) {
-    token_->is_closing.store(is_closing, std::memory_order_relaxed);
+    token_->is_closing.store(hand_off_.is_closing(), std::memory_order_relaxed);
   }
 }
 
 void shard::move_requested(std::uint64_t epoch, std::uint64_t to) {
-  if (is_owner() && epoch == epoch_ && !is_closing_ && postponed_to_ == 0 && to != self_) {
+  if (is_owner() && epoch == epoch_ && hand_off_.is_at(hand_off::step::none) && to != self_) {
     begin_closing(to);
   }
 }
 
 void shard::begin_closing(std::uint64_t to) {
-  set_closing(true);
-  closing_time_ = {};
-  last_progress_ = {};
-  is_draining_ = false;
-  new_owner_ = to;
+  hand_off_.begin(to);
+  update_token();
   entities_.stop_all();
-  host_.wake_after(shard_timer::drain, drain_after);
-  host_.wake_after(shard_timer::stop_timeout, stop_timeout);
+  host_.wake_after(shard_timer::drain, hand_off::drain_after);
+  host_.wake_after(shard_timer::stop_timeout, hand_off::stop_timeout);
   host_.wake_after(shard_timer::retry, retry_interval);
   continue_closing();
 }
 
 void shard::deliver_while_closing(const std::function<bool(const shard_parcel&)>& is_chosen) {
-  if (is_draining_ || !host_.has_lease()) {
+  if (!hand_off_.is_at(hand_off::step::stopping) || !host_.has_lease()) {
     return;
   }
   parcel_queue others;
@@ -97,7 +62,7 @@ void shard::deliver_while_closing(const std::function<bool(const shard_parcel&)>
 // unknown sender comes first, and so do all earlier messages of that member to the entity.
 void shard::deliver_blocking_asks() {
   has_blocking_asks_ = false;
-  if (!is_closing_ || has_stopped_) {
+  if (!hand_off_.is_at(hand_off::step::stopping)) {
     return;
   }
   // By member and entity: whether all earlier messages are needed.
@@ -123,15 +88,19 @@ void shard::deliver_blocking_asks() {
 
 // Delivers the messages that the remaining entities may be waiting for.
 void shard::retry_closing() {
-  closing_time_ = closing_time_ + retry_interval;
-  if (should_postpone()) {
-    postpone_move();
+  hand_off_.advance(retry_interval);
+  // Closing shards on different members block each other if their entities wait for each other's
+  // replies. They open again for a while (decision 54).
+  const auto is_remote = [&](const parcel_ptr& each) { return each->header.origin != self_; };
+  if (hand_off_.may_postpone() && std::ranges::any_of(kept_, is_remote)) {
+    host_.wake_after(shard_timer::close_again, hand_off_.postpone(name_, epoch_));
+    reopen();
     return;
   }
   deliver_blocking_asks();  // they may have found no lease
-  if (delivers_own_messages(closing_time_)) {
+  if (hand_off_.delivers_own_messages()) {
     // While a slow entity keeps the shard here anyway, the other entities serve all members.
-    const bool serves_all = closing_time_ > postpone_after && entities_.is_any_slow_to_stop();
+    const bool serves_all = hand_off_.is_slow() && entities_.is_any_slow_to_stop();
     deliver_while_closing([&](const shard_parcel& each) {
       return each.header.origin == self_ ||
              (serves_all && !entities_.is_slow_to_stop(each.entity()));
@@ -140,47 +109,31 @@ void shard::retry_closing() {
   host_.wake_after(shard_timer::retry, retry_interval);
 }
 
-bool shard::should_postpone() const {
-  const auto is_remote = [&](const parcel_ptr& each) { return each->header.origin != self_; };
-  return closing_time_ >= postpone_after && closing_time_ - last_progress_ >= progress_timeout &&
-         postponements_ < postponements_max &&
-         time_in_attempts_ + closing_time_ <= time_in_attempts_max &&
-         std::ranges::any_of(kept_, is_remote);
-}
-
-// Closing shards on different members block each other if their entities wait for each other's
-// replies. They open again, and each one closes after another delay (decision 54).
-void shard::postpone_move() {
-  postponed_to_ = new_owner_;
-  ++postponements_;
-  time_in_attempts_ = time_in_attempts_ + closing_time_;
-  const std::uint32_t jitter_ms =
-      shard_number(name_ + '/' + std::to_string(epoch_ + postponements_),
-                   postponement_ms_max - postponement_ms_min);
-  host_.wake_after(shard_timer::close_again,
-                   duration::milliseconds(postponement_ms_min + jitter_ms));
-  reopen();
-}
-
 void shard::continue_closing() {
-  if (!is_closing_ || has_stopped_ || !entities_.empty()) {
-    return;
+  if (hand_off_.waits_for_entities() && entities_.empty()) {
+    hand_off_.release(hand_off_.new_owner());
+    keep_left_over();
+    host_.release(epoch_, hand_off_.new_owner());
   }
-  has_stopped_ = true;
-  keep_left_over();
-  host_.release(epoch_, new_owner_);
 }
 
 // If the shard may have been released, this node first gets a new epoch. Then a late release has no
 // effect.
-void shard::reopen() {
-  if (has_stopped_) {
-    new_owner_ = self_;
+void shard::cancel_hand_off() {
+  if (hand_off_.is_at(hand_off::step::released)) {
+    hand_off_.release(self_);
     host_.release(epoch_, self_);
     return;
   }
-  set_closing(false);
-  new_owner_ = 0;
+  const bool was_closing = hand_off_.is_closing();
+  hand_off_.cancel();
+  if (was_closing) {
+    reopen();
+  }
+}
+
+void shard::reopen() {
+  update_token();
   entities_.resume();
   keep_undelivered();
   deliver_kept();
@@ -188,8 +141,8 @@ void shard::reopen() {
 }
 
 void shard::release_refused(std::uint64_t epoch) {
-  if (is_closing_ && is_owner() && epoch == epoch_) {
-    reopen();
+  if (hand_off_.is_closing() && is_owner() && epoch == epoch_) {
+    cancel_hand_off();
   }
 }
 

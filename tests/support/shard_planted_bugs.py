@@ -34,7 +34,7 @@ BUGS = {
     "a closing shard drops messages": [
         (
             "    keep(kept_, std::move(parcel));",
-            "    if (BUG && is_closing_) { drop(std::move(parcel), dead_letter_reason::stopped); return; }"
+            "    if (BUG && hand_off_.is_closing()) { drop(std::move(parcel), dead_letter_reason::stopped); return; }"
             "    keep(kept_, std::move(parcel));",
         ),
     ],
@@ -49,11 +49,11 @@ BUGS = {
     ],
     "a shard reopens after a timeout": [
         (
-            "      if (is_closing_ && !entities_.empty()) {",
-            "      if (BUG && has_stopped_) {"
-            "        is_closing_ = false; has_stopped_ = false; new_owner_ = 0; entities_.resume();"
-            "      }"
-            "      if (is_closing_ && !entities_.empty()) {",
+            "    case shard_timer::retry:",
+            "    case shard_timer::retry:"
+            "      if (BUG && hand_off_.is_at(hand_off::step::released)) {"
+            "        hand_off_.cancel(); entities_.resume();"
+            "      }",
         ),
     ],
     "a release with an old epoch is accepted": [

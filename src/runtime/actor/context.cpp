@@ -20,8 +20,9 @@ void set_fencing_token(cell* actor, std::shared_ptr<const fencing_token> token) 
   rare_data_of(actor).token = std::move(token);
 }
 
-std::shared_ptr<const fencing_token> fencing_token_of(const cell* actor) {
-  return actor->rare == nullptr ? nullptr : actor->rare->token;
+const std::shared_ptr<const fencing_token>& fencing_token_of(const cell* actor) noexcept {
+  static constinit const std::shared_ptr<const fencing_token> none;
+  return actor->rare == nullptr ? none : actor->rare->token;
 }
 
 actor_handle parent_of(const cell* actor) noexcept {

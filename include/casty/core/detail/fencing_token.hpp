@@ -32,6 +32,7 @@ struct fencing_token {
 
 void set_fencing_token(cell* actor, std::shared_ptr<const fencing_token> token);
 /// Null for an actor that is not an entity of a shard.
-[[nodiscard]] std::shared_ptr<const fencing_token> fencing_token_of(const cell* actor);
+[[nodiscard]] const std::shared_ptr<const fencing_token>& fencing_token_of(
+    const cell* actor) noexcept;
 
 }  // namespace casty::detail

@@ -25,6 +25,7 @@
 #include <vector>
 
 #include "casty/cluster/detail/shard_directory.hpp"
+#include "casty/sharding/detail/hand_off.hpp"
 #include "casty/sharding/detail/shard_entities.hpp"
 #include "casty/sharding/detail/shard_host.hpp"
 #include "casty/sharding/detail/shard_parcel.hpp"
@@ -115,7 +116,7 @@ class shard {
 
   [[nodiscard]] bool is_owner() const noexcept { return owner_ != 0 && owner_ == self_; }
   [[nodiscard]] bool is_open() const noexcept {
-    return is_owner() && !is_closing_ && kept_.empty();
+    return is_owner() && !hand_off_.is_closing() && kept_.empty();
   }
   [[nodiscard]] bool is_removed(std::uint64_t member) const noexcept;
   void keep(parcel_queue& queue, parcel_ptr parcel);
@@ -139,12 +140,12 @@ class shard {
   void end_ownership();
   void start_listed();
   void switch_path(std::uint64_t former_owner, std::uint64_t former_epoch);
-  void set_closing(bool is_closing);
+  /// Call it after the shard has closed or opened.
+  void update_token();
   void begin_closing(std::uint64_t to);
   void retry_closing();
   void continue_closing();
-  [[nodiscard]] bool should_postpone() const;
-  void postpone_move();
+  void cancel_hand_off();
   void reopen();
 
   shard_host& host_;
@@ -176,16 +177,8 @@ class shard {
   parcel_queue early_;         // of an epoch or a member that is newer than this node's state
   std::size_t old_early_ = 0;  // so many of them have waited for the last `newer_table`
 
-  bool is_closing_ = false;
-  duration closing_time_ = {};      // the sum of the retry intervals since it began to close
-  duration last_progress_ = {};     // the `closing_time_` at which an entity has last stopped
+  hand_off hand_off_;
   bool has_blocking_asks_ = false;  // their timer is set
-  std::uint64_t new_owner_ = 0;     // while closing
-  bool is_draining_ = false;        // the entities get no more messages
-  bool has_stopped_ = false;        // the entities; the shard is released
-  std::uint64_t postponed_to_ = 0;  // the new owner of a postponed hand-off; 0: none
-  unsigned postponements_ = 0;      // in this epoch
-  duration time_in_attempts_ = {};  // that were postponed
 };
 
 }  // namespace casty::detail

@@ -25,7 +25,7 @@ struct shard_token : fencing_token {
 };
 
 /// @thread  The asker's.
-[[nodiscard]] sender_kind kind_of_asker(const cell* asker);
+[[nodiscard]] sender_kind kind_of_asker(const cell* asker) noexcept;
 [[nodiscard]] inline sender_kind kind_of_asker(const system_services* /*asker*/) noexcept {
   return sender_kind::not_an_entity;
 }
