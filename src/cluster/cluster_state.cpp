@@ -136,13 +136,7 @@ struct cluster_state::application {
     return result;
   }
 
-  change_result apply(const raise_epoch_base& raised) {
-    if (raised.epoch_base <= state.epoch_base) {
-      return change_result::unchanged;
-    }
-    state.epoch_base = raised.epoch_base;
-    return change_result::applied;
-  }
+  static change_result apply(const unused_change& /*unused*/) { return change_result::unchanged; }
 
   change_result apply(const arrive& arrival) {
     const auto found = state.barriers.find(arrival.barrier);

@@ -74,10 +74,8 @@ struct set_reachable {
 struct remove_members {
   std::vector<member_id> members = {};
 };
-/// Proposed after a journal has reported a greater epoch.
-struct raise_epoch_base {
-  std::uint64_t epoch_base = 0;
-};
+/// Has no effect. Stored logs identify a change by its position in `change`.
+struct unused_change {};
 /// The proposer has reached a barrier. The last of `parties` members releases all.
 struct arrive {
   std::string barrier = {};
@@ -88,7 +86,7 @@ struct withdraw {
   std::string barrier = {};
 };
 
-using change = std::variant<admit, set_up, leave, set_reachable, remove_members, raise_epoch_base,
+using change = std::variant<admit, set_up, leave, set_reachable, remove_members, unused_change,
                             arrive, withdraw, use_shards, assign_shards, release_shards>;
 
 struct command {

@@ -131,14 +131,6 @@ TEST_CASE("cluster/cluster_state: members that withdraw or are removed do not co
   CHECK(log.state.get().barriers.at("phase").arrived == std::vector<member_id>{3});
 }
 
-TEST_CASE("cluster/cluster_state: the epoch base only grows") {
-  agreed log;
-
-  CHECK(log.apply(1, raise_epoch_base{2000}).result == change_result::applied);
-  CHECK(log.apply(1, raise_epoch_base{1500}).result == change_result::unchanged);
-  CHECK(log.state.get().epoch_base == 2000);
-}
-
 TEST_CASE("cluster/cluster_state: names beyond their limit are refused") {
   agreed log;
   const std::string name(cluster_state::name_bytes_max + 1, 'x');
@@ -206,7 +198,7 @@ change random_change(std::mt19937_64& random, const cluster_state& state) {
     case 6:
       return withdraw{name};
     default:
-      return ids.size() > 2 ? change(remove_members{{id}}) : change(raise_epoch_base{random()});
+      return ids.size() > 2 ? change(remove_members{{id}}) : change(unused_change{});
   }
 }
 
