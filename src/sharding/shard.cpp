@@ -12,7 +12,8 @@ namespace {
 constexpr std::size_t owners_max = 64;  // former owners that a shard remembers
 constexpr duration flush_timeout = duration::seconds(2);
 constexpr duration newer_table_timeout = duration::seconds(2);
-constexpr unsigned started_at_once = 100;  // listed entities
+constexpr duration cut_off_after = duration::seconds(1);  // most elections have ended by then
+constexpr unsigned started_at_once = 100;                 // listed entities
 
 // A message between shard actors, which takes the same path as the messages to entities.
 template <class Message>
@@ -27,6 +28,7 @@ class control_parcel final : public shard_parcel {
     static const std::string none;
     return none;
   }
+  [[nodiscard]] const Message& message() const noexcept { return message_; }
   void deliver(const actor_handle& /*entity*/) override {}
   void send(const actor_handle& peer) override {
     if constexpr (std::is_same_v<Message, shard_flush>) {
@@ -68,8 +70,21 @@ void shard::drop_all() {
   peers_.clear();
 }
 
+void shard::fail_waiting_asks() {
+  for (parcel_queue* const queue : {&kept_, &held_}) {
+    for (parcel_ptr& each : std::exchange(*queue, {})) {
+      if (should_fail(each->header)) {
+        drop(std::move(each), dead_letter_reason::peer_lost);
+      } else {
+        queue->push_back(std::move(each));
+      }
+    }
+  }
+}
+
 const actor_handle* shard::peer_for(shard_header& header) {
-  if (header.epoch != 0 || owner_ == 0 || is_owner() || flushing_ != 0 || !held_.empty()) {
+  if (header.epoch != 0 || owner_ == 0 || is_owner() || flushing_ != 0 || !held_.empty() ||
+      should_fail(header)) {
     return nullptr;
   }
   const actor_handle* const peer = peers_.find(owner_);
@@ -96,23 +111,19 @@ void shard::keep(parcel_queue& queue, parcel_ptr parcel) {
 }
 
 void shard::receive(parcel_ptr parcel) {
-  if (parcel->header.epoch == 0) {
+  if (should_fail(parcel->header) && !host_.has_lease()) {
+    drop(std::move(parcel), dead_letter_reason::peer_lost);
+  } else if (parcel->header.epoch == 0) {
     receive_local(std::move(parcel));
   } else {
     route(std::move(parcel), false);
   }
 }
 
-// The cluster agrees on the addresses of owners. No other member can divert their messages.
 void shard::receive(const shard_flush& flush) {
-  if (flush.number == 0) {
-    return;  // no member sends this number, which marks the messages to entities
+  if (flush.number != 0) {  // no member sends 0, which marks the messages to entities
+    route(pack(host_, flush), false);
   }
-  const auto is_origin = [&](const auto& owner) { return owner.second == flush.header.origin; };
-  if (std::ranges::none_of(owners_, is_origin) && !is_removed(flush.header.origin)) {
-    peers_.set_address(flush.header.origin, flush.sender);
-  }
-  route(pack(host_, flush), false);
 }
 
 void shard::receive_local(parcel_ptr parcel) {
@@ -179,6 +190,19 @@ void shard::route_early() {
   }
 }
 
+// Drops the messages that have waited for a whole `newer_table_timeout`.
+void shard::expire_early() {
+  for (; old_early_ > 0 && !early_.empty(); --old_early_) {
+    parcel_ptr late = std::move(early_.front());
+    early_.pop_front();
+    drop(std::move(late), dead_letter_reason::peer_lost);
+  }
+  old_early_ = early_.size();
+  if (!early_.empty()) {
+    host_.wake_after(shard_timer::newer_table, newer_table_timeout);
+  }
+}
+
 // Forwards a message to the owner that followed its epoch, not to the current owner, so that the
 // messages of one sender stay on one path. That owner is unknown if the message was for an earlier
 // process at this address.
@@ -204,8 +228,17 @@ void shard::deliver(parcel_ptr parcel) {
   } else if (parcel->header.origin == self_) {
     flushed(parcel->flush);
   } else {
-    peers_.send(parcel->header.origin, pack(host_, shard_flushed{parcel->flush}));
+    reply_to_flush(static_cast<const control_parcel<shard_flush>&>(*parcel).message());
   }
+}
+
+// The cluster agrees on the addresses of owners. No other member can divert their messages.
+void shard::reply_to_flush(const shard_flush& flush) {
+  const auto is_origin = [&](const auto& owner) { return owner.second == flush.header.origin; };
+  if (std::ranges::none_of(owners_, is_origin)) {
+    peers_.set_address(flush.header.origin, flush.sender);
+  }
+  peers_.send(flush.header.origin, pack(host_, shard_flushed{flush.number}));
 }
 
 void shard::deliver_kept() {
@@ -253,6 +286,9 @@ void shard::self_changed(std::uint64_t self) {
   last_direct_ = {};
   requests_.end_session();
   self_ = self;
+  if (self != 0) {
+    lease_ = lease_state::valid;  // the messages of a new member wait for its first lease
+  }
   members_ = nullptr;
   newest_member_ = 0;
   owner_ = 0;
@@ -416,6 +452,10 @@ void shard::entity_ended(const std::string& id, std::uint64_t run) {
 // Without a lease, other members may run the listed entities from now on. Entities that are not
 // listed do nothing without messages.
 void shard::lease_changed(bool is_valid) {
+  lease_ = is_valid ? lease_state::valid : lease_state::lapsed;
+  if (!is_valid) {
+    host_.wake_after(shard_timer::cut_off, cut_off_after);
+  }
   if (!is_valid && !entities_.listed().empty() && is_owner()) {
     entities_.abandon();
     keep_left_over();
@@ -456,15 +496,7 @@ void shard::woken(shard_timer timer) {
       flushed(flushing_);
       break;
     case shard_timer::newer_table:
-      for (; old_early_ > 0 && !early_.empty(); --old_early_) {
-        parcel_ptr late = std::move(early_.front());
-        early_.pop_front();
-        drop(std::move(late), dead_letter_reason::peer_lost);
-      }
-      old_early_ = early_.size();
-      if (!early_.empty()) {
-        host_.wake_after(shard_timer::newer_table, newer_table_timeout);
-      }
+      expire_early();
       break;
     case shard_timer::drain:
       hand_off_.drain();
@@ -482,6 +514,12 @@ void shard::woken(shard_timer timer) {
     case shard_timer::close_again:
       if (hand_off_.is_at(hand_off::step::postponed)) {
         begin_closing(hand_off_.new_owner());
+      }
+      break;
+    case shard_timer::cut_off:
+      if (lease_ == lease_state::lapsed && !host_.has_lease()) {
+        lease_ = lease_state::cut_off;
+        fail_waiting_asks();
       }
       break;
     case shard_timer::passivation_scan:

@@ -90,6 +90,35 @@ TEST_CASE_FIXTURE(owned_shard, "sharding/shard: a renewal of the lease does not 
   CHECK(delivered == std::vector{1, 2, 3});
 }
 
+TEST_CASE_FIXTURE(owned_shard, "sharding/shard: a node that is cut off fails only plain asks") {
+  host.checks_without_lease = 100;
+  shard.lease_changed(false);
+  tell(1);
+  receive(0, {.sender = sender_kind::not_an_entity});
+  receive(2, {.request = 7, .sender = sender_kind::not_an_entity});
+
+  shard.woken(shard_timer::cut_off);
+  receive(0, {.epoch = 5, .origin = 2, .sender = sender_kind::entity});
+  tell(3);
+  host.checks_without_lease = 0;
+  receive(4, {.sender = sender_kind::not_an_entity});
+  shard.lease_changed(true);
+
+  CHECK(delivered == std::vector{1, 2, 3, 4});
+}
+
+TEST_CASE_FIXTURE(owned_shard, "sharding/shard: an ask waits during a short lapse of the lease") {
+  host.checks_without_lease = 100;
+  shard.lease_changed(false);
+  receive(1, {.sender = sender_kind::not_an_entity});
+
+  host.checks_without_lease = 0;
+  shard.woken(shard_timer::cut_off);
+  shard.lease_changed(true);
+
+  CHECK(delivered == std::vector{1});
+}
+
 // The node has already removed both members. The shard has received only the first removal.
 TEST_CASE_FIXTURE(owned_shard, "sharding/shard: a late message of a removed member is dropped") {
   receive(1, {.epoch = 5, .origin = newest_member, .is_forwarded = true});

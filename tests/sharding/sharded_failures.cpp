@@ -225,6 +225,7 @@ TEST_CASE("sharding/sharded: asks on the minority side of a partition fail until
     c.partition({3, 4});
     c.run_for(duration::seconds(10));
     state.handled = 0;
+    const duration asked_at = c.now();
     std::vector<casty::future<std::int64_t>> asks;
     for (unsigned each = 0; each < 2 * accounts; ++each) {
       asks.push_back(deposit(c, state, 3 + each % 2, std::to_string(each / 2)));
@@ -233,8 +234,9 @@ TEST_CASE("sharding/sharded: asks on the minority side of a partition fail until
     for (auto& each : asks) {
       const auto reply = each.wait();
       REQUIRE(!reply.has_value());
-      CHECK((reply.error() == casty::errc::unavailable || reply.error() == casty::errc::timeout));
+      CHECK(reply.error() == casty::errc::unavailable);
     }
+    CHECK(c.now() - asked_at < duration::milliseconds(100));
     CHECK(state.handled == 0);
     deposit_at_all(c, state, 0);
     CHECK(all_hosts(state) == std::set<unsigned>{0, 1, 2});

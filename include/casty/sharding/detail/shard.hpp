@@ -114,18 +114,27 @@ class shard {
  private:
   static constexpr duration retry_interval = duration::milliseconds(20);
 
+  // `cut_off`: the member lease has lapsed for so long that this node will probably be removed.
+  enum class lease_state : std::uint8_t { valid, lapsed, cut_off };
+
   [[nodiscard]] bool is_owner() const noexcept { return owner_ != 0 && owner_ == self_; }
   [[nodiscard]] bool is_open() const noexcept {
     return is_owner() && !hand_off_.is_closing() && kept_.empty();
+  }
+  [[nodiscard]] bool should_fail(const shard_header& header) const noexcept {
+    return lease_ == lease_state::cut_off && is_plain_ask(header);
   }
   [[nodiscard]] bool is_removed(std::uint64_t member) const noexcept;
   void keep(parcel_queue& queue, parcel_ptr parcel);
   void drop(parcel_ptr parcel, dead_letter_reason reason);
   void drop_all();
+  void fail_waiting_asks();
   void receive_local(parcel_ptr parcel);
   void route(parcel_ptr parcel, bool was_kept);
   void route_early();
+  void expire_early();
   void deliver(parcel_ptr parcel);
+  void reply_to_flush(const shard_flush& flush);
   void deliver_kept();
   void deliver_blocking_asks();
   /// Delivers the kept messages that `is_chosen` accepts. The caller keeps the order of each
@@ -160,6 +169,7 @@ class shard {
   std::deque<std::string> to_start_;  // listed entities that do not run
 
   std::uint64_t self_ = 0;
+  lease_state lease_ = lease_state::valid;
   member_list members_;              // in the order of the mailbox, unlike `is_member_`
   std::uint64_t newest_member_ = 0;  // it may have been removed
   std::uint64_t owner_ = 0;

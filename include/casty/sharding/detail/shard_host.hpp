@@ -21,7 +21,8 @@ enum class shard_timer : std::uint8_t {
   stop_timeout,      // entities have not stopped
   blocking_asks,     // asks of closing entities have arrived
   close_again,       // a postponed hand-off is due
-  passivation_scan,  //
+  cut_off,           // a lapsed member lease has not been renewed
+  passivation_scan,  // entities may be idle
   requests,          // requests may have to be repeated
 };
 

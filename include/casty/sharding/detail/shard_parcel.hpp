@@ -18,10 +18,12 @@
 namespace casty::detail {
 
 /// The kind of a sender. A closing shard uses it to choose the messages that it still delivers.
+/// Only asks have a known sender.
 enum class sender_kind : std::uint8_t {
   unknown,
   not_an_entity,
   closing_entity,  // it waits for the reply, and its shard cannot move before that
+  entity,          // of a shard that is open
 };
 
 /// The route of a message to a shard. The shard actor on the sender's node fills it in.
@@ -79,6 +81,10 @@ class shard_parcel {
 /// The hand-off of the sender's shard waits for the reply to this message.
 [[nodiscard]] inline bool is_blocking(const shard_parcel& parcel) noexcept {
   return parcel.header.sender == sender_kind::closing_entity;
+}
+/// An ask that is not repeated if it fails.
+[[nodiscard]] inline bool is_plain_ask(const shard_header& header) noexcept {
+  return header.sender != sender_kind::unknown && header.request == 0;
 }
 using parcel_ptr = std::unique_ptr<shard_parcel>;
 using parcel_queue = std::deque<parcel_ptr>;

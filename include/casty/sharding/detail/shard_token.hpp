@@ -18,7 +18,7 @@ struct shard_token : fencing_token {
 
   [[nodiscard]] sender_kind kind_of_entities() const noexcept {
     return is_closing.load(std::memory_order_relaxed) ? sender_kind::closing_entity
-                                                      : sender_kind::unknown;
+                                                      : sender_kind::entity;
   }
 
   std::atomic<bool> is_closing = false;
