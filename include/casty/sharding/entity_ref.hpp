@@ -144,7 +144,8 @@ shard_envelope(std::string, Message) -> shard_envelope<Message>;
 /// or restarts. It can be copied and kept, which is quicker than `accounts[id]` each time.
 ///
 /// Messages from one actor to one entity arrive in order, and at most once. If a member dies,
-/// messages to its entities may be lost, and become dead letters.
+/// messages to its entities may be lost. They become dead letters unless the member had
+/// acknowledged them.
 ///
 /// @thread  Any.
 template <class Protocol>
@@ -172,7 +173,7 @@ class entity_ref {
 
   /// For asks that survive a failover: `node.ask<Withdraw>(alice.exactly_once(), 200)`. If the
   /// entity's member fails, the request is sent again, until there is a reply or the deadline has
-  /// passed. The entity applies it once, and answers a repeated one with the stored reply.
+  /// passed. The entity applies it once, and sends the stored reply to a repeated one.
   ///
   /// The entity must be event-sourced, and reply in the handler of the request. The ask fails with:
   ///
