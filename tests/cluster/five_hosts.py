@@ -326,6 +326,7 @@ class Stored(FiveHosts):
         for node in self.all[:3]:
             self.kill(node)
         self.wait_until_idle(self.all[3:])
+        self.assertEqual(set(self.places(self.all[3])), {"-"})
         for node in self.all[:2]:
             self.start(node, self.all)
         running = self.all[:2] + self.all[3:]

@@ -246,6 +246,38 @@ TEST_CASE("sharding/sharded: asks on the minority side of a partition fail until
   });
 }
 
+void fail_over_within_3s(simulation::cluster& c, State& state, unsigned failed) {
+  const unsigned asker = (failed + 1) % 3;
+  c.run_for(duration::seconds(5));
+  deposit_at_all(c, state, asker);
+  REQUIRE(all_hosts(state).contains(failed));
+
+  c[failed].cut_power();
+  c.run_for(duration::milliseconds(2800));
+  std::vector<casty::future<std::int64_t>> asks;
+  for (unsigned each = 0; each < accounts; ++each) {
+    asks.push_back(deposit(c, state, asker, std::to_string(each)));
+  }
+  c.run_for(duration::milliseconds(200));
+
+  for (auto& each : asks) {
+    REQUIRE(each.is_ready_within({}));
+    CHECK(each.get() == 1);
+  }
+  CHECK(!all_hosts(state).contains(failed));
+}
+
+TEST_CASE("sharding/sharded: with the profile fast, entities reply within 3 s of a power cut") {
+  for (unsigned seed = 1; seed <= 6; ++seed) {
+    CAPTURE(seed);
+    simulation::options options = support::three_founders(seed);
+    options.node.profile = casty::cluster_profile::fast;
+    (void)simulation::run<State>(
+        options, program_of(counting_account, {.num_shards = 12}),
+        [&](simulation::cluster& c, State& state) { fail_over_within_3s(c, state, seed % 3); });
+  }
+}
+
 // Nodes 0 to 2 have the old version, and node 3 is down. Later starts read `options` again.
 void update_all(simulation::cluster& c, State& state, simulation::options& options) {
   const auto settle = [&] {

@@ -63,6 +63,62 @@ TEST_CASE("sharding/sharded: a pinned shard waits for its node, and keeps its ev
   });
 }
 
+struct Auditor : casty::protocol<support::GetBalance> {};
+
+// Records the node that runs it.
+casty::behavior<Auditor> auditor(const std::string& host, State& state) {
+  state.hosts.insert(host);
+  return casty::behaviors::receive<Auditor>(casty::behaviors::ignore<support::GetBalance>);
+}
+
+TEST_CASE("sharding/sharded: entities and singletons run only on members with their role") {
+  const auto program = [](simulation::node& node, State& state) {
+    const auto make = [&state, host = node.address()] { return auditor(host, state); };
+    (void)node.system().spawn(casty::behaviors::singleton(make, "auditor"), "chief");
+    const auto auditors =
+        node.system().spawn(casty::behaviors::sharded([make](const std::string&) { return make(); },
+                                                      {.num_shards = 4, .role = "auditor"}),
+                            "auditors");
+    for (unsigned each = 0; each < 20; ++each) {
+      auditors[std::to_string(each)].tell(support::GetBalance{casty::ignored});
+    }
+  };
+  simulation::options options = support::three_founders(1, 4);
+  (void)simulation::run<State>(options, program, [&](simulation::cluster& c, State& state) {
+    c.run_for(duration::seconds(10));
+    c[3].stop();
+    CHECK(state.hosts.empty());
+
+    options.node.roles = {"auditor"};  // a later start reads the options again
+    c[3].start();
+    c.run_for(duration::seconds(15));
+
+    CHECK(state.hosts == std::set{simulation::address_of(3)});
+  });
+}
+
+TEST_CASE("sharding/sharded: a type with another protocol is refused") {
+  const auto program = [](simulation::node& node, State& state) {
+    if (node.number() != 0) {
+      spawn(node, state);
+    }
+  };
+  support::on_formed_clusters<State>(3, program, [](simulation::cluster& c, State& state) {
+    const auto auditors = casty::behaviors::sharded(
+        [&state](const std::string& id) { return auditor(id, state); },
+        {.num_shards = 10, .pinned_to = {simulation::address_of(1), simulation::address_of(2)}});
+
+    try {
+      (void)c[0].system().spawn(auditors, "accounts");
+      FAIL("it was accepted");
+    } catch (const casty::error& refused) {
+      CHECK(refused.code() == casty::errc::bad_argument);
+      CHECK(std::string(refused.what()).find("Account") != std::string::npos);
+      CHECK(std::string(refused.what()).find("Auditor") != std::string::npos);
+    }
+  });
+}
+
 TEST_CASE("sharding/sharded: spawn warns that pinned shards have no failover") {
   std::vector<std::string> types;
   simulation::options options = support::three_founders(1);

@@ -101,8 +101,7 @@ TEST_CASE("sharding/sharded: remembered entities start again after a hand-off, w
   });
 }
 
-TEST_CASE(
-    "sharding/sharded: remembered entities one that has stopped by itself does not start again") {
+TEST_CASE("sharding/sharded: a remembered entity that has stopped by itself does not start again") {
   support::on_formed_clusters<State>(3, spawn, [](simulation::cluster& c, State& state) {
     begin_jobs(c, state);
 
