@@ -27,12 +27,6 @@ void hand_off::begin(std::uint64_t new_owner) noexcept {
   last_progress_ = {};
 }
 
-void hand_off::drain() noexcept {
-  if (step_ == step::stopping) {
-    step_ = step::draining;
-  }
-}
-
 void hand_off::release(std::uint64_t new_owner) noexcept {
   step_ = step::released;
   new_owner_ = new_owner;

@@ -313,9 +313,15 @@ void shard::keep_undelivered() {
   }
 }
 
-void shard::end_ownership() {
+// The listed entities start again if the shard stays here.
+void shard::abandon_entities() {
   entities_.abandon();
-  entities_.clear_list();
+  keep_left_over();  // includes the messages that wait for an unavailable entity list
+  to_start_.assign(entities_.listed().begin(), entities_.listed().end());
+}
+
+void shard::end_ownership() {
+  entities_.reset();
   host_.close_list();
   keep_left_over();
   to_start_.clear();
@@ -339,9 +345,11 @@ void shard::begin_epoch(const shard_owner& owner) {
   const std::uint64_t former_epoch = std::exchange(epoch_, owner.epoch);
   const bool had_sent = std::exchange(has_sent_, false);
   owners_[epoch_] = owner_;
+  // After a release, the entities that were abandoned must not write under the new epoch.
+  const bool keeps_token = former_owner == self_ && !hand_off_.is_at(hand_off::step::released);
   hand_off_ = {};
   update_token();
-  if (is_owner() && former_owner == self_) {
+  if (is_owner() && keeps_token) {
     token_->epoch = epoch_;
   } else if (is_owner()) {
     token_ = std::make_shared<shard_token>(name_, epoch_, is_member_, may_move_);
@@ -377,11 +385,14 @@ void shard::begin_epoch(const shard_owner& owner) {
 
 void shard::list_opened(const std::vector<std::string>& ids) {
   for (const std::string& each : ids) {
-    entities_.list(each);
-    to_start_.push_back(each);
+    if (!entities_.is_being_unlisted(each)) {
+      entities_.list(each);
+      to_start_.push_back(each);
+    }
   }
   keep_undelivered();
   start_listed();
+  continue_closing();
 }
 
 void shard::start_listed() {
@@ -390,7 +401,9 @@ void shard::start_listed() {
   }
   for (unsigned count = 0; count < started_at_once && !to_start_.empty() && host_.has_lease();
        ++count) {
-    entities_.ensure_running(to_start_.front());
+    if (entities_.listed().contains(to_start_.front())) {  // it may have ended since
+      entities_.ensure_running(to_start_.front());
+    }
     to_start_.pop_front();
   }
   if (!to_start_.empty()) {
@@ -457,9 +470,7 @@ void shard::lease_changed(bool is_valid) {
     host_.wake_after(shard_timer::cut_off, cut_off_after);
   }
   if (!is_valid && !entities_.listed().empty() && is_owner()) {
-    entities_.abandon();
-    keep_left_over();
-    to_start_.assign(entities_.listed().begin(), entities_.listed().end());
+    abandon_entities();
     continue_closing();
   }
   start_listed();
@@ -479,6 +490,7 @@ void shard::entity_busy(const std::string& id, std::uint64_t run) {
 void shard::entity_listed(const std::string& id) {
   entities_.list(id);
   keep_undelivered();
+  continue_closing();
 }
 
 void shard::woken(shard_timer timer) {
@@ -499,12 +511,15 @@ void shard::woken(shard_timer timer) {
       expire_early();
       break;
     case shard_timer::drain:
-      hand_off_.drain();
+      if (hand_off_.is_at(hand_off::step::stopping)) {
+        hand_off_.drain();
+        entities_.drain();
+      }
       break;
     case shard_timer::stop_timeout:
       if (hand_off_.waits_for_entities()) {
-        entities_.abandon();
-        keep_left_over();  // includes the messages that wait for an unavailable entity list
+        abandon_entities();
+        entities_.forget_abandoned();
         continue_closing();
       }
       break;

@@ -23,6 +23,10 @@ shard_entities::entity& shard_entities::start(const std::string& id) {
 // Without a lease, another member may run the entities already. Another thread may renew the lease
 // between two messages, and the second one must not overtake the first.
 void shard_entities::deliver(parcel_ptr parcel) {
+  if (is_draining_) {
+    left_over_.push_back(std::move(parcel));
+    return;
+  }
   if (!undelivered_.empty() || !host_.has_lease()) {
     undelivered_.push_back(std::move(parcel));
     return;
@@ -118,8 +122,9 @@ bool shard_entities::is_slow_to_stop(const std::string& id) const noexcept {
 }
 
 bool shard_entities::is_any_slow_to_stop() const noexcept {
-  return std::ranges::any_of(
-      entities_, [&](const auto& each) { return each.second.run <= last_run_before_closing_; });
+  return !abandoned_.empty() || std::ranges::any_of(entities_, [&](const auto& each) {
+    return each.second.run <= last_run_before_closing_;
+  });
 }
 
 bool shard_entities::stops_for_move(const std::string& id) const noexcept {
@@ -139,11 +144,19 @@ void shard_entities::abandon() {
   last_found_ = nullptr;
   for (auto& [id, each] : std::exchange(entities_, {})) {
     host_.stop_now(each.actor);
+    abandoned_.insert(each.run);
     std::ranges::move(each.waiting, std::back_inserter(left_over_));
   }
   ids_.clear();
   ended_.clear();
+}
+
+void shard_entities::reset() {
+  abandon();
+  forget_abandoned();
+  listed_.clear();
   is_closing_ = false;
+  is_draining_ = false;
 }
 
 void shard_entities::resume(entity& resumed) {
@@ -155,12 +168,14 @@ void shard_entities::resume(entity& resumed) {
 
 void shard_entities::resume() {
   is_closing_ = false;
+  is_draining_ = false;
   for (parcel_ptr& each : take_left_over()) {
     deliver(std::move(each));
   }
 }
 
 bool shard_entities::ended(const std::string& id, std::uint64_t run) {
+  abandoned_.erase(run);
   const auto found = entities_.find(id);
   if (found == entities_.end() || found->second.run != run) {
     return false;

@@ -75,6 +75,28 @@ TEST_CASE_FIXTURE(owned_shard, "sharding/shard: a hand-off ends while the entity
   CHECK(delivered.empty());
 }
 
+TEST_CASE_FIXTURE(owned_shard, "sharding/shard: a draining shard moves when its list replies") {
+  host.has_list = true;
+  tell(1);
+  shard.move_requested(5, 2);
+  shard.woken(shard_timer::drain);
+
+  shard.entity_listed("alice");
+
+  CHECK(host.new_owners == std::vector<std::uint64_t>{2});
+  CHECK(delivered.empty());
+}
+
+TEST_CASE_FIXTURE(owned_shard, "sharding/shard: a reopened list does not restart an ended entity") {
+  host.has_list = true;
+  shard.list_opened({"alice"});
+  shard.entity_ended("alice", 1);
+
+  shard.list_opened({"alice"});
+
+  CHECK(host.starts == 1);
+}
+
 TEST_CASE_FIXTURE(owned_shard, "sharding/shard: a renewal of the lease does not reorder messages") {
   tell(1);
   shard.passivate({});
@@ -236,7 +258,60 @@ TEST_CASE_FIXTURE(owned_shard,
   shard.lease_changed(false);
 
   CHECK(host.forced_stops == 1);
+  CHECK(host.new_owners.empty());  // the entity may still be in a handler
+  SUBCASE("the entity ends") { shard.entity_ended("alice", 1); }
+  SUBCASE("the entity does not end") { shard.woken(shard_timer::stop_timeout); }
   CHECK(host.new_owners == std::vector<std::uint64_t>{2});
+}
+
+TEST_CASE_FIXTURE(owned_shard,
+                  "sharding/shard: a draining entity gets no message that has waited") {
+  tell(1);
+  shard.move_requested(5, 2);
+  receive(2, {.epoch = 5, .origin = 2, .sender = sender_kind::closing_entity});
+  shard.woken(shard_timer::blocking_asks);
+  shard.woken(shard_timer::drain);
+  receive(3, {.epoch = 5, .origin = 2});
+
+  SUBCASE("the entity was busy") { shard.entity_busy("alice", 1); }
+  SUBCASE("the entity has stopped") { shard.entity_ended("alice", 1); }
+  CHECK(delivered == std::vector{1});
+
+  shard.release_refused(5);
+  shard.owner_changed({.epoch = 6, .member = 1, .address = host.own_address});
+  CHECK(delivered == std::vector{1, 2, 3});
+}
+
+TEST_CASE_FIXTURE(owned_shard,
+                  "sharding/shard: an abandoned entity is fenced and replaced if the shard stays") {
+  shard.list_opened({"alice"});
+  const auto abandoned_token = shard.token();
+  shard.move_requested(5, 2);
+  shard.woken(shard_timer::stop_timeout);
+
+  shard.member_removed(2);
+  shard.owner_changed({.epoch = 6, .member = 1, .address = host.own_address});
+
+  CHECK(host.starts == 2);
+  CHECK(abandoned_token->epoch == 5);
+  CHECK(shard.token()->epoch == 6);
+}
+
+TEST_CASE_FIXTURE(
+    owned_shard, "sharding/shard: a cancelled hand-off does not restart an entity that has ended") {
+  host.has_list = true;
+  shard.list_opened({"alice", "bob"});
+  shard.move_requested(5, 2);
+  shard.entity_idle("alice", 1);
+  shard.entity_ended("alice", 1);
+  tell(1);
+  pass(100);
+  REQUIRE(host.starts == 3);
+
+  shard.entity_ended("alice", 3);
+  shard.member_removed(2);
+
+  CHECK(host.starts == 3);
 }
 
 TEST_CASE_FIXTURE(owned_shard,

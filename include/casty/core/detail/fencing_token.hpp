@@ -13,7 +13,8 @@ namespace casty::detail {
 
 struct cell;
 
-/// Shared by all entities of a shard, while their node owns it. A later owner gets another one.
+/// Shared by all entities of a shard, while their node owns it. A later owner gets another one,
+/// and so does an owner that keeps the shard after it has released it.
 struct fencing_token {
   using member_check = std::function<bool(std::uint64_t member)>;
 

@@ -1,10 +1,10 @@
 /// @file
 /// The progress of a hand-off on the owner of a shard, and its time limits (decisions 52 and 54).
 ///
-///     none --> stopping --> draining --> released: a new epoch ends the hand-off
-///               |    ^
-///               v    |
-///              postponed
+///     none --> stopping --(4.5 s)--> draining --> released: a new epoch ends the hand-off
+///               |  ^  |                              ^
+///               v  |  +------------------------------+
+///            postponed
 #pragma once
 
 #include <cstdint>
@@ -38,8 +38,7 @@ class hand_off {
   [[nodiscard]] std::uint64_t new_owner() const noexcept { return new_owner_; }
 
   void begin(std::uint64_t new_owner) noexcept;
-  /// Without effect unless the entities are stopping.
-  void drain() noexcept;
+  void drain() noexcept { step_ = step::draining; }
   void release(std::uint64_t new_owner) noexcept;
   void cancel() noexcept;
   /// @returns  The delay until the next attempt, which differs between shards.

@@ -146,6 +146,7 @@ class shard {
   void keep_left_over();
   void keep_undelivered();
   void keep_first(parcel_queue earlier);
+  void abandon_entities();
   void end_ownership();
   void start_listed();
   void switch_path(std::uint64_t former_owner, std::uint64_t former_epoch);

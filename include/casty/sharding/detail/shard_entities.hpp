@@ -24,7 +24,7 @@ class shard_entities {
 
   /// No entity runs, and no message waits for one.
   [[nodiscard]] bool empty() const noexcept {
-    return entities_.empty() && unlisted_.empty() && ended_.empty();
+    return entities_.empty() && unlisted_.empty() && ended_.empty() && abandoned_.empty();
   }
   /// The entity, if it runs and takes messages. Null: use `deliver`.
   [[nodiscard]] const actor_handle* find_running(const std::string& id) noexcept {
@@ -46,7 +46,7 @@ class shard_entities {
   void list(const std::string& id);
   /// An entity that has ended by itself is removed from the list.
   void unlisted(const std::string& id);
-  void clear_list() noexcept { listed_.clear(); }
+  [[nodiscard]] bool is_being_unlisted(const std::string& id) const { return ended_.contains(id); }
   void ensure_running(const std::string& id);
 
   /// Begins to stop all entities.
@@ -58,9 +58,16 @@ class shard_entities {
   [[nodiscard]] bool stops_for_move(const std::string& id) const noexcept;
   /// Tries again, for entities that were busy, and for those that were started since.
   void continue_stopping();
-  /// Stops them at once, and forgets them.
+  /// Messages that wait for a stopping entity are no longer delivered, because the entity may be
+  /// abandoned before it handles them.
+  void drain() noexcept { is_draining_ = true; }
+  /// Stops the entities after their current message. Other ones can be started in their place.
   void abandon();
-  /// The messages for entities that have ended, or were not started, before they could take them.
+  /// `empty` no longer waits for the end of abandoned entities.
+  void forget_abandoned() noexcept { abandoned_.clear(); }
+  /// Abandons and forgets all entities, because this node no longer owns the shard.
+  void reset();
+  /// The messages that entities could not take: they have ended, were not started, or are draining.
   [[nodiscard]] parcel_queue take_left_over();
   /// The messages that found no lease.
   [[nodiscard]] parcel_queue take_undelivered() { return std::exchange(undelivered_, {}); }
@@ -104,7 +111,9 @@ class shard_entities {
   std::set<std::string> ended_;                             // still to be removed from the list
   parcel_queue left_over_;
   parcel_queue undelivered_;
+  std::set<std::uint64_t> abandoned_;  // runs that have not ended yet
   bool is_closing_ = false;
+  bool is_draining_ = false;
   std::uint64_t last_run_ = 0;
   std::uint64_t last_run_before_closing_ = 0;
   std::uint64_t scan_ = 0;
