@@ -9,6 +9,7 @@
 #include <future>
 #include <iterator>
 #include <memory>
+#include <semaphore>
 #include <vector>
 
 #include <sys/resource.h>
@@ -33,6 +34,36 @@ std::ptrdiff_t open_files() {
   return std::distance(std::filesystem::directory_iterator("/proc/self/fd"), {});
 }
 
+using node_list = std::vector<std::unique_ptr<casty::clustered_actor_system>>;
+
+// All nodes have the same members: themselves, up and reachable.
+bool is_whole(const node_list& nodes) {
+  const std::vector<casty::cluster_member> members = nodes.front()->members();
+  const auto is_up = [](const casty::cluster_member& each) {
+    return each.status == casty::member_status::up && each.is_reachable;
+  };
+  return members.size() == nodes.size() && std::ranges::all_of(members, is_up) &&
+         std::ranges::all_of(nodes, [&](const auto& node) { return node->members() == members; });
+}
+
+// The joins can overload the machine. Then members miss heartbeats, and are unreachable for a
+// while.
+bool becomes_whole(const node_list& nodes) {
+  const auto changes = std::make_shared<std::counting_semaphore<>>(0);
+  for (const auto& node : nodes) {
+    node->event_stream().subscribe([changes](const casty::member_up&) { changes->release(); });
+    node->event_stream().subscribe(
+        [changes](const casty::reachable_member&) { changes->release(); });
+  }
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
+  while (!is_whole(nodes)) {
+    if (!changes->try_acquire_until(deadline)) {
+      return is_whole(nodes);
+    }
+  }
+  return true;
+}
+
 // Returns the number of files that are open after all nodes have joined.
 std::ptrdiff_t form_and_leave(std::size_t count) {
   const auto begin = std::chrono::steady_clock::now();
@@ -43,14 +74,7 @@ std::ptrdiff_t form_and_leave(std::size_t count) {
   const std::ptrdiff_t files = open_files();
   MESSAGE(count << " nodes are members after " << joined.count() << " s, with " << files
                 << " open files");
-  const std::vector<casty::cluster_member> members = nodes.front()->members();
-  CHECK(members.size() == count);
-  for (const auto& node : nodes) {
-    CHECK(node->members() == members);
-  }
-  CHECK(std::ranges::all_of(members, [](const casty::cluster_member& each) {
-    return each.status == casty::member_status::up && each.is_reachable;
-  }));
+  CHECK(becomes_whole(nodes));
 
   std::vector<std::future<bool>> terminating;
   for (const auto& node : nodes) {
