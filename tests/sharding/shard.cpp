@@ -68,19 +68,8 @@ TEST_CASE_FIXTURE(owned_shard, "sharding/shard: a hand-off ends while the entity
   shard.move_requested(5, 2);
   REQUIRE(host.new_owners.empty());
 
-  shard.woken(shard_timer::stop_timeout);
-  shard.entity_listed("alice");
-
-  CHECK(host.new_owners == std::vector<std::uint64_t>{2});
-  CHECK(delivered.empty());
-}
-
-TEST_CASE_FIXTURE(owned_shard, "sharding/shard: a draining shard moves when its list replies") {
-  host.has_list = true;
-  tell(1);
-  shard.move_requested(5, 2);
-  shard.woken(shard_timer::drain);
-
+  SUBCASE("the list replies after the stop timeout") { shard.woken(shard_timer::stop_timeout); }
+  SUBCASE("the list replies while the shard drains") { shard.woken(shard_timer::drain); }
   shard.entity_listed("alice");
 
   CHECK(host.new_owners == std::vector<std::uint64_t>{2});
