@@ -35,6 +35,7 @@ auto accounts_in(const casty::journal& journal, const std::vector<std::string>& 
 struct State : support::shared_accounts {
   std::map<unsigned, casty::journal> journals;
   std::set<std::string> hosts;
+  std::set<std::string> auditors;  // their kinds and nodes
 };
 
 // Alice is in shard 0, and therefore on node 1.
@@ -65,20 +66,22 @@ TEST_CASE("sharding/sharded: a pinned shard waits for its node, and keeps its ev
 
 struct Auditor : casty::protocol<support::GetBalance> {};
 
-// Records the node that runs it.
-casty::behavior<Auditor> auditor(const std::string& host, State& state) {
-  state.hosts.insert(host);
+casty::behavior<Auditor> auditor(const std::string& name, State& state) {
+  state.auditors.insert(name);
   return casty::behaviors::receive<Auditor>(casty::behaviors::ignore<support::GetBalance>);
 }
 
 TEST_CASE("sharding/sharded: entities and singletons run only on members with their role") {
   const auto program = [](simulation::node& node, State& state) {
-    const auto make = [&state, host = node.address()] { return auditor(host, state); };
-    (void)node.system().spawn(casty::behaviors::singleton(make, "auditor"), "chief");
-    const auto auditors =
-        node.system().spawn(casty::behaviors::sharded([make](const std::string&) { return make(); },
-                                                      {.num_shards = 4, .role = "auditor"}),
-                            "auditors");
+    const auto chief = [&state, host = node.address()] {
+      return auditor("chief on " + host, state);
+    };
+    const auto clerk = [&state, host = node.address()](const std::string& /*id*/) {
+      return auditor("clerk on " + host, state);
+    };
+    (void)node.system().spawn(casty::behaviors::singleton(chief, "auditor"), "chief");
+    const auto auditors = node.system().spawn(
+        casty::behaviors::sharded(clerk, {.num_shards = 4, .role = "auditor"}), "auditors");
     for (unsigned each = 0; each < 20; ++each) {
       auditors[std::to_string(each)].tell(support::GetBalance{casty::ignored});
     }
@@ -87,13 +90,14 @@ TEST_CASE("sharding/sharded: entities and singletons run only on members with th
   (void)simulation::run<State>(options, program, [&](simulation::cluster& c, State& state) {
     c.run_for(duration::seconds(10));
     c[3].stop();
-    CHECK(state.hosts.empty());
+    CHECK(state.auditors.empty());
 
     options.node.roles = {"auditor"};  // a later start reads the options again
     c[3].start();
     c.run_for(duration::seconds(15));
 
-    CHECK(state.hosts == std::set{simulation::address_of(3)});
+    const std::string host = simulation::address_of(3);
+    CHECK(state.auditors == std::set{"chief on " + host, "clerk on " + host});
   });
 }
 
