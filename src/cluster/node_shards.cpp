@@ -83,6 +83,9 @@ void node_shards::open(const casty::detail::shard_type_options& type,
     if (self_ != 0) {
       begin(type.name, opened);
     }
+    if (has_lapsed_) {
+      observer->lease_changed(false);
+    }
   });
 }
 
@@ -149,6 +152,7 @@ void node_shards::update(const membership& core) {
   }
   if (self_ != core.self()) {
     self_ = core.self();
+    has_lapsed_ = false;
     for (auto& [name, type] : types_) {
       begin(name, type);
     }
@@ -210,6 +214,7 @@ void node_shards::update(const cluster_state& state, const std::string& name, op
 }
 
 void node_shards::lease_changed(bool is_valid) {
+  has_lapsed_ = !is_valid;
   for (const auto& [name, type] : types_) {
     type.observer->lease_changed(is_valid);
   }

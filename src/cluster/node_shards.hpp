@@ -92,6 +92,7 @@ class node_shards final : public casty::detail::shard_directory {
   std::atomic<std::int64_t> acts_until_ = 0;
 
   member_id self_ = 0;
+  bool has_lapsed_ = false;  // the member lease; stays set after a removal, until the next join
   std::map<std::string, open_type> types_;
   shard_strategies strategies_;
   std::uint64_t last_change_ = 0;  // the index of the newest command

@@ -246,6 +246,22 @@ TEST_CASE("sharding/sharded: asks on the minority side of a partition fail until
   });
 }
 
+TEST_CASE("sharding/sharded: asks also fail for a type that is spawned on the minority side") {
+  const auto program = program_of(counting_account, {.num_shards = 1});
+  support::on_formed_clusters<State>(3, program, [](simulation::cluster& c, State& state) {
+    c.partition({2});
+    c.run_for(duration::seconds(10));
+    const auto late = c[2].system().spawn(
+        behaviors::sharded([&state](const std::string& id) { return counting_account(id, state); }),
+        "late");
+
+    const auto reply = c[2].system().ask<Deposit>(late["alice"], 1).wait();
+
+    REQUIRE(!reply.has_value());
+    CHECK(reply.error() == casty::errc::unavailable);
+  });
+}
+
 void fail_over_within_3s(simulation::cluster& c, State& state, unsigned failed) {
   const unsigned asker = (failed + 1) % 3;
   c.run_for(duration::seconds(5));
