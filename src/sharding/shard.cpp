@@ -452,11 +452,11 @@ void shard::entity_ended(const std::string& id, std::uint64_t run) {
     hand_off_.record_progress();
   }
   const bool should_run =
-      hand_off_.is_closing() || entities_.stops_for_move(id) || permanent_entity_ != nullptr;
+      hand_off_.is_closing() || entities_.is_interrupted(id) || permanent_entity_ != nullptr;
   const bool was_stopped = entities_.ended(id, run);
   keep_undelivered();
   if (was_stopped && should_run && entities_.listed().contains(id)) {
-    to_start_.push_back(id);  // perhaps the shard stays here after all
+    to_start_.push_back(id);  // the shard may stay here, or the member lease may be renewed
   }
   start_listed();
   continue_closing();

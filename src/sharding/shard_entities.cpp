@@ -102,7 +102,7 @@ void shard_entities::ensure_running(const std::string& id) {
 
 void shard_entities::stop(entity_table::value_type& stopped) {
   stopped.second.is_stopping = true;
-  stopped.second.stops_for_move = is_closing_;
+  stopped.second.is_interrupted = is_closing_;
   host_.stop_when_idle(stopped.second.actor, stopped.first, stopped.second.run);
 }
 
@@ -122,14 +122,13 @@ bool shard_entities::is_slow_to_stop(const std::string& id) const noexcept {
 }
 
 bool shard_entities::is_any_slow_to_stop() const noexcept {
-  return !abandoned_.empty() || std::ranges::any_of(entities_, [&](const auto& each) {
-    return each.second.run <= last_run_before_closing_;
-  });
+  return std::ranges::any_of(
+      entities_, [&](const auto& each) { return each.second.run <= last_run_before_closing_; });
 }
 
-bool shard_entities::stops_for_move(const std::string& id) const noexcept {
+bool shard_entities::is_interrupted(const std::string& id) const noexcept {
   const auto found = entities_.find(id);
-  return found != entities_.end() && found->second.stops_for_move;
+  return found != entities_.end() && found->second.is_interrupted;
 }
 
 void shard_entities::continue_stopping() {
@@ -141,12 +140,19 @@ void shard_entities::continue_stopping() {
 }
 
 void shard_entities::abandon() {
-  last_found_ = nullptr;
-  for (auto& [id, each] : std::exchange(entities_, {})) {
-    host_.stop_now(each.actor);
-    abandoned_.insert(each.run);
-    std::ranges::move(each.waiting, std::back_inserter(left_over_));
+  for (auto& [id, each] : entities_) {
+    if (!std::exchange(each.is_abandoned, true)) {
+      host_.stop_now(each.actor);
+    }
+    each.is_stopping = true;
+    each.is_interrupted = true;
+    std::ranges::move(std::exchange(each.waiting, {}), std::back_inserter(left_over_));
   }
+}
+
+void shard_entities::forget_abandoned() {
+  last_found_ = nullptr;
+  entities_.clear();
   ids_.clear();
   ended_.clear();
 }
@@ -175,12 +181,11 @@ void shard_entities::resume() {
 }
 
 bool shard_entities::ended(const std::string& id, std::uint64_t run) {
-  abandoned_.erase(run);
   const auto found = entities_.find(id);
   if (found == entities_.end() || found->second.run != run) {
     return false;
   }
-  const bool was_stopped = found->second.was_idle;
+  const bool was_stopped = found->second.was_idle || found->second.is_abandoned;
   parcel_queue waiting = std::move(found->second.waiting);
   // Another entity may use the memory of this one already.
   if (const auto known = ids_.find(found->second.actor.actor);
@@ -189,7 +194,8 @@ bool shard_entities::ended(const std::string& id, std::uint64_t run) {
   }
   last_found_ = nullptr;
   entities_.erase(found);
-  if (!was_stopped && listed_.erase(id) != 0 && host_.keeps_list()) {
+  // A singleton stays listed: a message may start it again, and then it needs the member lease.
+  if (!was_stopped && host_.keeps_list() && listed_.erase(id) != 0) {
     ended_.insert(id);
     host_.remove_from_list(id);
   }
@@ -213,7 +219,7 @@ void shard_entities::idle(const std::string& id, std::uint64_t run) {
 // messages could overtake them.
 void shard_entities::busy(const std::string& id, std::uint64_t run) {
   const auto found = entities_.find(id);
-  if (found != entities_.end() && found->second.run == run) {
+  if (found != entities_.end() && found->second.run == run && !found->second.is_abandoned) {
     found->second.used_in = scan_;
     resume(found->second);
   }

@@ -273,6 +273,7 @@ TEST_CASE_FIXTURE(owned_shard,
 
 TEST_CASE_FIXTURE(owned_shard,
                   "sharding/shard: an abandoned entity is fenced and replaced if the shard stays") {
+  host.has_list = true;
   shard.list_opened({"alice"});
   const auto abandoned_token = shard.token();
   shard.move_requested(5, 2);
@@ -282,6 +283,7 @@ TEST_CASE_FIXTURE(owned_shard,
   shard.owner_changed({.epoch = 6, .member = 1, .address = host.own_address});
 
   CHECK(host.starts == 2);
+  CHECK(host.opened_lists == 1);  // with the new token
   CHECK(abandoned_token->epoch == 5);
   CHECK(shard.token()->epoch == 6);
 }
@@ -313,6 +315,64 @@ TEST_CASE_FIXTURE(owned_shard,
   shard.entity_ended("alice", 1);
 
   CHECK(host.starts == 2);
+}
+
+TEST_CASE_FIXTURE(owned_shard,
+                  "sharding/shard: a renewed member lease restarts an entity after its end") {
+  host.has_list = true;
+  shard.list_opened({"alice"});
+  shard.passivate({});
+  shard.lease_changed(false);
+  shard.lease_changed(true);
+
+  std::vector<int> expected;
+  SUBCASE("without messages") {}
+  SUBCASE("with messages") {
+    tell(1);
+    shard.entity_busy("alice", 1);  // the reply to the passivation
+    tell(2);
+    expected = {1, 2};
+  }
+  pass(100);
+  CHECK(host.starts == 1);
+  CHECK(delivered.empty());
+
+  shard.entity_ended("alice", 1);
+  CHECK(host.starts == 2);
+  CHECK(delivered == expected);
+}
+
+TEST_CASE_FIXTURE(owned_shard,
+                  "sharding/shard: a lapsed member lease keeps the order of list changes") {
+  host.has_list = true;
+  shard.list_opened({"alice", "bob"});
+  shard.entity_ended("alice", 1);
+  shard.lease_changed(false);
+  shard.lease_changed(true);
+
+  tell(1);
+  CHECK(host.additions.empty());
+
+  shard.entity_unlisted("alice");
+  CHECK(host.additions == std::vector<std::string>{"alice"});
+}
+
+TEST_CASE("sharding/shard: a restarted singleton stops without a member lease") {
+  const std::string singleton = "alice";
+  std::vector<int> delivered;
+  support::recording_shard_host host;
+  casty::detail::shard shard{host, "clock/0", &singleton, [](std::uint64_t) { return true; }};
+  shard.self_changed(1);
+  shard.members_changed(support::members({1, 2}));
+  shard.owner_changed({.epoch = 5, .member = 1, .address = host.own_address});
+  shard.entity_ended(singleton, 1);
+  REQUIRE(host.starts == 1);
+  shard.receive(std::make_unique<numbered_parcel>(1, delivered));
+  REQUIRE(host.starts == 2);
+
+  shard.lease_changed(false);
+
+  CHECK(host.forced_stops == 1);
 }
 
 }  // namespace

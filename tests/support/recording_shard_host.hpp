@@ -29,9 +29,9 @@ struct recording_shard_host final : casty::detail::shard_host {
                       std::uint64_t /*run*/) override {}
   void stop_now(const actor_handle& /*entity*/) override { ++forced_stops; }
   [[nodiscard]] bool keeps_list() const noexcept override { return has_list; }
-  void open_list() override {}
+  void open_list() override { ++opened_lists; }
   void close_list() override {}
-  void add_to_list(const std::string& /*id*/) override {}
+  void add_to_list(const std::string& id) override { additions.push_back(id); }
   void remove_from_list(const std::string& /*id*/) override {}
   void find_peer(std::uint64_t /*member*/, const std::string& address) override {
     searched_addresses.push_back(address);
@@ -55,6 +55,8 @@ struct recording_shard_host final : casty::detail::shard_host {
   bool has_list = false;
   unsigned starts = 0;
   unsigned forced_stops = 0;
+  unsigned opened_lists = 0;
+  std::vector<std::string> additions;
   mutable unsigned checks_without_lease = 0;  // the lease is renewed after so many checks
   std::vector<std::string> searched_addresses;
   std::vector<std::uint64_t> new_owners;

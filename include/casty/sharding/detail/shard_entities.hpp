@@ -18,13 +18,16 @@ namespace casty::detail {
 ///
 ///     running --(idle)--> stopping: new messages wait --(ended)--> none; waiting messages start it
 ///                                                     --(busy)---> running; it gets them
+///
+/// An abandoned entity is the exception: it loses its mailbox, and stays in `stopping` until it
+/// ends.
 class shard_entities {
  public:
   explicit shard_entities(shard_host& host) noexcept : host_(host) {}
 
   /// No entity runs, and no message waits for one.
   [[nodiscard]] bool empty() const noexcept {
-    return entities_.empty() && unlisted_.empty() && ended_.empty() && abandoned_.empty();
+    return entities_.empty() && unlisted_.empty() && ended_.empty();
   }
   /// The entity, if it runs and takes messages. Null: use `deliver`.
   [[nodiscard]] const actor_handle* find_running(const std::string& id) noexcept {
@@ -54,17 +57,18 @@ class shard_entities {
   /// The entity has been running since before `stop_all`.
   [[nodiscard]] bool is_slow_to_stop(const std::string& id) const noexcept;
   [[nodiscard]] bool is_any_slow_to_stop() const noexcept;
-  /// The entity was told to stop because the shard was closing.
-  [[nodiscard]] bool stops_for_move(const std::string& id) const noexcept;
+  /// The entity was abandoned, or told to stop because the shard was closing.
+  [[nodiscard]] bool is_interrupted(const std::string& id) const noexcept;
   /// Tries again, for entities that were busy, and for those that were started since.
   void continue_stopping();
   /// Messages that wait for a stopping entity are no longer delivered, because the entity may be
   /// abandoned before it handles them.
   void drain() noexcept { is_draining_ = true; }
-  /// Stops the entities after their current message. Other ones can be started in their place.
+  /// Stops the entities after their current message. Each one can start again when it has ended.
   void abandon();
-  /// `empty` no longer waits for the end of abandoned entities.
-  void forget_abandoned() noexcept { abandoned_.clear(); }
+  /// No longer waits for abandoned entities, or for removals from the list. Call it after
+  /// `abandon`, and only if the shard gets a new token before it starts entities again.
+  void forget_abandoned();
   /// Abandons and forgets all entities, because this node no longer owns the shard.
   void reset();
   /// The messages that entities could not take: they have ended, were not started, or are draining.
@@ -89,7 +93,8 @@ class shard_entities {
     actor_handle actor = {};
     std::uint64_t run = 0;
     bool is_stopping = false;
-    bool stops_for_move = false;
+    bool is_interrupted = false;
+    bool is_abandoned = false;
     bool was_idle = false;      // when it should stop
     std::uint64_t used_in = 0;  // the scan in which it got its last message
     parcel_queue waiting = {};
@@ -111,7 +116,6 @@ class shard_entities {
   std::set<std::string> ended_;                             // still to be removed from the list
   parcel_queue left_over_;
   parcel_queue undelivered_;
-  std::set<std::uint64_t> abandoned_;  // runs that have not ended yet
   bool is_closing_ = false;
   bool is_draining_ = false;
   std::uint64_t last_run_ = 0;
