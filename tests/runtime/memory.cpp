@@ -14,6 +14,12 @@
 #include "support/resident_bytes.hpp"
 #include "support/trim.hpp"
 
+// By default, AddressSanitizer releases the memory of earlier tests every 5 s. That would hide the
+// growth of the resident memory that a test measures.
+extern "C" [[gnu::visibility("default")]] const char* __asan_default_options() {
+  return "allocator_release_to_os_interval_ms=-1";
+}
+
 namespace {
 
 namespace behaviors = casty::behaviors;
@@ -89,7 +95,7 @@ TEST_CASE(
     REQUIRE(system.drain(casty::duration::seconds(60)));
   }
   support::release_all();
-  REQUIRE(peak - bytes_before > many * 100);
+  REQUIRE(peak > bytes_before + many * 100);
 #ifndef CASTY_SANITIZED  // a sanitizer keeps memory of its own beside each byte
   CHECK(support::resident_bytes() - bytes_before <
         (peak - bytes_before) / 5 + 4 * casty::detail::reserve_bytes);
