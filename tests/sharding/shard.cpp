@@ -318,7 +318,7 @@ TEST_CASE_FIXTURE(owned_shard,
 }
 
 TEST_CASE_FIXTURE(owned_shard,
-                  "sharding/shard: a renewed member lease restarts an entity after its end") {
+                  "sharding/shard: an entity restarts only after its old incarnation has ended") {
   host.has_list = true;
   shard.list_opened({"alice"});
   shard.passivate({});
@@ -343,7 +343,7 @@ TEST_CASE_FIXTURE(owned_shard,
 }
 
 TEST_CASE_FIXTURE(owned_shard,
-                  "sharding/shard: a lapsed member lease keeps the order of list changes") {
+                  "sharding/shard: list changes keep their order when the member lease lapses") {
   host.has_list = true;
   shard.list_opened({"alice", "bob"});
   shard.entity_ended("alice", 1);
@@ -357,7 +357,7 @@ TEST_CASE_FIXTURE(owned_shard,
   CHECK(host.additions == std::vector<std::string>{"alice"});
 }
 
-TEST_CASE("sharding/shard: a restarted singleton stops without a member lease") {
+TEST_CASE("sharding/shard: a restarted singleton stops when the member lease lapses") {
   const std::string singleton = "alice";
   std::vector<int> delivered;
   support::recording_shard_host host;
