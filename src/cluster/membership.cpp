@@ -41,6 +41,7 @@ std::shared_ptr<const std::vector<std::byte>> share(std::vector<std::byte> bytes
 membership::membership(membership_settings settings, duration now)
     : settings_(std::move(settings)), now_(now), deadline_(now) {
   quorum_.node_met(identity(settings_.self));  // which may have replaced a voter
+  gossip_.write(level_key, std::to_string(settings_.level));
   if (settings_.stored_cluster_id != 0) {
     cluster_id_ = settings_.stored_cluster_id;
     started_at_ = now;
@@ -239,6 +240,8 @@ void membership::handle(const proposal_failed& event) {
 void membership::handle(const change_requested& event) {
   if (self_ == 0) {
     output_.changes.push_back({event.token, change_result::none});
+  } else if (!may_propose(event.content)) {
+    waiting_changes_.push_back(event);
   } else {
     tokens_[commands_.add({event.content}, std::nullopt)] = event.token;
   }
@@ -317,6 +320,15 @@ void membership::propose_as(member_id proposer) {
   decisions_.reset();
 }
 
+bool membership::may_propose(const change& proposed) {
+  const protocol_level needed = settings_.level_of(proposed);
+  const std::vector<std::string> lacking = members_below(needed, *state_, gossip_);
+  if (std::exchange(reported_levels_[needed], lacking) != lacking && !lacking.empty()) {
+    output_.missing_levels.push_back({needed, lacking});
+  }
+  return lacking.empty();
+}
+
 void membership::begin_as_member(const member& own) {
   self_ = own.id;
   quorum_.joined();
@@ -388,6 +400,9 @@ void membership::finish_step() {
     return;
   }
   output_.records = gossip_.take_changes();
+  for (const change_requested& each : std::exchange(waiting_changes_, {})) {
+    handle(each);
+  }
   for (proposal& each : commands_.take_due(now_)) {
     output_.proposals.push_back(std::move(each));
   }

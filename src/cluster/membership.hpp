@@ -26,12 +26,14 @@
 #include "cluster/formation.hpp"
 #include "cluster/gossip.hpp"
 #include "cluster/leader_decisions.hpp"
+#include "cluster/levels.hpp"
 #include "cluster/member_lease.hpp"
 #include "cluster/member_watch.hpp"
 #include "cluster/membership_messages.hpp"
 #include "cluster/open_commands.hpp"
 #include "cluster/quorum_loss.hpp"
 #include "cluster/shard_allocator.hpp"
+#include "net/peer/handshake.hpp"
 
 namespace casty::cluster {
 
@@ -44,6 +46,9 @@ struct membership_settings {
   std::vector<std::string> excluded_founders = {};
   std::uint64_t stored_cluster_id = 0;  // of the log on disk, which the driver has started; 0: none
   unsigned failures = 0;  // incarnations before this one that were removed, or had a corrupt log
+  // Tests replace these two, to act as a later release.
+  protocol_level level = net::version_max;
+  protocol_level (*level_of)(const change&) = level_of_change;
 };
 
 // Events.
@@ -87,7 +92,8 @@ struct proposal_failed {
   std::uint64_t request;
   bool may_appear;
 };
-/// Proposes a change for a user of this node, such as `arrive`.
+/// Proposes a change for a user of this node, such as `arrive`. The change waits until all members
+/// have its level, and later changes of a lower level pass it.
 struct change_requested {
   std::uint64_t token;  // comes back with the result
   change content;
@@ -155,6 +161,8 @@ struct membership_output {
   std::vector<local_event> lease_events = {};
   std::vector<change_ended> changes = {};
   std::vector<shard_move> moves = {};  // requested by the leader
+  // Reported again only when other members lack the level.
+  std::vector<missing_level> missing_levels = {};
   // Gossip records of other members that have changed or ended.
   std::vector<std::pair<member_id, std::string>> records = {};
   std::vector<std::string> refused_records = {};  // of this node: the reasons
@@ -229,6 +237,7 @@ class membership {
   [[nodiscard]] const member* find(const node_incarnation& node) const;
   void begin_as_member(const member& own);
   void propose_as(member_id proposer);
+  [[nodiscard]] bool may_propose(const change& proposed);
   void settle(std::uint64_t request, change_result result);
   void save_state();
   void end(end_reason reason, std::optional<duration> restart_after, std::string detail = {});
@@ -305,6 +314,10 @@ class membership {
   member_id self_ = 0;
   open_commands commands_;
   std::map<std::uint64_t, std::uint64_t> tokens_;  // of users' changes, by request
+  // Users' changes whose level a member lacks. They get their request numbers later, because an
+  // open request would block the commands that replace that member.
+  std::vector<change_requested> waiting_changes_;
+  std::map<protocol_level, std::vector<std::string>> reported_levels_;
   std::optional<member_watch> watch_;
   std::optional<member_lease> lease_;
   duration confirmed_at_ = {};          // the last renewal

@@ -169,6 +169,9 @@ void membership_driver::handle(membership_output& output) {
   for (const std::string& reason : output.refused_records) {
     host_.record_refused(reason);
   }
+  for (const missing_level& each : output.missing_levels) {
+    host_.level_missing(each);
+  }
   if (output.ended) {
     end(*output.ended);
   } else if (output.has_new_members && !has_ended_) {

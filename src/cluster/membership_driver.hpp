@@ -56,6 +56,8 @@ class membership_host {
   virtual void record_changed(member_id writer, const std::string& key) = 0;
   /// A record of this node is too large.
   virtual void record_refused(const std::string& reason) = 0;
+  /// A change waits for members of an earlier release.
+  virtual void level_missing(const missing_level& /*missing*/) {}
   virtual void ended(const ending& reason) = 0;
 
  protected:

@@ -105,8 +105,11 @@ void membership::lead() {
   }
   lead_at_ = now_ + timing.heartbeat / 10;
   std::vector<change> changes = decisions_->decide(now_, *state_, log_.voters);
+  std::erase_if(changes, [this](const change& each) { return !may_propose(each); });
   if (!changes.empty()) {
     decision_ = commands_.add(std::move(changes), log_.term);
+  } else if (decision_ == 0) {
+    decisions_->settle();  // it decides again, also about changes that were not proposed
   }
   if (!state_->get().shards.empty()) {
     allocate_shards();
@@ -117,6 +120,7 @@ void membership::allocate_shards() {
   if (allocation_ == 0) {
     std::vector<change> assigned = allocator_->assign(
         now_, *state_, [this](member_id id) { return decisions_->has_lease_ended(now_, id); });
+    std::erase_if(assigned, [this](const change& each) { return !may_propose(each); });
     if (!assigned.empty()) {
       allocation_ = commands_.add(std::move(assigned), log_.term);
     }

@@ -258,6 +258,15 @@ void node_membership::record_refused(const std::string& reason) {
                         {{"reason", reason}});
 }
 
+void node_membership::level_missing(const missing_level& missing) {
+  std::string addresses;
+  for (const std::string& each : missing.addresses) {
+    addresses += (addresses.empty() ? "" : ", ") + each;
+  }
+  system_.log().warning("a feature waits until these members run a later release of casty",
+                        {{"members", addresses}, {"level", std::uint64_t{missing.needed}}});
+}
+
 // A link between members may be broken for a long time. Then the refs of the receptionist must be
 // replaced.
 void node_membership::refs_ended(const std::string& address) {

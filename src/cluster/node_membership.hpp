@@ -77,6 +77,7 @@ class node_membership final : private membership_host, private remote::cluster_m
   void change_ended(const cluster::change_ended& ended) override;
   void record_changed(member_id writer, const std::string& key) override;
   void record_refused(const std::string& reason) override;
+  void level_missing(const missing_level& missing) override;
   void ended(const ending& reason) override;
   // cluster_messages
   void received(const net::node_identity& from, byte_view message) override;

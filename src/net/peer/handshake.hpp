@@ -29,8 +29,9 @@
 
 namespace casty::net {
 
-/// Versions of the protocol that this code speaks. Increase both when the format of handshakes,
-/// frames or messages (`remote/opcodes.hpp`) changes, unless nodes of version_min can read it.
+/// Versions of the protocol that this code speaks. `version_min` never changes. Increase
+/// `version_max` for each addition, and send the addition only to peers with that version: see
+/// docs/decisions/0057-levels-and-earlier-releases.md.
 inline constexpr std::uint16_t version_min = 4;
 inline constexpr std::uint16_t version_max = 4;
 
