@@ -1,0 +1,77 @@
+# Compatibility with earlier releases: see README.md.
+if not is_variable('casty_cluster_dep')
+  subdir_done()
+endif
+
+has_postgres_server = libpq.found() and postgres_tools.found()
+release_options = {
+  'cpp_args': [test_args, has_postgres_server ? [postgres_args, '-DCASTY_HAS_POSTGRES'] : []],
+  'include_directories': [private, include_directories('..')],
+  'dependencies': [casty_cluster_dep, doctest, libpq],
+  'override_options': ['optimization=0'],
+}
+release_bank = static_library('release_bank', 'bank.cpp', kwargs: release_options)
+protocol_samples = static_library(
+  'protocol_samples',
+  'protocol_samples.cpp',
+  kwargs: release_options,
+)
+
+test(
+  'releases',
+  executable(
+    'test_releases',
+    'levels.cpp',
+    'node_protocol.cpp',
+    'stored_data.cpp',
+    link_with: [doctest_main, release_bank, protocol_samples],
+    kwargs: release_options,
+  ),
+  suite: 'releases',
+  timeout: 300,
+)
+
+if is_variable('ledger')
+  test(
+    'stored_ledger',
+    python,
+    args: [files('stored_ledger.py'), ledger],
+    suite: 'releases',
+    timeout: 300,
+  )
+endif
+
+# record.py builds these with the libraries of a release. The targets serve editors and linters.
+foreach source : ['write_journal.cpp', 'write_node.cpp', 'write_protocol.cpp']
+  executable(
+    fs.stem(source),
+    source,
+    link_with: [release_bank, protocol_samples],
+    build_by_default: false,
+    kwargs: release_options,
+  )
+endforeach
+
+if has_postgres_server
+  test(
+    'mixed_versions',
+    python,
+    args: [
+      files('mixed_versions.py'),
+      casty_tool,
+      executable(
+        'mixed_node',
+        'mixed_node.cpp',
+        link_with: release_bank,
+        build_by_default: false,
+        kwargs: release_options,
+      ),
+      fs.parent(postgres_tools.full_path()),
+      find_program('meson').full_path(),
+      cpp.cmd_array(),
+    ],
+    suite: 'previous',
+    is_parallel: false,
+    timeout: 3600,  # the first run builds the earlier releases
+  )
+endif

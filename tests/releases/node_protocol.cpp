@@ -1,0 +1,133 @@
+// Compares the node protocol with the bytes that release 94109b0 has written. No test writes these
+// files, so a failure here means that nodes of that release cannot join the current ones.
+#include <cstddef>
+#include <fstream>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include <doctest/doctest.h>
+
+#include "cluster/membership_messages.hpp"
+#include "consensus/raft_codec.hpp"
+#include "protocol_samples.hpp"
+#include "support/bytes.hpp"
+#include "support/folder.hpp"
+#include "support/golden.hpp"
+#include "support/source_path.hpp"
+
+namespace {
+
+using casty::byte_view;
+using support::bytes_of;
+using support::hex_dump;
+namespace cluster = casty::cluster;
+namespace net = casty::net;
+
+static_assert(net::version_min == 4);
+
+// The frozen samples whose names begin with `prefix`.
+releases::samples frozen(std::string_view prefix) {
+  std::ifstream file(support::source_path("tests/releases/94109b0/node_protocol_4.txt"));
+  releases::samples found;
+  for (std::string name, digits; file >> name >> digits;) {
+    for (std::size_t at = 0; name.starts_with(prefix) && at < digits.size(); at += 2) {
+      found[name] += static_cast<char>(std::stoi(digits.substr(at, 2), nullptr, 16));
+    }
+  }
+  REQUIRE_FALSE(found.empty());
+  return found;
+}
+
+void check_bytes(const std::string& name, byte_view actual, const std::string& expected) {
+  CHECK_MESSAGE((support::text_of(actual) == expected), name, " has changed from\n",
+                hex_dump(bytes_of(expected)), "to\n", hex_dump(actual));
+}
+
+TEST_CASE("releases/node_protocol: each sample is encoded to its frozen bytes") {
+  const releases::samples expected = frozen("");
+
+  const releases::samples actual = releases::protocol_samples();
+
+  CHECK(actual.size() == expected.size());
+  for (const auto& sample : expected) {
+    REQUIRE_MESSAGE(actual.contains(sample.first), sample.first);
+    check_bytes(sample.first, bytes_of(actual.at(sample.first)), sample.second);
+  }
+}
+
+TEST_CASE("releases/node_protocol: each of the 11 changes is decoded and encoded again") {
+  std::set<std::size_t> kinds;
+  for (const auto& [name, bytes] : frozen("change/")) {
+    const cluster::command decoded = cluster::decode_command(bytes_of(bytes));
+    kinds.insert(decoded.changes.at(0).index());
+    check_bytes(name, encode(decoded), bytes);
+  }
+  CHECK(kinds.size() == 11);
+}
+
+TEST_CASE(
+    "releases/node_protocol: each of the 16 messages of members is decoded and encoded again") {
+  std::set<std::size_t> kinds;
+  for (const auto& [name, bytes] : frozen("message/")) {
+    const cluster::membership_message decoded = cluster::decode_message(bytes_of(bytes));
+    kinds.insert(decoded.content.index());
+    check_bytes(name, encode(decoded), bytes);
+  }
+  CHECK(kinds.size() == 16);
+}
+
+TEST_CASE("releases/node_protocol: each of the 9 Raft messages is decoded and encoded again") {
+  std::set<std::size_t> kinds;
+  for (const auto& [name, bytes] : frozen("raft/")) {
+    const auto decoded = casty::consensus::read_message(bytes_of(bytes));
+    kinds.insert(decoded.message.content.index());
+    casty::wire::byte_buffer encoded;
+    casty::consensus::write_message(encoded, decoded.cluster_id, decoded.message);
+    check_bytes(name, encoded.view(), bytes);
+  }
+  CHECK(kinds.size() == 9);
+}
+
+TEST_CASE("releases/node_protocol: snapshots of the cluster state are decoded and encoded again") {
+  for (const auto& [name, bytes] : frozen("snapshot/")) {
+    check_bytes(name, cluster::cluster_state(bytes_of(bytes)).snapshot(), bytes);
+  }
+}
+
+TEST_CASE("releases/node_protocol: an acceptor replies to a frozen dialer with the frozen frames") {
+  const releases::samples frames = frozen("handshake/");
+  net::frame_reader dialer;
+  dialer.feed(bytes_of(frames.at("handshake/hello") + frames.at("handshake/proof")));
+  net::acceptor acceptor(releases::acceptor_credentials(), releases::acceptor_nonce);
+
+  casty::wire::byte_buffer replies;
+  while (const std::optional<net::frame> frame = dialer.next()) {
+    (void)acceptor.take(*frame, replies);
+  }
+  REQUIRE_FALSE(acceptor.refused().has_value());
+  acceptor.welcome(releases::acceptor_received, replies);
+
+  const net::authenticated_peer peer = acceptor.peer().value_or(net::authenticated_peer());
+  CHECK(peer.peer == net::node_identity{"a:1", 0x0A0A});
+  CHECK(peer.version == 4);
+  CHECK(peer.lane == net::lane::bulk);
+  CHECK(peer.session == 3);
+  check_bytes("the replies", replies.view(),
+              frames.at("handshake/challenge") + frames.at("handshake/welcome"));
+}
+
+// In remote/node_golden.cpp, nodes write and read the frames of the golden file.
+TEST_CASE("releases/node_protocol: the golden file of frames and opcodes equals its frozen copy") {
+  const auto text_of = [](const std::string& file) {
+    return support::folder::text_of(support::source_path("tests/" + file));
+  };
+  const std::string expected = text_of("releases/94109b0/two_nodes.txt");
+
+  REQUIRE_FALSE(expected.empty());
+  CHECK_MESSAGE((text_of("remote/golden/two_nodes.txt") == expected),
+                "remote/golden/two_nodes.txt was recorded again with other bytes");
+}
+
+}  // namespace

@@ -1,0 +1,27 @@
+/// @file
+/// Samples of node protocol 4, encoded by the library with which the program is linked.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "net/peer/handshake.hpp"
+
+namespace releases {
+
+/// Bytes by the name of the sample, which has the form "kind/name".
+using samples = std::map<std::string, std::string>;
+
+/// The values of the samples never change, because node_protocol_4.txt contains their bytes.
+[[nodiscard]] samples protocol_samples();
+
+/// The side that accepts the connection in the samples "handshake/...".
+inline const casty::net::node_credentials& acceptor_credentials() {
+  static const casty::net::node_credentials credentials{{"b:2", 0x0B0B}, "bank", "old secret"};
+  return credentials;
+}
+inline constexpr casty::net::nonce acceptor_nonce = {9, 8, 7};
+inline constexpr std::uint64_t acceptor_received = 17;
+
+}  // namespace releases

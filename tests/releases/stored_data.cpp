@@ -1,0 +1,212 @@
+// Opens copies of the files that earlier releases have written, and continues them.
+#include <algorithm>
+#include <chrono>
+#include <condition_variable>
+#include <cstdint>
+#include <filesystem>
+#include <memory>
+#include <mutex>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+#include "casty/persistence/detail/request_records.hpp"
+#include "stored_node.hpp"
+#include "support/folder.hpp"
+#include "support/source_path.hpp"
+#include "testkit/blocking_journal.hpp"
+
+#ifdef CASTY_POSTGRES_BIN
+#include <libpq-fe.h>
+
+#include "support/postgres_server.hpp"
+#endif
+
+namespace {
+
+using casty::testkit::blocking_journal;
+using texts = std::vector<std::string>;
+
+constexpr casty::duration timeout = casty::duration::seconds(60);  // only ends a test that hangs
+
+#ifdef CASTY_POSTGRES_BIN
+// Replaces the journal of a server that all tests share, and returns its connection string.
+std::string restore_dump(const std::string& path) {
+  static const support::postgres_server server;
+  const std::unique_ptr<PGconn, void (*)(PGconn*)> connection(
+      PQconnectdb(server.conninfo().c_str()), PQfinish);
+  const std::string sql =
+      "SET client_min_messages = warning; DROP SCHEMA IF EXISTS casty CASCADE;" +
+      support::folder::text_of(path);
+  PQclear(PQexec(connection.get(), sql.c_str()));
+  REQUIRE(std::string(PQerrorMessage(connection.get())) == "");
+  return server.conninfo();
+}
+#endif
+
+// Calls `check` with a copy of each journal `name` of all releases, and with its original path.
+template <class Check>
+void for_each_journal(const std::string& name, const Check& check) {
+  int count = 0;
+  for (const auto& file :
+       std::filesystem::recursive_directory_iterator(support::source_path("tests/releases"))) {
+    const std::filesystem::path& path = file.path();
+    INFO(path.string());
+    if (path.filename() == name + ".sqlite") {
+      const support::folder folder;
+      std::filesystem::copy(path, folder.file("journal"));
+      check(folder.file("journal"), path);
+      ++count;
+    }
+#ifdef CASTY_POSTGRES_BIN
+    if (path.filename() == name + ".sql") {
+      check(restore_dump(path), path);
+    }
+#endif
+  }
+  CHECK(count > 0);
+}
+
+// "a1", "a2" and so on.
+texts notes(char letter, int count) {
+  texts made;
+  for (int number = 1; number <= count; ++number) {
+    made.push_back(letter + std::to_string(number));
+  }
+  return made;
+}
+
+// "POSITION ENTITY SEQUENCE" of each event after a position.
+texts events_after(blocking_journal& journal, std::uint64_t position) {
+  texts events;
+  for (const casty::positioned_event& each : journal.read(position, 100).events) {
+    events.push_back(std::to_string(each.position) + " " + each.entity + " " +
+                     std::to_string(each.sequence));
+  }
+  return events;
+}
+
+std::uint64_t snapshot_of(blocking_journal& journal, const std::string& entity) {
+  const casty::snapshot_result loaded = journal.snapshot(entity);
+  return loaded.newest ? loaded.newest->sequence : 0;
+}
+
+TEST_CASE("releases/stored_data: a journal has all its entities, events and snapshots") {
+  for_each_journal("journal", [](const std::string& place, const auto& /*original*/) {
+    blocking_journal journal(bank::open_journal(place));
+
+    CHECK(journal.entities("", 10).entities == texts{"alice", "bob"});
+    CHECK(events_after(journal, 0) == texts{"5 alice 5", "6 bob 1", "7 alice 6", "8 alice 7",
+                                            "9 alice 8", "10 alice 9", "11 alice 10", "12 bob 2",
+                                            "13 alice 11"});
+    CHECK(snapshot_of(journal, "alice") == 8);
+    CHECK(snapshot_of(journal, "bob") == 0);
+  });
+}
+
+TEST_CASE("releases/stored_data: entities recover from a journal, and continue it") {
+  for_each_journal("journal", [](const std::string& place, const auto& /*original*/) {
+    blocking_journal journal(bank::open_journal(place));
+    casty::actor_system system({.workers = 1});
+    const auto start = [&](const std::string& name) {
+      return system.spawn(bank::account(name, journal.inner()));
+    };
+    const auto deposit = [&](const std::string& name, const std::string& note) {
+      return system.ask<bank::Deposit>(start(name), 100, note).within(timeout).get();
+    };
+    const auto notes_of = [&](const std::string& name) {
+      return system.ask<bank::GetStatement>(start(name)).within(timeout).get().notes;
+    };
+
+    CHECK(deposit("alice", "a12") == 166);
+    CHECK(deposit("bob", "b3") == 85);
+    CHECK(deposit("carol", "c1") == 100);
+
+    CHECK(notes_of("alice") == notes('a', 12));
+    CHECK(notes_of("bob") == notes('b', 3));
+    CHECK(events_after(journal, 13) == texts{"14 alice 12", "15 bob 3", "16 carol 1"});
+    CHECK(snapshot_of(journal, "alice") == 12);
+  });
+}
+
+#ifdef CASTY_POSTGRES_BIN
+TEST_CASE("releases/stored_data: a PostgreSQL journal of layout 1 gets the table of writers") {
+  const std::string dump = support::source_path("tests/releases/1bf866f/journal.sql");
+  blocking_journal journal(bank::open_journal(restore_dump(dump)));
+  const casty::stored_value event = casty::stored_value::of(bank::Deposited{1, "b3"});
+
+  CHECK_FALSE(journal.admit({"accounts:0", 2}).failed());
+
+  CHECK(journal.persist_as({"accounts:0", 1}, "bob", 2, {event}).failed());
+  CHECK_FALSE(journal.persist_as({"accounts:0", 2}, "bob", 2, {event}).failed());
+}
+#endif
+
+TEST_CASE("releases/stored_data: records of exactly_once requests are read and written again") {
+  for_each_journal("node", [](const std::string& place, const auto& /*original*/) {
+    blocking_journal journal(bank::open_journal(place));
+    const casty::detail::fencing_token token("", 1, [](std::uint64_t) { return true; }, false);
+    std::vector<casty::stored_value> stored;
+    casty::detail::request_records records;
+
+    for (const casty::stored_value& each : journal.load("accounts/bob", 0).events) {
+      if (records.restore(each)) {
+        stored.push_back(each);
+      }
+    }
+
+    // The sender had the first reply when it sent the second request. The entity has stored the
+    // second record again after its snapshot.
+    const std::vector<casty::stored_value> open = records.stored(token);
+    REQUIRE(stored.size() == 3);
+    REQUIRE(open.size() == 1);
+    CHECK(open[0].type == stored[1].type);
+    CHECK(open[0].bytes == stored[1].bytes);
+  });
+}
+
+// The ids of the entities that have started.
+class started_entities {
+ public:
+  void add(const std::string& id) {
+    const std::lock_guard lock(mutex_);
+    ids_.insert(id);
+    changed_.notify_all();
+  }
+  [[nodiscard]] texts at_least(std::size_t count) {
+    std::unique_lock lock(mutex_);
+    changed_.wait_for(lock, std::chrono::nanoseconds(timeout.count()),
+                      [&] { return ids_.size() >= count; });
+    return {ids_.begin(), ids_.end()};
+  }
+
+ private:
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::set<std::string> ids_;
+};
+
+TEST_CASE("releases/stored_data: a node continues its cluster, and starts remembered entities") {
+  for_each_journal("node", [](const std::string& place, const std::filesystem::path& original) {
+    const support::folder folder;
+    std::filesystem::copy(original.parent_path() / "data_dir", folder.file("data_dir"));
+    started_entities started;
+
+    casty::clustered_actor_system node(bank::stored_node_options(folder.file("data_dir")));
+    const auto accounts = bank::spawn_stored_accounts(
+        node, place, [&started](const std::string& id) { started.add(id); });
+    const auto once = [&](const std::string& id) { return accounts[id].exactly_once(timeout); };
+
+    CHECK(node.members().at(0).id > 1);  // a new cluster would begin with 1
+    CHECK(started.at_least(2) == texts{"alice", "bob"});
+    CHECK(node.ask<bank::Deposit>(once("alice"), 100, "a12").get() == 166);
+    CHECK(node.ask<bank::Deposit>(once("bob"), 100, "b3").get() == 103);
+    CHECK(node.ask<bank::GetStatement>(once("alice")).get().notes == notes('a', 12));
+    CHECK(node.ask<bank::GetStatement>(once("bob")).get().notes == notes('b', 3));
+    CHECK(started.at_least(2) == texts{"alice", "bob"});
+  });
+}
+
+}  // namespace

@@ -1,0 +1,60 @@
+#!/usr/bin/env python3
+"""Continues copies of the ledger's files that earlier releases have written.
+
+usage: stored_ledger.py LEDGER
+"""
+
+import contextlib
+import csv
+import pathlib
+import shutil
+import sqlite3
+import subprocess
+import sys
+import tempfile
+import unittest
+
+LEDGER = None
+TIMEOUT = 120  # seconds; only ends a test that hangs
+
+
+def balances_in(path):
+    with open(path) as file:
+        return {row["account"]: int(row["balance_cents"]) for row in csv.DictReader(file)}
+
+
+class StoredLedger(unittest.TestCase):
+    def ledger(self, folder, *words):
+        done = subprocess.run(
+            [LEDGER, *words], cwd=folder, capture_output=True, text=True, timeout=TIMEOUT
+        )
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return done.stdout
+
+    def continue_in(self, folder):
+        expected = balances_in(folder / "balances.csv")
+        self.assertIn("verified: yes", self.ledger(folder, "verify", "day.csv"))
+        for account, cents in expected.items():
+            self.assertEqual(int(self.ledger(folder, "balance", "day.csv", account)), cents)
+
+        with open(folder / "day.csv", "a") as file:
+            file.write("61,deposit,account-2,5,\n")
+        summary = self.ledger(folder, "run", "day.csv", "--verify", "--balances", "later.csv")
+
+        expected["account-2"] += 5
+        self.assertIn("verified: yes", summary)
+        self.assertEqual(balances_in(folder / "later.csv"), expected)
+        with contextlib.closing(sqlite3.connect(folder / "day.csv.accounts.sqlite")) as table:
+            self.assertEqual(dict(table.execute("SELECT * FROM top")), expected)
+
+    def test_the_ledger_verifies_and_continues_the_files_of_each_release(self):
+        stored = sorted(pathlib.Path(__file__).resolve().parent.glob("*/ledger"))
+        self.assertTrue(stored)
+        for files in stored:
+            with self.subTest(files.parent.name), tempfile.TemporaryDirectory() as folder:
+                self.continue_in(shutil.copytree(files, pathlib.Path(folder) / "ledger"))
+
+
+if __name__ == "__main__":
+    LEDGER = pathlib.Path(sys.argv[1]).resolve()
+    unittest.main(argv=sys.argv[:1])
