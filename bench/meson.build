@@ -17,6 +17,7 @@ bench_programs = [
   'micro/idle_system.cpp',
   'micro/imbalance.cpp',
   'micro/keeps_behavior.cpp',
+  'micro/linear_time.cpp',
   'micro/memory_returned.cpp',
   'micro/persist_memory.cpp',
   'micro/persist_sqlite.cpp',
@@ -82,9 +83,13 @@ cluster_dep = []
 if is_variable('casty_cluster_dep')
   bench_programs += [
     'micro/entities.cpp', 'micro/remote_ping_pong.cpp', 'micro/remote_tell.cpp',
-    'micro/simulation.cpp',
+    'micro/simulation.cpp', 'micro/linear_time_node.cpp', 'cluster/member_changes.cpp',
   ]
   cluster_dep = [casty_cluster_dep, boost]
+  # Creates certificates, like the tests.
+  if is_variable('source_path')
+    bench_programs += 'cluster/attacks.cpp'
+  endif
 endif
 
 bench_executables = []
@@ -95,12 +100,15 @@ foreach program : bench_programs
     program,
     cpp_args: [casty_warnings, postgres_args],
     link_whole: bench_main,
-    include_directories: include_directories('../tests'),
+    link_with: name == 'attacks' ? source_path : [],
+    include_directories: [include_directories('../tests'), private],
     dependencies: [casty_core_dep, cluster_dep, benchmark_dep, sqlite, libpq],
   )
   bench_executables += bench
   benchmark(name, bench, suite: 'bench', timeout: 900)
-  test('bench ' + name, bench, args: '--tiny', suite: 'bench', timeout: 120)
+  # The slow test `attacks` runs all attacks.
+  only = name == 'attacks' ? ['--benchmark_filter=lookups'] : []
+  test('bench ' + name, bench, args: ['--tiny', only], suite: 'bench', timeout: 120)
 endforeach
 
 subdir('rivals')
@@ -124,6 +132,24 @@ foreach suites : [['micro', 'savina'], ['goals']]
     timeout: 240,
   )
 endforeach
+
+# One benchmark and one scenario with processes.
+if is_variable('admin_node')
+  test(
+    'bench run cluster_failures',
+    python,
+    args: [
+      files('run'),
+      ['cluster', 'failures'],
+      '--build', meson.project_build_root(),
+      '--tiny',
+      '--filter', 'three',
+    ],
+    depends: [bench_executables, admin_node, casty_tool],
+    suite: 'bench',
+    timeout: 240,
+  )
+endif
 
 test('bench goals', python, args: files('support/goals_test.py'), suite: 'bench')
 

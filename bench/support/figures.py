@@ -27,6 +27,10 @@ COUNTERS = {
     "L": "ns",
     "in_L": "L",
     "speedup": "x",
+    "slowdown": "x",
+    "connect": "ms",
+    "slowest": "ms",
+    "files": "",
 }
 RIVALS = ("caf", "sobjectizer", "erlang")
 RIVAL_NAMES = {"caf": "CAF", "sobjectizer": "SObjectizer", "erlang": "Erlang"}

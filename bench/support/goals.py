@@ -12,6 +12,10 @@ KEPT = "Serialization and journals"
 BUILD = "Compile time and error messages"
 AGED = "Time in an aged process, relative to a new one"
 BESIDE = "Comparison with other libraries"
+LINEAR = "Many steps, in linear time"
+MEMBERS = "Nodes that join and leave, in one process"
+ATTACKED = "A well-behaved peer of a node under attack"
+FAILURES = "Failures of processes and links"
 
 
 @dataclasses.dataclass
@@ -132,6 +136,69 @@ def bytes_and_journals():
     yield Goal(KEPT, "replay an event from SQLite", "from_sqlite", 2000)
 
 
+def linear_time():
+    seconds = {"scale": 1e-9, "unit": "s"}
+    yield from same(LINEAR, [
+        ("200,000 routees of a pool stop", "routees_stop"),
+        ("100,000 watchers of one actor stop", "watchers_stop"),
+        ("100,000 watchers of one actor unwatch", "watchers_unwatch"),
+        ("100,000 children escalate a failure", "failures_escalate"),
+        ("100,000 services register and stop", "services_register_and_stop"),
+        ("100,000 subscribers stop", "subscribers_stop"),
+        ("100,000 events beside 100,000 other subscriptions", "events_of_another_type"),
+        ("20,000 goodbyes beside 20,000 refs", "goodbyes_beside_refs"),
+        ("20,000 goodbyes beside 20,000 asks", "goodbyes_beside_asks"),
+        ("30,000 named actors of a node stop", "named_actors_stop"),
+        ("100,000 deletions in one gossip message", "gossip_deletions"),
+    ], at_most=5, **seconds)
+    yield Goal(LINEAR, "a restart with 100,000 messages and piped replies",
+               "restart_with_piped_replies", 10, **seconds)
+
+
+ATTACKS = ("silent_callers", "other_protocol", "tls_handshakes", "full_stderr", "lookups", "schemas",
+           "forged_replies", "large_replies", "own_refs", "refs_to_addresses",
+           "refs_to_silent_names", "colliding_keys", "changing_peers", "incomplete_frames",
+           "frozen_subscriber")
+
+
+def cluster():
+    milliseconds = {"scale": 1e-6, "unit": "ms"}
+    yield Goal(MEMBERS, "3 nodes form a cluster", "three_nodes_join", 2000, **milliseconds)
+    yield Goal(MEMBERS, "100 nodes form a cluster", "hundred_nodes_join", scale=1e-9, unit="s")
+    yield Goal(MEMBERS, "open files of these 100 nodes", "hundred_nodes_join/files", 8000, unit="")
+    yield Goal(MEMBERS, "a watcher is notified of a terminated node", "goodbye_notice", 100,
+               **milliseconds)
+    yield Goal(MEMBERS, "longest ask in a hand-off, median shard", "hand_off", 200, **milliseconds)
+    yield Goal(MEMBERS, "longest ask in a hand-off, slowest shard", "hand_off/slowest", unit="ms")
+    for name in ATTACKS:
+        what = name.replace("_", " ")
+        yield Goal(ATTACKED, f"{what}: median ask, relative", f"attack/{name}/slowdown", 2, unit="x")
+        yield Goal(ATTACKED, f"{what}: a new peer connects", f"attack/{name}/connect", 1000,
+                   unit="ms")
+
+
+def failures():
+    # The times include the calls of `casty cluster` that observe them.
+    for what, bench, limit in (
+        ("3 processes form a cluster", "three/formed", 2),
+        ("of 3, a killed leader is replaced", "three/elected", None),
+        ("of 3, a killed leader is removed", "three/removed", 5.5),
+        ("fast: 3 processes form a cluster", "three_fast/formed", 2),
+        ("fast: of 3, a killed leader is replaced", "three_fast/elected", None),
+        ("fast: of 3, a killed leader is removed", "three_fast/removed", 2),
+        ("a silent cut of a link is noticed", "silent_cut/noticed", 4),
+        ("of 5, a killed leader is removed", "killed_leader/removed", 8),
+        ("failover: the leader is killed", "killed_leader/replied", 10),
+        ("failover: another member is killed", "killed_member/replied", 10),
+        ("failover: the leader is killed in a hand-off", "killed_in_hand_off/replied", 10),
+        ("failover: the leader is paused", "paused_leader/replied", 10),
+        ("failover: a partition, and its end", "partition/replied", 10),
+        ("entities of others reply, with a slow leader", "slow_leader/replied", 10),
+        ("entities reply after all nodes are members again", "restart/replied", 10),
+    ):
+        yield Goal(FAILURES, what, bench, limit, scale=1e-9, unit="s")
+
+
 def build_cost():
     # clang may take 50 % longer. The goal for memory applies to g++ only.
     header = "casty/actor.hpp over an empty file"
@@ -183,7 +250,7 @@ def beside_rivals():
 
 def all_goals():
     return [*message_path(), *aged(), *two_cores(), *two_processes(), *entities(), *simulated(),
-            *bytes_and_journals(), *build_cost(), *beside_rivals()]
+            *bytes_and_journals(), *linear_time(), *build_cost(), *beside_rivals()]
 
 
 # The programs of savina that also exist for other libraries. All of micro is needed.

@@ -12,7 +12,7 @@ sys.dont_write_bytecode = True
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "bench"))
 
-from support import figures, goals, plot
+from support import failures, figures, goals, plot
 
 RATES = {"caf": 10, "erlang": 3}
 
@@ -63,7 +63,8 @@ class Verdicts(unittest.TestCase):
         self.assertEqual(judge(goal, {"a": [11]}, rivals)["verdict"], "missed")
 
     def test_each_goal_stands_once_in_its_table(self):
-        known = [(goal.table, goal.what) for goal in goals.all_goals()]
+        known = [(goal.table, goal.what)
+                 for goal in (*goals.all_goals(), *goals.cluster(), *goals.failures())]
         self.assertEqual(len(known), len(set(known)))
 
 
@@ -74,6 +75,24 @@ class Lines(unittest.TestCase):
 
     def test_a_name_says_nothing_of_how_it_was_timed(self):
         self.assertEqual(figures.name_of("cold/state:16/iterations:1/manual_time"), "cold/state:16")
+
+
+class Failures(unittest.TestCase):
+    def test_the_longest_time_of_an_event_counts(self):
+        printed = "cut: noticed after 1.5 s and 2.5 s, together 9.0 s\ncut: noticed after 2.0 s\n"
+        self.assertEqual(failures.longest_seconds(printed, "noticed"), 2.5)
+        self.assertRaises(RuntimeError, failures.longest_seconds, printed, "removed")
+
+    def test_each_figure_has_a_goal(self):
+        names = {f"{each.name}/{event}" for each in failures.SCENARIOS for event in each.events}
+        self.assertEqual(names, {goal.bench for goal in goals.failures()})
+
+    def test_each_scenario_is_a_test_that_prints_its_events(self):
+        for scenario in failures.SCENARIOS:
+            [source] = ROOT.glob(f"tests/*/{scenario.test}.py")
+            cases = [f"def {case.split('.')[1]}(" for case in scenario.cases]
+            for text in (*cases, *scenario.events.values()):
+                self.assertIn(text, source.read_text())
 
 
 class Plot(unittest.TestCase):
