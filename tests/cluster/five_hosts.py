@@ -5,6 +5,7 @@ All nodes keep asking event-sourced counters in PostgreSQL. Each test ends with 
 acknowledged event was lost or doubled.
 
 Needs root, for network namespaces. Prints how long failures take to settle.
+`bench/run failures` compares these times with their goals.
 
 usage: five_hosts.py CASTY NODE POSTGRES_PROGRAMS [TEST...]
 """
@@ -27,10 +28,8 @@ from postgres_server import PostgresServer  # noqa: E402
 
 SERVER = None
 
-# Removal takes at most 5.5 s. The rest is for `casty cluster`, and for other programs on the machine.
-REMOVED_WITHIN = 8
-# The promise, from the failure to the replies of the last entities.
-SERVED_WITHIN = 10
+# Longer than a failover.
+SLOWNESS = 15
 # Much longer than all timeouts of members and connections.
 PAUSE = 30
 
@@ -105,10 +104,15 @@ class FiveHosts(CliTest):
         process.stdin.flush()
         return process.stdout.readline().split()
 
+    def wait_for_places(self, node, condition):
+        """Asks the entities until the condition holds for the set of their places."""
+        deadline = time.monotonic() + casty_cli.TIMEOUT
+        while not condition(set(self.places(node))):
+            self.assertLess(time.monotonic(), deadline)
+
     def wait_until_served(self, node, members, begun):
-        """All entities reply, from these members, within the promised time since `begun`."""
-        while not set(self.places(node)) <= set(members):
-            self.assertLess(time.monotonic() - begun, SERVED_WITHIN)
+        """All entities reply, from these members."""
+        self.wait_for_places(node, lambda places: places <= set(members))
         self.report("all entities replied", time.monotonic() - begun)
 
     def cut(self, one, other):
@@ -143,7 +147,6 @@ class InMemory(FiveHosts):
         seconds = time.monotonic() - begun
         self.report("a killed leader was removed", seconds)
         self.assertNotEqual(status["leader"], leader)
-        self.assertLess(seconds, REMOVED_WITHIN)
 
     def test_the_entities_of_a_killed_member_continue_on_others(self):
         killed = self.follower()
@@ -192,11 +195,12 @@ class InMemory(FiveHosts):
         slow = self.leader()
         others = self.without(slow)
         self.hosts.slow_down(self.all.index(slow) + 1, 12_500)
-        begun = served = time.monotonic()
-        while time.monotonic() - begun < 1.5 * SERVED_WITHIN:
-            if set(others) <= set(self.places(others[0])):
-                served = time.monotonic()
-            self.assertLess(time.monotonic() - served, SERVED_WITHIN)
+        end = time.monotonic() + SLOWNESS
+        longest = 0
+        while (begun := time.monotonic()) < end:
+            self.wait_for_places(others[0], lambda places: set(others) <= places)
+            longest = max(longest, time.monotonic() - begun)
+        self.report("the entities of the others replied", longest)
 
     def test_a_node_that_restarts_at_once_is_a_new_member(self):
         earlier = ids_of(self.status(self.all[0]))[self.all[3]]
@@ -294,11 +298,8 @@ class InMemory(FiveHosts):
         self.nodes[paused].send_signal(signal.SIGSTOP)
         self.wait_until_served(others[0], others, begun)
         status, _ = self.wait_until_whole(others)
-        served = time.monotonic()
         while time.monotonic() - begun < PAUSE:
-            if set(self.places(others[0])) <= set(others):
-                served = time.monotonic()
-            self.assertLess(time.monotonic() - served, SERVED_WITHIN)
+            self.wait_for_places(others[0], lambda places: places <= set(others))
             self.assertEqual(ids_of(self.status(others[0])), ids_of(status))
         self.nodes[paused].send_signal(signal.SIGCONT)
         self.assertNotIn(paused, self.places(paused))

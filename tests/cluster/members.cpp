@@ -1,8 +1,6 @@
 #include "casty/cluster/members.hpp"
 
-#include <algorithm>
 #include <atomic>
-#include <chrono>
 #include <cstddef>
 #include <future>
 #include <string>
@@ -49,19 +47,11 @@ class full_disk {
   rlimit unlimited_ = {};
 };
 
-TEST_CASE("cluster/members: three nodes on the loopback form a cluster within 2 s") {
-  duration best = duration::max();
-  for (int attempt = 0; attempt < 5 && best > duration::seconds(2); ++attempt) {
-    const auto begin = std::chrono::steady_clock::now();
-    const auto nodes = form(free_addresses(3));
-    const std::chrono::nanoseconds passed = std::chrono::steady_clock::now() - begin;
-    best = std::min(best, duration::nanoseconds(passed.count()));
-    MESSAGE("formed after " << passed.count() / 1'000'000 << " ms");
+TEST_CASE("cluster/members: three nodes on the loopback form a cluster") {
+  const auto nodes = form(free_addresses(3));
 
-    CHECK(nodes[0]->members().size() == 3);
-    CHECK(nodes[2]->members() == nodes[0]->members());
-  }
-  CHECK(best < duration::seconds(2));  // a busy machine may need more than one attempt
+  CHECK(nodes[0]->members().size() == 3);
+  CHECK(nodes[2]->members() == nodes[0]->members());
 }
 
 TEST_CASE("cluster/members: a node that terminates leaves the cluster in order") {

@@ -1,13 +1,10 @@
-// One hundred nodes in one process, over real sockets.
+// One hundred nodes in one process, over real sockets and simulated.
 #include "casty/cluster/members.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
-#include <cstdint>
-#include <filesystem>
 #include <future>
-#include <iterator>
 #include <memory>
 #include <semaphore>
 #include <vector>
@@ -16,22 +13,21 @@
 
 #include <doctest/doctest.h>
 
+#include "simulation/run_state.hpp"
 #include "support/loopback_members.hpp"
+#include "support/simulated_members.hpp"
 
 namespace {
 
-// Each node has some 15 connections, and each has a socket at both ends.
+// Each node has some 15 connections, and each has a socket at both ends. On a busy machine,
+// members may miss their leader for a while. Then they contact all others, with 20,000 sockets.
 void allow_many_sockets() {
   constexpr rlim_t wanted = 10'000;
   rlimit limit = {};
   REQUIRE(::getrlimit(RLIMIT_NOFILE, &limit) == 0);
   REQUIRE(limit.rlim_max >= wanted);
-  limit.rlim_cur = std::max(limit.rlim_cur, wanted);
+  limit.rlim_cur = limit.rlim_max;
   REQUIRE(::setrlimit(RLIMIT_NOFILE, &limit) == 0);
-}
-
-std::ptrdiff_t open_files() {
-  return std::distance(std::filesystem::directory_iterator("/proc/self/fd"), {});
 }
 
 using node_list = std::vector<std::unique_ptr<casty::clustered_actor_system>>;
@@ -64,16 +60,11 @@ bool becomes_whole(const node_list& nodes) {
   return true;
 }
 
-// Returns the number of files that are open after all nodes have joined.
-std::ptrdiff_t form_and_leave(std::size_t count) {
-  const auto begin = std::chrono::steady_clock::now();
+TEST_CASE("cluster/members: 100 nodes in one process form one cluster, and leave it") {
+  allow_many_sockets();
 
-  auto nodes = support::form(support::free_addresses(count), 3);
+  const auto nodes = support::form(support::free_addresses(100), 3);
 
-  const std::chrono::duration<double> joined = std::chrono::steady_clock::now() - begin;
-  const std::ptrdiff_t files = open_files();
-  MESSAGE(count << " nodes are members after " << joined.count() << " s, with " << files
-                << " open files");
   CHECK(becomes_whole(nodes));
 
   std::vector<std::future<bool>> terminating;
@@ -83,18 +74,20 @@ std::ptrdiff_t form_and_leave(std::size_t count) {
   for (std::future<bool>& each : terminating) {
     CHECK(each.get());
   }
-  return files;
 }
 
-// On a busy machine, members may miss their leader for a while. Then they contact all others, which
-// takes 20,000 files. So this may need several attempts.
-TEST_CASE("cluster/members: 100 nodes in one process form one cluster, and leave it") {
-  allow_many_sockets();
-  std::ptrdiff_t files = PTRDIFF_MAX;
-  for (int each = 0; each < 5 && files >= 8'000; ++each) {
-    files = form_and_leave(100);
-  }
-  CHECK(files < 8'000);
+TEST_CASE("cluster/members: 100 nodes form one cluster without a connection for each pair") {
+  namespace simulation = casty::simulation;
+  const auto scenario = [](simulation::cluster& c, int&) {
+    for (int second = 0; second < 60 && !support::is_whole(c); ++second) {
+      c.run_for(casty::duration::seconds(1));
+    }
+
+    REQUIRE(support::is_whole(c));
+    CHECK(c[0].inside().run.network.connections() < 1'500);  // there are 4,950 pairs
+  };
+  (void)simulation::run<int>(
+      support::three_founders(1, 100), [](simulation::node&, int&) {}, scenario);
 }
 
 }  // namespace

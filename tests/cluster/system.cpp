@@ -65,8 +65,6 @@ behavior<GetFlaws> silent() {
       });
 }
 
-constexpr std::chrono::milliseconds notice_max{100};
-
 casty::cluster_options options() {
   return {.name = "test", .secret = "sesame", .workers = 1, .log = casty::log_level::error};
 }
@@ -89,10 +87,12 @@ TEST_CASE("cluster/system: messages sent before a node terminates arrive") {
 
 struct Watcher : casty::protocol<casty::terminated> {};
 
-TEST_CASE("cluster/system: a node that terminates notifies watchers and askers within 100 ms") {
+TEST_CASE("cluster/system: a node that terminates notifies watchers and askers") {
   std::promise<void> is_watching;
   std::promise<void> notified;
-  casty::clustered_actor_system home(options());
+  auto patient = options();
+  patient.unreachable_timeout = duration::seconds(3600);  // so only the goodbye can notify
+  casty::clustered_actor_system home(patient);
   auto remote = std::make_unique<casty::clustered_actor_system>(options());
   remote->spawn(silent(), "silent");
   const auto target = home.lookup<GetFlaws>("/user/silent", remote->address()).get();
@@ -105,13 +105,13 @@ TEST_CASE("cluster/system: a node that terminates notifies watchers and askers w
     });
   }));
   is_watching.get_future().wait();
-  auto asked = home.ask<GetFlaws>(target).within(duration::seconds(30));
+  auto asked = home.ask<GetFlaws>(target).within(duration::seconds(3600));
 
   SUBCASE("by its destructor") { remote.reset(); }
   SUBCASE("by terminate") { REQUIRE(remote->terminate()); }
 
-  CHECK(notified.get_future().wait_for(notice_max) == std::future_status::ready);
-  CHECK(asked.is_ready_within(duration::milliseconds(notice_max.count())));
+  CHECK(notified.get_future().wait_for(std::chrono::seconds(60)) == std::future_status::ready);
+  CHECK(asked.is_ready_within(duration::seconds(60)));
   CHECK(home.ask<GetFlaws>(target).wait().error() == errc::dead_target);
 }
 

@@ -224,9 +224,13 @@ TEST_CASE("cluster/system: 64 actors can send to a new node at once, over one co
 
 TEST_CASE(
     "cluster/system: messages to a lost node are bounded, and all of them are accounted for") {
-  auto impatient = options();
-  impatient.unreachable_timeout = duration::seconds(5);
-  casty::clustered_actor_system local(impatient);
+  // The two halves have their own nodes, because a slow machine cannot fill the buffers in time.
+  bool is_ever_lost = false;
+  SUBCASE("while the node is unreachable") { is_ever_lost = false; }
+  SUBCASE("until the node is lost") { is_ever_lost = true; }
+  auto chosen = options();
+  chosen.unreachable_timeout = duration::seconds(is_ever_lost ? 2 : 3600);
+  casty::clustered_actor_system local(chosen);
   counted_node remote;
   const auto target =
       local.lookup<Listener>("/user/listener", remote.transport.tcp.listens_at()).get();
@@ -253,8 +257,12 @@ TEST_CASE(
   };
   // At most 64 MiB wait for an acknowledgement, 1 MiB before them, and 65,536 lines in the proxy.
   tell_until([&] { return refused > 100'000 || has_lost(); });
-  CHECK(refused > 100'000);
-  CHECK(accepted < 140'000);
+  if (!is_ever_lost) {
+    CHECK(refused > 100'000);
+    CHECK(accepted < 140'000);
+    check_grown(resident, most, 160);
+    return;
+  }
   tell_until(
       has_lost);  // lines that are accepted while the node is declared lost become dead letters
   check_grown(resident, most, 160);

@@ -1,30 +1,29 @@
 #!/usr/bin/env python3
-"""Measures how long three processes take to form a cluster, and to remove a killed leader.
+"""Three processes form a cluster, and replace and remove a killed leader.
 
-Prints the times beside those of the design. They include the calls of `casty cluster`.
+Prints how long this takes, including the calls of `casty cluster`. `bench/run failures` compares
+these times with their goals.
 
 usage: three_processes.py CASTY NODE [TEST...]
 """
 
-import statistics
 import sys
 import time
 import unittest
 
 import casty_cli
-from casty_cli import CliTest, addresses_of
+from casty_cli import CliTest, addresses_of, is_whole
 
-RUNS = 3
-FORMED_WITHIN = 2
+
+def report(text, begun):
+    print(f"{text} after {time.monotonic() - begun:.2f} s", file=sys.stderr)
 
 
 class Timeline(CliTest):
-    def measure_once(self):
-        """Returns the seconds until the cluster has formed, and from the kill until a new leader
-        is elected and until the old one is removed."""
+    def check(self):
         begun = time.monotonic()
         nodes = self.form(3)
-        formed = time.monotonic() - begun
+        report("a cluster formed", begun)
         for node in nodes:
             status = self.wait_for(node, lambda status: all(each["votes"] for each in status["members"]))
         leader = status["leader"]
@@ -33,30 +32,19 @@ class Timeline(CliTest):
         begun = time.monotonic()
         self.kill(leader)
         self.wait_for(survivor, lambda status: status["leader"] not in (None, leader))
-        elected = time.monotonic() - begun
+        report("another member led", begun)
         self.wait_for(survivor, lambda status: leader not in addresses_of(status))
-        removed = time.monotonic() - begun
-        for node in nodes:
-            self.kill(node)
-        return formed, elected, removed
+        report("the leader was removed", begun)
+        others = [each for each in nodes if each != leader]
+        status = self.wait_for(survivor, lambda status: is_whole(status, others))
+        self.assertIn(status["leader"], others)
 
-    def check(self, removed_within, designed_election, designed_removal):
-        formed, elected, removed = zip(*(self.measure_once() for _ in range(RUNS)))
-        for event, times, designed in (
-            ("formed", formed, f"at most {FORMED_WITHIN}"),
-            ("new leader", elected, designed_election),
-            ("leader removed", removed, designed_removal),
-        ):
-            print(f"{event}: {min(times):.2f} to {max(times):.2f} s; design {designed} s", file=sys.stderr)
-        self.assertLess(statistics.median(formed), FORMED_WITHIN)
-        self.assertLess(statistics.median(removed), removed_within)
+    def test_a_killed_leader_is_removed(self):
+        self.check()
 
-    def test_a_killed_leader_is_removed_in_time(self):
-        self.check(5.5, "1.0 to 1.4", "4.1 to 4.6")
-
-    def test_a_killed_leader_is_removed_in_time_with_the_profile_fast(self):
+    def test_a_killed_leader_is_removed_with_the_profile_fast(self):
         self.environment["CASTY_TEST_FAST"] = "yes"
-        self.check(2, "0.3 to 0.6", "1.1 to 1.5")
+        self.check()
 
 
 if __name__ == "__main__":

@@ -755,7 +755,7 @@ class Cluster(LedgerTest):
         ]
         self.assertRegex(after, "(?s)" + ".*".join(map(re.escape, steps)))
         self.assertIn(f"node {node}: this node runs accounts", before)
-        self.assertTrue(0 < float(seconds) < 10, messages)
+        self.assertGreater(float(seconds), 0, messages)
         self.assertEqual(summary.count(("verified", "yes")), 2)  # the fold, and the journal
         whole = self.ledger("run", "in.csv", "--balances", "whole.csv", "--journal", "memory")
         self.assertEqual(summary[:5], values_of(whole.stdout)[:5])

@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""Nodes notice a silent cut of their link within 4 s, and continue after it has healed.
+"""Nodes notice a silent cut of their link, and continue after it has healed.
+
+Prints how long this takes. `bench/run failures` compares these times with their goals.
 
 usage: half_open.py PROGRAM
 """
@@ -15,7 +17,6 @@ import time
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from hosts import Hosts  # noqa: E402
 
-NOTICED_WITHIN = 4.0
 TIMEOUT = 60
 CASES = [
     ("both ways", [(1, 2), (2, 1)], True),
@@ -86,8 +87,6 @@ def check(hosts, nodes, cuts, is_talking):
         said, heard = map(int, each.wait(r"(\d+) said, (\d+) heard in order")[1].groups())
         if said != heard:
             wrong.append(f"host {each.host} has said {said}, {heard} are heard in order")
-    if max(noticed) > NOTICED_WITHIN:
-        wrong.append(f"it is noticed later than within {NOTICED_WITHIN} s")
     return noticed, again, wrong
 
 

@@ -1,6 +1,7 @@
 // Actors that block, on threads of their own.
 #include <algorithm>
 #include <atomic>
+#include <chrono>
 #include <future>
 #include <stdexcept>
 #include <string>
@@ -150,19 +151,22 @@ TEST_CASE("runtime/blocking: the timeout of an ask counts from the call") {
     replies.push_back(m.reply_to);
     return behaviors::same;
   }));
-  auto answers = system.spawn(blocker());
+  static constexpr std::chrono::milliseconds timeout{50};
+  bool is_early = true;
   auto asker = system.spawn(
-      behaviors::receive<Ping>([&system, silent, answers](casty::actor_context<Ping>& ctx,
-                                                          Ping m) -> casty::task<behavior<Ping>> {
-        // Blocks longer than the ask that follows may take.
-        (void)system.ask<Ping>(silent).within(casty::duration::milliseconds(600)).wait();
-        const casty::result<int> answer =
-            co_await ctx.ask<Ping>(answers).within(casty::duration::milliseconds(500));
-        m.reply_to.tell(answer.value_or(-1));
+      behaviors::receive<Ping>([&, silent](casty::actor_context<Ping>& ctx,
+                                           Ping m) -> casty::task<behavior<Ping>> {
+        // Blocks as long as the ask that follows may take.
+        (void)system.ask<Ping>(silent).within(timeout).wait();
+        const auto earliest = std::chrono::steady_clock::now() + timeout;
+        const casty::result<int> answer = co_await ctx.ask<Ping>(silent).within(timeout).outcome();
+        is_early = std::chrono::steady_clock::now() < earliest;
+        m.reply_to.tell(answer.error() == casty::errc::timeout ? 1 : -1);
         co_return behaviors::same;
       }),
       {}, on_own_thread);
-  CHECK(system.ask<Ping>(asker).get() == 1);
+  CHECK(system.ask<Ping>(asker).within(casty::duration::seconds(60)).get() == 1);
+  CHECK_FALSE(is_early);
 }
 
 TEST_CASE("runtime/blocking: a blocking child behaves like any other child") {

@@ -14,7 +14,6 @@
 
 #include "casty/actor.hpp"
 #include "casty/testkit/probe.hpp"
-#include "support/cpu_time.hpp"
 #include "support/seeds.hpp"
 
 namespace {
@@ -338,48 +337,41 @@ TEST_CASE("runtime/events: an actor can outlive the system to whose events it su
 
 constexpr int many = 100'000;
 
-TEST_CASE(
-    "runtime/events: 100,000 actors that subscribe and stop leave nothing behind, in linear time") {
+TEST_CASE("runtime/events: 100,000 actors that subscribe and stop leave nothing behind") {
   int heard = 0;
   casty::testkit::test_system system;
-  const double seconds = support::cpu_seconds([&] {
-    for (int each = 0; each < many; ++each) {
-      const auto listener = system.spawn(subscriber(heard));
-      system.event_stream().subscribe<Tick>(listener);
-      listener.tell(Stop{});
-    }
-    system.run();
-    system.event_stream().publish(Tick{});
-    system.run();
-  });
+  for (int each = 0; each < many; ++each) {
+    const auto listener = system.spawn(subscriber(heard));
+    system.event_stream().subscribe<Tick>(listener);
+    listener.tell(Stop{});
+  }
+  system.run();
+  system.event_stream().publish(Tick{});
+  system.run();
 
-  CHECK(seconds < support::linear_seconds_max);
   CHECK(heard == 0);
   CHECK(system.counts().dead == 0);
 }
 
-TEST_CASE("runtime/events: 100,000 subscriptions do not slow down events of other types") {
+TEST_CASE("runtime/events: 100,000 subscriptions receive only events of their type") {
   int ticks = 0;
   int tocks = 0;
   casty::testkit::test_system system;
   auto events = system.event_stream();
-  const double seconds = support::cpu_seconds([&] {
-    std::vector<std::uint64_t> subscriptions;
-    for (int each = 0; each < many; ++each) {
-      subscriptions.push_back(events.subscribe([&ticks](Tick) { ++ticks; }));
-    }
-    events.subscribe([&tocks](Tock) { ++tocks; });
-    for (int each = 0; each < many; ++each) {
-      events.publish(Tock{});
-    }
-    events.publish(Tick{});
-    for (const std::uint64_t each : subscriptions) {
-      events.unsubscribe(each);
-    }
-    events.publish(Tick{});
-  });
+  std::vector<std::uint64_t> subscriptions;
+  for (int each = 0; each < many; ++each) {
+    subscriptions.push_back(events.subscribe([&ticks](Tick) { ++ticks; }));
+  }
+  events.subscribe([&tocks](Tock) { ++tocks; });
+  for (int each = 0; each < many; ++each) {
+    events.publish(Tock{});
+  }
+  events.publish(Tick{});
+  for (const std::uint64_t each : subscriptions) {
+    events.unsubscribe(each);
+  }
+  events.publish(Tick{});
 
-  CHECK(seconds < support::linear_seconds_max);
   CHECK(ticks == many);
   CHECK(tocks == many);
 }

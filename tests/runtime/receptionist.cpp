@@ -9,7 +9,6 @@
 #include <doctest/doctest.h>
 
 #include "casty/actor.hpp"
-#include "support/cpu_time.hpp"
 #include "support/seeds.hpp"
 
 namespace {
@@ -251,7 +250,7 @@ TEST_CASE(
   }
 }
 
-TEST_CASE("runtime/routing/receptionist: 100,000 actors register and stop in linear time") {
+TEST_CASE("runtime/routing/receptionist: 100,000 actors are listed until they stop") {
   constexpr std::uint32_t many = 100'000;
   Heard heard;
   casty::testkit::test_system system;
@@ -261,20 +260,17 @@ TEST_CASE("runtime/routing/receptionist: 100,000 actors register and stop in lin
   system.run();
   std::vector<actor_ref<Server>> servers;
 
-  const double seconds = support::cpu_seconds([&] {
-    for (std::uint32_t each = 0; each < many; ++each) {
-      servers.push_back(system.spawn(server()));
-      reception.register_service(key, servers.back());
-    }
-    system.run();
-    REQUIRE(heard.back() == many);
-    for (const auto& each : servers) {
-      each.tell(Quit{});
-    }
-    system.run();
-  });
+  for (std::uint32_t each = 0; each < many; ++each) {
+    servers.push_back(system.spawn(server()));
+    reception.register_service(key, servers.back());
+  }
+  system.run();
+  REQUIRE(heard.back() == many);
+  for (const auto& each : servers) {
+    each.tell(Quit{});
+  }
+  system.run();
 
-  CHECK(seconds < support::linear_seconds_max);
   CHECK(heard.back() == 0);
 }
 

@@ -8,6 +8,7 @@
 #include <doctest/doctest.h>
 
 #include "casty/actor.hpp"
+#include "casty/testkit/test_system.hpp"
 
 namespace {
 
@@ -293,21 +294,37 @@ TEST_CASE("runtime/threads: an ordinary thread can reply late, or while the syst
 
 struct Again {};
 
+void spawn_never_idle(casty::actor_system& system, std::atomic<bool>& has_stopped) {
+  const auto busy =
+      system.spawn(behaviors::with_lifecycle(behaviors::receive<Again>([](auto& ctx, Again m) {
+                                               ctx.self().tell(m);
+                                               return behaviors::same;
+                                             }),
+                                             {.post_stop = [&has_stopped] {
+                                               has_stopped = true;
+                                               has_stopped.notify_all();
+                                             }}));
+  busy.tell(Again{});
+}
+
 TEST_CASE(
     "runtime/threads: a system with an actor that is never idle terminates within its deadline") {
-  bool has_stopped = false;
-  casty::actor_system system(quiet(2));
-  const auto busy = system.spawn(
-      behaviors::with_lifecycle(behaviors::receive<Again>([](auto& ctx, Again m) {
-                                  ctx.self().tell(m);
-                                  return behaviors::same;
-                                }),
-                                {.post_stop = [&has_stopped] { has_stopped = true; }}));
-  busy.tell(Again{});
+  std::atomic<bool> has_stopped = false;
+  casty::testkit::test_system system;
+  spawn_never_idle(system, has_stopped);
 
-  CHECK_FALSE(system.drain(casty::duration::milliseconds(1)));
   CHECK(system.terminate(casty::duration::seconds(2)));
   CHECK(has_stopped);
+}
+
+TEST_CASE("runtime/threads: terminate stops an actor that is never idle") {
+  static std::atomic<bool> has_stopped = false;
+  casty::actor_system system(quiet(2));
+  spawn_never_idle(system, has_stopped);
+
+  CHECK_FALSE(system.drain(casty::duration::milliseconds(1)));
+  (void)system.terminate(casty::duration::milliseconds(400));  // a slow machine may miss it
+  has_stopped.wait(false);
 }
 
 }  // namespace

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <chrono>
 #include <cstddef>
 #include <map>
 #include <memory>
@@ -19,7 +18,6 @@ namespace many_entities_test {
 
 namespace behaviors = casty::behaviors;
 using casty::duration;
-using std::chrono::steady_clock;
 
 struct GetPlace {
   casty::reply_to<std::string> reply_to;
@@ -28,6 +26,7 @@ struct Entity : casty::protocol<GetPlace> {};
 
 constexpr std::size_t entities = 100'000;
 constexpr std::uint32_t shards = 100;
+std::atomic<std::size_t> started = 0;
 std::atomic<std::size_t> running = 0;
 
 casty::behavior<Entity> entity(const std::string& /*id*/) {
@@ -36,16 +35,16 @@ casty::behavior<Entity> entity(const std::string& /*id*/) {
         m.reply_to.tell(casty::node_of(ctx.system()).address());
         return behaviors::same;
       }),
-      {.pre_start = [](auto&) { ++running; },
+      {.pre_start =
+           [](auto&) {
+             ++started;
+             ++running;
+           },
        .post_stop =
            [](auto&) {
              --running;
              running.notify_all();
            }});
-}
-
-double seconds_since(steady_clock::time_point begin) {
-  return std::chrono::duration<double>(steady_clock::now() - begin).count();
 }
 
 void wait_for_zero(const std::atomic<std::size_t>& count) {
@@ -71,54 +70,34 @@ std::vector<std::string> places(casty::clustered_actor_system& asker,
   return found;
 }
 
-// The longest ask to each shard while a member leaves, in milliseconds. One ask is open for each.
-class latencies {
+// Keeps one ask open to each shard, and counts the failures.
+class shard_probes {
  public:
-  struct sample {
-    std::atomic<double> longest = 0;
-    std::atomic<unsigned> failed = 0;
-  };
-
-  latencies(casty::clustered_actor_system& asker, const casty::sharded_ref<Entity>& sharded)
+  shard_probes(casty::clustered_actor_system& asker, const casty::sharded_ref<Entity>& sharded)
       : asker_(asker), sharded_(sharded) {
     for (std::uint32_t shard = 0; shard < shards; ++shard) {
       ask(shard);
     }
   }
-  latencies(const latencies&) = delete;
-  latencies& operator=(const latencies&) = delete;
-  ~latencies() { stop(); }
+  shard_probes(const shard_probes&) = delete;
+  shard_probes& operator=(const shard_probes&) = delete;
+  ~shard_probes() { stop(); }
 
   void stop() {
     is_over_ = true;
     wait_for_zero(open_);
   }
-  [[nodiscard]] unsigned failed() const {
-    unsigned sum = 0;
-    for (const sample& each : samples_) {
-      sum += each.failed;
-    }
-    return sum;
-  }
-  [[nodiscard]] std::vector<double> longest(const std::vector<std::uint32_t>& chosen) const {
-    std::vector<double> times;
-    std::ranges::transform(chosen, std::back_inserter(times),
-                           [&](std::uint32_t shard) { return samples_[shard].longest.load(); });
-    std::ranges::sort(times);
-    return times;
-  }
+  [[nodiscard]] unsigned failed() const { return failed_; }
   // An entity of each shard.
   [[nodiscard]] const std::vector<std::string>& ids() const noexcept { return ids_; }
 
  private:
   void ask(std::uint32_t shard) {
     ++open_;
-    const auto begin = steady_clock::now();
     asker_.ask<GetPlace>(sharded_[ids_[shard]])
-        .then([this, shard, begin](const casty::result<std::string>& reply) {
-          sample& known = samples_[shard];
-          known.longest = std::max<double>(known.longest, seconds_since(begin) * 1000);
-          known.failed += reply ? 0 : 1;
+        .within(duration::seconds(30))
+        .then([this, shard](const casty::result<std::string>& reply) {
+          failed_ += reply ? 0 : 1;
           if (!is_over_) {
             ask(shard);
           }
@@ -136,7 +115,7 @@ class latencies {
   }
 
   std::vector<std::string> ids_ = find_ids();
-  std::vector<sample> samples_{shards};
+  std::atomic<unsigned> failed_ = 0;
   casty::clustered_actor_system& asker_;
   casty::sharded_ref<Entity> sharded_;
   std::atomic<std::size_t> open_ = 0;
@@ -157,19 +136,15 @@ TEST_CASE("sharding/sharded: 100,000 entities start, reply, passivate and move")
     refs.push_back(open(*node));
   }
 
-  auto begin = steady_clock::now();
   const std::vector<std::string> places_before = places(*nodes[0], refs[0]);
-  MESSAGE(entities << " entities have replied after " << seconds_since(begin) << " s");
-  CHECK(running == entities);
+  CHECK(started == entities);
   std::map<std::string, std::size_t> by_member;
   for (const std::string& each : places_before) {
     ++by_member[each];
   }
   CHECK(by_member.size() == 5);
 
-  begin = steady_clock::now();
   wait_for_zero(running);
-  MESSAGE("all are passivated after " << seconds_since(begin) << " s");
 
   casty::cluster_options joining = support::member_options(addresses, 5, 5);
   nodes.push_back(std::make_unique<casty::clustered_actor_system>(joining));
@@ -186,21 +161,16 @@ TEST_CASE("sharding/sharded: 100,000 entities start, reply, passivate and move")
   MESSAGE("a join has moved " << moved << " entities");
   CHECK(moved == static_cast<std::size_t>(std::ranges::count(places_after, addresses[5])));
 
-  latencies probes(*nodes[0], refs[0]);
-  std::vector<std::uint32_t> leaving;
-  for (std::uint32_t shard = 0; shard < shards; ++shard) {
-    if (nodes[0]->ask<GetPlace>(refs[0][probes.ids()[shard]]).get() == addresses[1]) {
-      leaving.push_back(shard);
-    }
-  }
-  begin = steady_clock::now();
+  shard_probes probes(*nodes[0], refs[0]);
+  const auto shards_on = [&](const std::string& member) {
+    return std::ranges::count_if(probes.ids(), [&](const std::string& id) {
+      return nodes[0]->ask<GetPlace>(refs[0][id]).within(duration::seconds(30)).get() == member;
+    });
+  };
+  REQUIRE(shards_on(addresses[1]) > 0);
   CHECK(nodes[1]->terminate());
-  MESSAGE(leaving.size() << " shards were handed off within " << seconds_since(begin) << " s");
   probes.stop();
-  const std::vector<double> times = probes.longest(leaving);
-  MESSAGE("longest ask of each shard: median " << times[times.size() / 2] << " ms, maximum "
-                                               << times.back() << " ms");
-  CHECK(times[times.size() / 2] < 200);
+  CHECK(shards_on(addresses[1]) == 0);
   CHECK(probes.failed() == 0);
 }
 

@@ -65,6 +65,12 @@ CLOCKS_AND_THREADS = re.compile(
 RANDOM_AND_SLEEP = re.compile(
     r"\b(?:std::rand\b|s?rand\s*\(|random_device|getrandom|sleep_for|sleep_until|usleep|nanosleep)"
 )
+# A test may compute a deadline. Elapsed time, and a clock in an assertion, belong to a benchmark.
+MEASURED_TIME = re.compile(
+    r"_clock::now\(\)\s*-|\b(?:std::clock|getrusage)\s*\("
+    r"|\b(?:CHECK|REQUIRE)\w*\([^;]*?_clock::now\b"
+)
+ASSERTED_SECONDS = re.compile(r"\bassert.*\btime\.(?:monotonic|perf_counter|time)\(\)\s*-")
 PLATFORM = ("src/runtime/", "src/net/", "src/persistence/")  # with the production platform
 
 # Includes that every user would pay for: each takes 70 to 1500 ms to compile.
@@ -241,6 +247,17 @@ def bypassed_platform(tree):
             for match in pattern.finditer(code):
                 line = code.count("\n", 0, match.start()) + 1
                 yield f"{name}:{line}: '{match[0]}' bypasses the platform interfaces"
+
+
+def measured_times(tree):
+    """No test checks a real time: benchmarks measure."""
+    sources = [(name, tree.code[name], MEASURED_TIME) for name in tree.under("tests/")]
+    for path in sorted(tree.root.glob("tests/**/*.py")):
+        sources.append((path.relative_to(tree.root), path.read_text(), ASSERTED_SECONDS))
+    for name, code, pattern in sources:
+        for match in pattern.finditer(code):
+            line = code.count("\n", 0, match.start()) + 1
+            yield f"{name}:{line}: measures a real time; use virtual time, or move this to bench/"
 
 
 def aggregates_in_co_await(tree):
@@ -441,6 +458,7 @@ CHECKS = [
     long_functions,
     unguarded_headers,
     bypassed_platform,
+    measured_times,
     aggregates_in_co_await,
     slow_headers,
     tests_without_header,

@@ -26,7 +26,9 @@ GOOD = {
     "const char* brace = \"{{{ sleep_for\";\nchar quote = '{';\nint big = 1'000'000;\n"
     "void f() {\n" + "  f();\n" * 60 + "}\n",
     "src/runtime/system/system.cpp": "auto now() { return std::chrono::steady_clock::now(); }\n",
-    "tests/core/ref.cpp": '#include "casty/core/ref.hpp"\n',
+    "tests/core/ref.cpp": '#include "casty/core/ref.hpp"\n'
+    "auto deadline = std::chrono::steady_clock::now() + 60s;\n",
+    "tests/core/wait.py": "self.assertLess(time.monotonic(), deadline)\n",
     "tests/core/ref_narrowed.cpp": '#include "casty/core/ref.hpp"\n'
     'auto t = co_await ask(text("x"));\n',
     "tests/compile_fail/core/ref.cpp": "// expect: ref_is_told<Account>\n"
@@ -95,6 +97,10 @@ BAD = [
         "std::this_thread::sleep_for(1ms);\n",
         "bypasses the platform",
     ),
+    ("an elapsed time", "tests/core/ref.cpp", "auto t = steady_clock::now() - begin;\n", "real time"),
+    ("processor time", "tests/core/ref.cpp", "auto t = std::clock();\n", "real time"),
+    ("a checked clock", "tests/core/ref.cpp", "CHECK(steady_clock::now() < end);\n", "real time"),
+    ("checked seconds", "tests/core/wait.py", "assert time.monotonic()" " - begun < 2\n", "real time"),
     (
         "a braced temporary",
         "examples/00_hello.cpp",

@@ -310,8 +310,10 @@ TEST_CASE(
   tcp_transport network;
   const endpoint_options soon = {.handshake_timeout = duration::milliseconds(500),
                                  .heartbeat_interval = duration::milliseconds(100)};
-  tls_node a(network, ours("a"), {}, soon);
-  tls_node b(network, ours("b"), {}, soon);
+  // A slow machine must not turn the other reasons into timeouts.
+  const endpoint_options late = {.handshake_timeout = duration::seconds(600)};
+  tls_node pairs[2][2] = {{{network, ours("a"), {}, late}, {network, ours("b"), {}, late}},
+                          {{network, ours("a"), {}, soon}, {network, ours("b"), {}, soon}}};
   const std::string hello = client_hello('\x03', '\x03', "\xC0\x2B");
   struct {
     std::string text;
@@ -331,6 +333,9 @@ TEST_CASE(
   };
   for (const auto& each : cases) {
     CAPTURE(each.reason);
+    tls_node* const nodes = pairs[each.reason == "the handshake has timed out" ? 1 : 0];
+    tls_node& a = nodes[0];
+    tls_node& b = nodes[1];
     b.peer.refusals.clear();
     stranger x(network, b.address, each.text, each.piece);
     CHECK(serves(network, a, b));

@@ -36,10 +36,13 @@ casty::behavior<Get> server() {
 class quiet_source final : public casty::io_driver {
  public:
   bool poll() noexcept override {
+    const auto begin = std::chrono::steady_clock::now();
+    early_looks_ += begin < pause_end_ ? 1 : 0;
     ++looks_;
-    const auto end = std::chrono::steady_clock::now() + std::chrono::microseconds(looks_for);
+    const auto end = begin + std::chrono::microseconds(looks_for);
     while (std::chrono::steady_clock::now() < end) {
     }
+    pause_end_ = end + std::chrono::microseconds(looks_for);
     return false;
   }
   bool wait(duration until) noexcept override {
@@ -68,6 +71,8 @@ class quiet_source final : public casty::io_driver {
     return waits_;
   }
   [[nodiscard]] unsigned looks() const { return looks_; }
+  // Polls after a pause that was shorter than a poll. A slow machine only lengthens the pauses.
+  [[nodiscard]] unsigned early_looks() const { return early_looks_; }
 
   std::function<void()> happens = {};  // at the next wait
   unsigned looks_for = 0;              // microseconds
@@ -78,6 +83,8 @@ class quiet_source final : public casty::io_driver {
   bool is_interrupted_ = false;
   int waits_ = 0;
   std::atomic<unsigned> looks_ = 0;
+  std::atomic<unsigned> early_looks_ = 0;
+  std::chrono::steady_clock::time_point pause_end_;
 };
 
 TEST_CASE(
@@ -125,12 +132,13 @@ TEST_CASE(
   while (turns == 0) {
     std::this_thread::yield();
   }
-  scheduler.set_io_driver(&*source);
   const std::uint64_t turns_before = turns;
+  scheduler.set_io_driver(&*source);
   while (source->looks() < 50) {
     std::this_thread::yield();
   }
-  CHECK(turns - turns_before > 50 * 20);
+  CHECK(turns - turns_before >= 49);
+  CHECK(source->early_looks() == 0);
   scheduler.set_io_driver(nullptr);
   source.reset();
   is_over = true;
