@@ -47,6 +47,7 @@ public_headers = [
   'casty/persistence.hpp',
   'casty/persistence/effect.hpp',
   'casty/persistence/detail/entity.hpp',
+  'casty/persistence/detail/entity_base.hpp',
   'casty/persistence/detail/entity_handlers.hpp',
   'casty/persistence/event_names.hpp',
   'casty/persistence/event_sourcing.hpp',

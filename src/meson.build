@@ -20,6 +20,7 @@ core_sources = [
   'core/ref_tables.cpp',
   'core/version.cpp',
   'persistence/detail/entity.cpp',
+  'persistence/detail/entity_base.cpp',
   'persistence/journal.cpp',
   'persistence/detail/journal_client.cpp',
   'persistence/detail/request_records.cpp',

@@ -4,6 +4,16 @@
 
 #include "casty/core/error.hpp"
 
+namespace casty::wire {
+
+output_archive::output_archive() : OutputArchive(this) {}
+output_archive::~output_archive() = default;
+
+input_archive::input_archive() : InputArchive(this) {}
+input_archive::~input_archive() = default;
+
+}  // namespace casty::wire
+
 namespace casty::wire::detail {
 
 void throw_too_deep() {

@@ -62,7 +62,9 @@ class ref_resolver;  // defined by the layer that sends between nodes
 /// written once.
 class output_archive : public cereal::OutputArchive<output_archive> {
  public:
-  output_archive() : OutputArchive(this) {}
+  // Not inline, because the containers of cereal would be compiled for each source file.
+  output_archive();
+  ~output_archive();
 
   /// Starts a value.
   void begin(byte_buffer& to, message_writer* message = nullptr) noexcept {
@@ -113,7 +115,8 @@ enum class missing_fields : bool { refused, defaulted };
 /// Deserializes values.
 class input_archive : public cereal::InputArchive<input_archive> {
  public:
-  input_archive() : InputArchive(this) {}
+  input_archive();
+  ~input_archive();
 
   /// Starts a value.
   void begin(byte_view from, missing_fields missing = missing_fields::refused,

@@ -52,10 +52,10 @@ void log_defaulted(const logger& log, const outdated_snapshot& snapshot);
 inline constexpr duration journal_timeout = duration::seconds(60);
 inline constexpr std::size_t events_a_page = 1024;
 
-// Sends a request to a journal, and returns an awaiter for the reply. The journal may reply from
+// Sends a request to a journal, and returns the pending reply. The journal may reply from
 // any thread. An exception from the journal also becomes a reply.
 template <class Reply, class Begin>
-[[nodiscard]] auto ask_journal(cell* self, Begin begin) {
+[[nodiscard]] pending<Reply> request_journal(cell* self, Begin begin) {
   ask_state* block = detail::open_ask_for<Reply>(self);
   pending<Reply> pending_reply = ask_access::make<pending<Reply>>(block);
   const reply_to<Reply> done = reply_access::make<Reply>(block);
@@ -64,7 +64,11 @@ template <class Reply, class Begin>
   } catch (const std::exception& thrown) {
     done.tell(detail::refusal<Reply>({errc::unavailable, thrown.what()}));
   }
-  return std::move(pending_reply).within(journal_timeout).outcome();
+  return std::move(pending_reply).within(journal_timeout);
+}
+template <class Reply, class Begin>
+[[nodiscard]] auto ask_journal(cell* self, Begin begin) {
+  return detail::request_journal<Reply>(self, std::move(begin)).outcome();
 }
 
 // Returns the reply, or throws if the journal has failed.

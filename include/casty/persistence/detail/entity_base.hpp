@@ -1,0 +1,116 @@
+/// @file
+/// The part of an event-sourced actor that does not depend on its types: recovery, writes to the
+/// journal, and snapshots.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "casty/core/detail/deferred_replies.hpp"
+#include "casty/core/detail/fencing_token.hpp"
+#include "casty/core/task.hpp"
+#include "casty/persistence/detail/journal_client.hpp"
+#include "casty/persistence/detail/request_records.hpp"
+#include "casty/persistence/journal.hpp"
+
+namespace casty {
+
+struct snapshot_policy;
+
+namespace detail {
+
+/// What `event_sourcing` gives an entity, apart from its state and handlers.
+struct entity_settings {
+  const std::string& id;
+  event_journal& journal;
+  const snapshot_policy& snapshots;
+};
+
+/// Converts between a state and its snapshots.
+struct state_codec {
+  stored_type (*type)();
+  bool (*is_whole_state)(const stored_type& stored);
+  stored_value (*save)(const void* state);
+  void (*load)(void* state, const stored_snapshot& snapshot, std::string_view entity);
+};
+
+template <class State>
+inline constexpr state_codec codec_of_state = {
+    &stored_type::of<State>, &detail::holds_whole_state<State>,
+    [](const void* state) { return stored_value::of(*static_cast<const State*>(state)); },
+    [](void* state, const stored_snapshot& snapshot, std::string_view entity) {
+      *static_cast<State*>(state) =
+          detail::decode_event<State>(snapshot.state, entity, snapshot.sequence);
+    }};
+
+/// Keeps the state of a derived `entity` in step with its journal.
+class entity_base {
+ public:
+  entity_base(const entity_base&) = delete;
+  entity_base& operator=(const entity_base&) = delete;
+
+  /// Restores the state from the newest snapshot and all events after it.
+  [[nodiscard]] task<void> recover();
+
+ protected:
+  explicit entity_base(cell* self);
+  entity_base(entity_base&& other) noexcept;
+  entity_base& operator=(entity_base&& other) noexcept;
+  ~entity_base();
+
+  [[nodiscard]] virtual entity_settings settings() const noexcept = 0;
+  virtual void reset_state() = 0;
+  /// Applies the stored event to the state. False if it is not an event of the entity.
+  [[nodiscard]] virtual bool replay(const stored_value& event, std::uint64_t sequence) = 0;
+  /// Null if the state is not serializable. Then the entity has no snapshots.
+  [[nodiscard]] virtual const state_codec* codec() const noexcept = 0;
+  [[nodiscard]] virtual void* state() noexcept = 0;
+
+  [[nodiscard]] cell* self() const noexcept { return self_; }
+  [[nodiscard]] bool is_sharded() const noexcept { return token_ != nullptr; }
+  /// Whether the state matches the journal. If not, the entity recovers before its next command.
+  [[nodiscard]] bool is_current() const noexcept { return is_current_; }
+  /// The state is not current until `end_write` has succeeded.
+  void begin_change() noexcept { is_current_ = false; }
+  [[nodiscard]] std::uint64_t events_since_snapshot() const noexcept {
+    return sequence_ - last_snapshot_;
+  }
+
+  /// Replies to a request that was applied before. False for a new request.
+  [[nodiscard]] bool settle(const request_scope& request, const void* message);
+  /// Stores the events of a command, together with its request and reply if it has an id.
+  [[nodiscard]] pending<journal_status> begin_write(std::vector<stored_value>& events,
+                                                    const request_scope& request, ask_state* asked,
+                                                    deferred_replies& replies);
+  /// @throws  `casty::error` if the journal has failed. The deferred replies fail, too.
+  void end_write(result<journal_status>&& reply, deferred_replies& replies);
+  /// If saving fails, the entity continues: all its events are in the journal.
+  [[nodiscard]] task<void> save_snapshot();
+
+ private:
+  template <class Reply>
+  [[nodiscard]] Reply settled(result<Reply>&& reply, std::string_view activity) const;
+  [[nodiscard]] pending<journal_status> persist(std::vector<stored_value>& records);
+  [[nodiscard]] pending<event_page> load(std::uint64_t previous, std::size_t count_max) const;
+  [[nodiscard]] journal_writer writer() const;
+  [[nodiscard]] bool replay_page(const event_page& page);
+  [[nodiscard]] task<void> restore(const stored_snapshot& snapshot);
+  void after_snapshot(const result<journal_status>& reply, std::uint64_t sequence);
+
+  cell* self_;
+  std::shared_ptr<const fencing_token> token_;  // null: not an entity of a shard
+  request_records requests_;
+  std::uint64_t sequence_ = 0;
+  std::uint64_t last_snapshot_ = 0;       // last snapshot that was saved, or failed to save
+  std::vector<std::uint64_t> snapshots_;  // sequence numbers of the newest ones, at most `keep`
+  std::size_t records_in_flight_ = 0;     // of the last call of `persist`
+  bool is_current_ = false;
+};
+
+}  // namespace detail
+
+}  // namespace casty

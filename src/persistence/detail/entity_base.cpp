@@ -1,0 +1,201 @@
+#include "casty/persistence/detail/entity_base.hpp"
+
+#include <algorithm>
+#include <atomic>
+#include <utility>
+
+#include "casty/persistence/event_sourcing.hpp"
+
+namespace casty::detail {
+
+namespace {
+
+logger log_of(cell* actor) { return actor_context<protocol<recovery>>(actor).log(); }
+
+}  // namespace
+
+entity_base::entity_base(cell* self) : self_(self), token_(fencing_token_of(self)) {}
+entity_base::entity_base(entity_base&&) noexcept = default;
+entity_base& entity_base::operator=(entity_base&&) noexcept = default;
+entity_base::~entity_base() = default;
+
+template <class Reply>
+Reply entity_base::settled(result<Reply>&& reply, std::string_view activity) const {
+  return settled_reply(std::move(reply), {settings().id, sequence_, activity});
+}
+
+journal_writer entity_base::writer() const {
+  return {token_->group, token_->epoch.load(std::memory_order_relaxed), token_->may_move};
+}
+
+pending<event_page> entity_base::load(std::uint64_t previous, std::size_t count_max) const {
+  return request_journal<event_page>(self_, [&](reply_to<event_page> done) {
+    const entity_settings entity = settings();
+    entity.journal.load(entity.id, previous, count_max, std::move(done));
+  });
+}
+
+pending<journal_status> entity_base::persist(std::vector<stored_value>& records) {
+  records_in_flight_ = records.size();
+  return request_journal<journal_status>(self_, [&](reply_to<journal_status> done) {
+    const entity_settings entity = settings();
+    if (token_ == nullptr) {
+      entity.journal.persist(entity.id, sequence_, std::move(records), std::move(done));
+    } else {
+      entity.journal.persist_as(writer(), entity.id, sequence_, std::move(records),
+                                std::move(done));
+    }
+  });
+}
+
+task<void> entity_base::recover() {
+  is_current_ = false;
+  reset_state();
+  requests_.clear();
+  sequence_ = 0;
+  if (token_ != nullptr) {
+    auto admitting = ask_journal<journal_status>(self_, [this](reply_to<journal_status> done) {
+      settings().journal.admit(writer(), std::move(done));
+    });
+    result<journal_status> reply = co_await admitting;
+    (void)settled(std::move(reply), "becoming its writer");
+  }
+  if (codec() != nullptr) {
+    auto loading = ask_journal<snapshot_result>(self_, [this](reply_to<snapshot_result> done) {
+      settings().journal.load_snapshot(settings().id, std::move(done));
+    });
+    result<snapshot_result> reply = co_await loading;
+    const snapshot_result found = settled(std::move(reply), "loading a snapshot");
+    if (found.newest) {
+      auto restoring = restore(*found.newest);
+      co_await restoring;
+    }
+  }
+  if (snapshots_.empty() || snapshots_.back() != sequence_) {
+    snapshots_.assign(sequence_ != 0 ? 1 : 0, sequence_);
+  }
+  last_snapshot_ = sequence_;
+  for (bool has_more = true; has_more;) {
+    auto loading = load(sequence_, events_a_page).outcome();
+    result<event_page> reply = co_await loading;
+    has_more = replay_page(settled(std::move(reply), "loading events"));
+  }
+  is_current_ = true;
+}
+
+// Returns false after the last page.
+bool entity_base::replay_page(const event_page& page) {
+  const std::string& id = settings().id;
+  if (page.events.empty() && page.last != sequence_) {
+    throw_gone(id, sequence_, page.last);
+  }
+  if (!page.events.empty() && page.first != sequence_ + 1) {
+    throw_gap(id, sequence_ + 1, page.first);
+  }
+  for (const stored_value& each : page.events) {
+    if (!replay(each, sequence_ + 1) && !requests_.restore(each)) {
+      throw_unknown_event(id, sequence_ + 1, each.type.label().name);
+    }
+    ++sequence_;
+  }
+  return sequence_ != page.last;
+}
+
+// A snapshot with an outdated schema is ignored if all events still exist.
+task<void> entity_base::restore(const stored_snapshot& snapshot) {
+  const outdated_snapshot outdated{settings().id, snapshot.sequence, snapshot.state.type.label(),
+                                   codec()->type().label()};
+  const bool is_outdated = !codec()->is_whole_state(snapshot.state.type);
+  if (is_outdated) {
+    auto loading = load(0, 1).outcome();
+    result<event_page> reply = co_await loading;
+    const event_page page = settled(std::move(reply), "loading the first event");
+    if (page.first == 1 && !page.events.empty() && page.last >= snapshot.sequence) {
+      log_ignored(log_of(self_), outdated);
+      co_return;
+    }
+  }
+  try {
+    codec()->load(state(), snapshot, outdated.entity);
+  } catch (const error& failed) {
+    if (failed.code() == errc::schema_mismatch) {
+      throw_without_events(outdated);
+    }
+    throw;
+  }
+  sequence_ = snapshot.sequence;
+  if (is_outdated) {
+    log_defaulted(log_of(self_), outdated);
+  }
+}
+
+bool entity_base::settle(const request_scope& request, const void* message) {
+  return requests_.settle(request, message, *token_);
+}
+
+pending<journal_status> entity_base::begin_write(std::vector<stored_value>& events,
+                                                 const request_scope& request, ask_state* asked,
+                                                 deferred_replies& replies) {
+  if (request.has_id()) {
+    const bool has_reply = replies.holds(asked);
+    events.push_back(requests_.add(
+        request.id(), has_reply ? request.operations().reply_in(asked) : request_records::reply()));
+  }
+  replies.stop_deferring();  // on this thread, the journal may also send replies to other actors
+  return persist(events);
+}
+
+void entity_base::end_write(result<journal_status>&& reply, deferred_replies& replies) {
+  if (!reply || reply->failed()) {
+    replies.refuse(errc::persist_failed);
+    (void)settled(std::move(reply), "persisting events");
+  }
+  sequence_ += records_in_flight_;
+  is_current_ = true;
+}
+
+// Recovery does not read records of requests before the snapshot, so they are stored again.
+task<void> entity_base::save_snapshot() {
+  const std::uint64_t sequence = sequence_;
+  std::vector<stored_value> records =
+      token_ == nullptr ? std::vector<stored_value>() : requests_.stored(*token_);
+  if (!records.empty()) {
+    auto persisting = persist(records).outcome();
+    const result<journal_status> reply = co_await persisting;
+    if (!reply || reply->failed()) {
+      is_current_ = false;  // some records may have been written
+      after_snapshot(reply, sequence);
+      co_return;
+    }
+    sequence_ += records_in_flight_;
+  }
+  auto saving = ask_journal<journal_status>(self_, [this, sequence](reply_to<journal_status> done) {
+    const entity_settings entity = settings();
+    entity.journal.save_snapshot(entity.id, {sequence, codec()->save(state())},
+                                 std::max(entity.snapshots.keep, 1U), std::move(done));
+  });
+  const result<journal_status> reply = co_await saving;
+  after_snapshot(reply, sequence);
+}
+
+void entity_base::after_snapshot(const result<journal_status>& reply, std::uint64_t sequence) {
+  const entity_settings entity = settings();
+  last_snapshot_ = sequence_;
+  if (!reply || reply->failed()) {
+    log_snapshot_failure(log_of(self_), {entity.id, sequence_, "saving a snapshot"},
+                         reply ? reply->detail : to_string(reply.error()));
+    return;
+  }
+  // Other processes may have saved older snapshots, whose number is unknown. So only the newest
+  // snapshot at the start, and later ones, are counted.
+  const std::size_t keep = std::max(entity.snapshots.keep, 1U);
+  snapshots_.push_back(sequence);
+  if (snapshots_.size() > keep) {
+    snapshots_.erase(snapshots_.begin());
+  }
+  if (entity.snapshots.deletes_events && snapshots_.size() == keep) {
+    entity.journal.delete_to(entity.id, snapshots_.front(), ignored);
+  }
+}
+
+}  // namespace casty::detail
