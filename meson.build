@@ -49,6 +49,14 @@ casty_warnings = cpp.get_supported_arguments(
   '-Wold-style-cast',
 )
 
+# See docs/decisions/0058-build-and-test-tiers.md.
+unity_build = get_option('unity_build')
+unity = [python, files('tools/unity.py')]
+if unity_build
+  # g++ takes a source file that a unit includes for a header.
+  casty_warnings += cpp.get_supported_arguments('-Wno-subobject-linkage')
+endif
+
 public = include_directories('include')
 private = include_directories('src')
 subdir('include')

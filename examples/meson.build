@@ -21,6 +21,9 @@ example_programs = [
   '21_http.cpp',
 ]
 
+# The small programs run for a moment, so optimizing them would only slow down the build.
+unoptimized = ['optimization=0']
+
 example_dependencies = {}
 foreach program : example_programs
   example_dependencies += {program: casty_core_dep}
@@ -38,6 +41,7 @@ foreach program, dependency : example_dependencies
     program,
     cpp_args: casty_warnings,
     dependencies: dependency,
+    override_options: unoptimized,
   )
   if get_option('tests').allowed()
     test(
@@ -55,12 +59,14 @@ getting_started = executable(
   'getting_started/main.cpp',
   cpp_args: casty_warnings,
   dependencies: casty_core_dep,
+  override_options: unoptimized,
 )
 getting_started_test = executable(
   'getting_started_test',
   'getting_started/counter_test.cpp',
   cpp_args: casty_warnings,
   dependencies: casty_core_dep,
+  override_options: unoptimized,
 )
 if get_option('tests').allowed()
   test(
@@ -92,6 +98,7 @@ if libpq.found()
         program,
         cpp_args: casty_warnings,
         dependencies: dependency,
+        override_options: unoptimized,
       ),
     }
   endforeach
@@ -103,6 +110,7 @@ if libcrypto.found() and libssl.found()
     '19_two_nodes.cpp',
     cpp_args: casty_warnings,
     dependencies: casty_cluster_dep,
+    override_options: unoptimized,
   )
   if get_option('tests').allowed()
     test(

@@ -1,10 +1,10 @@
 postgres_sources = []
 if libpq.found()
-  postgres_sources += files(
+  postgres_sources += [
     'persistence/postgres/connection.cpp',
     'persistence/postgres/store.cpp',
     'persistence/postgres_journal.cpp',
-  )
+  ]
 endif
 core_sources = [
   postgres_sources,
@@ -82,6 +82,15 @@ core_sources = [
   'wire/codec.cpp',
   'wire/description.cpp',
 ]
+if unity_build
+  arguments = ['core', meson.current_source_dir(), core_sources]
+  core_sources = custom_target(
+    'core_units',
+    output: run_command(unity, arguments, check: true).stdout().split(),
+    command: [unity, '--into', '@OUTDIR@', arguments],
+  )
+endif
+
 # Until 1.0, each minor version may change the ABI.
 version_parts = meson.project_version().split('.')
 soversion = version_parts[0] == '0' ? '0.' + version_parts[1] : version_parts[0]
@@ -103,7 +112,6 @@ core_options = {
   ],
   'link_args': library_link_args,
   'link_depends': 'exports.map',
-  'cpp_pch': 'precompiled/standard.hpp',
   'include_directories': [public, private],
   'dependencies': [threads, boost, cereal, libpq, spdlog, sqlite, tomlplusplus],
   'version': meson.project_version(),
@@ -130,7 +138,7 @@ pkg.generate(core_lib, description: 'Actors whose protocols the compiler checks'
 
 # Nodes that talk, where there is OpenSSL.
 if libcrypto.found() and libssl.found()
-  cluster_sources = files(
+  cluster_sources = [
     'cluster/admin.cpp',
     'cluster/cluster_state.cpp',
     'cluster/failure_detector.cpp',
@@ -214,10 +222,17 @@ if libcrypto.found() and libssl.found()
     'simulation/run_state.cpp',
     'simulation/run.cpp',
     'simulation/world.cpp',
-  )
+  ]
+  if unity_build
+    arguments = ['cluster', meson.current_source_dir(), cluster_sources]
+    cluster_sources = custom_target(
+      'cluster_units',
+      output: run_command(unity, arguments, check: true).stdout().split(),
+      command: [unity, '--into', '@OUTDIR@', arguments],
+    )
+  endif
   cluster_options = {
     'cpp_args': [casty_warnings, direct_call_args],
-    'cpp_pch': 'precompiled/standard.hpp',
     'link_args': library_link_args,
     'link_depends': 'exports.map',
     'include_directories': [public, private],

@@ -9,26 +9,37 @@ endif
 # Tests that gain nothing from a sanitizer are built only without one.
 sanitized = get_option('b_sanitize') != 'none'
 
-test_args = casty_warnings + (sanitized ? ['-DCASTY_SANITIZED'] : [])
+is_optimized = get_option('optimization') not in ['0', 'plain']
+
+# With these assertions of doctest, an exception ends the test case. They compile to less code.
+test_args = [
+  casty_warnings,
+  '-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS',
+  sanitized ? '-DCASTY_SANITIZED' : [],
+  sanitized or not is_optimized ? '-DCASTY_FEW_SEEDS' : [],
+]
+# Tests examine the optimized library. Optimizing them, too, only saves time in long simulations.
+unoptimized = ['optimization=0']
+simulation_level = is_optimized ? ['optimization=1'] : []
 
 # One program per suite. Each test has the path of its header or source. Tests on threads are apart
 # from those in virtual time, because only they need the thread sanitizer.
 unit_tests = {
-  'meta': files(
+  'meta': [
     'meta/argument_pack.cpp',
     'meta/fields.cpp',
     'meta/initializers.cpp',
     'meta/type_list.cpp',
     'meta/type_name.cpp',
-  ),
-  'config': files(
+  ],
+  'config': [
     'config/dump.cpp',
     'config/load.cpp',
     'config/load_broken.cpp',
     'config/settings.cpp',
     'config/shared_configuration.cpp',
-  ),
-  'core': files(
+  ],
+  'core': [
     'core/address.cpp',
     'core/await_separately.cpp',
     'core/behavior.cpp',
@@ -49,8 +60,8 @@ unit_tests = {
     'core/detail/shared_function.cpp',
     'core/supervision.cpp',
     'core/task.cpp',
-  ),
-  'runtime': files(
+  ],
+  'runtime': [
     'runtime/asio.cpp',
     'runtime/messaging/ask_errors.cpp',
     'runtime/messaging/ask.cpp',
@@ -105,11 +116,11 @@ unit_tests = {
     'runtime/timers_threads.cpp',
     'runtime/actor/death_watch.cpp',
     'runtime/turns.cpp',
-  ),
-  'examples': files(
+  ],
+  'examples': [
     'examples/on_test_system.cpp',
-  ),
-  'testkit': files(
+  ],
+  'testkit': [
     'testkit/behavior_kit.cpp',
     'testkit/effects.cpp',
     'testkit/faulty_disk.cpp',
@@ -118,8 +129,8 @@ unit_tests = {
     'testkit/test_system.cpp',
     'testkit/test_system_busy.cpp',
     'testkit/unexpected.cpp',
-  ),
-  'remote': files(
+  ],
+  'remote': [
     'remote/events.cpp',
     'remote/node.cpp',
     'remote/node_asks.cpp',
@@ -137,16 +148,16 @@ unit_tests = {
     'remote/refusal_log.cpp',
     'remote/secret_numbers.cpp',
     'remote/storm.cpp',
-  ),
-  'cluster': files(
+  ],
+  'cluster': [
     'cluster/members.cpp',
     'cluster/seed_names.cpp',
     'cluster/shared_services.cpp',
     'cluster/system.cpp',
     'cluster/system_cold.cpp',
     'cluster/system_lookup.cpp',
-  ),
-  'membership': files(
+  ],
+  'membership': [
     'cluster/admin.cpp',
     'cluster/broadcast.cpp',
     'cluster/cluster_state.cpp',
@@ -169,8 +180,8 @@ unit_tests = {
     'cluster/quorum_loss.cpp',
     'cluster/shard_allocator.cpp',
     'cluster/shard_table.cpp',
-  ),
-  'sharding': files(
+  ],
+  'sharding': [
     'sharding/entity_ref_exactly_once.cpp',
     'sharding/sharded_placement.cpp',
     'sharding/sharded_remembered.cpp',
@@ -183,8 +194,8 @@ unit_tests = {
     'sharding/sharded_failures.cpp',
     'sharding/sharded_hand_off.cpp',
     'sharding/sharded.cpp',
-  ),
-  'consensus': files(
+  ],
+  'consensus': [
     'consensus/raft_codec.cpp',
     'consensus/raft_core.cpp',
     'consensus/raft_core_faults.cpp',
@@ -196,8 +207,8 @@ unit_tests = {
     'consensus/sqlite_storage.cpp',
     'consensus/sqlite_storage_crash.cpp',
     'consensus/voter_changes.cpp',
-  ),
-  'simulation': files(
+  ],
+  'simulation': [
     'simulation/cluster.cpp',
     'simulation/fabric.cpp',
     'simulation/faults.cpp',
@@ -205,8 +216,8 @@ unit_tests = {
     'simulation/run.cpp',
     'simulation/transport.cpp',
     'simulation/world.cpp',
-  ),
-  'net': files(
+  ],
+  'net': [
     'net/peer/endpoint.cpp',
     'net/peer/endpoint_limits.cpp',
     'net/peer/frame.cpp',
@@ -228,15 +239,15 @@ unit_tests = {
     'net/transport/tls_simulated.cpp',
     'net/transport/transport.cpp',
     'net/peer/channel.cpp',
-  ),
-  'journal': files(
+  ],
+  'journal': [
     'persistence/grouped_journal.cpp',
     'persistence/memory_journal.cpp',
     'persistence/sqlite_journal.cpp',
     'persistence/sqlite_journal_crash.cpp',
     'persistence/sqlite_journal_golden.cpp',
-  ),
-  'persistence': files(
+  ],
+  'persistence': [
     'persistence/effect.cpp',
     'persistence/event_sourcing.cpp',
     'persistence/event_sourcing_older.cpp',
@@ -245,8 +256,8 @@ unit_tests = {
     'persistence/event_sourcing_state_schema.cpp',
     'persistence/event_sourcing_waiting.cpp',
     'persistence/projection.cpp',
-  ),
-  'wire': files(
+  ],
+  'wire': [
     'wire/bytes.cpp',
     'wire/codec.cpp',
     'wire/codec_evolution.cpp',
@@ -257,7 +268,7 @@ unit_tests = {
     'wire/schema.cpp',
     'wire/schema_lock.cpp',
     'wire/serializable.cpp',
-  ),
+  ],
 }
 
 # With a server of its own, on a socket.
@@ -268,7 +279,7 @@ postgres_tools = find_program(
   required: false,
 )
 if libpq.found() and postgres_tools.found()
-  unit_tests += {'postgres': files('persistence/postgres_journal.cpp')}
+  unit_tests += {'postgres': ['persistence/postgres_journal.cpp']}
 endif
 
 postgres_args = postgres_tools.found() ? [
@@ -290,32 +301,64 @@ doctest_main = static_library(
 cluster_suites = [
   'cluster', 'consensus', 'membership', 'net', 'remote', 'sharding', 'simulation',
 ]
-foreach suite, sources : unit_tests
-  if sources.length() > 0
-    test(
-      suite,
-      executable(
-        'test_' + suite,
-        sources,
-        cpp_args: test_args + (suite == 'postgres' ? postgres_args : []),
-        cpp_pch: 'pch/doctest_pch.hpp',
-        include_directories: [private, include_directories('.')],
-        link_with: doctest_main,
-        dependencies: [
-          suite in cluster_suites ? casty_cluster_dep : casty_core_dep,
-          doctest,
-          rapidcheck,
-          suite == 'net' ? [libcrypto, libssl] : [],
-        ],
-        # A sanitizer examines the optimized library. Optimizing its tests, too, only saves time for
-        # long simulations.
-        override_options: sanitized and suite not in ['consensus', 'membership', 'sharding']
-            ? ['optimization=0'] : [],
-      ),
-      suite: suite,
-      timeout: suite in ['membership', 'sharding'] ? 300 : 120,  # hundreds of simulated clusters
+# These tests cannot be in a namespace of tools/unity.py: they specialize templates, replace
+# functions of the C library, or depend on the full names of their types.
+compiled_alone = [
+  'examples/on_test_system.cpp',
+  'meta/type_name.cpp',
+  'persistence/event_sourcing.cpp',
+  'persistence/event_sourcing_older.cpp',
+  'persistence/event_sourcing_state_schema.cpp',
+  'persistence/sqlite_journal_golden.cpp',
+  'remote/node.cpp',
+  'remote/node_golden.cpp',
+  'runtime/memory.cpp',
+  'wire/codec.cpp',
+  'wire/codec_evolution.cpp',
+  'wire/codec_golden.cpp',
+  'wire/description.cpp',
+  'wire/schema.cpp',
+]
+foreach suite, listed : unit_tests
+  sources = []
+  together = []
+  foreach source : listed
+    if unity_build and source not in compiled_alone
+      together += source
+    else
+      sources += source
+    endif
+  endforeach
+  if together.length() > 0
+    arguments = ['--isolate', suite, meson.current_source_dir(), together]
+    sources += custom_target(
+      suite + '_units',
+      output: run_command(unity, arguments, check: true).stdout().split(),
+      command: [unity, '--into', '@OUTDIR@', arguments],
+      depend_files: files(together),
     )
   endif
+  is_simulation = suite in ['consensus', 'membership', 'sharding']
+  test(
+    suite,
+    executable(
+      'test_' + suite,
+      sources,
+      cpp_args: test_args + (suite == 'postgres' ? postgres_args : []),
+      include_directories: [private, include_directories('.')],
+      link_with: doctest_main,
+      dependencies: [
+        suite in cluster_suites ? casty_cluster_dep : casty_core_dep,
+        doctest,
+        rapidcheck,
+        suite == 'net' ? [libcrypto, libssl] : [],
+      ],
+      override_options: is_simulation ? simulation_level : unoptimized,
+    ),
+    suite: suite,
+    priority: is_simulation ? 1 : 0,  # the longest tests start first
+    timeout: is_simulation ? 600 : 300,
+  )
 endforeach
 
 # The Raft core with bugs that its tests must find. With sanitizers this would show nothing new.
@@ -325,15 +368,15 @@ if libcrypto.found() and libssl.found() and not sanitized
     executable(
       'test_raft_planted_bugs',
       'consensus/raft_core_planted_bugs.cpp',
-      '../src/consensus/raft_log.cpp',
-      '../src/consensus/request_window.cpp',
-      '../src/consensus/voter_changes.cpp',
       custom_target(
         'raft_core_with_bugs',
         input: [
           '../src/consensus/raft_core.cpp',
           '../src/consensus/raft_leader.cpp',
+          '../src/consensus/raft_log.cpp',
           '../src/consensus/raft_proposals.cpp',
+          '../src/consensus/request_window.cpp',
+          '../src/consensus/voter_changes.cpp',
         ],
         output: 'raft_core_with_bugs.cc',
         command: [python, files('support/raft_planted_bugs.py'), '@INPUT@', '@OUTPUT@'],
@@ -343,38 +386,32 @@ if libcrypto.found() and libssl.found() and not sanitized
       include_directories: [private, include_directories('.')],
       link_with: doctest_main,
       dependencies: [casty_core_dep, doctest],
+      override_options: simulation_level,
     ),
     suite: 'consensus',
-    timeout: 120,
+    timeout: 300,
   )
-  # The same for the membership core, which the tests of sharding also use.
+  # The same for the membership core, which the tests of sharding also use. Raft comes from the
+  # library, because it calls none of these sources.
   membership_with_bugs = static_library(
     'membership_with_bugs',
-    '../src/cluster/failure_detector.cpp',
-    '../src/cluster/membership_messages.cpp',
-    '../src/cluster/open_commands.cpp',
-    '../src/cluster/quorum_loss.cpp',
-    '../src/cluster/shard_allocator.cpp',
     '../src/cluster/shard_table.cpp',
-    '../src/consensus/raft_codec.cpp',
-    '../src/consensus/raft_core.cpp',
-    '../src/consensus/raft_driver.cpp',
-    '../src/consensus/raft_leader.cpp',
-    '../src/consensus/raft_log.cpp',
-    '../src/consensus/raft_proposals.cpp',
-    '../src/consensus/request_window.cpp',
-    '../src/consensus/voter_changes.cpp',
     custom_target(
       'membership_with_bugs',
       input: [
         '../src/cluster/cluster_state.cpp',
+        '../src/cluster/failure_detector.cpp',
         '../src/cluster/formation.cpp',
         '../src/cluster/gossip.cpp',
         '../src/cluster/leader_decisions.cpp',
         '../src/cluster/member_watch.cpp',
         '../src/cluster/membership.cpp',
         '../src/cluster/membership_joining.cpp',
+        '../src/cluster/membership_messages.cpp',
         '../src/cluster/membership_watching.cpp',
+        '../src/cluster/open_commands.cpp',
+        '../src/cluster/quorum_loss.cpp',
+        '../src/cluster/shard_allocator.cpp',
       ],
       output: 'membership_with_bugs.cc',
       command: [python, files('support/membership_planted_bugs.py'), '@INPUT@', '@OUTPUT@'],
@@ -383,6 +420,7 @@ if libcrypto.found() and libssl.found() and not sanitized
     cpp_args: '-w',  # several source files in one, with planted bugs
     include_directories: private,
     dependencies: casty_core_dep,
+    override_options: simulation_level,
   )
   test(
     'membership_planted_bugs',
@@ -392,7 +430,8 @@ if libcrypto.found() and libssl.found() and not sanitized
       cpp_args: casty_warnings,
       include_directories: [private, include_directories('.')],
       link_with: [doctest_main, membership_with_bugs],
-      dependencies: [casty_core_dep, doctest],
+      dependencies: [casty_cluster_dep, doctest],
+      override_options: simulation_level,
     ),
     suite: 'membership',
     timeout: 300,
@@ -423,7 +462,8 @@ if libcrypto.found() and libssl.found() and not sanitized
       link_args: '-Wl,--gc-sections',  # the rest of shard_number.cpp needs the whole library
       include_directories: [private, include_directories('.')],
       link_with: [doctest_main, membership_with_bugs],
-      dependencies: [casty_core_dep, doctest],
+      dependencies: [casty_cluster_dep, doctest],
+      override_options: simulation_level,
     ),
     suite: 'sharding',
     timeout: 300,
@@ -438,6 +478,7 @@ foreach build, define : {'two_schemas': [], 'two_schemas_later': ['-DCASTY_LATER
     'remote/two_schemas.cpp',
     cpp_args: casty_warnings + define,
     dependencies: casty_cluster_dep,
+    override_options: unoptimized,
   )
 endforeach
 test(
@@ -455,6 +496,7 @@ admin_node = executable(
   cpp_args: [casty_warnings, libpq.found() ? '-DCASTY_HAS_POSTGRES' : []],
   include_directories: private,
   dependencies: casty_cluster_dep,
+  override_options: unoptimized,
 )
 test(
   'casty_cli',
@@ -500,6 +542,7 @@ test(
       'remote/half_open.cpp',
       cpp_args: casty_warnings,
       dependencies: casty_cluster_dep,
+      override_options: unoptimized,
     ),
   ],
   suite: 'processes',
@@ -623,21 +666,26 @@ locks = {
 }
 lock_targets = []
 foreach lock, types : locks
+  writer = executable(
+    'write_' + lock.underscorify(),
+    'support/write_schema_lock.cpp',
+    cpp_args: [
+      '-DCASTY_LOCKED_HEADER="@0@"'.format(types[0]),
+      '-DCASTY_LOCKED_PROTOCOLS=@0@'.format(types[1]),
+    ],
+    include_directories: include_directories('.', '../examples'),
+    dependencies: casty_core_dep,
+    override_options: unoptimized,
+  )
   lock_targets += run_target(
     'schema_lock_' + lock.underscorify(),
-    command: [
-      executable(
-        'write_' + lock.underscorify(),
-        'support/write_schema_lock.cpp',
-        cpp_args: [
-          '-DCASTY_LOCKED_HEADER="@0@"'.format(types[0]),
-          '-DCASTY_LOCKED_PROTOCOLS=@0@'.format(types[1]),
-        ],
-        include_directories: include_directories('.', '../examples'),
-        dependencies: casty_core_dep,
-      ),
-      meson.current_source_dir() / lock,
-    ],
+    command: [writer, meson.current_source_dir() / lock],
+  )
+  test(
+    'writes ' + lock,
+    find_program('sh'),
+    args: ['-c', '"$0" "$1" && cmp "$1" "$2"', writer, lock.underscorify(), files(lock)],
+    suite: 'slow',
   )
 endforeach
 alias_target('schema_lock', lock_targets)
@@ -656,21 +704,17 @@ headers_lib = static_library(
   header_checks,
   cpp_args: [casty_warnings, '-Wshadow'],  # users may compile with it
   dependencies: casty_core_dep,
-)
-test(
-  'headers',
-  python,
-  args: [files('support/headers.py'), headers_lib, header_checks],
-  suite: 'headers',
+  override_options: unoptimized,
 )
 
 # Users may have functions of any name beside their types: compiled, not run.
+greedy_names = []
 if libcrypto.found() and libssl.found()
   header_files = []
   foreach header : public_headers
     header_files += files('../include' / header)
   endforeach
-  static_library(
+  greedy_names = static_library(
     'greedy_names',
     'support/greedy_names.cpp',
     custom_target(
@@ -681,8 +725,17 @@ if libcrypto.found() and libssl.found()
     ),
     cpp_args: casty_warnings,
     dependencies: casty_cluster_dep,
+    override_options: unoptimized,
   )
 endif
+
+test(
+  'headers',
+  python,
+  args: [files('support/headers.py'), headers_lib, header_checks],
+  depends: greedy_names,
+  suite: 'headers',
+)
 
 # The headers that every program includes stay fast to compile.
 test(
@@ -700,6 +753,7 @@ test(
   'tidy',
   python,
   args: [files('support/tidy.py'), meson.project_source_root()],
+  depends: source_path,  # without any target, `meson test` builds all
   suite: 'tidy',
 )
 test(

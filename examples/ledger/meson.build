@@ -1,7 +1,7 @@
 cli11 = dependency('CLI11', required: get_option('examples'))
 
 # All sources except the program and its options. The tests link them, too.
-ledger_sources = files(
+ledger_sources = [
   'account.cpp',
   'bank.cpp',
   'cluster/child_process.cpp',
@@ -36,10 +36,16 @@ ledger_sources = files(
   'transaction_reader.cpp',
   'utf8.cpp',
   'verify_file.cpp',
-)
-ledger_sources += files(
   libpq.found() ? 'journal/postgres_place.cpp' : 'journal/no_postgres_place.cpp',
-)
+]
+if unity_build
+  arguments = ['ledger', meson.current_source_dir(), ledger_sources]
+  ledger_sources = custom_target(
+    'ledger_units',
+    output: run_command(unity, arguments, check: true).stdout().split(),
+    command: [unity, '--into', '@OUTDIR@', arguments],
+  )
+endif
 
 ledger_include = include_directories('..')
 if cli11.found() and libcrypto.found() and libssl.found()

@@ -26,7 +26,7 @@ namespace ledger {
 
 namespace {
 
-constexpr std::uint64_t lines_between_looks = 1024;
+constexpr std::uint64_t lines_between_checks = 1024;
 constexpr casty::duration look_up_after = casty::duration::seconds(1);
 
 class verifying {
@@ -83,7 +83,7 @@ class verifying {
       if (const auto& next = input_.found()) {
         fold_.settle(*next);
       }
-      if (input_.line_number() % lines_between_looks == 0) {
+      if (input_.line_number() % lines_between_checks == 0) {
         stopped_.check();
       }
     }

@@ -8,7 +8,7 @@ namespace casty::cluster {
 
 namespace {
 
-constexpr duration current_for = duration::seconds(1);
+constexpr duration answer_current_for = duration::seconds(1);
 
 }  // namespace
 
@@ -91,7 +91,7 @@ bool quorum_loss::is_ready(duration now, const std::vector<std::uint64_t>& voter
     const auto last = heard_.find(voter);
     return std::ranges::find(lost, voter) == lost.end() &&
            (logs_.contains(voter) || !has_joined_) &&
-           (last == heard_.end() || now - last->second.newer_log_at >= current_for);
+           (last == heard_.end() || now - last->second.newer_log_at >= answer_current_for);
   };
   return !voters.empty() &&
          static_cast<std::size_t>(std::ranges::count_if(voters, may_vote)) <= voters.size() / 2;
@@ -103,7 +103,7 @@ bool quorum_loss::may_give_up(duration now, const std::vector<std::uint64_t>& vo
            const node_incarnation node = identity(each.second.node);
            const auto last = heard_.find(node.log_id);
            return node.address == own_address || is_replaced(node) ||
-                  (last != heard_.end() && now - last->second.ready_at < current_for);
+                  (last != heard_.end() && now - last->second.ready_at < answer_current_for);
          });
 }
 

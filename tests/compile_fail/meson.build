@@ -116,6 +116,7 @@ foreach program : compile_fail_programs
       'self_contained',
       meson.project_build_root() / 'compile_commands.json',
     ],
+    depends: source_path,  # without any target, `meson test` builds all
     suite: 'compile_fail',
     timeout: 60,
   )

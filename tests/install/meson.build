@@ -3,7 +3,7 @@ if libcrypto.found() and libssl.found()
   installed_targets += [cluster_lib, casty_tool]
 endif
 
-# casty as others use it. Slow the first time: the library is compiled once more, unoptimized.
+# casty as others use it. A subproject is slow: it compiles the libraries again, unoptimized.
 foreach way : ['subproject', 'installed']
   test(
     way,
@@ -18,7 +18,7 @@ foreach way : ['subproject', 'installed']
       cpp.cmd_array(),
     ],
     depends: installed_targets,
-    suite: 'install',
+    suite: way == 'subproject' ? 'slow' : 'install',
     timeout: 1800,
   )
 endforeach

@@ -3,7 +3,8 @@
 
 usage: use.py subproject|installed MESON SOURCE_ROOT BUILD_ROOT WORK_FOLDER COMPILER...
 
-subproject: through a wrap, as a subproject that builds the library and nothing else.
+subproject: through a wrap, as a subproject that builds the library and nothing else. Also
+            without the unity build, which hides missing includes in casty's sources.
 installed:  installed to a staging folder, found through pkg-config, which finds no other package,
             and through find_package of CMake, if CMake is installed. Checks the names that programs
             load the libraries by.
@@ -21,9 +22,8 @@ import shutil
 import subprocess
 import sys
 
-# The tests show that everything builds, links and runs, so no optimization is needed. Without a
-# precompiled header, the compiler finds missing includes in casty's sources.
-SETUP = ["setup", "--buildtype=plain", "-Db_pch=false", "--wrap-mode=nodownload"]
+# The tests show that everything builds, links and runs, so no optimization is needed.
+SETUP = ["setup", "--buildtype=plain", "--wrap-mode=nodownload"]
 
 
 def run(command, **environment):
@@ -52,9 +52,11 @@ def as_subproject(meson, source_root, work, environment):
     build(meson, work, environment)
     targets = json.loads(run([meson, "introspect", "--targets", work / "build"]))
     tests = json.loads(run([meson, "introspect", "--tests", work / "build"]))
-    built = sorted(target["name"] for target in targets)
+    built = sorted(target["name"] for target in targets if target["type"] != "custom")
     if built != ["casty-cluster", "casty-core", "hello", "node"] or tests:
         sys.exit(f"as a subproject casty builds {built}, tests {[test['name'] for test in tests]}")
+    build(meson, work, environment, "separate", "-Dcasty:unity_build=false")
+    check_programs(work / "separate", work, environment)
     return environment
 
 
@@ -130,11 +132,11 @@ def check_default_paths(prefix, packages):
         sys.exit(f"the loader does not search {packages.parent}")
 
 
-def build(meson, work, environment):
-    folder = work / "build"
+def build(meson, work, environment, name="build", *options):
+    folder = work / name
     if not (folder / "build.ninja").is_file():
         shutil.rmtree(folder, ignore_errors=True)
-        run([meson, *SETUP, folder, work], **environment)
+        run([meson, *SETUP, *options, folder, work], **environment)
     run(["ninja", "-C", folder], **environment)
 
 

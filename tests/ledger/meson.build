@@ -1,5 +1,5 @@
 # The ledger's own tests; each includes "ledger/<header>.hpp".
-ledger_tests = files(
+ledger_tests = [
   'account.cpp',
   'bank.cpp',
   'fold.cpp',
@@ -20,7 +20,22 @@ ledger_tests = files(
   'report.cpp',
   'transaction_reader.cpp',
   'utf8.cpp',
-)
+]
+if unity_build
+  listed = []
+  foreach source : ledger_tests
+    listed += 'ledger' / source
+  endforeach
+  arguments = ['--isolate', 'ledger', meson.project_source_root() / 'tests', listed]
+  ledger_tests = [
+    custom_target(
+      'ledger_units',
+      output: run_command(unity, arguments, check: true).stdout().split(),
+      command: [unity, '--into', '@OUTDIR@', arguments],
+      depend_files: files(ledger_tests),
+    ),
+  ]
+endif
 
 if is_variable('ledger_core_dep') and ledger_tests.length() > 0
   test(
@@ -28,11 +43,11 @@ if is_variable('ledger_core_dep') and ledger_tests.length() > 0
     executable(
       'test_ledger',
       ledger_tests,
-      cpp_args: casty_warnings,
-      cpp_pch: '../pch/doctest_pch.hpp',
+      cpp_args: test_args,
       include_directories: include_directories('..'),
       link_with: doctest_main,
       dependencies: [ledger_core_dep, doctest, rapidcheck],
+      override_options: unoptimized,
     ),
     suite: 'ledger',
     timeout: 120,

@@ -11,8 +11,8 @@
 
 namespace support {
 
-/// 50 seeds, or as many as CASTY_SEEDS says. With sanitizers 5, because they are slow. CASTY_SEED=7
-/// repeats one.
+/// 50 seeds, or as many as CASTY_SEEDS says. 5 with sanitizers or without optimization, because
+/// such builds are slow. CASTY_SEED=7 repeats one.
 struct seed_range {
   std::uint64_t first = 1;
   std::uint64_t last = 50;
@@ -23,7 +23,7 @@ struct seed_range {
 
 inline seed_range chosen_seeds() {
   seed_range seeds;
-#ifdef CASTY_SANITIZED
+#ifdef CASTY_FEW_SEEDS
   seeds.last = 5;
 #endif
   if (const char* const repeated = std::getenv("CASTY_SEED")) {

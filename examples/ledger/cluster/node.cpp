@@ -30,7 +30,7 @@ namespace behaviors = casty::behaviors;
 
 using clock = std::chrono::steady_clock;
 
-constexpr std::chrono::milliseconds look_after{100};
+constexpr std::chrono::milliseconds poll_interval{100};
 constexpr std::chrono::minutes progress_timeout{5};
 
 // A singleton without messages: the node on which it runs reads the file. It may start again before
@@ -120,12 +120,12 @@ class ledger_node {
 
   [[noreturn]] void run() {
     while (!is_up()) {
-      stopped_.pause(look_after);
+      stopped_.pause(poll_interval);
     }
     say(node_is_up);
     bool is_settled = false;
     while (true) {
-      stopped_.pause(look_after);
+      stopped_.pause(poll_interval);
       if (readers_ > 0 && !is_settled) {
         is_settled = settle();
       }

@@ -21,7 +21,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::chrono::milliseconds look_after{50};
+constexpr std::chrono::milliseconds check_interval{50};
 constexpr std::array programs_needed = {"initdb", "postgres", "pg_isready"};
 constexpr const char* server_user = "postgres";  // PostgreSQL does not run as root
 
@@ -93,7 +93,7 @@ private_postgres::private_postgres(signals& stopped) {
   const std::vector<std::string> is_ready = {programs / "pg_isready", "-h", folder_.path(), "-q"};
   while (child_process(is_ready).wait() != 0) {
     check();
-    stopped.pause(look_after);
+    stopped.pause(check_interval);
   }
 }
 

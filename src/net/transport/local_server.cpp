@@ -29,7 +29,7 @@ namespace filesystem = std::filesystem;
 using asio::local::stream_protocol;
 using boost::system::error_code;
 
-constexpr std::chrono::milliseconds accept_again_after{100};
+constexpr std::chrono::milliseconds accept_retry_delay{100};
 constexpr std::size_t path_bytes_max = sizeof(sockaddr_un::sun_path) - 1;
 constexpr int waiting_clients_max = 8;
 
@@ -70,7 +70,7 @@ std::string socket_path(const std::string& folder, std::string name, std::string
   return folder + "/" + name.substr(name.size() - name_bytes) + std::string(suffix);
 }
 
-int open_socket() {
+int open_local_socket() {
   const int made = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   if (made < 0) {
     fail("socket");
@@ -81,7 +81,7 @@ int open_socket() {
 // The socket of a process that was killed refuses connections.
 bool is_in_use(const std::string& path) {
   const sockaddr_un address = address_of(path);
-  const int probe = open_socket();
+  const int probe = open_local_socket();
   const int connected =
       ::connect(probe, reinterpret_cast<const sockaddr*>(&address), sizeof(address));
   const int reason = errno;
@@ -96,7 +96,7 @@ int listen_at(const std::string& path, const std::string& unnamed) {
     throw error(errc::unavailable, "another process listens at " + path);
   }
   const sockaddr_un address = address_of(unnamed);
-  const int made = open_socket();
+  const int made = open_local_socket();
   ::unlink(unnamed.c_str());
   if (::bind(made, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) != 0 ||
       ::chmod(unnamed.c_str(), S_IRUSR | S_IWUSR) != 0 ||
@@ -173,7 +173,7 @@ struct local_server::listener : std::enable_shared_from_this<listener> {
     const int made =
         ::accept4(socket.native_handle(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (made < 0 && errno != EAGAIN && errno != ECONNABORTED) {  // no file descriptor is left
-      again.expires_after(accept_again_after);
+      again.expires_after(accept_retry_delay);
       again.async_wait([self = shared_from_this()](const error_code& failed) {
         if (!self->is_closed && !failed) {
           self->accept();

@@ -1,0 +1,75 @@
+#!/usr/bin/env python3
+"""Writes the units of a unity build: source files that each include several others.
+
+usage: unity.py [--isolate] [--into OUTPUT_FOLDER] NAME FOLDER SOURCE...
+
+Without --into, it prints the names of the units, which begin with NAME. A unit contains the sources
+of one folder. Each SOURCE is relative to FOLDER, which must be on the include path. Unlike the
+units of Meson, these contain no absolute path, so clones can share a compiler cache.
+
+--isolate puts each source into a namespace of its own, so that tests can use the same names. Their
+headers are included first, outside these namespaces. Such a source cannot specialize a template or
+open a namespace of casty.
+"""
+
+import argparse
+import math
+import pathlib
+import re
+
+INCLUDE = re.compile(r'^#include ([<"])(.+?)[>"]', re.MULTILINE)
+# Larger units save little more time, and leave cores idle at the end of a build.
+ISOLATED_SOURCES_MAX = 12
+
+
+def units_of(name: str, sources: list[str], isolates: bool) -> dict[str, list[str]]:
+    units: dict[str, list[str]] = {}
+    count = math.ceil(len(sources) / ISOLATED_SOURCES_MAX)
+    for at, source in enumerate(sources):
+        folders = pathlib.PurePath(source).parts[:-1]
+        suffix = [str(at * count // len(sources))] if isolates else folders
+        units.setdefault("_".join([name, *suffix]) + ".cpp", []).append(source)
+    return units
+
+
+def includes_of(folder: pathlib.Path, source: str) -> list[str]:
+    lines = []
+    for quote, header in INCLUDE.findall((folder / source).read_text()):
+        beside = pathlib.PurePath(source).parent / header
+        if quote == "<":
+            lines.append(f"#include <{header}>\n")
+        else:
+            lines.append(f'#include "{beside if (folder / beside).is_file() else header}"\n')
+    return lines
+
+
+def text_of(folder: pathlib.Path, sources: list[str], isolates: bool) -> str:
+    if not isolates:
+        return "".join(f'#include "{each}"\n' for each in sources)
+    lines = list(dict.fromkeys(line for each in sources for line in includes_of(folder, each)))
+    for each in sources:
+        namespace = re.sub(r"\W", "_", each)
+        lines.append(f'namespace {namespace} {{\n#include "{each}"\n}}\n')
+    return "".join(lines)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(usage=__doc__)
+    parser.add_argument("--isolate", action="store_true")
+    parser.add_argument("--into", type=pathlib.Path)
+    parser.add_argument("name")
+    parser.add_argument("folder", type=pathlib.Path)
+    parser.add_argument("sources", nargs="*")
+    given = parser.parse_args()
+    for unit, sources in units_of(given.name, given.sources, given.isolate).items():
+        if given.into is None:
+            print(unit)
+            continue
+        # An unchanged unit keeps its time, so it is not compiled again.
+        path, text = given.into / unit, text_of(given.folder, sources, given.isolate)
+        if not path.is_file() or path.read_text() != text:
+            path.write_text(text)
+
+
+if __name__ == "__main__":
+    main()
