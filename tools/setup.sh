@@ -20,8 +20,43 @@ test_packages=("${demo_packages[@]}" cmake doctest-dev iproute2 librapidcheck-de
 # The Meson of Debian, also if another one comes first in PATH.
 meson=/usr/bin/meson
 
-# Without this, ccache does not store files that use a precompiled header.
-export CCACHE_SLOPPINESS=${CCACHE_SLOPPINESS:-pch_defines,time_macros}
+# With these, ccache does not preprocess a file before it compiles it, and clones share objects that
+# have debug information.
+export CCACHE_DEPEND=yes CCACHE_NOHASHDIR=yes
+
+# quietly COMMAND...: shows the output only if the command fails.
+quietly() {
+  local output status=0
+  output=$("$@" 2>&1) || status=$?
+  [ "$status" -eq 0 ] || echo "$output" >&2
+  return "$status"
+}
+
+# with_short_progress COMMAND...: ninja prints a line for each file, except on a terminal. This
+# leaves one line for each fifth of the build.
+with_short_progress() {
+  if [ -t 1 ]; then
+    "$@"
+    return
+  fi
+  local line fifths shown=0 started=$SECONDS
+  "$@" 2>&1 | while IFS= read -r line; do
+    if [[ $line =~ ^\[([0-9]+)/([0-9]+)\]\  ]]; then
+      fifths=$((5 * BASH_REMATCH[1] / BASH_REMATCH[2]))
+      if [ "$fifths" -ne "$shown" ] && [ "$fifths" -ne 0 ]; then
+        echo "-- building: $((20 * fifths)) % after $((SECONDS - started)) s"
+      fi
+      shown=$fifths
+    elif [[ $line != 'ninja: Entering directory'* ]]; then
+      printf '%s\n' "$line"
+    fi
+  done
+}
+
+# build FOLDER [TARGET...]
+build() {
+  with_short_progress ninja -C "$@"
+}
 
 # install_missing PACKAGE...: needs root only if a package is missing.
 install_missing() {
@@ -44,9 +79,9 @@ install_missing() {
     as_root=(sudo)
   fi
   echo "-- installing ${missing[*]}"
-  "${as_root[@]}" apt-get update -qq -o Acquire::Retries=3
-  "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive \
-    apt-get install -y -qq -o Acquire::Retries=3 --no-install-recommends "${missing[@]}"
+  quietly "${as_root[@]}" apt-get update -qq -o Acquire::Retries=3 || exit 2
+  quietly "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive \
+    apt-get install -y -qq -o Acquire::Retries=3 --no-install-recommends "${missing[@]}" || exit 2
 }
 
 # use_compiler COMPILER: for folders that are configured afterwards. Uses ccache if it is installed.
@@ -63,9 +98,11 @@ configure() {
   shift
   if [ ! -f "$build/build.ninja" ]; then
     rm -rf "$build"
-    "$meson" setup "$build" "$root" "$@"
+    echo "-- configuring $build"
+    quietly "$meson" setup "$build" "$root" "$@" || return
   elif [ "$(cat "$build/casty_options" 2>/dev/null)" != "$*" ]; then
-    "$meson" setup --reconfigure "$build" "$root" "$@"
+    echo "-- configuring $build"
+    quietly "$meson" setup --reconfigure "$build" "$root" "$@" || return
   fi
   echo "$*" >"$build/casty_options"
 }
