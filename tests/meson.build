@@ -651,6 +651,8 @@ if cpp.get_id() == 'clang' and get_option('b_sanitize').contains('address') and 
   endforeach
 endif
 
+subdir('releases')
+
 if sanitized
   subdir_done()
 endif

@@ -3,7 +3,7 @@
 
 #include <doctest/doctest.h>
 
-#include "../../bench/support/attacks.hpp"
+#include "support/attacks.hpp"
 #include "support/descriptor_limit.hpp"
 
 namespace {

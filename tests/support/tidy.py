@@ -29,7 +29,6 @@ LAYERS["sharding"] = ["replication", *LAYERS["replication"]]
 LAYERS["simulation"] = ["sharding", "testkit", *LAYERS["sharding"]]
 LAYERS["ddata"] = ["sharding", *LAYERS["sharding"]]
 LAYERS["observe"] = ["runtime", *LAYERS["runtime"]]
-LAYERS["precompiled"] = []  # for the compiler only
 
 # The folders of src/runtime, from top to bottom. Each may include the ones after it.
 RUNTIME = ["routing", "system", "scheduler", "actor", "messaging", "services", "state", "memory"]
@@ -225,13 +224,9 @@ def long_functions(tree):
 
 
 def unguarded_headers(tree):
-    """Every header has an include guard, except precompiled ones: there g++ warns of it."""
+    """Every header has an include guard."""
     for name, text in tree.texts.items():
-        if (
-            name.endswith(".hpp")
-            and pathlib.PurePosixPath(name).parent.name not in ("pch", "precompiled")
-            and "#pragma once" not in text.splitlines()
-        ):
+        if name.endswith(".hpp") and "#pragma once" not in text.splitlines():
             yield f"{name}: lacks '#pragma once'"
 
 
