@@ -1,11 +1,11 @@
-#include "casty/sharding/detail/entity_list.hpp"
+#include "sharding/entity_list.hpp"
 
 #include <set>
 #include <utility>
 
 #include "casty/persistence.hpp"
 
-namespace casty::detail {
+namespace casty::sharding {
 
 namespace {
 
@@ -21,18 +21,18 @@ using ids = std::set<std::string>;
 
 }  // namespace
 
-}  // namespace casty::detail
+}  // namespace casty::sharding
 
 template <>
-struct casty::schema<casty::detail::entity_added> {
+struct casty::schema<casty::sharding::entity_added> {
   static constexpr std::string_view name = "casty.entity_added";
 };
 template <>
-struct casty::schema<casty::detail::entity_removed> {
+struct casty::schema<casty::sharding::entity_removed> {
   static constexpr std::string_view name = "casty.entity_removed";
 };
 
-namespace casty::detail {
+namespace casty::sharding {
 
 behavior<entity_list> stored_entity_list(const std::string& name, const journal& journal) {
   return behaviors::event_sourced(
@@ -70,4 +70,4 @@ behavior<entity_list> stored_entity_list(const std::string& name, const journal&
                      .snapshots = {.events = 1000, .keep = 1, .deletes_events = true}});
 }
 
-}  // namespace casty::detail
+}  // namespace casty::sharding

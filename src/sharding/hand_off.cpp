@@ -1,11 +1,11 @@
-#include "casty/sharding/detail/hand_off.hpp"
+#include "sharding/hand_off.hpp"
 
 #include <algorithm>
 #include <utility>
 
 #include "casty/sharding/detail/shard_number.hpp"
 
-namespace casty::detail {
+namespace casty::sharding {
 
 namespace {
 
@@ -43,8 +43,8 @@ duration hand_off::postpone(const std::string& shard_name, std::uint64_t epoch) 
   ++postponements_;
   time_in_postponed_attempts_ = time_in_postponed_attempts_ + elapsed_;
   const std::uint32_t jitter_ms =
-      shard_number(shard_name + '/' + std::to_string(epoch + postponements_),
-                   postponement_ms_max - postponement_ms_min);
+      detail::shard_number(shard_name + '/' + std::to_string(epoch + postponements_),
+                           postponement_ms_max - postponement_ms_min);
   return duration::milliseconds(postponement_ms_min + jitter_ms);
 }
 
@@ -69,4 +69,4 @@ bool hand_off::delivers_own_messages() const noexcept {
   });
 }
 
-}  // namespace casty::detail
+}  // namespace casty::sharding

@@ -1,11 +1,11 @@
-#include "casty/sharding/detail/shard.hpp"
+#include "sharding/shard.hpp"
 
 #include <algorithm>
 #include <iterator>
 #include <type_traits>
 #include <utility>
 
-namespace casty::detail {
+namespace casty::sharding {
 
 namespace {
 
@@ -548,4 +548,4 @@ void shard::woken(shard_timer timer) {
   }
 }
 
-}  // namespace casty::detail
+}  // namespace casty::sharding

@@ -1,10 +1,35 @@
-#include "casty/sharding/detail/shard_entities.hpp"
+#include "sharding/shard_entities.hpp"
 
 #include <algorithm>
 #include <iterator>
 #include <utility>
 
-namespace casty::detail {
+#include "core/assert.hpp"
+
+namespace casty::sharding {
+
+bool shard_entities::entity::may_become(entity_state next) const noexcept {
+  using enum entity_state;
+  switch (state) {
+    case running:
+      return next == passivating || next == interrupting || next == abandoned;
+    case passivating:
+      return next == running || next == passivated || next == abandoned;
+    case interrupting:
+      return next == running || next == interrupted || next == abandoned;
+    case passivated:
+    case interrupted:
+      return next == abandoned;
+    case abandoned:
+      break;
+  }
+  return false;
+}
+
+void shard_entities::entity::become(entity_state next) noexcept {
+  CASTY_ASSERT(may_become(next), "an entity changes only to a successor of its state");
+  state = next;
+}
 
 shard_entities::entity_table::value_type* shard_entities::find(const std::string& id) noexcept {
   const auto found = entities_.find(id);
@@ -38,7 +63,7 @@ void shard_entities::deliver(parcel_ptr parcel) {
   }
   entity& receiver = found == entities_.end() ? start(parcel->entity()) : found->second;
   receiver.used_in = scan_;
-  if (!receiver.is_stopping) {
+  if (receiver.is_running()) {
     parcel->deliver(receiver.actor);
   } else if (receiver.waiting.size() < waiting_max) {
     receiver.waiting.push_back(std::move(parcel));
@@ -101,8 +126,7 @@ void shard_entities::ensure_running(const std::string& id) {
 }
 
 void shard_entities::stop(entity_table::value_type& stopped) {
-  stopped.second.is_stopping = true;
-  stopped.second.is_interrupted = is_closing_;
+  stopped.second.become(is_closing_ ? entity_state::interrupting : entity_state::passivating);
   host_.stop_when_idle(stopped.second.actor, stopped.first, stopped.second.run);
 }
 
@@ -110,7 +134,7 @@ void shard_entities::stop_all() {
   is_closing_ = true;
   last_run_before_closing_ = last_run_;
   for (auto& each : entities_) {
-    if (!each.second.is_stopping) {
+    if (each.second.is_running()) {
       stop(each);
     }
   }
@@ -128,12 +152,17 @@ bool shard_entities::is_any_slow_to_stop() const noexcept {
 
 bool shard_entities::is_interrupted(const std::string& id) const noexcept {
   const auto found = entities_.find(id);
-  return found != entities_.end() && found->second.is_interrupted;
+  if (found == entities_.end()) {
+    return false;
+  }
+  const entity_state state = found->second.state;
+  return state == entity_state::interrupting || state == entity_state::interrupted ||
+         state == entity_state::abandoned;
 }
 
 void shard_entities::continue_stopping() {
   for (auto& each : entities_) {
-    if (is_closing_ && !each.second.is_stopping) {
+    if (is_closing_ && each.second.is_running()) {
       stop(each);
     }
   }
@@ -141,11 +170,10 @@ void shard_entities::continue_stopping() {
 
 void shard_entities::abandon() {
   for (auto& [id, each] : entities_) {
-    if (!std::exchange(each.is_abandoned, true)) {
+    if (each.state != entity_state::abandoned) {
+      each.become(entity_state::abandoned);
       host_.stop_now(each.actor);
     }
-    each.is_stopping = true;
-    each.is_interrupted = true;
     std::ranges::move(std::exchange(each.waiting, {}), std::back_inserter(left_over_));
   }
 }
@@ -166,7 +194,7 @@ void shard_entities::reset() {
 }
 
 void shard_entities::resume(entity& resumed) {
-  resumed.is_stopping = false;
+  resumed.become(entity_state::running);
   for (parcel_ptr& each : std::exchange(resumed.waiting, {})) {
     deliver(std::move(each));
   }
@@ -185,7 +213,9 @@ bool shard_entities::ended(const std::string& id, std::uint64_t run) {
   if (found == entities_.end() || found->second.run != run) {
     return false;
   }
-  const bool was_stopped = found->second.was_idle || found->second.is_abandoned;
+  const entity_state state = found->second.state;
+  const bool was_stopped = state == entity_state::passivated ||
+                           state == entity_state::interrupted || state == entity_state::abandoned;
   parcel_queue waiting = std::move(found->second.waiting);
   // Another entity may use the memory of this one already.
   if (const auto known = ids_.find(found->second.actor.actor);
@@ -210,8 +240,10 @@ bool shard_entities::ended(const std::string& id, std::uint64_t run) {
 
 void shard_entities::idle(const std::string& id, std::uint64_t run) {
   const auto found = entities_.find(id);
-  if (found != entities_.end() && found->second.run == run) {
-    found->second.was_idle = true;
+  if (found != entities_.end() && found->second.run == run &&
+      found->second.state != entity_state::abandoned) {
+    const bool is_passivating = found->second.state == entity_state::passivating;
+    found->second.become(is_passivating ? entity_state::passivated : entity_state::interrupted);
   }
 }
 
@@ -219,7 +251,8 @@ void shard_entities::idle(const std::string& id, std::uint64_t run) {
 // messages could overtake them.
 void shard_entities::busy(const std::string& id, std::uint64_t run) {
   const auto found = entities_.find(id);
-  if (found != entities_.end() && found->second.run == run && !found->second.is_abandoned) {
+  if (found != entities_.end() && found->second.run == run &&
+      found->second.state != entity_state::abandoned) {
     found->second.used_in = scan_;
     resume(found->second);
   }
@@ -231,7 +264,7 @@ void shard_entities::passivate(const actor_handle& entity) {
     return;
   }
   const auto found = entities_.find(id->second);
-  if (found->second.actor == entity && !found->second.is_stopping) {
+  if (found->second.actor == entity && found->second.is_running()) {
     stop(*found);
   }
 }
@@ -239,10 +272,10 @@ void shard_entities::passivate(const actor_handle& entity) {
 void shard_entities::passivate_idle() {
   ++scan_;
   for (auto& each : entities_) {
-    if (!each.second.is_stopping && each.second.used_in + 2 <= scan_) {
+    if (each.second.is_running() && each.second.used_in + 2 <= scan_) {
       stop(each);
     }
   }
 }
 
-}  // namespace casty::detail
+}  // namespace casty::sharding

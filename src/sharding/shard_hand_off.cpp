@@ -1,5 +1,5 @@
 // The hand-off of a shard on its owner: it closes the shard, stops the entities, and releases it.
-#include "casty/sharding/detail/shard.hpp"
+#include "sharding/shard.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -19,6 +19,10 @@ sender_kind kind_of_asker(const cell* asker) noexcept {
   const auto* const token = static_cast<const shard_token*>(fencing_token_of(asker).get());
   return token == nullptr ? sender_kind::not_an_entity : token->kind_of_entities();
 }
+
+}  // namespace casty::detail
+
+namespace casty::sharding {
 
 void shard::update_token() {
   if (token_ != nullptr) {
@@ -146,4 +150,4 @@ void shard::release_refused(std::uint64_t epoch) {
   }
 }
 
-}  // namespace casty::detail
+}  // namespace casty::sharding

@@ -1,8 +1,8 @@
-#include "casty/sharding/detail/shard_peers.hpp"
+#include "sharding/shard_peers.hpp"
 
 #include <utility>
 
-namespace casty::detail {
+namespace casty::sharding {
 
 namespace {
 
@@ -97,4 +97,4 @@ void shard_peers::clear() {
   }
 }
 
-}  // namespace casty::detail
+}  // namespace casty::sharding

@@ -1,11 +1,11 @@
-#include "casty/sharding/detail/shard_requests.hpp"
+#include "sharding/shard_requests.hpp"
 
 #include <algorithm>
 #include <array>
 #include <cstddef>
 #include <utility>
 
-namespace casty::detail {
+namespace casty::sharding {
 
 namespace {
 
@@ -56,11 +56,11 @@ void shard_requests::send(std::uint64_t number, const open_request& sent) {
     return each.second.request->entity() == sent.request->entity();
   });
   const std::uint32_t doublings = std::min(sent.failures, doublings_max);
-  sent.request->send(host_,
-                     {.request = number,
-                      .older = static_cast<std::uint32_t>(number - oldest->first),
-                      .sender = sent.request->sender},
-                     duration::nanoseconds(first_timeout.count() << doublings));
+  route_(sent.request->attempt(host_.self(),
+                               {.request = number,
+                                .older = static_cast<std::uint32_t>(number - oldest->first),
+                                .sender = sent.request->sender},
+                               duration::nanoseconds(first_timeout.count() << doublings)));
 }
 
 void shard_requests::ended(std::uint64_t number, errc failure) {
@@ -113,4 +113,4 @@ void shard_requests::end_session() {
   is_new_session_ = true;
 }
 
-}  // namespace casty::detail
+}  // namespace casty::sharding

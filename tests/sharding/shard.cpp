@@ -1,5 +1,5 @@
 // Rules of a shard for orders of events that the simulated clusters do not produce.
-#include "casty/sharding/detail/shard.hpp"
+#include "sharding/shard.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -15,7 +15,7 @@ namespace {
 
 using casty::detail::actor_handle;
 using casty::detail::sender_kind;
-using casty::detail::shard_timer;
+using casty::sharding::shard_timer;
 
 // A message from a local actor to the entity "alice".
 class numbered_parcel final : public casty::detail::shard_parcel {
@@ -58,8 +58,8 @@ struct owned_shard {
 
   std::vector<int> delivered;
   support::recording_shard_host host;
-  casty::detail::shard shard{host, "account/1", nullptr,
-                             [](std::uint64_t member) { return member == 1; }};
+  casty::sharding::shard shard{host, "account/1", nullptr,
+                               [](std::uint64_t member) { return member == 1; }};
 };
 
 TEST_CASE_FIXTURE(owned_shard, "sharding/shard: a hand-off ends while the entity list is down") {
@@ -361,7 +361,7 @@ TEST_CASE("sharding/shard: a restarted singleton stops when the member lease lap
   const std::string singleton = "alice";
   std::vector<int> delivered;
   support::recording_shard_host host;
-  casty::detail::shard shard{host, "clock/0", &singleton, [](std::uint64_t) { return true; }};
+  casty::sharding::shard shard{host, "clock/0", &singleton, [](std::uint64_t) { return true; }};
   shard.self_changed(1);
   shard.members_changed(support::members({1, 2}));
   shard.owner_changed({.epoch = 5, .member = 1, .address = host.own_address});

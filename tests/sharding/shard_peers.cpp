@@ -5,7 +5,7 @@
 
 #include <doctest/doctest.h>
 
-#include "casty/sharding/detail/shard.hpp"
+#include "sharding/shard.hpp"
 #include "support/recording_shard_host.hpp"
 
 namespace {
@@ -24,7 +24,7 @@ struct routing_shard {
   }
 
   support::recording_shard_host host;
-  casty::detail::shard shard{host, "account/1", nullptr, [](std::uint64_t) { return true; }};
+  casty::sharding::shard shard{host, "account/1", nullptr, [](std::uint64_t) { return true; }};
 };
 
 TEST_CASE_FIXTURE(

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "casty/cluster/detail/shard_directory.hpp"
-#include "casty/sharding/detail/shard_host.hpp"
+#include "sharding/shard_host.hpp"
 
 namespace support {
 
@@ -18,7 +18,7 @@ inline casty::detail::member_list members(std::vector<std::uint64_t> numbers) {
 }
 
 /// Never finds a peer, and its entity list never replies.
-struct recording_shard_host final : casty::detail::shard_host {
+struct recording_shard_host final : casty::sharding::shard_host {
   using actor_handle = casty::detail::actor_handle;
 
   actor_handle start_entity(const std::string& /*id*/, std::uint64_t /*run*/) override {
@@ -47,7 +47,7 @@ struct recording_shard_host final : casty::detail::shard_host {
     --checks_without_lease;
     return false;
   }
-  void wake_after(casty::detail::shard_timer /*timer*/, casty::duration /*delay*/) override {}
+  void wake_after(casty::sharding::shard_timer /*timer*/, casty::duration /*delay*/) override {}
   [[nodiscard]] actor_handle self() const noexcept override { return {}; }
   [[nodiscard]] const std::string& address() const override { return own_address; }
 

@@ -266,7 +266,7 @@ class shard_process final : public simulated_shard::parent {
     }
     void lease_changed(bool is_valid) override {
       for (const auto& each : process_.shards_) {
-        each->post([=](casty::detail::shard& logic) { logic.lease_changed(is_valid); });
+        each->post([=](casty::sharding::shard& logic) { logic.lease_changed(is_valid); });
       }
     }
     void owner_changed(std::uint32_t shard, const casty::detail::shard_owner& owner) override {
@@ -274,7 +274,7 @@ class shard_process final : public simulated_shard::parent {
     }
     void members_changed(const casty::detail::member_list& members) override {
       for (const auto& each : process_.shards_) {
-        each->post([=](casty::detail::shard& logic) { logic.members_changed(members); });
+        each->post([=](casty::sharding::shard& logic) { logic.members_changed(members); });
       }
     }
     void member_removed(std::uint64_t member) override {
@@ -287,7 +287,7 @@ class shard_process final : public simulated_shard::parent {
     }
     void release_refused(std::uint32_t shard, std::uint64_t epoch) override {
       process_.shards_[shard]->post(
-          [=](casty::detail::shard& logic) { logic.release_refused(epoch); });
+          [=](casty::sharding::shard& logic) { logic.release_refused(epoch); });
     }
 
    private:

@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "casty/sharding/detail/shard.hpp"
+#include "sharding/shard.hpp"
 #include "support/shard_entity.hpp"
 #include "support/shard_surroundings.hpp"
 
@@ -35,7 +35,7 @@ inline const std::string& entity_name(std::uint32_t entity) {
   return names.at(entity);
 }
 
-class simulated_shard final : public casty::detail::shard_host, public shard_entity::parent {
+class simulated_shard final : public casty::sharding::shard_host, public shard_entity::parent {
  public:
   using message_id = shard_checks::message_id;
 
@@ -75,7 +75,7 @@ class simulated_shard final : public casty::detail::shard_host, public shard_ent
   ~simulated_shard() = default;
 
   /// Handles an event after all earlier ones.
-  void post(std::function<void(casty::detail::shard&)> event) {
+  void post(std::function<void(casty::sharding::shard&)> event) {
     enqueue([this, event = std::move(event)] {
       if (logic_) {
         event(*logic_);
@@ -83,7 +83,7 @@ class simulated_shard final : public casty::detail::shard_host, public shard_ent
     });
   }
   void receive(std::function<void(simulated_shard&)> event) {
-    post([this, event = std::move(event)](casty::detail::shard&) { event(*this); });
+    post([this, event = std::move(event)](casty::sharding::shard&) { event(*this); });
   }
   void receive(const shard_header& header, message_id message) {
     enqueue([this, header, message] { handle(header, message); });
@@ -98,14 +98,14 @@ class simulated_shard final : public casty::detail::shard_host, public shard_ent
   }
 
   void self_changed(std::uint64_t self) {
-    post([=, this](casty::detail::shard& logic) {
+    post([=, this](casty::sharding::shard& logic) {
       self_ = self;
       moves_to_ = 0;
       logic.self_changed(self);
     });
   }
   void owner_changed(const casty::detail::shard_owner& owner) {
-    post([this, owner](casty::detail::shard& logic) {
+    post([this, owner](casty::sharding::shard& logic) {
       if (owner.epoch != epoch_) {
         world_.checks.count("a shard is handed off again before all messages have followed",
                             is_flushing_);
@@ -117,7 +117,7 @@ class simulated_shard final : public casty::detail::shard_host, public shard_ent
     });
   }
   void move_requested(std::uint64_t epoch, std::uint64_t to) {
-    post([this, epoch, to](casty::detail::shard& logic) {
+    post([this, epoch, to](casty::sharding::shard& logic) {
       if (epoch == epoch_ && to != self_ && moves_to_ == 0) {
         moves_to_ = to;
       }
@@ -125,7 +125,7 @@ class simulated_shard final : public casty::detail::shard_host, public shard_ent
     });
   }
   void member_removed(std::uint64_t member) {
-    post([this, member](casty::detail::shard& logic) {
+    post([this, member](casty::sharding::shard& logic) {
       if (moves_to_ == member) {
         world_.checks.count("the new owner is removed before the release");
         moves_to_ = 0;
@@ -142,7 +142,7 @@ class simulated_shard final : public casty::detail::shard_host, public shard_ent
   /// It has begun to hand off the shard, and is still its owner.
   [[nodiscard]] bool is_handing_off() const { return moves_to_ != 0; }
 
-  // casty::detail::shard_host
+  // casty::sharding::shard_host
   [[nodiscard]] actor_handle start_entity(const std::string& id, std::uint64_t run) override {
     const shard_entity::identity self{.entity = static_cast<std::uint32_t>(std::stoul(id)),
                                       .shard = number_,
@@ -174,21 +174,21 @@ class simulated_shard final : public casty::detail::shard_host, public shard_ent
   void add_to_list(const std::string& id) override {
     change_list([this, id] {
       world_.checks.list(number_).insert(id);
-      post([id](casty::detail::shard& logic) { logic.entity_listed(id); });
+      post([id](casty::sharding::shard& logic) { logic.entity_listed(id); });
     });
   }
   void remove_from_list(const std::string& id) override {
     change_list([this, id] {
       world_.checks.list(number_).erase(id);
-      post([id](casty::detail::shard& logic) { logic.entity_unlisted(id); });
+      post([id](casty::sharding::shard& logic) { logic.entity_unlisted(id); });
     });
   }
   void find_peer(std::uint64_t member, const std::string& address) override {
     node_.find_peer(number_, address, [this, member](const actor_handle& peer) {
-      post([this, member, peer](casty::detail::shard& logic) {
+      post([this, member, peer](casty::sharding::shard& logic) {
         if (peer.actor != nullptr) {
           node_.watch(peer, [this, member, peer] {
-            post([=](casty::detail::shard& own) { own.peer_lost(member, peer); });
+            post([=](casty::sharding::shard& own) { own.peer_lost(member, peer); });
           });
         }
         logic.peer_found(member, peer);
@@ -213,15 +213,15 @@ class simulated_shard final : public casty::detail::shard_host, public shard_ent
     node_.release(number_, epoch, to);
   }
   [[nodiscard]] bool has_lease() const noexcept override { return node_.has_lease(); }
-  void wake_after(casty::detail::shard_timer timer, duration delay) override {
+  void wake_after(casty::sharding::shard_timer timer, duration delay) override {
     const std::uint64_t set = ++timers_.at(static_cast<std::size_t>(timer));
     world_.schedule(world_.now() + delay, process_, [this, timer, set] {
-      post([this, timer, set](casty::detail::shard& logic) {
+      post([this, timer, set](casty::sharding::shard& logic) {
         if (timers_.at(static_cast<std::size_t>(timer)) != set) {
           return;
         }
         logic.woken(timer);
-        if (timer == casty::detail::shard_timer::passivation_scan) {
+        if (timer == casty::sharding::shard_timer::passivation_scan) {
           scan_later();
         }
       });
@@ -233,16 +233,16 @@ class simulated_shard final : public casty::detail::shard_host, public shard_ent
   // shard_entity::parent
   void entity_ended(std::uint32_t entity, std::uint64_t run) override {
     std::erase_if(entities_, [&](const auto& each) { return each.second->self().run == run; });
-    post([=](casty::detail::shard& logic) { logic.entity_ended(entity_name(entity), run); });
+    post([=](casty::sharding::shard& logic) { logic.entity_ended(entity_name(entity), run); });
   }
   void entity_idle(std::uint32_t entity, std::uint64_t run) override {
-    post([=](casty::detail::shard& logic) { logic.entity_idle(entity_name(entity), run); });
+    post([=](casty::sharding::shard& logic) { logic.entity_idle(entity_name(entity), run); });
   }
   void entity_busy(std::uint32_t entity, std::uint64_t run) override {
-    post([=](casty::detail::shard& logic) { logic.entity_busy(entity_name(entity), run); });
+    post([=](casty::sharding::shard& logic) { logic.entity_busy(entity_name(entity), run); });
   }
   void passivate(const shard_entity& entity) override {
-    post([handle = handle_of(entity)](casty::detail::shard& logic) { logic.passivate(handle); });
+    post([handle = handle_of(entity)](casty::sharding::shard& logic) { logic.passivate(handle); });
   }
   void reply(message_id message) override { node_.reply(message); }
   void ask(std::uint32_t entity, casty::detail::sender_kind kind,
@@ -324,7 +324,7 @@ class simulated_shard final : public casty::detail::shard_host, public shard_ent
   void read_list() {
     change_list([this] {
       const std::set<std::string>& listed = world_.checks.list(number_);
-      post([ids = std::vector(listed.begin(), listed.end())](casty::detail::shard& logic) {
+      post([ids = std::vector(listed.begin(), listed.end())](casty::sharding::shard& logic) {
         logic.list_opened(ids);
       });
     });
@@ -332,7 +332,7 @@ class simulated_shard final : public casty::detail::shard_host, public shard_ent
 
   void scan_later() {
     if (world_.habits.passivate_after != duration()) {
-      wake_after(casty::detail::shard_timer::passivation_scan, world_.habits.passivate_after);
+      wake_after(casty::sharding::shard_timer::passivation_scan, world_.habits.passivate_after);
     }
   }
 
@@ -358,7 +358,7 @@ class simulated_shard final : public casty::detail::shard_host, public shard_ent
   std::array<std::uint64_t, 16> timers_ = {};                        // how often each was set
   std::map<std::uint32_t, std::shared_ptr<shard_entity>> entities_;  // by incarnation
   std::uint64_t list_ = 0;                                           // the number of the open one
-  std::optional<casty::detail::shard> logic_;
+  std::optional<casty::sharding::shard> logic_;
 
   // For `sometimes`.
   std::uint64_t self_ = 0;

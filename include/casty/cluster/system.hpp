@@ -27,6 +27,9 @@ namespace casty {
 namespace remote {
 class node_platform;
 }  // namespace remote
+namespace sharding {
+class shard_runner;
+}  // namespace sharding
 
 /// Files in PEM format, as `casty-cert` creates them: the certificate authority that signs the
 /// certificates of all nodes, and the certificate and key of this node. The node reads them again
@@ -297,18 +300,12 @@ class clustered_actor_system : public actor_system {
   /// Actors await the result: `co_await casty::node_of(ctx.system()).lookup<Account>(path, node)`.
   template <class Protocol>
   future<actor_ref<Protocol>> lookup(std::string_view path, std::string_view node) {
-    detail::ask_state* block =
-        detail::open_ask_for<actor_ref<Protocol>, detail::lookup_of<Protocol>>(inside());
-    auto pending_reply = detail::ask_access::make<future<actor_ref<Protocol>>>(block);
-    auto asker = detail::reply_access::make<actor_ref<Protocol>>(block);
-    detail::name_lookup_target(block, path, node);
     if constexpr (detail::is_sendable<Protocol>) {
-      remote().lookup(path, node, wire::detail::descriptor_of<Protocol>(),
-                      std::make_unique<detail::lookup_request_of<Protocol>>(std::move(asker)));
+      return lookup_as<Protocol>(path, node, wire::detail::descriptor_of<Protocol>());
     } else {
       decltype(explain(detail::unsendable_message_of<Protocol>{}))::see();
+      return detail::ask_access::make<future<actor_ref<Protocol>>>(nullptr);
     }
-    return pending_reply;
   }
 
  protected:
@@ -324,6 +321,22 @@ class clustered_actor_system : public actor_system {
  private:
   struct parts;
   friend detail::shard_directory& detail::shards_of(clustered_actor_system& node);
+  friend sharding::shard_runner;
+
+  // The messages of `Protocol` are the first ones of `descriptor`.
+  template <class Protocol>
+  future<actor_ref<Protocol>> lookup_as(std::string_view path, std::string_view node,
+                                        const wire::protocol_descriptor& descriptor) {
+    detail::ask_state* block =
+        detail::open_ask_for<actor_ref<Protocol>, detail::lookup_of<Protocol>>(inside());
+    auto pending_reply = detail::ask_access::make<future<actor_ref<Protocol>>>(block);
+    auto asker = detail::reply_access::make<actor_ref<Protocol>>(block);
+    detail::name_lookup_target(block, path, node);
+    remote().lookup(path, node, descriptor,
+                    std::unique_ptr<detail::lookup_request>(
+                        new detail::lookup_request_of<Protocol>(std::move(asker))));
+    return pending_reply;
+  }
 
   void wait_for_members(const cluster_options& options);
   void end();

@@ -14,13 +14,14 @@
 #include <vector>
 
 #include "casty/actor.hpp"
-#include "casty/sharding/detail/shard_actor.hpp"
+#include "casty/sharding/detail/shard_messages.hpp"
 #include "casty/sharding/detail/shard_number.hpp"
 #include "casty/sharding/detail/shard_token.hpp"
 #include "casty/sharding/detail/typed_request.hpp"
 
 namespace casty {
 
+class clustered_actor_system;
 template <class Protocol>
 class sharded_ref;
 template <class Protocol>
@@ -45,8 +46,11 @@ struct entity_access;
 void check_entity_id(std::string_view id);
 /// @throws  `casty::error` with bad_argument.
 void check_deadline(duration deadline);
-/// @throws  `casty::error` with bad_argument if the actor is not a shard actor of this protocol.
-void check_is_shard(clustered_actor_system& node, const actor_handle& actor, const void* protocol);
+/// @throws  `casty::error` with bad_argument if the actor is not an entity of this protocol.
+void passivate_entity(const actor_handle& entity, const void* protocol);
+
+/// The shard actors of a type on this node, by number.
+using shard_actors = std::shared_ptr<const std::vector<actor_handle>>;
 
 // Returns the message that `build` constructs in the given storage.
 template <class Message, class Build>
@@ -108,11 +112,10 @@ class exactly_once_ref {
           asker, shard_,
           [this, asker](detail::ask_state* ask, Message&& request) {
             detail::set_timeout(ask, deadline_);
-            auto sent = std::make_unique<detail::typed_request<Protocol, Message>>(
-                id_, std::move(request), deadline_);
+            std::unique_ptr<detail::repeated_request> sent(
+                new detail::typed_request<Protocol, Message>(id_, std::move(request), deadline_));
             sent->sender = detail::kind_of_asker(asker);
-            detail::ref_access::make<detail::shard_messages<Protocol>>(shard_).tell(
-                detail::new_request{std::move(sent)});
+            detail::start_request(shard_, std::move(sent));
           },
           std::forward<Fields>(fields)...);
     }
@@ -241,7 +244,7 @@ class sharded_ref {
     detail::check_entity_id(id);
     const auto shards = static_cast<std::uint32_t>(shards_->size());
     const auto& shard = (*shards_)[detail::shard_number(id, shards)];
-    return entity_ref<Protocol>(detail::ref_access::get(shard), std::move(id));
+    return entity_ref<Protocol>(shard, std::move(id));
   }
   /// The same as `accounts[envelope.id].tell(envelope.message)`.
   template <class Message>
@@ -252,13 +255,10 @@ class sharded_ref {
 
  private:
   friend class clustered_actor_system;
-  friend detail::entity_access;
-  using shard_refs = std::vector<actor_ref<detail::shard_messages<Protocol>>>;
 
-  explicit sharded_ref(std::shared_ptr<const shard_refs> shards) noexcept
-      : shards_(std::move(shards)) {}
+  explicit sharded_ref(detail::shard_actors shards) noexcept : shards_(std::move(shards)) {}
 
-  std::shared_ptr<const shard_refs> shards_;
+  detail::shard_actors shards_;
 };
 
 /// Stops the entity that calls it when it has handled the messages in its mailbox. The next message
@@ -267,11 +267,7 @@ class sharded_ref {
 /// @throws  `casty::error` with bad_argument if the actor is not an entity of `behaviors::sharded`.
 template <class Protocol>
 void passivate(actor_context<Protocol>& ctx) {
-  const detail::actor_handle self = detail::ref_access::get(ctx.self());
-  const detail::actor_handle parent = detail::parent_of(self.actor);
-  detail::check_is_shard(node_of(ctx.system()), parent, &detail::protocol_key<Protocol>);
-  detail::ref_access::make<detail::shard_messages<Protocol>>(parent).tell(
-      detail::passivation{any_ref(self)});
+  detail::passivate_entity(detail::ref_access::get(ctx.self()), &detail::protocol_key<Protocol>);
 }
 
 }  // namespace casty

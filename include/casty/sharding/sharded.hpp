@@ -126,20 +126,13 @@ template <class Protocol>
 sharded_ref<Protocol> clustered_actor_system::spawn(sharded_behavior<Protocol> entities,
                                                     std::string_view name) {
   if constexpr (detail::is_sendable<Protocol>) {
-    return sharded_ref<Protocol>(detail::open_shards<Protocol>(
-        *this,
-        {.name = std::string(name),
-         .num_shards = entities.options.num_shards,
-         .protocol = std::string(meta::type_name<Protocol>),
-         .role = entities.options.role,
-         .strategy = entities.options.strategy,
-         .pinned_to = entities.options.pinned_to},
-        {.make_entity = [make = std::move(entities.make_entity)](
-                            const std::string& id,
-                            const auto& shards) { return make(id, sharded_ref<Protocol>(shards)); },
-         .passivate_after =
-             entities.options.remember_in ? duration() : entities.options.passivate_after,
-         .remember_in = entities.options.remember_in}));
+    const detail::entity_factory factory(
+        [make = std::move(entities.make_entity)](const std::string& id,
+                                                 const detail::shard_actors& shards) {
+          return make(id, sharded_ref<Protocol>(shards));
+        });
+    return sharded_ref<Protocol>(detail::open_shards(
+        *this, name, detail::shard_protocol_of<Protocol>(), factory, entities.options));
   } else {
     decltype(explain(detail::unsendable_message_of<Protocol>{}))::see();
   }
@@ -149,19 +142,14 @@ template <class Protocol>
 actor_ref<Protocol> clustered_actor_system::spawn(singleton_behavior<Protocol> single,
                                                   std::string_view name) {
   if constexpr (detail::is_sendable<Protocol>) {
-    const auto shards = detail::open_shards<Protocol>(
-        *this,
-        {.name = std::string(name),
-         .num_shards = 1,
-         .protocol = std::string(meta::type_name<Protocol>),
-         .role = std::move(single.role)},
-        {.make_entity = [make = std::move(single.make_actor)](const std::string&,
-                                                              const auto&) { return make(); },
-         .permanent_entity = std::string(name),
-         .has_permanent_entity = true});
-    return spawn(detail::forwarder_to(
-        entity_ref<Protocol>(detail::ref_access::get(shards->front()), std::string(name)),
-        messages_of<Protocol>{}));
+    const detail::entity_factory factory(
+        [make = std::move(single.make_actor)](const std::string&, const detail::shard_actors&) {
+          return make();
+        });
+    const detail::actor_handle shard = detail::open_singleton(
+        *this, name, detail::shard_protocol_of<Protocol>(), factory, single.role);
+    return spawn(detail::forwarder_to(entity_ref<Protocol>(shard, std::string(name)),
+                                      messages_of<Protocol>{}));
   } else {
     decltype(explain(detail::unsendable_message_of<Protocol>{}))::see();
   }

@@ -41,6 +41,12 @@ enum class reply_kind : std::uint8_t {
 // @throws  `casty::error` with corrupt for any other number.
 [[nodiscard]] reply_kind read_reply_kind(byte_reader& from);
 
+// A layer above may specialize `writer` and `maker` for its messages.
+template <class Type>
+struct writer {
+  static void write(output_archive& to, const Type& value) { to(value); }
+};
+
 template <class Type>
 struct maker {
   static Type make(input_archive& from) {
@@ -136,7 +142,7 @@ void write_message(message_writer& to, const Type& value) {
       auto&& archive = detail::archive_for<output_archive, Type>();
       const detail::outer_value outer(archive);
       archive.begin(to.bytes(), &to);
-      archive(value);
+      detail::writer<Type>::write(archive, value);
     } catch (const cereal::Exception& failed) {
       detail::throw_not_encoded(detail::label_name_of<Type>, failed.what());
     }

@@ -4,13 +4,11 @@
 /// Includes cereal.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <exception>
 #include <memory>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "casty/actor.hpp"
 #include "casty/remote/detail/message_codec.hpp"
@@ -41,9 +39,22 @@ inline constexpr casty::detail::message_operations received_operations = [] {
   return made;
 }();
 
+// The functions of a `message_descriptor`. They are not inline, so `extern template` omits them.
 template <class Message>
-void deliver(const casty::detail::actor_handle& to, unsigned position, byte_view bytes,
-             message_source& source) {
+struct message_transfer {
+  static void deliver(const casty::detail::actor_handle& to, unsigned position, byte_view bytes,
+                      message_source& source);
+  static void write(message_writer& to, const void* message);
+};
+
+template <class Message>
+void message_transfer<Message>::write(message_writer& to, const void* message) {
+  wire::write_message(to, *static_cast<const Message*>(message));
+}
+
+template <class Message>
+void message_transfer<Message>::deliver(const casty::detail::actor_handle& to, unsigned position,
+                                        byte_view bytes, message_source& source) {
   Message message = wire::decode_message<Message>(bytes, source);
   const std::uint16_t tag = to.table == 0 ? static_cast<std::uint16_t>(position)
                                           : casty::detail::translate(to.table, position);
@@ -56,106 +67,44 @@ void deliver(const casty::detail::actor_handle& to, unsigned position, byte_view
 }
 
 template <class Message>
-inline constexpr message_descriptor message_descriptor_of{
-    label_name_of<Message>, description_of<Message>, fingerprint_of<Message>, &type_key<Message>,
-    &deliver<Message>};
+inline constexpr message_descriptor message_descriptor_of{label_name_of<Message>,
+                                                          description_of<Message>,
+                                                          fingerprint_of<Message>,
+                                                          &type_key<Message>,
+                                                          &message_transfer<Message>::deliver,
+                                                          &message_transfer<Message>::write};
 
-// The state of a proxy: a local actor that forwards its messages to an actor on another node.
-struct proxy_state {
-  std::shared_ptr<remote_actor> receiver;
-  ref_codec* refs;
-  casty::detail::cell* self;
+// A proxy is a local actor that forwards its messages to an actor on another node. It has the same
+// handler for all messages.
+[[nodiscard]] casty::detail::step forward_message(casty::detail::cell* self, void* slot,
+                                                  casty::detail::envelope* message);
+void destroy_proxy(void* slot) noexcept;
 
-  // Completes when the queue to the node may accept a message.
-  [[nodiscard]] auto writable() {
-    casty::detail::ask_state* block = casty::detail::open_ask_for<bool>(self);
-    auto pending_reply = casty::detail::ask_access::make<pending<bool>>(block);
-    receiver->when_writable(casty::detail::reply_access::make<bool>(block));
-    return std::move(pending_reply).within(duration::max()).outcome();
+template <unsigned Count>
+inline constexpr casty::detail::behavior_table<Count> proxy_table = [] {
+  casty::detail::behavior_table<Count> table{{nullptr, &destroy_proxy, nullptr, nullptr}, {}};
+  for (casty::detail::handle_message& handler : table.handlers) {
+    handler = &forward_message;
   }
-};
-
-// A message that waits because the queue is full. If the proxy stops meanwhile, the asks in the
-// message fail.
-class blocked_message {
- public:
-  blocked_message(ref_codec& refs, byte_view message)
-      : refs_(refs), bytes_(message.begin(), message.end()) {}
-  blocked_message(const blocked_message&) = delete;
-  blocked_message& operator=(const blocked_message&) = delete;
-  ~blocked_message() {
-    if (!bytes_.empty()) {
-      refs_.drop_message(bytes_, errc::dead_target);
-    }
-  }
-  [[nodiscard]] byte_view view() const noexcept { return bytes_; }
-  void release() noexcept { bytes_.clear(); }
-
- private:
-  ref_codec& refs_;
-  std::vector<std::byte> bytes_;
-};
-
-// Completes a send whose message was not accepted immediately.
-template <class Protocol>
-task<behavior<Protocol>> finish_send(proxy_state& proxy, byte_view message, send_result result) {
-  if (result == send_result::would_block) {
-    blocked_message blocked(*proxy.refs, message);
-    while (result == send_result::would_block) {
-      auto writable = proxy.writable();
-      (void)co_await writable;
-      result = proxy.receiver->send(blocked.view());
-    }
-    blocked.release();
-  }
-  co_return result == send_result::accepted ? outcome::same : outcome::unhandled;
-}
-
-// The handler of a proxy. It needs a coroutine only if the message is not accepted immediately.
-template <class Protocol, class Message>
-struct forward {
-  task<behavior<Protocol>> operator()(proxy_state& proxy, const Message& message) const {
-    thread_local message_writer writer;
-    const bool is_known = proxy.receiver->begin(writer, message_descriptor_of<Message>);
-    wire::write_message(writer, message);
-    const byte_view bytes = writer.bytes().view();
-    if (!is_known) {
-      proxy.refs->drop_message(bytes, errc::schema_mismatch);
-      return detail::finish_send<Protocol>(proxy, bytes, send_result::unreachable);
-    }
-    const send_result result = proxy.receiver->send(bytes);
-    return result == send_result::accepted
-               ? casty::detail::task_access::without_frame<behavior<Protocol>>()
-               : detail::finish_send<Protocol>(proxy, bytes, result);
-  }
-};
+  return table;
+}();
 
 // Resumes the proxy after a failure: a message that cannot be encoded becomes a dead letter, and
 // the next message is unaffected.
 [[nodiscard]] directive always_resume(const std::exception_ptr& failure);
 [[nodiscard]] spawn_options proxy_options();
 
-template <class Protocol, class... Messages>
-[[nodiscard]] behavior<Protocol> proxy_behavior(ref_codec& refs,
-                                                std::shared_ptr<remote_actor> receiver,
-                                                meta::type_list<Messages...>) {
-  return behaviors::supervise(
-      behaviors::setup<Protocol>([&refs, receiver](actor_context<Protocol>& ctx) {
-        return behaviors::with_state<Protocol>(
-            proxy_state{receiver, &refs, casty::detail::ref_access::get(ctx.self()).actor},
-            forward<Protocol, Messages>{}...);
-      }),
-      one_for_one_strategy{.decider = decider(&always_resume)});
-}
+[[nodiscard]] casty::detail::actor_handle spawn_proxy_with(
+    const protocol_descriptor& protocol, const casty::detail::behavior_operations& operations,
+    ref_codec& refs, std::shared_ptr<remote_actor> receiver, std::string_view path);
 
 template <class Protocol>
 [[nodiscard]] casty::detail::actor_handle spawn_proxy(ref_codec& refs,
                                                       std::shared_ptr<remote_actor> receiver,
                                                       std::string_view path) {
-  return casty::detail::spawn_internal(
-      refs.system(),
-      detail::proxy_behavior<Protocol>(refs, std::move(receiver), messages_of<Protocol>{}), path,
-      proxy_options());
+  return detail::spawn_proxy_with(detail::descriptor_of<Protocol>(),
+                                  proxy_table<messages_of<Protocol>::size>.operations, refs,
+                                  std::move(receiver), path);
 }
 
 template <class Protocol, class Messages>
@@ -190,36 +139,42 @@ class pending_reply_of final : public pending_reply {
 
 template <class Reply>
 std::unique_ptr<pending_reply> keep_reply_to(const reply_to<Reply>& asker) {
-  return std::make_unique<pending_reply_of<Reply>>(asker);
+  // `make_unique` would instantiate another `unique_ptr` for each type.
+  return std::unique_ptr<pending_reply>(new pending_reply_of<Reply>(asker));
 }
 
 // Fails an ask whose reply cannot be sent, with the code of the current exception, and logs the
 // reason.
 void refuse_reply(ref_resolver& refs, reply_route& route, std::string_view type) noexcept;
 
-// The thread that replies also sends the reply to the other node.
+// Everything that a node needs to send a reply type.
+struct reply_descriptor {
+  std::string_view name;
+  const casty::detail::reply_operations* operations;
+  // Moves the reply out of the ask, and appends it like `write_message`.
+  void (*write)(message_writer& to, casty::detail::ask_state* completed);
+};
+
+template <class Reply>
+void write_reply(message_writer& to, casty::detail::ask_state* completed) {
+  const Reply reply(std::move(casty::detail::stored_reply<Reply>(completed)));
+  wire::write_message(to, reply);
+}
+
+template <class Reply>
+inline constexpr reply_descriptor reply_descriptor_of{
+    label_name_of<Reply>, &casty::detail::reply_operations_of<Reply>, &write_reply<Reply>};
+
+// Opens an ask without a timeout, with one reference for its `reply_to`. The thread that replies
+// also sends the reply to the other node.
+[[nodiscard]] casty::detail::ask_state* open_remote_ask(ref_resolver& refs,
+                                                        std::shared_ptr<reply_route> route,
+                                                        const reply_descriptor& reply);
+
 template <class Reply>
 reply_to<Reply> make_remote_reply_to(ref_resolver& refs, std::shared_ptr<reply_route> route) {
-  casty::detail::ask_state* block = casty::detail::open_ask_for<Reply>(refs.system());
-  auto reply_future = casty::detail::ask_access::make<future<Reply>>(block);
-  reply_to<Reply> asker = casty::detail::reply_access::make<Reply>(block);
-  std::move(reply_future)
-      .within(duration::max())
-      .then([&refs, route = std::move(route)](result<Reply> reply) {
-        if (!reply) {
-          route->fail(reply.error());
-          return;
-        }
-        thread_local message_writer writer;
-        try {
-          route->begin(writer);
-          wire::write_message(writer, *reply);
-          route->send(writer.bytes().view());
-        } catch (...) {
-          refuse_reply(refs, *route, label_name_of<Reply>);
-        }
-      });
-  return asker;
+  return casty::detail::reply_access::make<Reply>(
+      detail::open_remote_ask(refs, std::move(route), reply_descriptor_of<Reply>));
 }
 
 }  // namespace casty::wire::detail

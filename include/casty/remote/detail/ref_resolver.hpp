@@ -130,6 +130,8 @@ struct message_descriptor {
   /// Decodes a message, and sends it to a local actor.
   void (*deliver)(const casty::detail::actor_handle& to, unsigned position, byte_view bytes,
                   message_source& source);
+  /// Appends a message of this type, like `write_message`.
+  void (*write)(message_writer& to, const void* message);
 };
 
 /// The result of sending a message to another node.

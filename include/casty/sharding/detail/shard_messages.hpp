@@ -7,83 +7,28 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "casty/actor.hpp"
-#include "casty/cluster/detail/shard_directory.hpp"
-#include "casty/sharding/detail/entity_list.hpp"
+#include "casty/core/detail/shared_function.hpp"
+#include "casty/remote/detail/protocol_descriptor.hpp"
 #include "casty/sharding/detail/request_reply.hpp"
 #include "casty/sharding/detail/shard_parcel.hpp"
-#include "casty/sharding/detail/shard_requests.hpp"
 #include "casty/wire/schema.hpp"
 
 namespace casty {
 
+namespace sharding {
+class shard_runner;
+}  // namespace sharding
+
 namespace detail {
 
-// Messages from the node.
-struct self_update {
-  std::uint64_t self;
-};
-struct lease_update {
-  bool is_valid;
-};
-struct members_update {
-  member_list members;
-};
-struct removed_peer {
-  std::uint64_t member;
-};
-struct shard_move_request {
-  std::uint64_t epoch;
-  std::uint64_t to;
-};
-struct refused_release {
-  std::uint64_t epoch;
-};
-// Messages from the shard actor itself, and from its entities.
-struct entity_end {
-  std::string id;
-  std::uint64_t run;
-};
-struct idle_entity {
-  std::string id;
-  std::uint64_t run;
-};
-struct busy_entity {
-  std::string id;
-  std::uint64_t run;
-};
-struct passivation {
-  any_ref entity;
-};
-struct found_peer {
-  std::uint64_t member;
-  any_ref actor;
-};
-struct lost_peer {
-  std::uint64_t member;
-  any_ref actor;
-};
-struct shard_wakeup {
-  shard_timer timer;
-};
-// The reply of the entity list.
-struct listed_entities {
-  list_request request;
-  result<std::vector<std::string>> ids;
-};
-// From an asker on this node.
-struct new_request {
-  std::unique_ptr<repeated_request> request;
-};
-struct ended_attempt {
-  std::uint64_t request;
-  errc failure;  // `errc{}`: there was a reply
+/// A message to a shard actor from its own node: a call that the actor makes in its turn.
+struct shard_event {
+  shared_function<void(sharding::shard_runner&)> call;
 };
 
 /// The messages that shard actors of different nodes send to each other.
@@ -107,19 +52,20 @@ struct shard_schema {
   static constexpr std::string_view name{shard_text<Type>.data(), shard_text<Type>.size()};
 };
 
-/// The messages of a shard actor from its own node.
-using shard_events = meta::type_list<self_update, lease_update, shard_owner, members_update,
-                                     removed_peer, shard_move_request, refused_release, entity_end,
-                                     idle_entity, busy_entity, passivation, found_peer, lost_peer,
-                                     shard_wakeup, listed_entities, new_request, ended_attempt>;
+/// The first messages of a shard actor. Their positions do not depend on the protocol, so compiled
+/// code can send and handle them.
+struct common_shard_messages : protocol<shard_flush, shard_flushed, shard_event> {};
 
-/// All messages of a shard actor. Those of other nodes are the first ones, so refs to them convert
-/// at no cost.
-template <class Protocol, class Messages = messages_of<Protocol>, class Events = shard_events>
+/// All messages of a shard actor.
+template <class Protocol, class Messages = messages_of<Protocol>>
 struct shard_messages;
-template <class Protocol, class... Messages, class... Events>
-struct shard_messages<Protocol, meta::type_list<Messages...>, meta::type_list<Events...>>
-    : protocol<shard_flush, shard_flushed, routed<Messages>..., Events...> {};
+template <class Protocol, class... Messages>
+struct shard_messages<Protocol, meta::type_list<Messages...>>
+    : protocol<shard_flush, shard_flushed, shard_event, routed<Messages>...> {};
+
+/// Write and read the beginning of a `routed`: all but its message.
+void begin_routed(wire::output_archive& to, const shard_header& header, const std::string& entity);
+void begin_routed(wire::input_archive& from, shard_header& header, std::string& entity);
 
 }  // namespace detail
 
@@ -127,6 +73,35 @@ template <class Message>
 struct schema<detail::routed<Message>> : detail::shard_schema<Message> {};
 template <class Protocol, class Messages>
 struct schema<detail::shard_traffic<Protocol, Messages>> : detail::shard_schema<Protocol> {};
+
+// The parts of the codec that do not depend on the protocol are compiled once. The bytes are those
+// of any struct with these fields.
+namespace wire::detail {
+
+extern template struct message_transfer<casty::detail::shard_flush>;
+extern template struct message_transfer<casty::detail::shard_flushed>;
+
+template <class Message>
+struct writer<casty::detail::routed<Message>> {
+  static void write(output_archive& to, const casty::detail::routed<Message>& value) {
+    casty::detail::begin_routed(to, value.header, value.entity);
+    to(value.message);
+    to.leave();
+  }
+};
+template <class Message>
+struct maker<casty::detail::routed<Message>> {
+  static casty::detail::routed<Message> make(input_archive& from) {
+    casty::detail::shard_header header;
+    std::string entity;
+    casty::detail::begin_routed(from, header, entity);
+    casty::detail::routed<Message> made{header, std::move(entity), maker<Message>::make(from)};
+    from.leave();
+    return made;
+  }
+};
+
+}  // namespace wire::detail
 
 namespace detail {
 

@@ -3,12 +3,9 @@
 /// form in which they wait.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <string>
-#include <utility>
 
 #include "casty/core/detail/envelope.hpp"
 #include "casty/core/protocol.hpp"
@@ -78,17 +75,6 @@ class shard_parcel {
   shard_header header;
   std::uint64_t flush = 0;  // the number of a `shard_flush`; 0: a message
 };
-/// The hand-off of the sender's shard waits for the reply to this message.
-[[nodiscard]] inline bool is_blocking(const shard_parcel& parcel) noexcept {
-  return parcel.header.sender == sender_kind::closing_entity;
-}
-/// An ask that is not repeated if it fails.
-[[nodiscard]] inline bool is_plain_ask(const shard_header& header) noexcept {
-  return header.sender != sender_kind::unknown && header.request == 0;
-}
 using parcel_ptr = std::unique_ptr<shard_parcel>;
-using parcel_queue = std::deque<parcel_ptr>;
-/// The most messages that wait in a queue. Further ones become dead letters.
-inline constexpr std::size_t waiting_max = 10'000;
 
 }  // namespace casty::detail

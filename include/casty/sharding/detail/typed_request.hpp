@@ -4,13 +4,17 @@
 /// Includes cereal.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <utility>
 
-#include "casty/sharding/detail/shard_actor.hpp"
-#include "casty/sharding/detail/shard_requests.hpp"
+#include "casty/sharding/detail/repeated_request.hpp"
+#include "casty/sharding/detail/shard_messages.hpp"
 
 namespace casty::detail {
+
+/// @param failure  `errc{}`: there was a reply.
+[[nodiscard]] shard_event end_of_attempt(std::uint64_t request, errc failure);
 
 template <class Protocol, class Message>
 class typed_request final : public repeated_request {
@@ -19,8 +23,24 @@ class typed_request final : public repeated_request {
       : repeated_request(time), entity_(std::move(entity)), request_(std::move(request)) {}
 
   [[nodiscard]] const std::string& entity() const noexcept override { return entity_; }
-  void send(shard_host& shard, const shard_header& header, duration timeout) override {
-    static_cast<shard_actor<Protocol>&>(shard).attempt(header, entity_, request_, timeout);
+  [[nodiscard]] parcel_ptr attempt(const actor_handle& shard, const shard_header& header,
+                                   duration timeout) override {
+    using reply_type = reply_of<Message>;
+    ask_state* const block = detail::open_ask_for<reply_type, Message>(shard.actor);
+    detail::set_timeout(block, timeout);
+    auto asked = ask_access::make<pending<reply_type>>(block);
+    routed<Message> sent{header, entity_, request_};
+    detail::reply_field(sent.message) = reply_access::make<reply_type>(block);
+    auto pass_on = [number = header.request,
+                    asker = detail::reply_field(request_)](result<reply_type> reply) {
+      if (reply) {
+        asker.tell(std::move(*reply));
+      }
+      return detail::end_of_attempt(number, reply ? errc{} : reply.error());
+    };
+    actor_context<common_shard_messages>(shard.actor)
+        .pipe_to_self(std::move(asked), std::move(pass_on));
+    return parcel_ptr(new parcel_of<Protocol, Message>(std::move(sent)));
   }
   void fail(errc failure) override {
     reply_access::fail(detail::reply_field(std::as_const(request_)), failure);

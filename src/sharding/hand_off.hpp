@@ -12,7 +12,7 @@
 
 #include "casty/core/duration.hpp"
 
-namespace casty::detail {
+namespace casty::sharding {
 
 /// Lasts for one epoch. An attempt lasts from `begin` until the shard opens again or moves.
 class hand_off {
@@ -63,4 +63,4 @@ class hand_off {
   duration time_in_postponed_attempts_ = {};
 };
 
-}  // namespace casty::detail
+}  // namespace casty::sharding

@@ -7,11 +7,13 @@
 
 #include "casty/core/detail/envelope.hpp"
 #include "casty/core/duration.hpp"
+#include "casty/sharding/detail/shard_parcel.hpp"
 
-namespace casty::detail {
+namespace casty::sharding {
 
-struct shard_flush;
-struct shard_flushed;
+using detail::actor_handle;
+using detail::shard_flush;
+using detail::shard_flushed;
 
 enum class shard_timer : std::uint8_t {
   retry,             // something that was not possible may be possible now
@@ -65,4 +67,4 @@ class shard_host {
   ~shard_host() = default;
 };
 
-}  // namespace casty::detail
+}  // namespace casty::sharding

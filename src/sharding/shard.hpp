@@ -25,15 +25,20 @@
 #include <vector>
 
 #include "casty/cluster/detail/shard_directory.hpp"
-#include "casty/sharding/detail/hand_off.hpp"
-#include "casty/sharding/detail/shard_entities.hpp"
-#include "casty/sharding/detail/shard_host.hpp"
-#include "casty/sharding/detail/shard_parcel.hpp"
-#include "casty/sharding/detail/shard_peers.hpp"
-#include "casty/sharding/detail/shard_requests.hpp"
 #include "casty/sharding/detail/shard_token.hpp"
+#include "sharding/hand_off.hpp"
+#include "sharding/parcel_queue.hpp"
+#include "sharding/shard_entities.hpp"
+#include "sharding/shard_host.hpp"
+#include "sharding/shard_peers.hpp"
+#include "sharding/shard_requests.hpp"
 
-namespace casty::detail {
+namespace casty::sharding {
+
+using detail::fencing_token;
+using detail::member_list;
+using detail::shard_owner;
+using detail::shard_token;
 
 /// @thread  The one of the shard actor.
 class shard {
@@ -48,7 +53,7 @@ class shard {
         may_move_(may_move),
         entities_(host),
         peers_(host),
-        requests_(host),
+        requests_(host, [this](parcel_ptr attempt) { receive(std::move(attempt)); }),
         permanent_entity_(permanent_entity) {}
   shard(const shard&) = delete;
   shard& operator=(const shard&) = delete;
@@ -192,4 +197,4 @@ class shard {
   bool has_blocking_asks_ = false;  // their timer is set
 };
 
-}  // namespace casty::detail
+}  // namespace casty::sharding

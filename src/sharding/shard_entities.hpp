@@ -9,18 +9,18 @@
 #include <unordered_map>
 #include <utility>
 
-#include "casty/sharding/detail/shard_host.hpp"
-#include "casty/sharding/detail/shard_parcel.hpp"
+#include "sharding/parcel_queue.hpp"
+#include "sharding/shard_host.hpp"
 
-namespace casty::detail {
+namespace casty::sharding {
 
 /// No message is lost when an entity is stopped:
 ///
-///     running --(idle)--> stopping: new messages wait --(ended)--> none; waiting messages start it
-///                                                     --(busy)---> running; it gets them
+///     running --(stop)--> passivating  --(idle)--> passivated  --(ended)--> none
+///             --(stop)--> interrupting --(idle)--> interrupted --(ended)--> none
 ///
-/// An abandoned entity is the exception: it loses its mailbox, and stays in `stopping` until it
-/// ends.
+/// New messages wait from `stop` on. A busy entity runs again, and gets them. Otherwise they start
+/// the next incarnation. An abandoned entity is the exception: it loses its mailbox.
 class shard_entities {
  public:
   explicit shard_entities(shard_host& host) noexcept : host_(host) {}
@@ -34,7 +34,7 @@ class shard_entities {
     if (last_found_ == nullptr || last_found_->first != id) {
       last_found_ = find(id);
     }
-    if (last_found_ == nullptr || last_found_->second.is_stopping) {
+    if (last_found_ == nullptr || !last_found_->second.is_running()) {
       return nullptr;
     }
     last_found_->second.used_in = scan_;
@@ -89,13 +89,23 @@ class shard_entities {
   void passivate_idle();
 
  private:
+  // An entity can end in each state.
+  enum class entity_state : std::uint8_t {
+    running,
+    passivating,   // told to stop if it is idle
+    passivated,    // was idle then, and ends
+    interrupting,  // told to stop if it is idle, because the shard was closing
+    interrupted,   // was idle then, and ends
+    abandoned,     // told to stop after its current message
+  };
   struct entity {
+    [[nodiscard]] bool is_running() const noexcept { return state == entity_state::running; }
+    [[nodiscard]] bool may_become(entity_state next) const noexcept;
+    void become(entity_state next) noexcept;
+
     actor_handle actor = {};
     std::uint64_t run = 0;
-    bool is_stopping = false;
-    bool is_interrupted = false;
-    bool is_abandoned = false;
-    bool was_idle = false;      // when it should stop
+    entity_state state = entity_state::running;
     std::uint64_t used_in = 0;  // the scan in which it got its last message
     parcel_queue waiting = {};
   };
@@ -110,7 +120,7 @@ class shard_entities {
   shard_host& host_;
   entity_table entities_;
   entity_table::value_type* last_found_ = nullptr;  // a burst of messages needs one search
-  std::unordered_map<const cell*, std::string> ids_;
+  std::unordered_map<const detail::cell*, std::string> ids_;
   std::set<std::string> listed_;
   std::unordered_map<std::string, parcel_queue> unlisted_;  // messages for entities to be listed
   std::set<std::string> ended_;                             // still to be removed from the list
@@ -123,4 +133,4 @@ class shard_entities {
   std::uint64_t scan_ = 0;
 };
 
-}  // namespace casty::detail
+}  // namespace casty::sharding

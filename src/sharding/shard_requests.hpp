@@ -5,33 +5,20 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
-#include <string>
+#include <utility>
 
 #include "casty/core/duration.hpp"
 #include "casty/core/error.hpp"
-#include "casty/sharding/detail/shard_host.hpp"
-#include "casty/sharding/detail/shard_parcel.hpp"
+#include "casty/sharding/detail/repeated_request.hpp"
+#include "sharding/parcel_queue.hpp"
+#include "sharding/shard_host.hpp"
 
-namespace casty::detail {
+namespace casty::sharding {
 
-/// A request with its asker.
-class repeated_request {
- public:
-  explicit repeated_request(duration time) noexcept : deadline(time) {}
-  repeated_request(const repeated_request&) = delete;
-  repeated_request& operator=(const repeated_request&) = delete;
-  virtual ~repeated_request() = default;
-
-  [[nodiscard]] virtual const std::string& entity() const noexcept = 0;
-  /// Sends a copy. A reply goes to the asker. The host then reports the end of the attempt.
-  virtual void send(shard_host& shard, const shard_header& header, duration timeout) = 0;
-  virtual void fail(errc failure) = 0;
-
-  const duration deadline;  // from the start of the request
-  sender_kind sender = sender_kind::unknown;
-};
+using detail::repeated_request;
 
 /// The requests that this node sends to one shard.
 ///
@@ -39,7 +26,9 @@ class repeated_request {
 /// applied before with the stored reply. Numbers belong to one membership of this node.
 class shard_requests {
  public:
-  explicit shard_requests(shard_host& host) noexcept : host_(host) {}
+  /// @param route  Passes an attempt to the shard.
+  shard_requests(shard_host& host, std::function<void(parcel_ptr)> route) noexcept
+      : host_(host), route_(std::move(route)) {}
 
   /// @param epoch  Of the shard; 0: unknown, so the request waits.
   void start(std::unique_ptr<repeated_request> request, std::uint64_t epoch);
@@ -62,6 +51,7 @@ class shard_requests {
   void send(std::uint64_t number, const open_request& sent);
 
   shard_host& host_;
+  std::function<void(parcel_ptr)> route_;
   std::map<std::uint64_t, open_request> open_;  // by number
   std::deque<open_request> waiting_;            // without a number
   std::uint64_t last_number_ = 0;
@@ -69,4 +59,4 @@ class shard_requests {
   bool is_ticking_ = false;
 };
 
-}  // namespace casty::detail
+}  // namespace casty::sharding

@@ -6,10 +6,10 @@
 #include <map>
 #include <string>
 
-#include "casty/sharding/detail/shard_host.hpp"
-#include "casty/sharding/detail/shard_parcel.hpp"
+#include "sharding/parcel_queue.hpp"
+#include "sharding/shard_host.hpp"
 
-namespace casty::detail {
+namespace casty::sharding {
 
 class shard_peers {
  public:
@@ -42,4 +42,4 @@ class shard_peers {
   std::map<std::uint64_t, peer> peers_;
 };
 
-}  // namespace casty::detail
+}  // namespace casty::sharding

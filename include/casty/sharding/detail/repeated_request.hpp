@@ -1,0 +1,38 @@
+/// @file
+/// A request that is sent again until it has a reply, without its type.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "casty/core/duration.hpp"
+#include "casty/core/error.hpp"
+#include "casty/sharding/detail/shard_parcel.hpp"
+
+namespace casty::detail {
+
+/// A request with its asker.
+class repeated_request {
+ public:
+  explicit repeated_request(duration time) noexcept : deadline(time) {}
+  repeated_request(const repeated_request&) = delete;
+  repeated_request& operator=(const repeated_request&) = delete;
+  virtual ~repeated_request() = default;
+
+  [[nodiscard]] virtual const std::string& entity() const noexcept = 0;
+  /// Returns a copy to be sent. Its reply goes to the asker, and then the shard actor receives the
+  /// end of the attempt.
+  ///
+  /// @thread  The one of the shard actor.
+  [[nodiscard]] virtual parcel_ptr attempt(const actor_handle& shard, const shard_header& header,
+                                           duration timeout) = 0;
+  virtual void fail(errc failure) = 0;
+
+  const duration deadline;  // from the start of the request
+  sender_kind sender = sender_kind::unknown;
+};
+
+/// Passes a request to the shard actor of its entity on this node.
+void start_request(const actor_handle& shard, std::unique_ptr<repeated_request> request);
+
+}  // namespace casty::detail

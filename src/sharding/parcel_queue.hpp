@@ -1,0 +1,30 @@
+/// @file
+/// Queues of messages that wait in a shard actor.
+#pragma once
+
+#include <cstddef>
+#include <deque>
+
+#include "casty/sharding/detail/shard_parcel.hpp"
+
+namespace casty::sharding {
+
+using detail::parcel_ptr;
+using detail::sender_kind;
+using detail::shard_header;
+using detail::shard_parcel;
+
+/// The hand-off of the sender's shard waits for the reply to this message.
+[[nodiscard]] inline bool is_blocking(const shard_parcel& parcel) noexcept {
+  return parcel.header.sender == sender_kind::closing_entity;
+}
+/// An ask that is not repeated if it fails.
+[[nodiscard]] inline bool is_plain_ask(const shard_header& header) noexcept {
+  return header.sender != sender_kind::unknown && header.request == 0;
+}
+
+using parcel_queue = std::deque<parcel_ptr>;
+/// The most messages that wait in a queue. Further ones become dead letters.
+inline constexpr std::size_t waiting_max = 10'000;
+
+}  // namespace casty::sharding

@@ -1,0 +1,36 @@
+#include "casty/sharding/detail/shard_messages.hpp"
+
+#include <cstddef>
+#include <string>
+
+namespace casty::wire::detail {
+
+template struct message_transfer<casty::detail::shard_flush>;
+template struct message_transfer<casty::detail::shard_flushed>;
+
+}  // namespace casty::wire::detail
+
+namespace casty::detail {
+
+namespace {
+
+constexpr std::size_t routed_fields = wire::member_count<routed<int>>;
+static_assert(routed_fields == 3, "the functions below know each field");
+
+}  // namespace
+
+void begin_routed(wire::output_archive& to, const shard_header& header, const std::string& entity) {
+  to.enter();
+  to.bytes().append_varint(routed_fields);
+  to(header);
+  to(entity);
+}
+
+void begin_routed(wire::input_archive& from, shard_header& header, std::string& entity) {
+  from.enter();
+  (void)from.read_fields(routed_fields);
+  from(header);
+  from(entity);
+}
+
+}  // namespace casty::detail

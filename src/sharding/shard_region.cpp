@@ -1,0 +1,209 @@
+#include "casty/sharding/detail/shard_region.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "casty/core/error.hpp"
+#include "casty/sharding/sharded.hpp"
+#include "cluster/shard_table.hpp"
+#include "net/transport/host_and_port.hpp"
+#include "sharding/shard_runner.hpp"
+
+namespace casty::detail {
+
+namespace {
+
+using cluster::shards_of_a_type_max;
+using sharding::event_for;
+using sharding::shard;
+using sharding::shard_type;
+
+constexpr std::size_t entity_id_bytes_max = 1024;
+
+// Passes the decisions of the cluster to the shard actors.
+class shard_region final : public shard_observer {
+ public:
+  shard_region(shard_actors shards, const void* protocol) noexcept
+      : shards_(std::move(shards)), protocol_(protocol) {}
+
+  [[nodiscard]] const actor_handle& shard_of(std::string_view id) const {
+    return (*shards_)[shard_number(id, static_cast<std::uint32_t>(shards_->size()))];
+  }
+
+  [[nodiscard]] const void* protocol() const noexcept override { return protocol_; }
+  void self_changed(std::uint64_t self) override {
+    tell_all(event_for(&shard::self_changed, self));
+  }
+  void lease_changed(bool is_valid) override {
+    tell_all(event_for(&shard::lease_changed, is_valid));
+  }
+  void owner_changed(std::uint32_t number, const shard_owner& owner) override {
+    sharding::tell(shards_->at(number), event_for(&shard::owner_changed, owner));
+  }
+  void members_changed(const member_list& members) override {
+    tell_all(event_for(&shard::members_changed, members));
+  }
+  void member_removed(std::uint64_t member) override {
+    tell_all(event_for(&shard::member_removed, member));
+  }
+  void move_requested(std::uint32_t number, std::uint64_t epoch, std::uint64_t to) override {
+    sharding::tell(shards_->at(number), event_for(&shard::move_requested, epoch, to));
+  }
+  void release_refused(std::uint32_t number, std::uint64_t epoch) override {
+    sharding::tell(shards_->at(number), event_for(&shard::release_refused, epoch));
+  }
+
+ private:
+  void tell_all(const shard_event& event) const {
+    for (const actor_handle& each : *shards_) {
+      sharding::tell(each, event);
+    }
+  }
+
+  shard_actors shards_;
+  const void* protocol_;
+};
+
+void check_shard_type(const shard_type_options& type) {
+  if (type.name.empty()) {
+    throw error(errc::bad_name, "entities need the name of a type, which is the same on all nodes");
+  }
+  if (type.num_shards == 0 || type.num_shards > shards_of_a_type_max) {
+    throw error(errc::bad_argument, "num_shards of '" + type.name + "' is " +
+                                        std::to_string(type.num_shards) + "; allowed are 1 to " +
+                                        std::to_string(shards_of_a_type_max));
+  }
+  if (!type.pinned_to.empty() && (type.strategy || !type.role.empty())) {
+    throw error(
+        errc::bad_argument,
+        "pinned_to of '" + type.name + "' already places all shards; remove its role and strategy");
+  }
+  for (const std::string& address : type.pinned_to) {
+    (void)net::parts_of(address);
+  }
+}
+
+// The type is in the path of the shard actor, "/user/accounts:70".
+std::string type_of(const actor_handle& shard_actor) {
+  const actor_path path = any_ref(shard_actor).path();
+  const std::string_view name = path.view().substr(path.view().rfind('/') + 1);
+  return std::string(name.substr(0, name.rfind(':')));
+}
+
+// Narrows a ref from `shard_messages` to `shard_traffic`, which lacks `shard_event`.
+actor_handle seen_by_other_nodes(actor_handle shard_actor, const shard_protocol& protocol) {
+  constexpr unsigned event_at = meta::index_of<messages_of<common_shard_messages>, shard_event>;
+  std::vector<std::uint16_t> positions;
+  positions.reserve(protocol.traffic->count);
+  for (unsigned at = 0; at < protocol.traffic->count; ++at) {
+    positions.push_back(static_cast<std::uint16_t>(at < event_at ? at : at + 1));
+  }
+  shard_actor.table = intern_table(shard_actor.table, positions.data(), protocol.traffic->count);
+  return shard_actor;
+}
+
+shard_actors open_region(clustered_actor_system& node, const shard_type_options& options,
+                         shard_type type) {
+  check_shard_type(options);
+  type.name = options.name;
+  type.may_move = options.pinned_to.empty();
+  type.directory = &shards_of(node);
+  const auto shards = std::make_shared<std::vector<actor_handle>>();
+  type.shards = shards;  // no entity starts before it is complete
+  const auto shared = std::make_shared<const shard_type>(std::move(type));
+  try {
+    for (std::uint32_t number = 0; number < options.num_shards; ++number) {
+      shards->push_back(spawn_top(services_of(node), sharding::shard_behavior(shared, number),
+                                  sharding::shard_actor_name(options.name, number), {}));
+      publish_actor(services_of(node), seen_by_other_nodes(shards->back(), shared->protocol),
+                    shared->protocol.traffic_key);
+    }
+    shared->directory->open(options, std::make_shared<shard_region>(shards, shared->protocol.key));
+  } catch (...) {
+    for (const actor_handle& each : *shards) {
+      request_stop(each);
+    }
+    throw;
+  }
+  return shards;
+}
+
+}  // namespace
+
+shard_actors open_shards(clustered_actor_system& node, std::string_view name,
+                         const shard_protocol& protocol, const entity_factory& make_entity,
+                         const sharding_options& options) {
+  return open_region(node,
+                     {.name = std::string(name),
+                      .num_shards = options.num_shards,
+                      .protocol = std::string(protocol.name),
+                      .role = options.role,
+                      .strategy = options.strategy,
+                      .pinned_to = options.pinned_to},
+                     {.protocol = protocol,
+                      .make_entity = make_entity,
+                      .passivate_after = options.remember_in ? duration() : options.passivate_after,
+                      .remember_in = options.remember_in});
+}
+
+actor_handle open_singleton(clustered_actor_system& node, std::string_view name,
+                            const shard_protocol& protocol, const entity_factory& make_entity,
+                            const std::string& role) {
+  const shard_actors shards =
+      open_region(node,
+                  {.name = std::string(name),
+                   .num_shards = 1,
+                   .protocol = std::string(protocol.name),
+                   .role = role},
+                  {.protocol = protocol, .make_entity = make_entity, .is_singleton = true});
+  return shards->front();
+}
+
+void write_entity(wire::output_archive& to, const actor_handle& shard_actor,
+                  const std::string& id) {
+  to(type_of(shard_actor), id);
+}
+
+actor_handle read_entity(wire::input_archive& from, const void* protocol, std::string& id) {
+  std::string type;
+  from(type, id);
+  const std::shared_ptr<shard_observer> region =
+      shards_of(wire::detail::checked(from.refs()).system()).find(type);
+  if (region == nullptr || region->protocol() != protocol) {
+    throw error(errc::unavailable, "a message refers to the entity '" + id + "' of '" + type +
+                                       "', but this node does not use that type");
+  }
+  check_entity_id(id);
+  return static_cast<const shard_region&>(*region).shard_of(id);
+}
+
+void check_entity_id(std::string_view id) {
+  if (id.size() > entity_id_bytes_max) {
+    throw error(errc::too_large, "the id of an entity has " + std::to_string(id.size()) +
+                                     " bytes; the limit is " + std::to_string(entity_id_bytes_max));
+  }
+}
+
+void check_deadline(duration deadline) {
+  if (deadline <= duration()) {
+    throw error(errc::bad_argument, "the deadline of exactly_once must be positive");
+  }
+}
+
+void passivate_entity(const actor_handle& entity, const void* protocol) {
+  clustered_actor_system& node = node_of(facade_of(entity.actor));
+  const actor_handle parent = parent_of(entity.actor);
+  const std::shared_ptr<shard_observer> region =
+      parent.actor == nullptr ? nullptr : shards_of(node).find(type_of(parent));
+  if (region == nullptr || region->protocol() != protocol) {
+    throw error(errc::bad_argument, "only an entity of behaviors::sharded can be passivated");
+  }
+  sharding::tell(parent, event_for(&shard::passivate, entity));
+}
+
+}  // namespace casty::detail

@@ -1,0 +1,107 @@
+/// @file
+/// Runs a `shard` in an actor: implements `shard_host` with children, timers and lookups, for the
+/// entities of any protocol.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "casty/actor.hpp"
+#include "casty/cluster/detail/shard_directory.hpp"
+#include "casty/persistence/journal.hpp"
+#include "casty/sharding/detail/shard_region.hpp"
+#include "sharding/entity_list.hpp"
+#include "sharding/shard.hpp"
+#include "sharding/shard_host.hpp"
+
+namespace casty::sharding {
+
+/// The data that all shard actors of a type on this node share.
+struct shard_type {
+  detail::shard_protocol protocol = {};
+  detail::entity_factory make_entity = {};
+  duration passivate_after = {};  // 0: never
+  std::optional<journal> remember_in = {};
+  bool is_singleton = false;  // its entity has the name of the type, and always runs
+
+  std::string name = {};
+  bool may_move = true;
+  detail::shard_actors shards = {};
+  detail::shard_directory* directory = nullptr;
+};
+
+[[nodiscard]] std::string shard_actor_name(const std::string& type, std::uint32_t number);
+
+/// The behavior of a shard actor. It takes the `shard_messages` of the protocol of `type`.
+[[nodiscard]] detail::behavior_base shard_behavior(std::shared_ptr<const shard_type> type,
+                                                   std::uint32_t number);
+
+/// @thread  The one of the shard actor.
+class shard_runner final : public shard_host {
+ public:
+  using context = actor_context<detail::common_shard_messages>;
+
+  shard_runner(const context& ctx, std::shared_ptr<const shard_type> type, std::uint32_t number);
+  shard_runner(const shard_runner&) = delete;
+  shard_runner& operator=(const shard_runner&) = delete;
+  ~shard_runner() = default;
+
+  [[nodiscard]] shard& logic() noexcept { return shard_; }
+
+  // shard_host
+  [[nodiscard]] actor_handle start_entity(const std::string& id, std::uint64_t run) override;
+  void stop_when_idle(const actor_handle& entity, const std::string& id,
+                      std::uint64_t run) override;
+  void stop_now(const actor_handle& entity) override;
+  [[nodiscard]] bool keeps_list() const noexcept override;
+  void open_list() override;
+  void close_list() override;
+  void add_to_list(const std::string& id) override;
+  void remove_from_list(const std::string& id) override;
+  void find_peer(std::uint64_t member, const std::string& address) override;
+  void send(const actor_handle& peer, const shard_flush& flush) override;
+  void send(const actor_handle& peer, const shard_flushed& flushed) override;
+  void release(std::uint64_t epoch, std::uint64_t to) override;
+  [[nodiscard]] bool has_lease() const noexcept override { return directory_.has_lease(); }
+  void wake_after(shard_timer timer, duration delay) override;
+  [[nodiscard]] actor_handle self() const noexcept override;
+  [[nodiscard]] const std::string& address() const override;
+
+ private:
+  void ask_list(const list_request& request);
+  void list_replied(const list_request& request, const result<std::vector<std::string>>& ids);
+  void peer_found(std::uint64_t member, const actor_handle& peer);
+  void woken(shard_timer timer);
+  void scan_later();
+
+  context ctx_;
+  std::shared_ptr<const shard_type> type_;
+  detail::shard_directory& directory_;  // of `type_`; saves a load for each message
+  std::uint32_t number_;
+  shard shard_;
+  std::optional<actor_ref<entity_list>> list_;
+  std::uint64_t opened_lists_ = 0;
+};
+
+/// Returns a message that lets a shard actor run `call(shard_runner&)`.
+template <class Call>
+[[nodiscard]] detail::shard_event runner_event(Call call) {
+  return {detail::shared_function<void(shard_runner&)>(std::move(call))};
+}
+
+/// Returns a message that lets a shard actor call a function of its `shard`.
+template <class... Parameters, class... Arguments>
+[[nodiscard]] detail::shard_event event_for(void (shard::*function)(Parameters...),
+                                            Arguments... arguments) {
+  return runner_event([function, ... arguments = std::move(arguments)](shard_runner& runner) {
+    (runner.logic().*function)(arguments...);
+  });
+}
+
+void tell(const actor_handle& shard_actor, detail::shard_event event);
+
+}  // namespace casty::sharding
