@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "casty/actor.hpp"
+#include "casty/cluster/system.hpp"
 #include "casty/sharding/detail/shard_messages.hpp"
 #include "casty/sharding/detail/shard_number.hpp"
 #include "casty/sharding/detail/shard_token.hpp"
@@ -21,7 +22,6 @@
 
 namespace casty {
 
-class clustered_actor_system;
 template <class Protocol>
 class sharded_ref;
 template <class Protocol>
