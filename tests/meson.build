@@ -302,7 +302,7 @@ cluster_suites = [
   'cluster', 'consensus', 'membership', 'net', 'remote', 'sharding', 'simulation',
 ]
 # These tests cannot be in a namespace of tools/unity.py: they specialize templates, replace
-# functions of the C library, or depend on the full names of their types.
+# functions of the C library, depend on the full names of their types, or repeat a name of support/.
 compiled_alone = [
   'examples/on_test_system.cpp',
   'meta/type_name.cpp',
@@ -313,6 +313,7 @@ compiled_alone = [
   'remote/node.cpp',
   'remote/node_golden.cpp',
   'runtime/memory.cpp',
+  'sharding/shard_requests_faults.cpp',
   'wire/codec.cpp',
   'wire/codec_evolution.cpp',
   'wire/codec_golden.cpp',
@@ -442,24 +443,22 @@ if libcrypto.found() and libssl.found() and not sanitized
       'test_shard_planted_bugs',
       'sharding/shard_planted_bugs.cpp',
       '../src/cluster/node_shards.cpp',
-      '../src/sharding/hand_off.cpp',
-      '../src/sharding/shard_number.cpp',
-      '../src/sharding/shard_peers.cpp',
-      '../src/sharding/shard_requests.cpp',
       custom_target(
         'shard_with_bugs',
         input: [
           '../src/cluster/shard_table.cpp',  # replaces that of the library
+          '../src/sharding/hand_off.cpp',
           '../src/sharding/shard.cpp',
           '../src/sharding/shard_entities.cpp',
           '../src/sharding/shard_hand_off.cpp',
+          '../src/sharding/shard_peers.cpp',
+          '../src/sharding/shard_requests.cpp',
         ],
         output: 'shard_with_bugs.cc',
         command: [python, files('support/shard_planted_bugs.py'), '@INPUT@', '@OUTPUT@'],
         depend_files: files('support/planted_bugs.py'),
       ),
-      cpp_args: ['-w', '-ffunction-sections'],
-      link_args: '-Wl,--gc-sections',  # the rest of shard_number.cpp needs the whole library
+      cpp_args: '-w',
       include_directories: [private, include_directories('.')],
       link_with: [doctest_main, membership_with_bugs],
       dependencies: [casty_cluster_dep, doctest],
@@ -616,7 +615,7 @@ if get_option('examples').allowed()
   subdir('ledger')
 endif
 
-# With clang's libFuzzer. Only `tools/test --with asan` instruments the libraries for it.
+# With clang's libFuzzer. Only `tools/test --with asan fuzz` instruments the libraries for it.
 if cpp.get_id() == 'clang' and get_option('b_sanitize').contains('address') and libssl.found()
   # Programs that create nodes for each input are slow. They begin with long inputs, but not very long
   # ones, and check for leaks only at the end.

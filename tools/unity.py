@@ -47,6 +47,8 @@ def text_of(folder: pathlib.Path, sources: list[str], isolates: bool) -> str:
     if not isolates:
         return "".join(f'#include "{each}"\n' for each in sources)
     lines = list(dict.fromkeys(line for each in sources for line in includes_of(folder, each)))
+    # As in a single file, public headers do not see the names of private ones.
+    lines.sort(key=lambda line: not line.startswith(("#include <", '#include "casty/')))
     for each in sources:
         namespace = re.sub(r"\W", "_", each)
         lines.append(f'namespace {namespace} {{\n#include "{each}"\n}}\n')

@@ -36,7 +36,7 @@ if is_variable('ledger')
     'stored_ledger',
     python,
     args: [files('stored_ledger.py'), ledger],
-    suite: 'releases',
+    suite: 'ledger',
     timeout: 300,
   )
 endif

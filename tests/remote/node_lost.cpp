@@ -60,7 +60,7 @@ TEST_CASE("remote/node: a ref received after a partition has healed stays valid"
   CHECK(shared.lost_by_first.events.size() == 1);
   CHECK(shared.lost_by_second.events.size() == 1);
 
-  shared.counter_there.tell(Quit{});
+  shared.counter_there.tell(Halt{});
   world.cluster.run_for(duration::seconds(1));
   CHECK(shared.terminated_count == 1);
 }
@@ -86,7 +86,7 @@ TEST_CASE("remote/node: a ref received from a third node before the link has hea
   CHECK(shared.lost_by_first.events.size() == 1);
   CHECK(shared.lost_by_second.events.size() == 2);
 
-  shared.counter_there.tell(Quit{});
+  shared.counter_there.tell(Halt{});
   world.cluster.run_for(duration::seconds(1));
   CHECK(shared.terminated_count == 1);
 }

@@ -49,7 +49,7 @@ TEST_CASE("remote/node: a watch of a received ref connects to the home of the ac
   world.cluster.run_for(duration::seconds(1));
   CHECK(terminated_count == 0);
 
-  received.home.tell(Quit{});
+  received.home.tell(Halt{});
   world.cluster.run_for(duration::seconds(1));
   CHECK(terminated_count == 1);
 }

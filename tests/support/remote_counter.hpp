@@ -15,8 +15,8 @@ namespace behaviors = casty::behaviors;
 struct GetCount {
   casty::reply_to<std::uint64_t> reply_to;
 };
-struct Quit {};
-struct Counter : casty::protocol<GetCount, Quit> {};
+struct Halt {};
+struct Counter : casty::protocol<GetCount, Halt> {};
 struct GetCounter {
   casty::reply_to<actor_ref<Counter>> reply_to;
 };
@@ -30,7 +30,7 @@ inline casty::behavior<Counter> counter() {
         m.reply_to.tell(++count);
         return behaviors::same;
       },
-      [](std::uint64_t&, Quit) { return behaviors::stopped; });
+      [](std::uint64_t&, Halt) { return behaviors::stopped; });
 }
 
 inline casty::behavior<Directory> directory(const actor_ref<Counter>& listed) {
