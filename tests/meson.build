@@ -345,7 +345,11 @@ foreach suite, listed : unit_tests
     executable(
       'test_' + suite,
       sources,
-      cpp_args: test_args + (suite == 'postgres' ? postgres_args : []),
+      cpp_args: [
+        test_args,
+        suite == 'postgres' ? postgres_args : [],
+        suite == 'core' ? '-Wno-psabi' : [],  # g++ has a note for each over-aligned parameter
+      ],
       include_directories: [private, include_directories('.')],
       link_with: doctest_main,
       dependencies: [
