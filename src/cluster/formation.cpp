@@ -8,7 +8,7 @@ namespace casty::cluster {
 
 namespace {
 
-constexpr duration current_for = duration::seconds(1);
+constexpr duration report_current_for = duration::seconds(1);
 
 // The log ids are random, so no two clusters have the same id.
 std::uint64_t cluster_id_of(const std::vector<node_description>& founders) noexcept {
@@ -104,7 +104,7 @@ bool formation::is_current(duration now, const std::string& founder) const noexc
   }
   const auto found = received_.find(founder);
   const auto newest = incarnations_.find(founder);
-  return found != received_.end() && now - found->second.received_at < current_for &&
+  return found != received_.end() && now - found->second.received_at < report_current_for &&
          found->second.message.node.incarnation >= newest->second;
 }
 
@@ -119,9 +119,9 @@ std::vector<std::string> formation::missing(duration now) const {
 // any more.
 void formation::confirm(duration now) {
   const std::vector<std::string> addresses = founders();
-  const bool has_met_cluster = cluster_met_at_ && now - *cluster_met_at_ < current_for;
+  const bool has_met_cluster = cluster_met_at_ && now - *cluster_met_at_ < report_current_for;
   if (std::ranges::find(addresses, own_.node.address) == addresses.end() || has_met_cluster ||
-      now - started_at_ < current_for || addresses.size() < founders_min_) {
+      now - started_at_ < report_current_for || addresses.size() < founders_min_) {
     return;
   }
   std::vector<node_description> nodes;
@@ -158,7 +158,7 @@ bool formation::have_all_confirmed() const noexcept {
 void formation::forget_others(duration now) {
   const std::set<std::string> founders = listed();
   std::erase_if(received_, [&](const auto& each) {
-    return !founders.contains(each.first) && now - each.second.received_at >= current_for;
+    return !founders.contains(each.first) && now - each.second.received_at >= report_current_for;
   });
   std::erase_if(incarnations_, [&](const auto& each) {
     return !founders.contains(each.first) && !received_.contains(each.first);
