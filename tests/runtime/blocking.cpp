@@ -145,8 +145,8 @@ TEST_CASE("runtime/blocking: a blocking actor can wait for a reply") {
 }
 
 TEST_CASE("runtime/blocking: the timeout of an ask counts from the call") {
+  std::vector<casty::reply_to<int>> replies;  // outlives the worker that writes it
   casty::actor_system system(one_worker());
-  std::vector<casty::reply_to<int>> replies;
   auto silent = system.spawn(behaviors::receive<Ping>([&replies](const Ping& m) {
     replies.push_back(m.reply_to);
     return behaviors::same;
