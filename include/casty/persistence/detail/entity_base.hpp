@@ -23,7 +23,7 @@ struct snapshot_policy;
 
 namespace detail {
 
-/// What `event_sourcing` gives an entity, apart from its state and handlers.
+/// The parts of an `event_sourcing` that do not depend on the types of its entity.
 struct entity_settings {
   const std::string& id;
   event_journal& journal;
