@@ -210,8 +210,10 @@ unit_tests = {
   ],
   'simulation': [
     'simulation/cluster.cpp',
+    'simulation/disk_log.cpp',
     'simulation/fabric.cpp',
     'simulation/faults.cpp',
+    'simulation/journal_server.cpp',
     'simulation/node.cpp',
     'simulation/run.cpp',
     'simulation/transport.cpp',

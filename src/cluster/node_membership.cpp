@@ -45,11 +45,13 @@ class node_membership::log_thread final : public consensus::disk_thread {
 
 node_membership::node_membership(actor_system& system, remote::node& node,
                                  net::transport& transport, membership_driver_settings settings,
-                                 seed_names seeds, std::string data_dir)
+                                 seed_names seeds, std::string data_dir,
+                                 consensus::log_volume* volume)
     : system_(system),
       node_(node),
       transport_(transport),
       data_dir_(std::move(data_dir)),
+      volume_(volume),
       services_(system, node, settings.address,
                 [this](const std::string& key, const std::optional<std::string>& value) {
                   transport_.post([this, key, value] { driver_.write_record(key, value); });
@@ -82,6 +84,9 @@ node_membership::~node_membership() = default;
 std::unique_ptr<consensus::raft_storage> node_membership::open_storage() {
   if (data_dir_.empty()) {
     return std::make_unique<consensus::memory_storage>();
+  }
+  if (volume_ != nullptr) {
+    return volume_->open([this] { driver_.log_written(); });
   }
   std::error_code failed;
   std::filesystem::create_directories(data_dir_, failed);

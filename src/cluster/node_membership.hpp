@@ -19,6 +19,7 @@
 #include "cluster/node_shards.hpp"
 #include "cluster/seed_names.hpp"
 #include "cluster/shared_services.hpp"
+#include "consensus/log_volume.hpp"
 #include "remote/node.hpp"
 
 namespace casty::cluster {
@@ -29,7 +30,8 @@ namespace casty::cluster {
 class node_membership final : private membership_host, private remote::cluster_messages {
  public:
   node_membership(actor_system& system, remote::node& node, net::transport& transport,
-                  membership_driver_settings settings, seed_names seeds, std::string data_dir);
+                  membership_driver_settings settings, seed_names seeds, std::string data_dir,
+                  consensus::log_volume* volume);
   node_membership(const node_membership&) = delete;
   node_membership& operator=(const node_membership&) = delete;
   ~node_membership();
@@ -93,6 +95,7 @@ class node_membership final : private membership_host, private remote::cluster_m
   remote::node& node_;
   net::transport& transport_;
   std::string data_dir_;
+  consensus::log_volume* volume_;  // if not null, it replaces the file in `data_dir_`
   bool is_terminating_ = false;
   std::map<std::string, duration> sent_at_;  // the last message to each address
   std::unique_ptr<net::operation> maintenance_timer_;

@@ -224,7 +224,7 @@ struct clustered_actor_system::parts {
       membership.emplace(system, node, platform->transport(),
                          membership_of(options, {address, incarnation}),
                          cluster::seed_names(address, options.seed_nodes, options.required_quorum),
-                         options.data_dir);
+                         options.data_dir, platform->log_volume());
       serve_operators(system);
       node.leave_cluster = [this] { leave_cluster(); };
     }

@@ -11,6 +11,10 @@
 
 #include "net/transport/transport.hpp"
 
+namespace casty::consensus {
+class log_volume;
+}  // namespace casty::consensus
+
 namespace casty::remote {
 
 /// Outlives the node.
@@ -28,6 +32,8 @@ class node_platform {
   [[nodiscard]] virtual std::uint64_t incarnation() const noexcept = 0;
   /// The most files and sockets that the process can have open.
   [[nodiscard]] virtual std::size_t descriptors_max() const noexcept { return SIZE_MAX; }
+  /// Stores the agreed log of a node with `data_dir`. Null: a file in that folder does.
+  [[nodiscard]] virtual consensus::log_volume* log_volume() noexcept { return nullptr; }
 
   /// Replies to programs of the same user on this machine, until the result is destroyed. Null if
   /// there are no such programs, as in a simulation.

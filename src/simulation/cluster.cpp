@@ -89,6 +89,8 @@ bool cluster::mend(const fault& fault) {
   return parts_.mend(fault);
 }
 
+void cluster::set_database(database_state to) { parts_.database.set(to); }
+
 void cluster::heal() { parts_.heal(); }
 
 void cluster::always(std::string_view name, std::function<bool()> holds) {

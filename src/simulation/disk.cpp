@@ -110,8 +110,7 @@ void disk::finish_first(process_number owner) {
     }
     const operation first = std::move(in_flight_.front());
     in_flight_.pop_front();
-    const bool is_refused =
-        first.writes && (state_ == disk_state::failing || state_ == disk_state::full);
+    const bool is_refused = first.writes && refuses_writes();
     if (!is_refused) {
       first.happens(true);
     } else if (state_ == disk_state::full) {

@@ -1,6 +1,6 @@
 /// @file
-/// The disk of a simulated node, which its journals use. Writes take time, may fail, and survive a
-/// crash only in part.
+/// The disk of a simulated node, which its journals and its agreed log use. Writes take time, may
+/// fail, and survive a crash only in part.
 #pragma once
 
 #include <cstdint>
@@ -8,11 +8,13 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "casty/persistence/journal.hpp"
 #include "casty/simulation/node.hpp"
+#include "consensus/raft_storage.hpp"
 #include "simulation/world.hpp"
 
 namespace casty::simulation {
@@ -31,25 +33,35 @@ class disk {
   /// Called when the process has ended. The first of the operations in progress are done, the
   /// others are not, and none is replied to.
   void end_process();
-  void wipe() { kept_.clear(); }
-
- private:
-  friend class disk_journal;
+  void wipe() {
+    kept_.clear();
+    agreed_log_.reset();
+  }
+  [[nodiscard]] bool refuses_writes() const noexcept {
+    return state_ == disk_state::failing || state_ == disk_state::full;
+  }
+  /// The content of `data_dir`. Change it in an operation.
+  [[nodiscard]] std::optional<consensus::stored_log>& agreed_log() noexcept { return agreed_log_; }
 
   struct operation {
-    // Runs the operation on the stored journal. Replies only if `sends_reply`.
+    // Runs the operation on the stored data. Replies only if `sends_reply`.
     std::function<void(bool sends_reply)> happens;
     std::function<void(const journal_status& status)> fails;
     bool writes;
   };
 
   void begin(operation operation, process_number process);
+
+ private:
+  friend class disk_journal;
+
   void finish_first(process_number owner);
   [[nodiscard]] duration takes();
 
   world& world_;
   disk_state state_ = disk_state::good;
   std::map<std::string, journal, std::less<>> kept_;
+  std::optional<consensus::stored_log> agreed_log_;
   std::deque<operation> in_flight_;
   std::uint64_t process_ = 0;  // the number of the current process
 };

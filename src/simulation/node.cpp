@@ -14,22 +14,26 @@ namespace {
 
 // The greatest time that a clock shows when a process starts: eleven days.
 constexpr duration clock_start_max = duration::seconds(1'000'000);
+// The greatest error of a wall clock: 50 years, so that it shows a time after 1970.
+constexpr duration wall_clock_error_max = duration::seconds(std::int64_t{50} * 365 * 86'400);
 
 // Processes count from the time at which they start, as real ones do. The epochs of shards grow
 // with it, also from one cluster to the next. The second part keeps two starts at the same time
 // apart.
-std::uint64_t new_incarnation(detail::run_state& run) {
-  constexpr std::uint64_t year_2026_us = 1'767'225'600'000'000;
-  return year_2026_us + static_cast<std::uint64_t>(run.clockwork.now().count()) / 1000 +
-         ++run.last_run;
+std::uint64_t new_incarnation(detail::run_state& run, duration clock_error) {
+  constexpr std::int64_t year_2026_us = 1'767'225'600'000'000;
+  const std::int64_t since_2026_us = (run.clockwork.now() + clock_error).count() / 1000;
+  return static_cast<std::uint64_t>(year_2026_us + since_2026_us) + ++run.last_run;
 }
 
 }  // namespace
 
-node_process::node_process(detail::run_state& run, const std::string& address)
+node_process::node_process(detail::run_state& run, node::run_state& machine)
     : runs(run.clockwork, run.clockwork.below(clock_start_max),
            std::max(run.settings.node.workers, 1U), run.is_adversarial),
-      net(run.network, address, runs.number(), &runs.time()) {
+      net(run.network, machine.address, runs.number(), &runs.time()),
+      log(run.clockwork, machine.storage, runs),
+      incarnation(new_incarnation(run, machine.wall_clock_error)) {
   cluster_options settled = run.settings.node;
   settled.workers = 0;  // the scheduler determines it
   settled.advertise.clear();
@@ -38,8 +42,8 @@ node_process::node_process(detail::run_state& run, const std::string& address)
   }
   system = std::make_unique<simulated_system>(
       settled, runs,
-      std::make_unique<simulated_platform>(run.clockwork, runs, net, address, new_incarnation(run),
-                                           request));
+      std::make_unique<simulated_platform>(run.clockwork, runs, net, machine.address, incarnation,
+                                           request, log));
 }
 
 node::run_state::run_state(detail::run_state& shared, unsigned node_number)
@@ -72,6 +76,11 @@ casty::journal node::journal(std::string_view name) const {
   return parts_->storage.open(name, parts_->process().runs.number());
 }
 
+casty::journal node::shared_journal(std::string_view name) const {
+  (void)system();
+  return parts_->run.database.open(name, parts_->process().runs.number());
+}
+
 std::uint64_t node::random() const noexcept { return parts_->run.clockwork.random(); }
 
 namespace {
@@ -87,6 +96,7 @@ void leave_world(detail::run_state& run, node::run_state& node, bool with_machin
   gone.runs.leave();
   gone.net.end(with_machine);
   node.storage.end_process();
+  run.database.end_process(gone.runs.number());
   gone.system->engine().is_killed = true;
   gone.system->engine().events.clear();
   run.dead.emplace_back(&node, &gone);
@@ -118,7 +128,7 @@ void node::start() {
   run.tell(seconds(run.since_start()) + ": " + parts_->address + " starts");
   run.network.plug_in(parts_->address);
   try {
-    parts_->processes.push_back(std::make_unique<node_process>(run, parts_->address));
+    parts_->processes.push_back(std::make_unique<node_process>(run, *parts_));
     parts_->is_up = true;
     set_drift(parts_->drift);
     slow_down(parts_->slowness);
@@ -163,6 +173,14 @@ void node::set_drift(std::int32_t millionths) {
     parts_->process().runs.time().set_drift(millionths);
     wake();
   }
+}
+
+void node::set_wall_clock_error(duration ahead) {
+  if (ahead > wall_clock_error_max || ahead < duration{} - wall_clock_error_max) {
+    throw error(errc::bad_argument, "set_wall_clock_error: the error is " + seconds(ahead) +
+                                        "; the limit is 50 years in either direction");
+  }
+  parts_->wall_clock_error = ahead;
 }
 
 void node::slow_down(std::uint32_t times) {

@@ -286,11 +286,6 @@ report perform(const options& options, std::optional<std::uint64_t> count,
   if (options.node.tls) {
     throw error(errc::bad_argument, "a simulation does not support TLS: leave node.tls empty");
   }
-  if (!options.node.data_dir.empty()) {
-    throw error(errc::bad_argument,
-                "a simulated node keeps the state of its cluster in memory: leave node.data_dir "
-                "empty");
-  }
   const environment environment;
   if (environment.seeds == 0U) {
     throw error(errc::bad_argument,

@@ -35,6 +35,7 @@ run_state::run_state(const options& settings, std::uint64_t from_seed,
       seed(from_seed),
       clockwork(from_seed),
       network(clockwork),
+      database(clockwork),
       for_tests(from_seed + 1),
       begun_at(clockwork.now()),
       is_adversarial(is_adversarial_in(settings, clockwork)),
@@ -345,10 +346,12 @@ void run_state::heal() {
   acting.clear();
   network.heal();
   network.lose(0);
+  database.set(database_state::good);
   for (const auto& each : nodes) {
     each->resume();
     each->set_disk(disk_state::good);
     each->set_drift(0);
+    each->set_wall_clock_error({});
     each->slow_down(1);
     if (!each->is_up()) {
       each->start();

@@ -14,7 +14,9 @@
 #include "casty/simulation/run.hpp"
 #include "remote/node_platform.hpp"
 #include "simulation/disk.hpp"
+#include "simulation/disk_log.hpp"
 #include "simulation/fabric.hpp"
+#include "simulation/journal_server.hpp"
 #include "simulation/node_scheduler.hpp"
 #include "simulation/transport.hpp"
 #include "simulation/world.hpp"
@@ -29,17 +31,19 @@ class simulated_platform final : public casty::remote::node_platform {
 
   simulated_platform(world& world, const node_scheduler& runs, simulated_transport& transport,
                      const std::string& address, std::uint64_t incarnation,
-                     local_requests& requests)
+                     local_requests& requests, disk_log& log)
       : world_(world),
         runs_(runs),
         transport_(transport),
         address_(address),
         incarnation_(incarnation),
-        requests_(requests) {}
+        requests_(requests),
+        log_(log) {}
 
   [[nodiscard]] net::transport& transport() noexcept override { return transport_; }
   [[nodiscard]] const std::string& listens_at() const noexcept override { return address_; }
   [[nodiscard]] std::uint64_t incarnation() const noexcept override { return incarnation_; }
+  [[nodiscard]] consensus::log_volume* log_volume() noexcept override { return &log_; }
   [[nodiscard]] std::unique_ptr<net::operation> serve_locally(const std::string& /*name*/,
                                                               local_requests reply) override {
     requests_ = std::move(reply);
@@ -60,6 +64,7 @@ class simulated_platform final : public casty::remote::node_platform {
   const std::string& address_;
   std::uint64_t incarnation_;
   local_requests& requests_;
+  disk_log& log_;
 };
 
 class simulated_system final : public clustered_actor_system {
@@ -74,10 +79,12 @@ class simulated_system final : public clustered_actor_system {
 
 // One process of a node. It is kept after its end, because a caller may still wait in it.
 struct node_process {
-  node_process(detail::run_state& run, const std::string& address);
+  node_process(detail::run_state& run, node::run_state& machine);
 
   node_scheduler runs;
   simulated_transport net;
+  disk_log log;
+  std::uint64_t incarnation;
   simulated_platform::local_requests request;
   std::unique_ptr<simulated_system> system;
 };
@@ -95,6 +102,7 @@ struct node::run_state {
   // Properties of the machine, which apply to each of its processes.
   std::int32_t drift = 0;
   std::uint32_t slowness = 1;
+  duration wall_clock_error = {};
   actor_system::message_counts ended = {};
 
   [[nodiscard]] node_process& process() const { return *processes.back(); }
@@ -148,6 +156,7 @@ struct run_state {
   std::uint64_t seed;
   world clockwork;
   fabric network;
+  journal_server database;
   testkit::seeded_random for_tests;
   duration begun_at;
   bool is_adversarial = false;

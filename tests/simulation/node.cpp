@@ -5,6 +5,7 @@
 
 #include <doctest/doctest.h>
 
+#include "simulation/run_state.hpp"
 #include "support/simulated_book.hpp"
 
 namespace {
@@ -45,6 +46,23 @@ TEST_CASE("simulation/node: stop runs post_stop hooks, and kill does not") {
                                       CHECK(calls.stopped == 1);
                                       CHECK(c[1].starts() == 2);
                                     });
+}
+
+TEST_CASE("simulation/node: the error of the wall clock shifts the incarnation of a process") {
+  (void)simulation::run({.nodes = 2}, start_book, [](simulation::cluster& c) {
+    const auto restart = [&c] {
+      c[1].kill();
+      c[1].start();
+      return c[1].inside().process().incarnation;
+    };
+    const std::uint64_t on_time = restart();
+
+    c[1].set_wall_clock_error(duration::seconds(-3600));
+    CHECK((on_time - restart() + 1000) / 1'000'000 == 3600);
+    c.heal();
+    CHECK(restart() > on_time);
+    CHECK_THROWS_AS(c[1].set_wall_clock_error(duration::max()), casty::error);
+  });
 }
 
 TEST_CASE("simulation/node: a stopping node still sends the messages of its actors") {

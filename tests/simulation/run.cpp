@@ -1,6 +1,7 @@
 #include "casty/simulation/run.hpp"
 
 #include <cstdint>
+#include <filesystem>
 #include <stdexcept>
 #include <string>
 
@@ -303,10 +304,13 @@ TEST_CASE("simulation/run: TLS is refused") {
       casty::error);
 }
 
-TEST_CASE("simulation/run: `data_dir` is refused") {
-  const simulation::options settings{.nodes = 1, .node = {.data_dir = "node"}};
-  CHECK_THROWS_WITH_AS((void)simulation::run(settings, start_book, [](simulation::cluster&) {}),
-                       doctest::Contains("node.data_dir"), casty::error);
+TEST_CASE("simulation/run: `data_dir` creates no folder") {
+  const simulation::options settings{.nodes = 1, .node = {.data_dir = "simulated_data_dir"}};
+  (void)simulation::run(settings, start_book, [](simulation::cluster& c) {
+    c.eventually("a cluster of one", [&] { return c[0].system().members().size() == 1; },
+                 duration::seconds(5));
+  });
+  CHECK(!std::filesystem::exists("simulated_data_dir"));
 }
 
 TEST_CASE("simulation/run: all allowed kinds of faults occur, and no others") {

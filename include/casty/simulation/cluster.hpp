@@ -14,6 +14,13 @@
 
 namespace casty::simulation {
 
+/// The state of the database behind `node::shared_journal`.
+enum class database_state : std::uint8_t {
+  good,
+  slow,  ///< calls take a hundred times as long
+  down,  ///< calls fail with unavailable; a call that was sent before may have been executed
+};
+
 /// All nodes of a simulation, the network between them, and the virtual time. Nothing runs unless
 /// the test lets time pass, either through this class or in `get` of a future.
 ///
@@ -72,8 +79,11 @@ class cluster {
   /// @throws  `casty::error` with bad_argument for unknown nodes, and for faults without a
   ///          duration.
   bool mend(const fault& fault);
-  /// Ends all faults: repairs the network, disks and clocks, resumes paused nodes, and starts nodes
-  /// that are down. Also ends the time with random faults for this run, so that no more will occur.
+  /// Changes the database of all shared journals, until the next call or `heal`.
+  void set_database(database_state to);
+  /// Ends all faults: repairs the network, disks, clocks and the database, resumes paused nodes,
+  /// and starts nodes that are down. Also ends the time with random faults for this run, so that no
+  /// more will occur.
   void heal();
 
   /// Checks `holds` after each step from now on, and fails if it returns false. The function must

@@ -55,6 +55,14 @@ class node {
   /// order. If the process is killed during a write, a prefix of the data is written. For SQLite
   /// journals, use `testkit::faulty_disk`.
   [[nodiscard]] casty::journal journal(std::string_view name) const;
+  /// Opens a journal in the simulated database that all nodes use, as they would use PostgreSQL.
+  /// All processes that open the same name get the same data, and `admit` fences former writers.
+  /// Each call takes up to 2 ms, and the calls of a process are executed in order. If the process
+  /// is killed, the first part of its open calls is executed. Faults of the network and of disks
+  /// do not affect the database: see `cluster::set_database`.
+  ///
+  /// @throws  `casty::error` with unavailable if the node is down.
+  [[nodiscard]] casty::journal shared_journal(std::string_view name) const;
   /// A random number, derived from the seed. For random decisions of the program.
   [[nodiscard]] std::uint64_t random() const noexcept;
 
@@ -75,7 +83,7 @@ class node {
   /// Time passes, but the process does nothing until `resume`.
   void pause();
   void resume();
-  /// Erases the disk. The node must be down.
+  /// Erases the disk, with its journals and `data_dir`. The node must be down.
   void wipe_disk();
   void set_disk(disk_state to);
   /// Makes the clock of the machine run faster by this many parts per million, or slower if
@@ -84,6 +92,11 @@ class node {
   /// @throws  `casty::error` with bad_argument if the value exceeds `drift_ppm_max` in either
   ///          direction.
   void set_drift(std::int32_t millionths);
+  /// Sets the wall clock of the machine ahead by this time, or back if it is negative. A process
+  /// reads the wall clock when it starts, for its incarnation and the epochs of a new cluster.
+  ///
+  /// @throws  `casty::error` with bad_argument if the error exceeds 50 years.
+  void set_wall_clock_error(duration ahead);
   /// Makes the turns of actors take `times` as long. Also applies to later processes.
   ///
   /// @throws  `casty::error` with bad_argument if `times` is 0.

@@ -31,8 +31,8 @@ struct options {
   simulation::turns turns = simulation::turns::drawn;
   /// Options of each node. The simulation sets the addresses. TLS is not supported, and gives an
   /// error. By default logging is off, but if a seed is selected in the environment, warnings are
-  /// logged. `required_quorum` does not delay the start. `data_dir` is not supported, and gives an
-  /// error.
+  /// logged. `required_quorum` does not delay the start. With any `data_dir`, each node keeps the
+  /// agreed log on its simulated disk; no file is created.
   cluster_options node = {};
   /// Runs each seed twice, and fails if the two runs differ. A difference means that a decision in
   /// the program does not depend on the seed.
