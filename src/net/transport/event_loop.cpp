@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <thread>
 #include <utility>
 
 #include <boost/asio/executor_work_guard.hpp>
@@ -15,8 +14,6 @@ namespace {
 namespace asio = boost::asio;
 using steady = std::chrono::steady_clock;
 
-// Attempts to get the loop from its owner, which gives it up as soon as it wakes.
-constexpr int tries_max = 100;
 // Rounds of posted tasks before events are handled.
 constexpr int rounds_max = 8;
 // The most events per poll: each may bring 64 KiB of messages, while actors wait.
@@ -186,8 +183,17 @@ bool event_loop::run_ready() {
 }
 
 bool event_loop::wait(duration until) noexcept {
-  if (!is_running_.load(std::memory_order_acquire) || !take_ownership()) {
+  if (!is_running_.load(std::memory_order_acquire)) {
     return false;
+  }
+  if (!ownership_.try_take_as_guest()) {
+    if (!ownership_.is_owners()) {
+      return false;
+    }
+    if (!take_from_owner(until)) {
+      is_interrupted_.store(false, std::memory_order_relaxed);
+      return true;  // the owner has handled the events during this wait
+    }
   }
   if (context_.stopped()) {
     ownership_.give_back(true);
@@ -200,26 +206,19 @@ bool event_loop::wait(duration until) noexcept {
   return is_running;
 }
 
-bool event_loop::take_ownership() noexcept {
-  if (ownership_.try_take_as_guest()) {
-    return true;
-  }
-  if (ownership_.is_owners()) {
-    ownership_.want();
-    wake();
-    for (int tries = 0; tries < tries_max; ++tries) {
-      std::this_thread::yield();
-      if (ownership_.try_take_as_guest()) {
-        return true;
-      }
-    }
-  }
-  return false;
+// The guest sleeps, so that an interrupt ends its wait at once. Each `sched_yield` would cost it a
+// time slice on a busy machine, while messages wait in its inbox.
+bool event_loop::take_from_owner(duration until) noexcept {
+  ownership_.want();
+  wake();
+  ownership_.wait_for_owner(point_of(until), is_interrupted_);
+  return ownership_.try_take_as_guest();
 }
 
 void event_loop::interrupt() noexcept {
   is_interrupted_.store(true, std::memory_order_seq_cst);
   wake();
+  ownership_.wake_guests();
 }
 
 }  // namespace casty::net

@@ -54,7 +54,7 @@ class event_loop final : public io_driver {
   void interrupt() noexcept override;
 
  private:
-  [[nodiscard]] bool take_ownership() noexcept;
+  [[nodiscard]] bool take_from_owner(duration until) noexcept;
   bool run_calls();
   void prepare_poll();
   bool run_ready();

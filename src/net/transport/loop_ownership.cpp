@@ -20,6 +20,26 @@ bool loop_ownership::try_take_as_guest() noexcept {
                                         std::memory_order_relaxed);
 }
 
+// A guest increments `sleeping_guests_`, then reads `state_` and `is_interrupted`. A thread that
+// changes one of them reads `sleeping_guests_` afterwards. So at least one of them sees the other.
+void loop_ownership::wait_for_owner(std::chrono::steady_clock::time_point deadline,
+                                    const std::atomic<bool>& is_interrupted) noexcept {
+  std::unique_lock lock(mutex_);
+  sleeping_guests_.fetch_add(1, std::memory_order_seq_cst);
+  changed_for_guests_.wait_until(lock, deadline, [&] {
+    return state_.load(std::memory_order_seq_cst) != owned ||
+           is_interrupted.load(std::memory_order_seq_cst);
+  });
+  sleeping_guests_.fetch_sub(1, std::memory_order_relaxed);
+}
+
+void loop_ownership::wake_guests() noexcept {
+  if (sleeping_guests_.load(std::memory_order_seq_cst) != 0) {
+    const std::lock_guard lock(mutex_);
+    changed_for_guests_.notify_all();
+  }
+}
+
 // The owner sets `sleeps_`, then reads `state_`. A guest changes `state_`, then reads `sleeps_`. So
 // at least one of them sees the other.
 void loop_ownership::give_back(bool counts_as_visit) noexcept {
@@ -63,6 +83,7 @@ bool loop_ownership::take_as_owner() {
 
 void loop_ownership::give_back_as_owner() noexcept {
   state_.store(unowned, std::memory_order_seq_cst);
+  wake_guests();
 }
 
 void loop_ownership::end() noexcept {

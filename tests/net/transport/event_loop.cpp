@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstddef>
 #include <functional>
+#include <future>
 #include <thread>
 #include <vector>
 
@@ -110,6 +111,30 @@ TEST_CASE("net/transport/event_loop: wait and poll fail while the loop does not 
   event_loop loop;
   CHECK_FALSE(loop.wait(duration::max()));
   CHECK_FALSE(loop.poll());
+}
+
+TEST_CASE("net/transport/event_loop: a guest that waits for a busy owner can be interrupted") {
+  std::promise<void> has_begun;
+  std::promise<void> may_end;
+  guest_loop guest;
+  guest.loop.post([&] {
+    has_begun.set_value();
+    may_end.get_future().wait();
+  });
+  has_begun.get_future().wait();
+
+  guest.loop.interrupt();
+  CHECK(guest.loop.wait(duration::max()));
+  CHECK(guest.loop.wait(now()));
+  std::atomic<bool> has_interrupted{false};
+  std::jthread other([&] {
+    has_interrupted = true;
+    guest.loop.interrupt();
+  });
+  CHECK(guest.loop.wait(duration::max()));
+  CHECK(has_interrupted);  // the first interrupt has ended with its wait
+
+  may_end.set_value();
 }
 
 }  // namespace

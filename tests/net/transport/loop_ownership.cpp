@@ -1,6 +1,7 @@
 #include "net/transport/loop_ownership.hpp"
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <thread>
 
@@ -121,6 +122,23 @@ TEST_CASE("net/transport/loop_ownership: writes of one holder are visible to the
   ownership.end();
   owner.join();
   CHECK(done >= 2 * turns);
+}
+
+TEST_CASE("net/transport/loop_ownership: a sleeping guest wakes when the owner gives the loop up") {
+  loop_ownership ownership;
+  REQUIRE(ownership.take_as_owner());
+  const std::atomic<bool> is_interrupted{false};
+  std::jthread owner([&] {
+    while (!ownership.is_wanted()) {
+      std::this_thread::yield();
+    }
+    ownership.give_back_as_owner();
+  });
+
+  ownership.want();
+  ownership.wait_for_owner(std::chrono::steady_clock::time_point::max(), is_interrupted);
+
+  CHECK(ownership.try_take_as_guest());
 }
 
 }  // namespace
