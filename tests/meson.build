@@ -116,6 +116,7 @@ unit_tests = {
     'runtime/timers_threads.cpp',
     'runtime/actor/death_watch.cpp',
     'runtime/turns.cpp',
+    'runtime/memory/brief_wait.cpp',
   ],
   'examples': [
     'examples/on_test_system.cpp',

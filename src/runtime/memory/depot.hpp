@@ -7,10 +7,10 @@
 #include <bit>
 #include <cstddef>
 #include <cstdint>
-#include <thread>
 #include <utility>
 
 #include "core/assert.hpp"
+#include "runtime/memory/brief_wait.hpp"
 
 namespace casty::detail {
 
@@ -28,8 +28,8 @@ class brief_lock {
     return !taken_.exchange(true, std::memory_order_acquire);
   }
   void lock() noexcept {
-    while (!try_lock()) {
-      std::this_thread::yield();  // the holder may wait for this core
+    if (!try_lock()) {
+      wait_briefly([this] { return try_lock(); });
     }
   }
   void unlock() noexcept { taken_.store(false, std::memory_order_release); }

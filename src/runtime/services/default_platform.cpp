@@ -15,6 +15,7 @@
 #include <system_error>
 #include <thread>
 
+#include "runtime/memory/brief_wait.hpp"
 #include "runtime/services/futex_word.hpp"
 
 namespace casty::detail {
@@ -176,10 +177,13 @@ void default_platform::set_io_driver(io_driver* from) noexcept {
   if (previous == nullptr) {
     return;
   }
-  while (io_driver_in_use_.load(std::memory_order_seq_cst) != 0) {
-    previous->interrupt();
-    std::this_thread::yield();
-  }
+  wait_briefly([&] {
+    const bool is_in_use = io_driver_in_use_.load(std::memory_order_seq_cst) != 0;
+    if (is_in_use) {
+      previous->interrupt();
+    }
+    return !is_in_use;
+  });
 }
 
 bool default_platform::has_io_driver() const noexcept {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "runtime/memory/brief_wait.hpp"
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/scheduler/suspended_handlers.hpp"
 #include "runtime/services/default_platform.hpp"
@@ -143,8 +144,7 @@ bool engine::terminate(duration deadline) {
     each->leave();
     // A thread may still be about to wake a worker, or a thread that waits for a future.
     __atomic_store_n(&each->inbox->system, nullptr, __ATOMIC_SEQ_CST);
-    while (each->inbox->wakers.load(std::memory_order_seq_cst) != 0) {
-    }
+    wait_briefly([each] { return each->inbox->wakers.load(std::memory_order_seq_cst) == 0; });
   }
   events.clear();
   return true;
