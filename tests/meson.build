@@ -208,6 +208,7 @@ unit_tests = {
     'consensus/sqlite_storage.cpp',
     'consensus/sqlite_storage_crash.cpp',
     'consensus/voter_changes.cpp',
+    'consensus/write_ahead_log.cpp',
   ],
   'simulation': [
     'simulation/cluster.cpp',

@@ -269,8 +269,11 @@ class sqlite_storage::log_file {
   std::uint64_t last_index_ = 0;
 };
 
-sqlite_storage::sqlite_storage(const std::string& path, disk_thread& thread)
-    : path_(path), thread_(thread), alive_(std::make_shared<const int>()) {
+sqlite_storage::sqlite_storage(const std::string& path, disk_thread& thread, damage_report report)
+    : path_(path),
+      thread_(thread),
+      report_(std::move(report)),
+      alive_(std::make_shared<const int>()) {
   open();
 }
 
@@ -289,6 +292,9 @@ void sqlite_storage::open() {
 
 void sqlite_storage::discard(const error& reason) {
   damage_ = reason.what();
+  if (report_) {
+    report_(damage_);
+  }
   file_.reset();
   for (const std::string_view suffix : {"", "-wal", "-shm", "-journal"}) {
     std::error_code failure;

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "consensus/raft_storage.hpp"
 
@@ -26,10 +27,13 @@ class disk_thread {
 /// break promises that it has made.
 class sqlite_storage final : public raft_storage {
  public:
+  using damage_report = std::function<void(std::string_view damage)>;
+
   /// Opens or creates the file, and locks it.
   ///
+  /// @param report  Called by the constructor or by `load`, before a damaged log is deleted.
   /// @throws  `casty::error` with unavailable, also if another process has the file open.
-  sqlite_storage(const std::string& path, disk_thread& thread);
+  sqlite_storage(const std::string& path, disk_thread& thread, damage_report report = {});
   sqlite_storage(const sqlite_storage&) = delete;
   sqlite_storage& operator=(const sqlite_storage&) = delete;
   ~sqlite_storage() override;
@@ -50,6 +54,7 @@ class sqlite_storage final : public raft_storage {
 
   std::string path_;
   disk_thread& thread_;
+  damage_report report_;
   std::string damage_;
   std::shared_ptr<log_file> file_;    // shared with the writes on the thread
   std::shared_ptr<const int> alive_;  // ends with this object, and later results are ignored

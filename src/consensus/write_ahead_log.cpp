@@ -17,6 +17,7 @@ constexpr std::size_t header_bytes = 32;
 constexpr std::size_t frame_header_bytes = 24;
 constexpr std::size_t summed_header_bytes = 24;  // of the file
 constexpr std::size_t summed_frame_header_bytes = 8;
+constexpr std::size_t sector_bytes = 512;  // the least that a disk writes at once
 constexpr std::uint32_t magic = 0x377F0682;  // the last bit is the byte order of checksums
 
 using bytes = std::span<const unsigned char>;
@@ -43,6 +44,9 @@ class checksum_chain {
   [[nodiscard]] bool matches(bytes stored) const noexcept {
     return number_at(stored, 0) == sums_[0] && number_at(stored, 4) == sums_[1];
   }
+  void continue_from(bytes stored) noexcept {
+    sums_ = {number_at(stored, 0), number_at(stored, 4)};
+  }
 
  private:
   bool is_big_endian_;
@@ -53,6 +57,9 @@ class checksum_chain {
 
 // SQLite begins a transaction only after the one before is durable. So if frames follow the end of
 // a transaction, an invalid frame before that end is damaged.
+//
+// After a checkpoint, SQLite overwrites the log from its beginning, with another salt. A loss of
+// power can leave stale sectors between the new ones. Their commit marks end no transaction.
 bool is_write_ahead_log_damaged(const std::string& database) {
   std::ifstream file(database + "-wal", std::ios::binary);
   const std::vector<char> content{std::istreambuf_iterator<char>(file),
@@ -72,17 +79,21 @@ bool is_write_ahead_log_damaged(const std::string& database) {
   bool has_ended = false;  // the transaction with the first invalid frame
   for (std::size_t at = header_bytes; at + frame_bytes <= log.size(); at += frame_bytes) {
     const bytes frame = log.subspan(at, frame_bytes);
-    const bool is_current =
+    sums.add(frame.first(summed_frame_header_bytes));
+    sums.add(frame.subspan(frame_header_bytes));
+    const bool is_intact = sums.matches(frame.subspan(16));
+    sums.continue_from(frame.subspan(16));
+    const bool has_salt =
         salt == (std::uint64_t{number_at(frame, 8)} << 32U | number_at(frame, 12));
+    // The checksum does not cover the salt, so it identifies a frame whose salt is damaged.
+    const bool is_current = has_salt || (is_valid && is_intact);
     if (has_ended && is_current) {
       return true;
     }
-    if (is_valid) {
-      sums.add(frame.first(summed_frame_header_bytes));
-      sums.add(frame.subspan(frame_header_bytes));
-      is_valid = is_current && sums.matches(frame.subspan(16));
-    }
-    has_ended = has_ended || (!is_valid && number_at(frame, 4) != 0);
+    is_valid = is_valid && has_salt && is_intact;
+    // If a sector ends between the mark and the salt, the salt tells nothing about the mark.
+    const bool is_mark_current = is_current && (is_intact || (at + 8) % sector_bytes != 0);
+    has_ended = has_ended || (!is_valid && is_mark_current && number_at(frame, 4) != 0);
   }
   return false;
 }

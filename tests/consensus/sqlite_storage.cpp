@@ -192,4 +192,29 @@ TEST_CASE("consensus/sqlite_storage: after a failed write, all later writes fail
   CHECK_FALSE(store(storage, {.entries = {command(4, 4)}}));
 }
 
+TEST_CASE("consensus/sqlite_storage: a discarded log is reported once, with its damage") {
+  stored_file file;
+  file.create();
+  std::string damage;
+  SUBCASE("an intact log") {}
+  SUBCASE("found by the constructor") {
+    file.folder.put(file.path(), std::string(4096, 'x'));
+    damage = "not a database";
+  }
+  SUBCASE("found by load") {
+    std::string content = support::folder::text_of(file.path());
+    content[content.find("first")] = 'F';
+    file.folder.put(file.path(), content);
+    damage = "checksum";
+  }
+  std::vector<std::string> reports;
+
+  sqlite_storage storage(file.path(), file.thread,
+                         [&](std::string_view reason) { reports.emplace_back(reason); });
+  CHECK(storage.load().has_value() == damage.empty());
+
+  REQUIRE(reports.size() == (damage.empty() ? 0 : 1));
+  CHECK((damage.empty() || reports[0].find(damage) != std::string::npos));
+}
+
 }  // namespace
