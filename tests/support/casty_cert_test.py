@@ -102,6 +102,21 @@ def revoked(folder):
                 yield f"after the revocation of {name}, {each} is wrong"
 
 
+def two_authorities(folder):
+    """Yields the problems of the lists of two authorities that have the same name."""
+    for ca in ("first", "second"):
+        run(folder, "ca", ca)
+        run(folder, "node", ca, "a", "--host", "a")
+        run(folder, "revoke", ca)
+    for kind in ("pem", "crl"):
+        texts = [(folder / ca / f"ca.{kind}").read_text() for ca in ("first", "second")]
+        (folder / f"both.{kind}").write_text("".join(texts))
+    verify = ["verify", "-crl_check", "-CAfile", "both.pem", "-CRLfile", "both.crl"]
+    for each in ("first/a.pem", "second/a.pem"):
+        if openssl(folder, *verify, each) != f"{each}: OK\n":
+            yield f"beside another authority of the same name, {each} is refused"
+
+
 def main():
     wrong = []
     with tempfile.TemporaryDirectory() as name:
@@ -119,8 +134,9 @@ def main():
             wrong.append("calls that fail leave files")
         wrong += forced(folder)
         wrong += revoked(folder)
+        wrong += two_authorities(folder)
     print("\n".join(wrong))
-    cases = len(BAD) + 4
+    cases = len(BAD) + 5
     print(f"{cases - min(len(wrong), cases)} passed, {len(wrong)} failed")
     sys.exit(bool(wrong))
 

@@ -1,5 +1,6 @@
 #include "net/transport/tls_context.hpp"
 
+#include <array>
 #include <cstddef>
 #include <cstring>
 #include <ctime>
@@ -32,9 +33,9 @@ constexpr std::size_t subject_max = 200;
 constexpr long chain_bytes_max = 16U << 10;
 // No finite fields: with ffdhe8192, a stranger would block the thread with each hello.
 #if OPENSSL_VERSION_PREREQ(3, 5)
-constexpr const char* key_exchange_groups = "?*X25519MLKEM768:*X25519:P-256:P-384:P-521";
+constexpr std::array key_exchange_groups{"*X25519MLKEM768", "*X25519", "P-256", "P-384", "P-521"};
 #else
-constexpr const char* key_exchange_groups = "X25519:P-256:P-384:P-521";
+constexpr std::array key_exchange_groups{"X25519", "P-256", "P-384", "P-521"};
 #endif
 
 // Keys with a password are refused. By default, OpenSSL would ask for the password at the terminal.
@@ -63,6 +64,9 @@ std::string reason_of(int failed) {
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_CERT_SIGNATURE_FAILURE:
       return text + "; it was not signed by the CA of this node";
+    case X509_V_ERR_UNABLE_TO_GET_CRL:
+    case X509_V_ERR_CRL_SIGNATURE_FAILURE:
+      return text + "; the file crl of this node needs a list from each CA";
     default:
       return text;
   }
@@ -87,6 +91,25 @@ int ignore_crl_dates(int is_good, X509_STORE_CTX* store) noexcept {
     return 1;
   }
   return is_good;
+}
+
+// OpenSSL selects a list by the name of its issuer, and by a key identifier that a list may lack.
+// Two authorities can have the same name, so this selects among their lists by the signature.
+STACK_OF(X509_CRL)* lists_of_issuer(const X509_STORE_CTX* store, const X509_NAME* name) noexcept {
+  STACK_OF(X509_CRL)* const lists = X509_STORE_CTX_get1_crls(store, name);
+  const X509* const issuer =
+      sk_X509_value(X509_STORE_CTX_get0_chain(store), X509_STORE_CTX_get_error_depth(store) + 1);
+  if (issuer == nullptr || sk_X509_CRL_num(lists) < 2) {
+    return lists;
+  }
+  ERR_set_mark();
+  for (int at = sk_X509_CRL_num(lists) - 1; at >= 0; --at) {
+    if (X509_CRL_verify(sk_X509_CRL_value(lists, at), X509_get0_pubkey(issuer)) != 1) {
+      X509_CRL_free(sk_X509_CRL_delete(lists, at));
+    }
+  }
+  ERR_pop_to_mark();
+  return lists;
 }
 
 // Keeps the reason, because OpenSSL reports later only that the verification has failed.
@@ -159,13 +182,28 @@ void require(bool is_done, const std::string& file, const std::string& text) {
   }
 }
 
+// OpenSSL refuses a whole list if it lacks one of the groups, such as X25519 in FIPS mode.
+bool set_available_groups(SSL_CTX* context) {
+  std::string available;
+  for (const char* const group : key_exchange_groups) {
+    if (SSL_CTX_set1_groups_list(context, group) == 1) {
+      available += (available.empty() ? "" : ":") + std::string(group);
+    }
+  }
+  if (available.empty()) {
+    return false;
+  }
+  ERR_clear_error();
+  return SSL_CTX_set1_groups_list(context, available.c_str()) == 1;
+}
+
 context_ptr read(const tls_options& files) {
   ERR_clear_error();
   context_ptr made(SSL_CTX_new(TLS_method()));
   SSL_CTX* to = made.get();
   if (to == nullptr || SSL_CTX_set_min_proto_version(to, TLS1_2_VERSION) != 1 ||
       SSL_CTX_set_cipher_list(to, "ECDHE+AESGCM:ECDHE+CHACHA20") != 1 ||
-      SSL_CTX_set1_groups_list(to, key_exchange_groups) != 1) {
+      !set_available_groups(to)) {
     throw error(errc::unavailable, "OpenSSL cannot create a TLS context: " + openssl_error());
   }
   // Each connection authenticates its peer. A resumed session could outlive a certificate.
@@ -191,6 +229,7 @@ context_ptr read(const tls_options& files) {
                 X509_load_crl_file(lookup, files.crl_file.c_str(), X509_FILETYPE_PEM) > 0,
             files.crl_file, "cannot read a list of revoked certificates");
     X509_STORE_set_flags(store, X509_V_FLAG_CRL_CHECK);
+    X509_STORE_set_lookup_crls(store, lists_of_issuer);
   }
   require(SSL_CTX_use_certificate_chain_file(to, files.certificate_file.c_str()) == 1,
           files.certificate_file, "cannot read a certificate");

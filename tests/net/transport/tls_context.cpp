@@ -15,6 +15,7 @@
 #include "support/certificates.hpp"
 #include "support/descriptor_limit.hpp"
 #include "support/net_node.hpp"
+#include "support/without_x25519.hpp"
 
 namespace {
 
@@ -242,6 +243,83 @@ TEST_CASE("net/transport/tls_context: a caller cannot choose a slow key exchange
   };
   CHECK(is_accepted("X25519"));
   CHECK_FALSE(is_accepted("ffdhe8192"));
+}
+
+// The contents of a file of both authorities.
+std::string of_both(const certificates& files, const std::string& name) {
+  return support::folder::text_of(files.file("ours/" + name)) +
+         support::folder::text_of(files.file("theirs/" + name));
+}
+
+
+// Returns the reason why a node of one authority refuses a node of the other; empty if none does.
+std::string refusal_between_authorities(const certificates& files) {
+  const auto files_of = [&](const std::string& ca, const std::string& name) {
+    tls_options options = files.of(ca, name);
+    options.ca_file = files.file("ca");
+    options.crl_file = files.file("crl");
+    return options;
+  };
+  world simulation(1);
+  fabric network(simulation);
+  warned_node a(network, "a", files_of("ours", "a"));
+  warned_node d(network, "d", files_of("theirs", "d"));
+  REQUIRE(a.peer.send("d:1", "hello"));
+  simulation.run_for(duration::seconds(1));
+  if (d.peer.got["a:1"].size() == 1) {
+    return "";
+  }
+  return a.peer.events.empty() ? "no event" : a.peer.events.front();
+}
+
+TEST_CASE("net/transport/tls_context: two authorities of the same name each have their own list") {
+  const replaceable_files files;
+  files.make_node("theirs", "d", "--host d");
+  files.put("ca", of_both(files, "ca.pem"));
+  std::vector<std::string> without_key_identifier;
+  SUBCASE("lists of casty-cert") {}
+  SUBCASE("one list without a key identifier") { without_key_identifier = {"ours"}; }
+  SUBCASE("both lists without a key identifier") { without_key_identifier = {"ours", "theirs"}; }
+  const auto publish_lists = [&](const std::string& revoked) {
+    files.revoke("theirs", revoked);
+    for (const std::string& ca : without_key_identifier) {
+      files.put("crl.cnf", "[ca]\ndefault_ca = this\n[this]\ndatabase = " + ca + "/ca.revoked\n");
+      files.openssl("ca -gencrl -config crl.cnf -md sha256 -crldays 9 -cert " + ca +
+                    "/ca.pem -keyfile " + ca + "/ca.key -out " + ca + "/ca.crl");
+    }
+    files.put("crl", of_both(files, "ca.crl"));
+  };
+
+  publish_lists("");
+  CHECK(refusal_between_authorities(files) == "");
+  replace(files.file("crl"), files.file("ours/ca.crl"));
+  CHECK(refusal_between_authorities(files).ends_with("needs a list from each CA"));
+  publish_lists("d");
+  CHECK(refusal_between_authorities(files).ends_with("certificate revoked"));
+}
+
+TEST_CASE("net/transport/tls_context: a second authority of the same name closes no connection") {
+  connected_nodes nodes;
+  nodes.files.revoke("theirs");
+
+  nodes.files.put("crl", of_both(nodes.files, "ca.crl"));
+  nodes.files.put("ca", of_both(nodes.files, "ca.pem"));
+  nodes.simulation.run_for(duration::seconds(11));
+
+  CHECK(nodes.are_connected());
+  CHECK(nodes.a.peer.events == std::vector<std::string>{"with b:1"});
+}
+
+TEST_CASE("net/transport/tls_context: nodes connect where OpenSSL lacks X25519") {
+  const support::without_x25519 openssl;
+  SSL_CTX* const probe = SSL_CTX_new(TLS_method());
+  REQUIRE(probe != nullptr);
+  CHECK(SSL_CTX_set1_groups_list(probe, "X25519") != 1);
+  SSL_CTX_free(probe);
+
+  connected_nodes nodes;
+
+  CHECK(nodes.are_connected());
 }
 
 }  // namespace
