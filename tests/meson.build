@@ -149,6 +149,7 @@ unit_tests = {
     'remote/refusal_log.cpp',
     'remote/secret_numbers.cpp',
     'remote/storm.cpp',
+    'remote/error_code.cpp',
   ],
   'cluster': [
     'cluster/members.cpp',

@@ -8,6 +8,7 @@
 #include "casty/remote/events.hpp"
 #include "casty/wire/description.hpp"
 #include "net/transport/host_and_port.hpp"
+#include "remote/error_code.hpp"
 #include "remote/node.hpp"
 #include "remote/opcodes.hpp"
 #include "runtime/system/engine.hpp"
@@ -311,9 +312,7 @@ void node::on_no_reply(const net::node_identity& from, wire::byte_reader& reader
   if (!is_for_this_incarnation(reader)) {
     return;
   }
-  const auto received = errc{reader.read_number<std::uint8_t>()};
-  const errc error =
-      received == errc{} || received > errc::not_event_sourced ? errc::no_reply : received;
+  const errc error = error_from_peer(reader.read_number<std::uint8_t>());
   while (reader.left() != 0) {
     const auto number = reader.read_number<std::uint64_t>();
     if (const auto ask = take_pending(pending_asks_, number, from.address)) {
