@@ -116,6 +116,7 @@ unit_tests = {
     'runtime/timers_threads.cpp',
     'runtime/actor/death_watch.cpp',
     'runtime/turns.cpp',
+    'runtime/memory/aligned_mmap.cpp',
     'runtime/memory/brief_wait.cpp',
   ],
   'examples': [

@@ -1,8 +1,9 @@
 /// @file
-/// Maps memory from the operating system that is aligned to more than a page.
+/// Maps memory from the operating system that is aligned to more than a page, and releases it.
 #pragma once
 
 #include <sys/mman.h>
+#include <unistd.h>
 
 #include <cstddef>
 #include <new>
@@ -27,6 +28,21 @@ namespace casty::detail {
     ::munmap(begin + padding + bytes, alignment - padding);
   }
   return begin + padding;
+}
+
+[[nodiscard]] inline std::size_t system_page_bytes() noexcept {
+  return static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
+}
+
+// Releases the memory of the pages that lie completely within the range. They then contain zeros.
+// `madvise` refuses a range that begins within a page, and extends a range that ends within one.
+inline void release_pages(void* begin, std::size_t bytes,
+                          std::size_t page_bytes = system_page_bytes()) noexcept {
+  const std::size_t padding = -reinterpret_cast<std::size_t>(begin) % page_bytes;
+  if (bytes >= padding + page_bytes) {
+    ::madvise(static_cast<unsigned char*>(begin) + padding,
+              (bytes - padding) / page_bytes * page_bytes, MADV_DONTNEED);
+  }
 }
 
 }  // namespace casty::detail

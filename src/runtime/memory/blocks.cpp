@@ -1,6 +1,4 @@
 // The block pool: memory for messages, asks, coroutine frames and large closures.
-#include <sys/mman.h>
-
 #include <cstdint>
 #include <mutex>
 #include <new>
@@ -102,7 +100,7 @@ unsigned char* take_slab(std::size_t size) {
 }
 
 void release_slab(slab& idle) noexcept {
-  ::madvise(&idle, slab_bytes, MADV_DONTNEED);
+  release_pages(&idle, slab_bytes);
   slab_table& table = slabs();
   const std::lock_guard lock(table.mutex);
   table.unused.push_back(&idle);

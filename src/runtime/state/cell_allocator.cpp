@@ -7,8 +7,6 @@
 //
 // A chunk with a cell whose generations are nearly used up is not released: all its cells would
 // have to continue after that generation.
-#include <sys/mman.h>
-
 #include <algorithm>
 #include <mutex>
 #include <new>
@@ -27,7 +25,6 @@ namespace {
 constexpr std::size_t chunk_bytes = 256 * 1024;  // also its alignment
 constexpr unsigned chunk_bits = 12;              // a chunk uses at most 2^12 cell numbers
 constexpr std::size_t chunks_max = 1U << (32 - chunk_bits);
-constexpr std::size_t page_bytes = 4096;
 
 using cell_group = mapped_group<chunk_bytes / sizeof(cell)>;
 
@@ -104,8 +101,7 @@ chunk* take_chunk() {
 
 void release_chunk(chunk& idle) noexcept {
   __atomic_store_n(&idle.last_owner, owner_to_remember(idle), __ATOMIC_RELEASE);
-  ::madvise(reinterpret_cast<unsigned char*>(&idle) + page_bytes, chunk_bytes - page_bytes,
-            MADV_DONTNEED);
+  release_pages(idle.first(), chunk_bytes - sizeof(chunk));
   const std::lock_guard lock(chunks_mutex);
   idle.group.next = reinterpret_cast<cell_group*>(chunks_released);
   chunks_released = &idle;
