@@ -62,6 +62,7 @@ core_sources = [
   'runtime/services/log_thread.cpp',
   'runtime/services/names.cpp',
   'runtime/services/printable_text.cpp',
+  'runtime/services/processor_count.cpp',
   'runtime/state/cell_allocator.cpp',
   'runtime/state/timer_wheel.cpp',
   'runtime/system/engine.cpp',

@@ -118,6 +118,7 @@ unit_tests = {
     'runtime/turns.cpp',
     'runtime/memory/aligned_mmap.cpp',
     'runtime/memory/brief_wait.cpp',
+    'runtime/services/processor_count.cpp',
   ],
   'examples': [
     'examples/on_test_system.cpp',
@@ -513,6 +514,18 @@ test(
   args: [files('cluster/casty_cli.py'), casty_tool, admin_node],
   suite: 'cluster',
   timeout: 300,
+)
+
+test(
+  'first_process',
+  executable(
+    'first_process',
+    'runtime/system/signal_wait_first_process.cpp',
+    cpp_args: casty_warnings,
+    dependencies: casty_core_dep,
+    override_options: unoptimized,
+  ),
+  suite: 'processes',
 )
 
 # Sanitizers would distort the times.

@@ -17,6 +17,7 @@
 
 #include "runtime/memory/brief_wait.hpp"
 #include "runtime/services/futex_word.hpp"
+#include "runtime/services/processor_count.hpp"
 
 namespace casty::detail {
 
@@ -52,7 +53,7 @@ struct worker_thread {
 };
 
 default_platform::default_platform(unsigned count)
-    : shared_(count != 0 ? count : std::max(1U, std::thread::hardware_concurrency())),
+    : shared_(count != 0 ? count : usable_processors()),
       seed_((std::uint64_t{std::random_device{}()} << 32) | std::random_device{}()) {
   threads_.resize(shared_ + dedicated_threads_max);
   for (unsigned each = 0; each < shared_; ++each) {

@@ -14,7 +14,7 @@ namespace casty::detail {
 struct worker_thread;
 
 struct default_platform final : clock, scheduler, random {
-  /// @param count  The number of worker threads; 0 for one per core.
+  /// @param count  The number of worker threads; 0 for one per usable processor.
   explicit default_platform(unsigned count);
   ~default_platform() override;
 

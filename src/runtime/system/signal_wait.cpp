@@ -1,5 +1,7 @@
 #include "runtime/system/signal_wait.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <csignal>
 
@@ -7,6 +9,21 @@
 #include "runtime/system/engine.hpp"
 
 namespace casty::detail {
+
+void let_signals_end_first_process() noexcept {
+  if (::getpid() != 1) {
+    return;
+  }
+  for (const int signal : {SIGINT, SIGTERM}) {
+    struct sigaction action = {};
+    if (::sigaction(signal, nullptr, &action) == 0 && action.sa_handler == SIG_DFL) {
+      // The status that a shell reports for a process that a signal has ended.
+      action.sa_handler = [](int number) { ::_exit(128 + number); };
+      action.sa_flags = 0;
+      ::sigaction(signal, &action, nullptr);
+    }
+  }
+}
 
 signal_wait::signal_wait() : signals_(context_, SIGINT, SIGTERM) {
   signals_.async_wait([](const boost::system::error_code&, int) {});
@@ -35,6 +52,7 @@ bool engine::run_until_signal() {
     const std::lock_guard lock(signal_mutex_);
     std::erase(signal_waits_, &wait);
   }
+  let_signals_end_first_process();  // the wait has removed all handlers
   return terminate(shutdown_deadline);
 }
 
