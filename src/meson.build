@@ -101,14 +101,16 @@ exports_args = cpp.get_supported_link_arguments('-Wl,--version-script=' + export
 
 # Programs do not replace casty's functions, so calls within a library are direct.
 direct_call_args = ['-fno-semantic-interposition', '-fno-plt']
-library_link_args = [exports_args, cpp.get_supported_link_arguments('-Wl,-Bsymbolic-functions')]
+library_link_args = [
+  exports_args,
+  # nodelete: the log's thread and signal handlers outlive `dlclose`.
+  cpp.get_supported_link_arguments('-Wl,-Bsymbolic-functions', '-Wl,-z,nodelete'),
+]
 
 core_options = {
   'cpp_args': [
     casty_warnings,
     '-DCASTY_VERSION="@0@"'.format(meson.project_version()),
-    # A worker finds itself by a thread-local on every send: one load instead of a call.
-    '-ftls-model=initial-exec',
     direct_call_args,
   ],
   'link_args': library_link_args,

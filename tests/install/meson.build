@@ -36,6 +36,22 @@ if shared
   )
 endif
 
+if shared and libcrypto.found() and libssl.found()
+  plugin = shared_module(
+    'plugin',
+    'plugin.cpp',
+    cpp_args: casty_warnings,
+    dependencies: casty_cluster_dep,
+    override_options: unoptimized,
+  )
+  test(
+    'dlopen',
+    python,
+    args: [files('load_plugin.py'), plugin, core_lib, cluster_lib],
+    suite: 'install',
+  )
+endif
+
 test(
   'wraps',
   python,

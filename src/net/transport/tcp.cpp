@@ -22,6 +22,7 @@
 #include "net/transport/new_socket.hpp"
 #include "net/transport/tcp_connect.hpp"
 #include "net/transport/tcp_stream.hpp"
+#include "runtime/services/boot_time_cache.hpp"
 
 namespace casty::net {
 
@@ -322,11 +323,7 @@ duration tcp_transport::boot_time() const {
 // coarse clock has moved, which the kernel does every 1 to 10 ms.
 duration tcp_transport::recent_boot_time() const {
 #ifdef CLOCK_MONOTONIC_COARSE
-  struct reading {
-    std::int64_t coarse = 0;
-    duration boot_time = {};
-  };
-  __attribute__((tls_model("initial-exec"))) static constinit thread_local reading last;
+  casty::detail::boot_time_reading& last = casty::detail::last_boot_time;
   timespec coarse = {};
   if (clock_gettime(CLOCK_MONOTONIC_COARSE, &coarse) == 0) {
     // One number: comparing both fields at once would wait for their stores.

@@ -126,7 +126,7 @@ struct thread_blocks {
 };
 
 thread_blocks& own_thread_blocks() {
-  thread_local thread_blocks blocks;
+  __attribute__((tls_model("initial-exec"))) thread_local thread_blocks blocks;
   return blocks;
 }
 

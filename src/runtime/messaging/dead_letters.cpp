@@ -12,7 +12,8 @@ namespace casty::detail {
 namespace {
 
 // The error of asks whose requests are being destroyed on this thread.
-constinit thread_local errc current_drop_error = errc::no_reply;
+__attribute__((tls_model("initial-exec"))) constinit thread_local errc current_drop_error =
+    errc::no_reply;
 
 errc error_for(dead_letter_reason reason) noexcept {
   switch (reason) {

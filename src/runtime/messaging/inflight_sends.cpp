@@ -5,7 +5,7 @@
 namespace casty::detail {
 
 constinit inflight_state inflight;
-constinit thread_local send_slot* own_slot = nullptr;
+__attribute__((tls_model("initial-exec"))) constinit thread_local send_slot* own_slot = nullptr;
 
 namespace {
 

@@ -15,9 +15,11 @@ constinit worker_inbox no_inbox;
 
 }  // namespace
 
-constinit thread_local worker* current_worker = nullptr;
-constinit thread_local bool in_io_callback = false;
-constinit thread_local const worker_inbox* current_inbox = &no_inbox;
+// g++ takes the model from the definition, so the definitions repeat it.
+__attribute__((tls_model("initial-exec"))) constinit thread_local worker* current_worker = nullptr;
+__attribute__((tls_model("initial-exec"))) constinit thread_local bool in_io_callback = false;
+__attribute__((tls_model("initial-exec"))) constinit thread_local const worker_inbox*
+    current_inbox = &no_inbox;
 
 void worker::set_current(worker* now) noexcept {
   current_worker = now;

@@ -16,6 +16,7 @@
 #include <thread>
 
 #include "runtime/memory/brief_wait.hpp"
+#include "runtime/services/boot_time_cache.hpp"
 #include "runtime/services/futex_word.hpp"
 #include "runtime/services/processor_count.hpp"
 
@@ -39,6 +40,8 @@ steady::time_point point_of(duration time) noexcept {
 }
 
 }  // namespace
+
+__attribute__((tls_model("initial-exec"))) constinit thread_local boot_time_reading last_boot_time;
 
 // A worker's thread parks in its io_context or in the I/O driver. A thread that wakes it may choose
 // the wrong one, so `is_woken` records the wake-up.

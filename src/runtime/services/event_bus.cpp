@@ -40,7 +40,7 @@ namespace {
 
 // The number of nested callbacks on this thread. Without a limit, a subscriber that sends to a
 // stopped actor would cause a dead letter, be called with it, send again, and so on.
-constinit thread_local unsigned depth = 0;
+__attribute__((tls_model("initial-exec"))) constinit thread_local unsigned depth = 0;
 constexpr unsigned depth_max = 8;
 
 struct nesting {
