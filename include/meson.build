@@ -98,6 +98,7 @@ if libcrypto.found() and libssl.found()
     'casty/remote/detail/remote_node.hpp',
     'casty/remote/detail/message_codec.hpp',
     'casty/cluster/broadcast.hpp',
+    'casty/cluster/detail/member_change.hpp',
     'casty/cluster/detail/shard_directory.hpp',
     'casty/cluster/shard_strategy.hpp',
     'casty/cluster/members.hpp',

@@ -144,11 +144,13 @@ if libcrypto.found() and libssl.found()
   cluster_sources = [
     'cluster/admin.cpp',
     'cluster/cluster_state.cpp',
+    'cluster/configured_timing.cpp',
     'cluster/failure_detector.cpp',
     'cluster/formation.cpp',
     'cluster/gossip.cpp',
     'cluster/json_text.cpp',
     'cluster/leader_decisions.cpp',
+    'cluster/member_events.cpp',
     'cluster/member_watch.cpp',
     'cluster/membership.cpp',
     'cluster/membership_driver.cpp',

@@ -33,6 +33,12 @@ struct cluster_timing {
   friend bool operator==(const cluster_timing&, const cluster_timing&) = default;
 };
 
+/// How often a member gossips, and with how many others. Members need not agree on it.
+struct gossip_pace {
+  std::chrono::milliseconds interval{1000};
+  std::uint32_t fanout = 3;
+};
+
 /// For machines with idle cores: entities reply again within 3 s of a failure.
 [[nodiscard]] inline cluster_timing fast_timing() noexcept {
   using std::chrono::milliseconds;

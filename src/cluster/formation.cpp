@@ -9,6 +9,7 @@ namespace casty::cluster {
 namespace {
 
 constexpr duration report_current_for = duration::seconds(1);
+constexpr duration listening_time_min = duration::milliseconds(50);
 
 // The log ids are random, so no two clusters have the same id.
 std::uint64_t cluster_id_of(const std::vector<node_description>& founders) noexcept {
@@ -31,8 +32,12 @@ bool is_newer(const std::vector<node_description>& founders,
 
 }  // namespace
 
-formation::formation(formation_message own, std::uint32_t founders_min, duration now)
-    : own_(std::move(own)), founders_min_(founders_min), started_at_(now) {}
+formation::formation(formation_message own, std::uint32_t founders_min, duration now, bool is_local)
+    : own_(std::move(own)),
+      founders_min_(founders_min),
+      started_at_(now),
+      changed_at_(now),
+      is_local_(is_local) {}
 
 const formation_message* formation::find(const std::string& founder) const noexcept {
   if (founder == own_.node.address) {
@@ -88,6 +93,9 @@ bool formation::receive(duration now, const formation_message& received) {
   if (known == &own_ || (known != nullptr && known->node.incarnation > received.node.incarnation)) {
     return false;
   }
+  if (known == nullptr || known->node != received.node || known->confirmed != received.confirmed) {
+    changed_at_ = now;
+  }
   received_[sender] = {received, now};
   incarnation_met({sender, received.node.incarnation});
   return !listed().contains(sender);
@@ -114,6 +122,15 @@ std::vector<std::string> formation::missing(duration now) const {
   return result;
 }
 
+// A founder first listens for the members of a cluster that has outlived all its founders: see
+// `membership::seeks_founders`. With one founder, each restart leads to that case. So this founder
+// also waits for members that are far away, or have not noticed its end.
+duration formation::listening_time(std::size_t founders) const noexcept {
+  return founders > 1 || is_local_
+             ? listening_time_min
+             : std::max(report_current_for, duration(own_.settings.timing.heartbeat * 2));
+}
+
 // Another founder may have started the cluster with a confirmed set of founders. So this node
 // replaces the set only when one of its founders has restarted: then no cluster can start with it
 // any more.
@@ -121,7 +138,7 @@ void formation::confirm(duration now) {
   const std::vector<std::string> addresses = founders();
   const bool has_met_cluster = cluster_met_at_ && now - *cluster_met_at_ < report_current_for;
   if (std::ranges::find(addresses, own_.node.address) == addresses.end() || has_met_cluster ||
-      now - started_at_ < report_current_for || addresses.size() < founders_min_) {
+      now - started_at_ < listening_time(addresses.size()) || addresses.size() < founders_min_) {
     return;
   }
   std::vector<node_description> nodes;

@@ -42,7 +42,8 @@ class formation {
   /// @param own           The message of this node to the others. It has confirmed nothing yet.
   /// @param founders_min  No cluster forms with fewer. For a DNS name, which may resolve to only
   ///                      some of the nodes.
-  formation(formation_message own, std::uint32_t founders_min, duration now);
+  /// @param is_local      All nodes of the cluster run on this machine.
+  formation(formation_message own, std::uint32_t founders_min, duration now, bool is_local = false);
 
   /// The addresses in `seed_nodes` of this node, in `seed_nodes` of the nodes at these addresses,
   /// and so on. An empty list stands for the node itself. Founders that one of these nodes excludes
@@ -65,6 +66,8 @@ class formation {
   [[nodiscard]] std::optional<first_state> update(duration now);
   /// The state on which this founder has agreed. Another founder may have started it already.
   [[nodiscard]] const std::optional<first_state>& confirmed() const noexcept { return confirmed_; }
+  /// The start of this node, or the last message with a new incarnation or confirmation.
+  [[nodiscard]] duration changed_at() const noexcept { return changed_at_; }
   /// Founders without a recent message, for the log.
   [[nodiscard]] std::vector<std::string> missing(duration now) const;
   /// Nodes that it remembers, for tests.
@@ -80,12 +83,15 @@ class formation {
   [[nodiscard]] const formation_message* find(const std::string& founder) const noexcept;
   [[nodiscard]] bool is_current(duration now, const std::string& founder) const noexcept;
   void forget_others(duration now);
+  [[nodiscard]] duration listening_time(std::size_t founders) const noexcept;
   void confirm(duration now);
   [[nodiscard]] bool have_all_confirmed() const noexcept;
 
   formation_message own_;
   std::uint32_t founders_min_;
   duration started_at_;
+  duration changed_at_;
+  bool is_local_;
   std::map<std::string, received_message> received_;
   std::map<std::string, std::uint64_t> incarnations_;  // the newest incarnation of each address
   std::optional<duration> cluster_met_at_;

@@ -8,7 +8,6 @@ namespace casty::cluster {
 
 namespace {
 
-constexpr std::size_t partners_a_round = 3;
 constexpr std::size_t deletions_max = 64;  // remembered for each member
 // A faulty member must not fill the memory of the others. They may remember more deletions than the
 // writer, and a change may replace all records.
@@ -131,7 +130,7 @@ const std::string* gossip::find(member_id writer, const std::string& key) const 
 
 // Members at the distances 1, 2, 4 and so on in the order of ids. This limits the number of
 // connections.
-std::vector<member_id> gossip::next_partners() {
+std::vector<member_id> gossip::next_partners(std::size_t fanout) {
   const auto own = std::ranges::lower_bound(members_, self_);
   if (own == members_.end() || *own != self_) {
     return {};
@@ -142,7 +141,7 @@ std::vector<member_id> gossip::next_partners() {
     near.push_back(members_[(position + distance) % members_.size()]);
   }
   std::vector<member_id> partners;
-  while (partners.size() < std::min(partners_a_round, near.size())) {
+  while (partners.size() < std::min(fanout, near.size())) {
     partners.push_back(near[round_++ % near.size()]);
   }
   return partners;

@@ -64,7 +64,7 @@ class gossip {
   }
 
   /// The members to contact in this round.
-  [[nodiscard]] std::vector<member_id> next_partners();
+  [[nodiscard]] std::vector<member_id> next_partners(std::size_t fanout = gossip_pace().fanout);
   [[nodiscard]] gossip_digest digest() const noexcept;
   /// Nothing if both have the same records.
   [[nodiscard]] std::optional<gossip_versions> receive(const gossip_digest& received) const;

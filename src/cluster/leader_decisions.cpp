@@ -10,8 +10,12 @@ namespace casty::cluster {
 namespace {
 
 // After this time without a renewal, a member counts as unreachable, even if its neighbours still
-// reach it: without a lease it cannot act.
-constexpr duration without_renewal_max = duration::seconds(10);
+// reach it: without a lease it cannot act. A more patient failure detector lengthens it.
+duration without_renewal_max(const cluster_timing& timing) noexcept {
+  return duration::seconds(10) +
+         std::max(timing.renewal_timeout - cluster_timing().renewal_timeout,
+                  std::chrono::milliseconds());
+}
 constexpr duration removal_delay_max = duration::seconds(3);
 
 // Clocks run within 2 % of true time: 1.02 / 0.98.
@@ -65,8 +69,8 @@ std::uint64_t leader_decisions::applied_by_all(const cluster_state& state) const
 // The opinion is undecided while a watcher has not reported to this leader yet.
 leader_decisions::opinion leader_decisions::judge(duration now, member_id id,
                                                   const std::vector<member_id>& members) const {
-  const duration silence = now - last_renewal(id);
-  if (silence > without_renewal_max) {
+  const duration silence = now - std::max(last_renewal(id), members_since_.at(id));
+  if (silence > without_renewal_max(timing_)) {
     return opinion::unreachable;
   }
   std::size_t asked = 0;
@@ -100,6 +104,16 @@ std::vector<set_reachable> leader_decisions::decide_reachable(duration now,
   return changes;
 }
 
+// A member that has just been admitted has had no time to renew its lease.
+void leader_decisions::note_members(duration now, const cluster_state& state) {
+  const duration since = members_since_.empty() ? elected_at_ : now;
+  std::erase_if(members_since_,
+                [&](const auto& each) { return state.find(each.first) == nullptr; });
+  for (const auto& [id, each] : state.members()) {
+    members_since_.try_emplace(id, since);
+  }
+}
+
 void leader_decisions::note_unreachable(duration now, std::set<member_id> unreachable) {
   if (unreachable != unreachable_) {
     changed_at_ = now;
@@ -116,6 +130,7 @@ std::vector<change> leader_decisions::decide(duration now, const cluster_state& 
   std::erase_if(reports_, [&](const auto& each) {
     return state.find(each.first) == nullptr && has_lease_ended(now, each.first);
   });
+  note_members(now, state);
   const std::vector<set_reachable> changed = decide_reachable(now, state);
   std::vector<member_id> removed;
   std::set<member_id> unreachable;

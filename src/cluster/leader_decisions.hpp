@@ -61,12 +61,14 @@ class leader_decisions {
                               const std::vector<member_id>& members) const;
   [[nodiscard]] std::vector<set_reachable> decide_reachable(duration now,
                                                             const cluster_state& state) const;
+  void note_members(duration now, const cluster_state& state);
   void note_unreachable(duration now, std::set<member_id> unreachable);
 
   cluster_timing timing_;
   member_id self_;
   duration elected_at_;
   std::map<member_id, report> reports_;
+  std::map<member_id, duration> members_since_;  // the election, or their admission
   std::set<member_id> unreachable_;
   duration changed_at_ = {};  // unreachable_
   duration first_at_ = {};    // since then it has not been empty

@@ -50,7 +50,7 @@ membership::membership(membership_settings settings, duration now)
                                          .seed_nodes = settings_.seed_nodes,
                                          .settings = settings_.first,
                                          .excluded = settings_.excluded_founders},
-                       settings_.founders_min, now);
+                       settings_.founders_min, now, settings_.is_local);
   }
 }
 
@@ -111,6 +111,11 @@ bool membership::is_founder() const {
   return std::ranges::find(founders, settings_.self.address) != founders.end();
 }
 
+std::vector<cluster_event> membership::state_as_events() const {
+  return self_ == 0 ? std::vector<cluster_event>()
+                    : cluster_state(first_state{}).advance_to(*state_);
+}
+
 bool membership::is_voter() const noexcept {
   return std::ranges::find(log_.voters, settings_.self.log_id) != log_.voters.end();
 }
@@ -150,6 +155,7 @@ void membership::handle(const membership_message& event) {
   }
   if (sender != nullptr && watch_) {
     watch_->message_received(now_, sender->id);
+    refusing_founders_.erase(sender->id);
   }
   std::visit([&](const auto& content) { receive(event.from, content); }, event.content);
 }
@@ -158,6 +164,11 @@ void membership::handle(const connection_refused& event) {
   const member* const refusing = state_ ? state_->find_address(event.address) : nullptr;
   if (refusing != nullptr && watch_) {
     watch_->connection_refused(now_, refusing->id);
+    const std::vector<node_description>& founders = state_->get().founders;
+    if (std::ranges::find(founders, event.address, &node_description::address) != founders.end() &&
+        refusing_founders_.insert(refusing->id).second && seeks_founders()) {
+      contact_founders_at_ = now_;
+    }
   }
 }
 
@@ -217,6 +228,9 @@ void membership::handle(const committed& event) {
 
 void membership::handle(const term_started& event) {
   commands_.start_term(event.term);
+  if (lease_) {  // the leader confirms no renewal before this entry is committed
+    lease_->renew_at_once();
+  }
   publish(agreed_state().start_term(event.index, event.leader));
 }
 
@@ -291,6 +305,10 @@ void membership::update_members() {
   }
   gossip_.set_members(self_, member_ids_);
   quorum_.add_members(*state_);
+  std::erase_if(refusing_founders_, [&](member_id id) { return state_->find(id) == nullptr; });
+  if (seeks_founders()) {
+    contact_founders_at_ = now_;
+  }
 }
 
 // Each message looks for its sender, so this must be fast. Ids grow, so new members are at the end.
@@ -331,6 +349,7 @@ bool membership::may_propose(const change& proposed) {
 
 void membership::begin_as_member(const member& own) {
   self_ = own.id;
+  output_.joined = state_as_events();
   quorum_.joined();
   watch_.emplace(self_, state_->get().timing);
   lease_.emplace(state_->get().timing);
@@ -416,6 +435,7 @@ duration membership::next_event() const noexcept {
   duration next = std::min(contact_founders_at_, commands_.next_deadline());
   if (lease_) {
     next = std::min({next, heartbeat_at_, lease_->next_renewal(), watch_->next_deadline()});
+    next = std::min(next, gossip_at_);
     next = now_ < lease_->acts_until() ? std::min(next, lease_->acts_until()) : next;
   }
   return acts() ? std::min(next, lead_at_) : next;

@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <utility>
@@ -46,6 +47,8 @@ struct membership_settings {
   std::vector<std::string> excluded_founders = {};
   std::uint64_t stored_cluster_id = 0;  // of the log on disk, which the driver has started; 0: none
   unsigned failures = 0;  // incarnations before this one that were removed, or had a corrupt log
+  gossip_pace gossip = {};
+  bool is_local = false;  // see `formation`
   // Tests replace these two, to act as a later release.
   protocol_level level = net::version_max;
   protocol_level (*level_of)(const change&) = level_of_change;
@@ -158,6 +161,8 @@ struct membership_output {
   bool has_new_state = false;    // a command has changed the cluster state
   std::optional<saved_state> saved = {};
   std::vector<cluster_event> events = {};  // in the same order on all nodes
+  // This node has become a member. These events lead to its state, without the history before.
+  std::optional<std::vector<cluster_event>> joined = {};
   std::vector<local_event> lease_events = {};
   std::vector<change_ended> changes = {};
   std::vector<shard_move> moves = {};  // requested by the leader
@@ -213,6 +218,11 @@ class membership {
   [[nodiscard]] std::vector<std::string> missing_founders() const;
   /// This node takes part in forming a cluster. Otherwise it can only join one.
   [[nodiscard]] bool is_founder() const;
+  /// All founders have ended, and would form another cluster soon after their restart. So this
+  /// member contacts them often, and its host connects to them without a delay.
+  [[nodiscard]] bool seeks_founders() const;
+  /// The events that lead from no cluster to the state. None while this node is not a member.
+  [[nodiscard]] std::vector<cluster_event> state_as_events() const;
 
  private:
   // The agreed log, see membership.cpp.
@@ -301,6 +311,7 @@ class membership {
   std::optional<formation> formation_;
   std::string contact_;  // a member that has replied
   duration form_at_ = {};
+  duration contacted_at_ = {};  // by the first member
 
   // With a cluster.
   std::uint64_t cluster_id_ = 0;
@@ -326,6 +337,7 @@ class membership {
   duration heartbeat_at_ = {};
   duration gossip_at_ = {};
   duration contact_founders_at_ = {};
+  std::set<member_id> refusing_founders_;  // silent since they have refused a connection
   duration forget_at_ = {};
   std::optional<duration> leaving_since_;
   std::uint64_t handed_off_at_ = 0;  // log index: this leaving member owns no shards any more

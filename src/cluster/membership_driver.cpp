@@ -82,8 +82,11 @@ void membership_driver::begin(const std::optional<consensus::stored_log>& stored
                                .founders_min = founders_.founders_min,
                                .excluded_founders = excluded_founders_,
                                .stored_cluster_id = stored ? stored->identity.cluster_id : 0,
-                               .failures = failures_};
+                               .failures = failures_,
+                               .gossip = settings_.gossip,
+                               .is_local = settings_.is_local};
   has_ended_ = false;
+  has_joined_ = false;
   wake_at_ = duration::max();
   log_status_ = {};
   core_.emplace(std::move(settings), host_.now());
@@ -150,6 +153,10 @@ void membership_driver::handle(membership_output& output) {
   }
   if (output.has_new_members || output.has_new_state || !output.events.empty()) {
     host_.state_changed();
+  }
+  if (!has_joined_) {
+    has_joined_ = output.joined.has_value();
+    output.events = std::move(output.joined).value_or(std::vector<cluster_event>());
   }
   for (const cluster_event& each : output.events) {
     host_.happened(each);

@@ -43,6 +43,7 @@ class membership_host {
 
   /// The state of the cluster has changed. Before the events that follow from it.
   virtual void state_changed() = 0;
+  /// Begins with the events that lead to the state in which this node has become a member.
   virtual void happened(const cluster_event& event) = 0;
   virtual void lease_changed(local_event changed) = 0;
   /// After each step: the end of the member lease, until which this node may serve its shards.
@@ -74,6 +75,8 @@ struct membership_driver_settings {
   std::string version = {};  // of the program
   const shard_strategies* strategies = nullptr;
   formation_settings first = {};
+  gossip_pace gossip = {};
+  bool is_local = false;  // see `formation`
 };
 
 /// @thread  The event loop.
@@ -183,6 +186,7 @@ class membership_driver final : private consensus::raft_host, private consensus:
   std::deque<membership_output> outputs_;
   bool is_handling_ = false;
   bool has_ended_ = false;  // this incarnation
+  bool has_joined_ = false;  // this incarnation; the events before are history
   bool is_leaving_ = false;
   bool has_left_ = false;
   duration wake_at_ = duration::max();

@@ -11,7 +11,12 @@ namespace casty::cluster {
 namespace {
 
 constexpr duration form_interval = duration::milliseconds(100);
+// Messages are lost until a connection exists. So a node repeats them sooner for a short time after
+// each change.
+constexpr duration quick_form_interval = duration::milliseconds(10);
+constexpr duration quick_form_time = duration::milliseconds(200);
 constexpr duration founder_interval = duration::milliseconds(250);
+constexpr duration seek_interval = duration::milliseconds(10);  // see `seeks_founders`
 constexpr duration forget_interval = duration::seconds(60);
 
 // The same numbers as in `next_voter_change`.
@@ -52,7 +57,8 @@ void membership::form() {
   if (now_ < form_at_) {
     return;
   }
-  form_at_ = now_ + form_interval;
+  const bool is_quick = now_ - std::max(formation_->changed_at(), contacted_at_) < quick_form_time;
+  form_at_ = now_ + (is_quick ? quick_form_interval : form_interval);
   if (!contact_.empty()) {
     send(contact_, join_request{identity(settings_.self)});
   }
@@ -103,16 +109,27 @@ introduction membership::introduce() const {
           .take_overs = state_->get().take_overs};
 }
 
+// Of the members that have no connection to a founder, only voters seek it.
+bool membership::seeks_founders() const {
+  return self_ != 0 && !state_->get().founders.empty() &&
+         std::ranges::all_of(state_->get().founders, [&](const node_description& founder) {
+           const auto found = ids_by_address_.find(founder.address);
+           return found == ids_by_address_.end() ? is_voter()
+                                                 : refusing_founders_.contains(found->second);
+         });
+}
+
 // Contacts founders that are not members. So a founder that restarts finds its cluster before it
 // can form another one.
 void membership::contact_founders() {
   if (now_ < contact_founders_at_) {
     return;
   }
-  contact_founders_at_ = now_ + founder_interval;
-  if (state_ && is_voter()) {
+  const bool is_seeking = seeks_founders();
+  contact_founders_at_ = now_ + (is_seeking ? seek_interval : founder_interval);
+  if (state_ && (is_voter() || is_seeking)) {
     for (const node_description& founder : state_->get().founders) {
-      if (state_->find_address(founder.address) == nullptr) {
+      if (is_seeking || state_->find_address(founder.address) == nullptr) {
         send(founder.address, make_heartbeat());
       }
     }
@@ -173,6 +190,10 @@ void membership::receive(const node_incarnation& from, const formation_message& 
     if (formation_->receive(now_, received)) {
       send(from.address, formation_->own(), from.incarnation);
     }
+    if (formation_->changed_at() == now_) {
+      // A confirmation may complete the cluster. Other news of many nodes are answered together.
+      form_at_ = received.confirmed.empty() ? std::min(form_at_, now_ + quick_form_interval) : now_;
+    }
     return;
   }
   quorum_.node_heard(now_, from, true, false);
@@ -187,6 +208,10 @@ void membership::receive(const node_incarnation& from, const heartbeat& received
       return;
     }
     formation_->cluster_met(now_);
+    if (contact_.empty()) {
+      contacted_at_ = now_;
+      form_at_ = now_;
+    }
     contact_ = from.address;
     send(from.address, newcomer{}, from.incarnation);
     return;

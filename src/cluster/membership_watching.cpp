@@ -11,8 +11,9 @@ namespace casty::cluster {
 
 namespace {
 
-constexpr duration gossip_interval = duration::seconds(1);
 constexpr duration gossip_interval_min = duration::milliseconds(100);  // after a change
+// Others count a heartbeat for one second: see `quorum_loss`.
+constexpr duration heartbeat_to_all_interval_max = duration::milliseconds(500);
 constexpr duration leave_timeout = duration::seconds(10);
 constexpr duration last_messages = duration::milliseconds(200);  // on their way to former shards
 constexpr duration leave_timeout_without_leader = duration::seconds(2);
@@ -103,7 +104,7 @@ void membership::lead() {
   if (now_ < lead_at_) {
     return;
   }
-  lead_at_ = now_ + timing.heartbeat / 10;
+  lead_at_ = now_ + timing.voter_heartbeat / 5;
   std::vector<change> changes = decisions_->decide(now_, *state_, log_.voters);
   std::erase_if(changes, [this](const change& each) { return !may_propose(each); });
   if (!changes.empty()) {
@@ -113,6 +114,7 @@ void membership::lead() {
   }
   if (!state_->get().shards.empty()) {
     allocate_shards();
+    lead_at_ = std::min(lead_at_, allocator_->next_deadline(now_));
   }
 }
 
@@ -157,6 +159,7 @@ void membership::send_heartbeats() {
     }
     return;
   }
+  heartbeat_at_ = std::min(heartbeat_at_, now_ + heartbeat_to_all_interval_max);
   // Without a leader, this node must find out which members can still vote.
   for (const std::string& address : possible_members()) {
     send(address, own);
@@ -189,15 +192,15 @@ void membership::send_gossip() {
   if (self_ == 0 || now_ < gossip_at_) {
     return;
   }
-  gossip_at_ = now_ + gossip_interval;
-  for (const member_id partner : gossip_.next_partners()) {
+  gossip_at_ = now_ + settings_.gossip.interval;
+  for (const member_id partner : gossip_.next_partners(settings_.gossip.fanout)) {
     send(partner, gossip_.digest());
   }
 }
 
 // A change does not wait for the next round, unless the last one has just begun.
 void membership::gossip_soon() {
-  if (gossip_at_ <= now_ + gossip_interval - gossip_interval_min) {
+  if (gossip_at_ <= now_ + settings_.gossip.interval - gossip_interval_min) {
     gossip_at_ = now_;
   }
 }

@@ -52,10 +52,9 @@ node_membership::node_membership(actor_system& system, remote::node& node,
       transport_(transport),
       data_dir_(std::move(data_dir)),
       volume_(volume),
-      services_(system, node, settings.address,
-                [this](const std::string& key, const std::optional<std::string>& value) {
-                  transport_.post([this, key, value] { driver_.write_record(key, value); });
-                }),
+      address_(settings.address),
+      own_timing_(settings.first.timing),
+      events_(system),
       barriers_(system.log(),
                 [this](std::uint64_t token, const change& wanted) {
                   driver_.request_change(token, wanted);
@@ -69,7 +68,19 @@ node_membership::node_membership(actor_system& system, remote::node& node,
               .address = settings.address,
               .required_quorum = settings.first.required_quorum},
              seeds_, driver_),
-      driver_(with_strategies(std::move(settings), shards_.strategies()), *this) {
+      driver_(with_strategies(std::move(settings), shards_.strategies()), *this) {}
+
+bool node_membership::start() {
+  if (is_terminating_) {
+    return false;
+  }
+  services_.emplace(system_, node_, address_,
+                    [this](const std::string& key, const std::optional<std::string>& value) {
+                      transport_.post([this, key, value] { driver_.write_record(key, value); });
+                    });
+  if (const std::string problem = seeds_.loopback_problem(true); !problem.empty()) {
+    system_.log().warning("no cluster can form yet", {{"reason", problem}});
+  }
   node_.set_receiver(*this);
   driver_.set_founders(seeds_.founders());
   driver_.start();
@@ -77,6 +88,7 @@ node_membership::node_membership(actor_system& system, remote::node& node,
   if (!seeds_.names().empty()) {
     look_up_seeds(0);
   }
+  return true;
 }
 
 node_membership::~node_membership() = default;
@@ -169,6 +181,9 @@ void node_membership::state_changed() {
   std::vector<cluster_member> members;
   const membership& core = *driver_.core();
   if (core.self() != 0) {
+    if (members_.empty()) {  // only this thread changes them
+      check_timing(core.state()->get().timing);
+    }
     for (const auto& [id, each] : core.state()->members()) {
       members.push_back(describe(each));
     }
@@ -177,6 +192,23 @@ void node_membership::state_changed() {
   admin_.state_changed(now());
   shards_.update(core);
   update_barriers();
+}
+
+void node_membership::check_timing(const cluster_timing& agreed) {
+  if (agreed == own_timing_) {
+    return;
+  }
+  const auto in_ms = [](std::chrono::milliseconds time) { return std::int64_t{time.count()}; };
+  system_.log().warning(
+      "this node uses the profile, heartbeat and failure_detector with which its cluster has "
+      "formed, not its own; they change when a new cluster forms",
+      {{"profile", agreed.member_lease == fast_timing().member_lease ? "fast" : "default"},
+       {"interval_seconds", std::chrono::duration<double>(agreed.heartbeat).count()},
+       {"threshold", agreed.phi_threshold},
+       {"max_sample_size", std::uint64_t{agreed.samples_max}},
+       {"min_std_deviation_ms", in_ms(agreed.deviation_min)},
+       {"acceptable_heartbeat_pause_ms", in_ms(agreed.acceptable_pause)},
+       {"first_heartbeat_estimate_ms", in_ms(agreed.first_interval)}});
 }
 
 void node_membership::arrive(const std::string& barrier, const node_barriers::caller& arriving) {
@@ -223,25 +255,21 @@ void node_membership::happened(const cluster_event& event) {
     node_.node_removed(subject.address,
                        changed->subject.node.incarnation / incarnations_per_process);
   }
-  const auto publish = [&](std::string_view text, const auto& published) {
-    system_.log().info(text, {{"address", subject.address}, {"id", subject.id}});
-    system_.event_stream().publish(published);
-  };
-  switch (changed->kind) {
-    case member_event_kind::up:
-      node_.node_joined(subject.address);
-      return publish("a member is up", member_up{subject});
-    case member_event_kind::left:
-      return publish("a member leaves the cluster", member_left{subject});
-    case member_event_kind::removed:
-      return publish("a member was removed", member_removed{subject});
-    case member_event_kind::unreachable:
-      return publish("a member is unreachable", unreachable_member{subject});
-    case member_event_kind::reachable:
-      return publish("a member is reachable again", reachable_member{subject});
-    case member_event_kind::leads:
-      return publish("a member leads the cluster", leader_changed{subject});
+  if (changed->kind == member_event_kind::up) {
+    node_.node_joined(subject.address);
   }
+  events_.publish(*changed);
+}
+
+// The task runs between two steps of the driver, when all events of the state are published.
+std::uint64_t node_membership::subscribe(detail::member_subscriber subscriber,
+                                         const detail::actor_handle& actor) {
+  const member_events::subscription added = events_.subscribe(std::move(subscriber), actor);
+  transport_.post([this, token = added.token] {
+    const membership* const core = driver_.core();
+    events_.begin(token, core == nullptr ? std::vector<cluster_event>() : core->state_as_events());
+  });
+  return added.number;
 }
 
 void node_membership::lease_changed(local_event changed) {
@@ -255,7 +283,7 @@ void node_membership::lease_changed(local_event changed) {
 }
 
 void node_membership::record_changed(member_id writer, const std::string& key) {
-  services_.record_changed(writer, key, driver_.core()->records().find(writer, key));
+  services_->record_changed(writer, key, driver_.core()->records().find(writer, key));
 }
 
 void node_membership::record_refused(const std::string& reason) {
@@ -279,7 +307,7 @@ void node_membership::refs_ended(const std::string& address) {
   const member* const found =
       core == nullptr || core->state() == nullptr ? nullptr : core->state()->find_address(address);
   if (found != nullptr) {
-    for (const std::string& key : services_.keys_of(found->id)) {
+    for (const std::string& key : services_->keys_of(found->id)) {
       record_changed(found->id, key);
     }
   }
@@ -291,7 +319,7 @@ void node_membership::ended(const ending& reason) {
   barriers_.member_ended();
   shards_.member_ended();
   if (!is_terminating_) {  // else its actors use them until they stop
-    services_.clear();
+    services_->clear();
   }
   admin_.membership_ended();
   std::string text;
@@ -313,19 +341,34 @@ void node_membership::ended(const ending& reason) {
   }
   if (was_member) {
     system_.log().warning("this node was removed from its cluster", {{"reason", text}});
-    system_.event_stream().publish(removed_from_cluster{text});
+    events_.publish_removal(text);
   } else if (reason.reason == end_reason::corrupt) {
     system_.log().warning("this node cannot join its cluster", {{"reason", text}});
   }
 }
 
+void node_membership::founder_met(const std::string& advertised) {
+  if (driver_.is_forming() && seeds_.node_met(advertised)) {
+    driver_.set_founders(seeds_.founders());
+  }
+}
+
 void node_membership::received(const net::node_identity& from, byte_view message) {
+  founder_met(from.address);
   admin_.message_received(now(), from.address);
   driver_.receive(from.address, message);
 }
 
 void node_membership::connection_refused(const std::string& address) {
   driver_.connection_refused(address);
+  const membership* const core = driver_.core();
+  if (core != nullptr && core->seeks_founders()) {
+    for (const node_description& founder : core->state()->get().founders) {
+      if (founder.address == address) {
+        node_.end_best_effort(address);  // the next message connects at once
+      }
+    }
+  }
 }
 
 }  // namespace casty::cluster

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,6 +15,7 @@
 #include "casty/cluster/members.hpp"
 #include "casty/runtime/system.hpp"
 #include "cluster/admin.hpp"
+#include "cluster/member_events.hpp"
 #include "cluster/membership_driver.hpp"
 #include "cluster/node_barriers.hpp"
 #include "cluster/node_shards.hpp"
@@ -36,6 +38,16 @@ class node_membership final : private membership_host, private remote::cluster_m
   node_membership& operator=(const node_membership&) = delete;
   ~node_membership();
 
+  /// Forms or joins a cluster. Before this call, the node only does remoting.
+  ///
+  /// @returns  False if the node terminates already.
+  /// @throws   `casty::error` with unavailable, from `data_dir`.
+  bool start();
+
+  /// See `clustered_actor_system::subscribe_members`.
+  /// @thread  Any.
+  [[nodiscard]] std::uint64_t subscribe(detail::member_subscriber subscriber,
+                                        const detail::actor_handle& actor);
   /// By the order of their ids; none while this node is not a member.
   /// @thread  Any.
   [[nodiscard]] std::vector<cluster_member> members() const;
@@ -87,6 +99,8 @@ class node_membership final : private membership_host, private remote::cluster_m
   void refs_ended(const std::string& address) override;
 
   void set_members(std::vector<cluster_member> members);
+  void check_timing(const cluster_timing& agreed);
+  void founder_met(const std::string& advertised);
   void run_maintenance();
   void look_up_seeds(std::size_t done);
   void update_barriers();
@@ -96,6 +110,8 @@ class node_membership final : private membership_host, private remote::cluster_m
   net::transport& transport_;
   std::string data_dir_;
   consensus::log_volume* volume_;  // if not null, it replaces the file in `data_dir_`
+  std::string address_;
+  cluster_timing own_timing_;
   bool is_terminating_ = false;
   std::map<std::string, duration> sent_at_;  // the last message to each address
   std::unique_ptr<net::operation> maintenance_timer_;
@@ -106,7 +122,8 @@ class node_membership final : private membership_host, private remote::cluster_m
   std::vector<cluster_member> members_;
 
   std::unique_ptr<log_thread> log_thread_;
-  shared_services services_;
+  member_events events_;
+  std::optional<shared_services> services_;  // from `start` on
   node_barriers barriers_;
   node_shards shards_;
   seed_names seeds_;

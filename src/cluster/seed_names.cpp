@@ -39,7 +39,8 @@ seed_names::seed_names(std::string self, std::vector<std::string> seed_nodes,
                        std::uint32_t required_quorum)
     : self_(std::move(self)),
       seed_nodes_(std::move(seed_nodes)),
-      required_quorum_(required_quorum) {
+      required_quorum_(required_quorum),
+      advertised_{{net::canonical_address(self_), self_}} {
   if (!version_of(self_)) {
     return;
   }
@@ -56,11 +57,35 @@ void seed_names::resolved(const std::string& name, std::vector<std::string> addr
   known.reason = reason;
   std::erase_if(addresses,
                 [&](const std::string& each) { return version_of(each) != version_of(self_); });
+  std::ranges::replace_if(
+      addresses, [&](const std::string& each) { return net::is_same_address(each, self_); }, self_);
   std::ranges::sort(addresses);
   addresses.erase(std::unique(addresses.begin(), addresses.end()), addresses.end());
   if (!addresses.empty()) {
     known.addresses = std::move(addresses);
   }
+}
+
+// Only founders are remembered, because any number of other nodes may come and go.
+bool seed_names::node_met(const std::string& advertised) {
+  const std::string canonical = net::canonical_address(advertised);
+  const auto is_it = [&](const std::string& each) {
+    return net::canonical_address(each) == canonical;
+  };
+  const auto known = advertised_.find(canonical);
+  if (known == advertised_.end()
+          ? std::ranges::none_of(seed_nodes_, is_it) &&
+                std::ranges::none_of(founders().addresses, is_it)
+          : known->second == advertised || known->second == self_) {
+    return false;
+  }
+  advertised_[canonical] = advertised;
+  return true;
+}
+
+std::string seed_names::as_advertised(const std::string& address) const {
+  const auto known = advertised_.find(net::canonical_address(address));
+  return known == advertised_.end() ? address : known->second;
 }
 
 // The only address may belong to a node that advertises the name. This node does not.
@@ -84,6 +109,9 @@ founder_list seed_names::founders() const {
     } else {
       list.addresses.push_back(each);
     }
+  }
+  for (std::string& each : list.addresses) {
+    each = as_advertised(each);
   }
   return list;
 }
@@ -116,6 +144,27 @@ std::string seed_names::problem_of(const std::string& name, const reply& known) 
   return {};
 }
 
+std::string seed_names::loopback_problem(bool is_certain) const {
+  const net::host_and_port own = net::parts_of(net::canonical_address(self_));
+  for (const std::string& each : seed_nodes_) {
+    const std::string canonical = net::canonical_address(each);
+    const net::host_and_port seed = net::parts_of(canonical);
+    const auto known = replies_.find(each);
+    // With `required_quorum`, the addresses behind a name may replace it.
+    const bool stays = known == replies_.end()
+                           ? required_quorum_ == 0 || !version_of(self_) || version_of(each)
+                           : !is_replaced(known->second);
+    if ((seed.host == "localhost") != (own.host == "localhost") && net::is_loopback(seed.host) &&
+        net::is_loopback(own.host) && stays && !advertised_.contains(canonical) &&
+        (!is_certain || seed.port == own.port)) {
+      return "seed_nodes contains " + each + ", but this node advertises " + self_ +
+             ", and nodes know each other by their advertised addresses. Write " + own.host +
+             " in seed_nodes, or set host to " + seed.host + ", on all nodes";
+    }
+  }
+  return {};
+}
+
 std::string seed_names::problem() const {
   if (!is_complete()) {
     return {};
@@ -123,6 +172,9 @@ std::string seed_names::problem() const {
   std::string text = missing_quorum();
   for (auto each = replies_.begin(); text.empty() && each != replies_.end(); ++each) {
     text = problem_of(each->first, each->second);
+  }
+  if (text.empty()) {
+    text = loopback_problem(false);
   }
   const founder_list known = founders();
   const std::size_t count = known.addresses.size();

@@ -5,6 +5,8 @@
 /// know each other by their advertised addresses. So only a node that advertises an IP address
 /// looks up names, and it uses the addresses of the same IP version. All other names stand for the
 /// node that advertises them.
+///
+/// Members compare addresses as texts. So each address gets the spelling that its node advertises.
 #pragma once
 
 #include <cstdint>
@@ -32,6 +34,10 @@ class seed_names {
   /// Takes the result of `transport::resolve`. After a failure, the last addresses stay.
   void resolved(const std::string& name, std::vector<std::string> addresses,
                 std::string_view reason);
+  /// A node advertises this address, which may be another spelling of a founder.
+  ///
+  /// @returns  True if `founders` may have changed.
+  bool node_met(const std::string& advertised);
   /// True when each name has been looked up.
   [[nodiscard]] bool is_complete() const noexcept { return replies_.size() == names_.size(); }
 
@@ -42,6 +48,11 @@ class seed_names {
   /// The reason why no cluster can form with these names, or two clusters can. Empty: there is no
   /// problem.
   [[nodiscard]] std::string problem() const;
+  /// The remedy if `localhost` stands beside a numeric loopback address. Empty: it does not.
+  ///
+  /// @param is_certain  Only if the seed node has the port of this node. Another node may really
+  ///                    advertise the other host.
+  [[nodiscard]] std::string loopback_problem(bool is_certain) const;
 
  private:
   struct reply {
@@ -49,6 +60,7 @@ class seed_names {
     std::string reason = {};  // of the last failure
   };
 
+  [[nodiscard]] std::string as_advertised(const std::string& address) const;
   [[nodiscard]] bool is_replaced(const reply& known) const noexcept;
   [[nodiscard]] std::string problem_of(const std::string& name, const reply& known) const;
 
@@ -57,6 +69,7 @@ class seed_names {
   std::uint32_t required_quorum_;
   std::vector<std::string> names_;
   std::map<std::string, reply> replies_;
+  std::map<std::string, std::string> advertised_;  // by canonical address
 };
 
 }  // namespace casty::cluster

@@ -8,12 +8,13 @@
 #include <utility>
 
 #include "cluster/described_member.hpp"
+#include "net/transport/host_and_port.hpp"
 
 namespace casty::cluster {
 
 namespace {
 
-constexpr duration new_type_delay_max = duration::milliseconds(300);
+constexpr duration new_type_delay_max = duration::milliseconds(40);
 constexpr duration calm_min = duration::seconds(1);
 constexpr duration request_interval = duration::milliseconds(250);
 constexpr std::size_t moves_of_an_owner = 16;
@@ -91,14 +92,16 @@ std::vector<member_id> wanted_owners(const shard_strategies* strategies, const s
   return wanted;
 }
 
-// The member at the address to which a shard is pinned; 0 while it cannot receive the shard.
-member_id pinned_owner(const cluster_state& state, const shard_type& type, std::uint32_t shard) {
-  const std::vector<std::string>& addresses = type.definition.pinned_to;
-  const member* const found = state.find_address(addresses[shard % addresses.size()]);
-  return found != nullptr && can_receive(state, found->id) &&
-                 std::ranges::binary_search(type.hosts, found->id)
-             ? found->id
-             : 0;
+// The member at each address of `pinned_to`; 0 while it cannot receive shards.
+std::vector<member_id> pinned_owners(const cluster_state& state, const shard_type& type) {
+  std::vector<member_id> owners;
+  for (const std::string& address : type.definition.pinned_to) {
+    const auto found = std::ranges::find_if(type.hosts, [&](member_id id) {
+      return can_receive(state, id) && net::is_same_address(state.find(id)->node.address, address);
+    });
+    owners.push_back(found == type.hosts.end() ? 0 : *found);
+  }
+  return owners;
 }
 
 // A type while its moves are planned: the shards of each member, as they will be.
@@ -277,6 +280,16 @@ bool shard_allocator::may_begin(duration now, const cluster_state& state, const 
          (now - seen_at >= new_type_delay_max || type.users.size() >= static_cast<std::size_t>(up));
 }
 
+duration shard_allocator::next_deadline(duration now) const noexcept {
+  duration next = duration::max();
+  for (const auto& [name, seen_at] : new_types_) {
+    if (seen_at + new_type_delay_max > now) {
+      next = std::min(next, seen_at + new_type_delay_max);
+    }
+  }
+  return next;
+}
+
 std::vector<change> shard_allocator::assign(duration now, const cluster_state& state,
                                             const lease_check& has_lease_ended) {
   std::vector<change> changes;
@@ -289,6 +302,7 @@ std::vector<change> shard_allocator::assign(duration now, const cluster_state& s
       continue;
     }
     const std::vector<member_id> wanted = wanted_owners(strategies_, name, state, type, receivers);
+    const std::vector<member_id> pinned = pinned_owners(state, type);
     counts owned = count_owned(type);
     assign_shards assigned{.type = name};
     for (std::uint32_t shard = 0; shard < type.rows.size(); ++shard) {
@@ -297,8 +311,8 @@ std::vector<change> shard_allocator::assign(duration now, const cluster_state& s
         continue;
       }
       member_id owner = wanted.empty() ? 0 : wanted[shard];
-      if (!type.definition.pinned_to.empty()) {
-        owner = pinned_owner(state, type, shard);
+      if (!pinned.empty()) {
+        owner = pinned[shard % pinned.size()];
       } else if (owner == 0) {
         owner = *std::ranges::min_element(
             receivers, {}, [&](member_id id) { return std::tuple(owned[id], total[id], id); });

@@ -49,13 +49,15 @@ class shard_allocator {
   explicit shard_allocator(const shard_strategies* strategies) noexcept : strategies_(strategies) {}
 
   /// The changes to propose for shards without an owner, for this term only. The shards of a new
-  /// type wait until all members use it, but no longer than 300 ms.
+  /// type wait until all members use it, but no longer than 40 ms.
   [[nodiscard]] std::vector<change> assign(duration now, const cluster_state& state,
                                            const lease_check& has_lease_ended);
   /// The moves to request now. They are requested again until they are done. There are none until
   /// the same members have hosted the same types for a second.
   [[nodiscard]] std::map<member_id, std::vector<shard_move>> take_moves(duration now,
                                                                         const cluster_state& state);
+  /// The time at which a new type stops waiting for more members.
+  [[nodiscard]] duration next_deadline(duration now) const noexcept;
 
  private:
   [[nodiscard]] bool may_begin(duration now, const cluster_state& state, const std::string& name,

@@ -1,6 +1,7 @@
 #include "casty/cluster/system.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <cstddef>
 #include <map>
 #include <memory>
@@ -12,6 +13,7 @@
 #include <boost/asio/ip/address.hpp>
 
 #include "casty/config/settings.hpp"
+#include "cluster/configured_timing.hpp"
 #include "cluster/node_membership.hpp"
 #include "cluster/protocols.hpp"
 #include "cluster/socket_platform.hpp"
@@ -160,16 +162,24 @@ std::uint64_t epoch_base(std::uint64_t incarnation) {
   return seconds > year_2020 ? (seconds - year_2020) * epochs_per_second : 0;
 }
 
+cluster::configured_timing timing_in(const cluster_options& options) {
+  const configuration* const config = options.config.get();
+  return cluster::timing_of(config == nullptr ? cluster_settings() : config->cluster,
+                            options.profile);
+}
+
 cluster::membership_driver_settings membership_of(const cluster_options& options,
+                                                  const cluster::configured_timing& configured,
                                                   const net::node_identity& self) {
   return {.address = self.address,
           .process_incarnation = self.incarnation,
           .roles = options.roles,
           .version = options.version,
           .first = {.epoch_base = epoch_base(self.incarnation),
-                    .timing = options.profile == cluster_profile::fast ? cluster::fast_timing()
-                                                                       : cluster::cluster_timing(),
-                    .required_quorum = options.required_quorum}};
+                    .timing = configured.timing,
+                    .required_quorum = options.required_quorum},
+          .gossip = configured.gossip,
+          .is_local = net::is_loopback(net::parts_of(self.address).host)};
 }
 
 }  // namespace
@@ -213,6 +223,7 @@ struct clustered_actor_system::parts {
       : platform(std::move(node_side)),
         address(known_as(options, platform->listens_at())),
         incarnation(platform->incarnation()),
+        configured(timing_in(options)),
         node(system, platform->transport(),
              {.credentials =
                   {{address, incarnation}, options.name, options.secret, options.previous_secret},
@@ -220,21 +231,44 @@ struct clustered_actor_system::parts {
               .unreachable_timeout = options.unreachable_timeout}) {
     node.facade = ::new (facade) clustered_actor_system(detail::services_of(system), this);
     node.listen(platform->listens_at());
+    membership.emplace(system, node, platform->transport(),
+                       membership_of(options, configured, {address, incarnation}),
+                       cluster::seed_names(address, options.seed_nodes, options.required_quorum),
+                       options.data_dir, platform->log_volume());
     if (is_member(options)) {
-      membership.emplace(system, node, platform->transport(),
-                         membership_of(options, {address, incarnation}),
-                         cluster::seed_names(address, options.seed_nodes, options.required_quorum),
-                         options.data_dir, platform->log_volume());
-      serve_operators(system);
-      node.leave_cluster = [this] { leave_cluster(); };
+      has_cluster = true;
+      start_membership();
     }
+    node.leave_cluster = [this] { leave_cluster(); };
     platform->start();
+  }
+
+  void start_membership() {
+    if (!membership->start()) {
+      return;
+    }
+    for (const cluster::corrected_key& each : configured.corrections) {
+      node.facade->log().warning("a key of the configuration gets another value",
+                                 {{"key", each.key},
+                                  {"configured", each.configured},
+                                  {"used", each.used},
+                                  {"reason", each.reason}});
+    }
+    serve_operators(*node.facade);
+  }
+
+  // A node that has only done remoting becomes a cluster of one.
+  cluster::node_membership& started_membership() {
+    if (!has_cluster.exchange(true)) {
+      platform->transport().post([this] { start_membership(); });
+    }
+    return *membership;
   }
 
   // Throws if a name in `seed_nodes` has several addresses, and `required_quorum` is missing.
   static void check_seed_names(clustered_actor_system& node, const cluster_options& options) {
     const std::optional<cluster::node_membership>& membership = node.parts_->membership;
-    if (options.required_quorum != 0 || !membership || membership->seeds().names().empty()) {
+    if (options.required_quorum != 0 || membership->seeds().names().empty()) {
       return;
     }
     std::string missing;
@@ -252,6 +286,9 @@ struct clustered_actor_system::parts {
 
   void leave_cluster() {
     platform->transport().post([this] { membership->leave(); });
+    if (!has_cluster) {
+      return;
+    }
     platform->wait_until([this] { return membership->has_left(); }, leave_timeout);
     if (membership->shards().is_used()) {  // this node forwards the replies to some asks
       platform->wait_until([this] { return node.owed() == 0; }, reply_timeout);
@@ -271,7 +308,9 @@ struct clustered_actor_system::parts {
   std::unique_ptr<remote::node_platform> platform;
   std::string address;
   std::uint64_t incarnation;
+  cluster::configured_timing configured;
   remote::node node;
+  std::atomic<bool> has_cluster = false;  // the membership has started, or is about to
   std::optional<cluster::node_membership> membership;
   std::unique_ptr<net::operation> operators;
   // The system as its actors see it. It outlives the user's object if a thread is left behind.
@@ -335,7 +374,12 @@ void clustered_actor_system::wait_for_members(const cluster_options& options) {
 }
 
 std::vector<cluster_member> clustered_actor_system::members() const {
-  return parts_->membership ? parts_->membership->members() : std::vector<cluster_member>();
+  return parts_->membership->members();
+}
+
+std::uint64_t clustered_actor_system::add_member_subscriber(detail::member_subscriber subscriber,
+                                                            const detail::actor_handle& actor) {
+  return parts_->membership->subscribe(std::move(subscriber), actor);
 }
 
 template <>
@@ -352,9 +396,6 @@ inline constexpr detail::reply_operations
 
 future<barrier_passed> clustered_actor_system::barrier(std::string_view name, std::uint32_t parties,
                                                        duration timeout) {
-  if (!parts_->membership) {
-    throw error(errc::bad_argument, "a barrier needs a cluster: set seed_nodes");
-  }
   if (parties == 0 || name.size() > cluster::cluster_state::name_bytes_max) {
     throw error(errc::bad_argument,
                 parties == 0 ? "a barrier needs at least one party"
@@ -367,11 +408,11 @@ future<barrier_passed> clustered_actor_system::barrier(std::string_view name, st
   detail::describe_request(
       ask, " '" + std::string(name) + "' for " + std::to_string(parties) + " parties");
   const duration now = parts_->platform->transport().now();
-  parts_->membership->arrive(std::string(name),
-                             {.asker = detail::reply_access::make<barrier_passed>(ask),
-                              .ask = ask,
-                              .parties = parties,
-                              .deadline = now + timeout});
+  parts_->started_membership().arrive(std::string(name),
+                                      {.asker = detail::reply_access::make<barrier_passed>(ask),
+                                       .ask = ask,
+                                       .parties = parties,
+                                       .deadline = now + timeout});
   return std::move(passed).within(duration::max());
 }
 
@@ -395,14 +436,12 @@ void clustered_actor_system::end() {
 }
 
 detail::shard_directory& detail::shards_of(clustered_actor_system& node) {
-  if (!node.parts_->membership) {
-    throw error(errc::bad_argument, "sharding needs a cluster: set seed_nodes");
-  }
-  return node.parts_->membership->shards();
+  return node.parts_->started_membership().shards();
 }
 
+// For refs in messages. Another node must not make this one a cluster.
 detail::shard_directory& detail::shards_of(system_services* system) {
-  return detail::shards_of(*system->node.load(std::memory_order_acquire)->facade);
+  return system->node.load(std::memory_order_acquire)->facade->parts_->membership->shards();
 }
 
 const std::string& clustered_actor_system::address() const noexcept { return parts_->address; }

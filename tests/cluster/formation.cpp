@@ -146,7 +146,8 @@ TEST_CASE("cluster/formation: founders confirm again only after one of them has 
   founding two;
   two.start("a", {"a", "b"});
   two.start("b", {"a", "b"});
-  two.run(duration::milliseconds(900));
+  two.nodes.at("a").forming.receive(two.now, two.nodes.at("b").forming.own());
+  two.nodes.at("b").forming.receive(two.now, two.nodes.at("a").forming.own());
   two.nodes.at("b").is_cut_off = true;
   two.run(duration::milliseconds(200));  // both confirm, but no confirmation arrives
   REQUIRE(two.nodes.at("a").forming.confirmed().has_value());
@@ -202,6 +203,17 @@ TEST_CASE("cluster/formation: nodes on no list cannot exclude a founder, and are
   CHECK(forming.founders() == std::vector<std::string>{"a", "b"});
   (void)forming.update(duration::seconds(2));
   CHECK(forming.known_nodes() == 0);
+}
+
+TEST_CASE("cluster/formation: a single founder listens for 1 s, unless its cluster is local") {
+  const formation_message own{.node = {.address = "a", .incarnation = 1}};
+  formation remote(own, 0, duration());
+  formation local(own, 0, duration(), true);
+
+  CHECK(!local.update(duration::milliseconds(40)));
+  CHECK(local.update(duration::milliseconds(50)));
+  CHECK(!remote.update(duration::milliseconds(990)));
+  CHECK(remote.update(duration::seconds(1)));
 }
 
 }  // namespace

@@ -185,4 +185,27 @@ TEST_CASE("cluster/seed_names: a node that finds too few others fails to start, 
                        casty::error);
 }
 
+TEST_CASE("cluster/seed_names: each founder gets the spelling that its node advertises") {
+  casty::cluster::seed_names seeds("Alpha:1", {"alpha:1", "BETA:1", "[0:0::1]:1"}, 0);
+
+  CHECK(seeds.node_met("beta:1"));
+  CHECK(seeds.node_met("[::1]:1"));
+  CHECK(!seeds.node_met("beta:1"));
+  CHECK(!seeds.node_met("ALPHA:1"));
+  CHECK(!seeds.node_met("gamma:1"));
+
+  CHECK(seeds.founders().addresses == std::vector<std::string>{"Alpha:1", "beta:1", "[::1]:1"});
+}
+
+TEST_CASE("cluster/seed_names: localhost beside a loopback address is a problem until it replies") {
+  casty::cluster::seed_names seeds("127.0.0.1:1", {"localhost:2"}, 0);
+  seeds.resolved("localhost:2", {"127.0.0.1:2"}, {});
+
+  CHECK(seeds.problem().ends_with(
+      "Write 127.0.0.1 in seed_nodes, or set host to localhost, on all nodes"));
+  CHECK(seeds.loopback_problem(true).empty());
+  (void)seeds.node_met("localhost:2");
+  CHECK(seeds.problem().empty());
+}
+
 }  // namespace

@@ -2,6 +2,7 @@
 compile_fail_programs = [
   'without_cpp20.cpp',
   'cluster/system_lookup_unsendable.cpp',
+  'cluster/system_subscribe_foreign.cpp',
   'core/behavior_overaligned_capture.cpp',
   'core/behaviors_arguments.cpp',
   'core/behaviors_auto_message.cpp',

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "casty/actor.hpp"
+#include "casty/cluster/detail/member_change.hpp"
 #include "casty/cluster/detail/shard_directory.hpp"
 #include "casty/cluster/members.hpp"
 #include "casty/config/cluster_profile.hpp"
@@ -68,8 +69,8 @@ struct cluster_options {
   /// A node that has been unreachable for this time is lost: see `node_lost`.
   duration unreachable_timeout = duration::seconds(10);
 
-  // Membership. A node with none of the next four options belongs to no cluster. It can still find
-  // actors of other nodes.
+  // Membership. A node with none of the next four options only does remoting. It becomes a cluster
+  // of one when it spawns entities or a singleton, or arrives at a barrier.
 
   /// The nodes that form the cluster, HOST:PORT. Give all nodes the same list, with three nodes if
   /// possible. The cluster forms when all of them run; other nodes join it. Empty: this node alone.
@@ -95,8 +96,8 @@ struct cluster_options {
   unsigned workers = 0;
   log_level log = log_level::as_configured;
   log_hook log_to = {};
-  /// Configuration of the system and its actors. For the settings of the node, see
-  /// `cluster_options_of`.
+  /// Configuration of the system, its actors, gossip, heartbeats and the failure detector. For the
+  /// other settings of the node, see `cluster_options_of`.
   shared_configuration config = {};
 };
 
@@ -236,9 +237,25 @@ class clustered_actor_system : public actor_system {
   /// order, while the actors still run. This takes up to 10 s, and 2 s without a leader.
   ~clustered_actor_system();
 
-  /// The members of the cluster, the oldest first. Empty while this node is not a member. Events
-  /// such as `member_up` report changes: to miss none, subscribe first.
+  /// The members of the cluster, the oldest first. Empty while this node is not a member.
   [[nodiscard]] std::vector<cluster_member> members() const;
+
+  /// Passes the current members to the callbacks as events, and then each change, without a gap or
+  /// a duplicate. Each callback takes one event of `casty/cluster/members.hpp`, other than those of
+  /// leases. After `removed_from_cluster`, the events begin again with the state of the cluster.
+  ///
+  /// The callbacks run on the network's thread, possibly before this function returns. End the
+  /// subscription like any other one of `event_stream()`.
+  template <class... Callbacks>
+  casty::event_stream::subscription subscribe_members(Callbacks... callbacks) {
+    return add_member_subscriber(detail::callbacks_as_subscriber(std::move(callbacks)...), {});
+  }
+  /// Sends those of these events that its protocol accepts to an actor, until the actor stops.
+  template <class Protocol>
+  casty::event_stream::subscription subscribe_members(actor_ref<Protocol> actor) {
+    return add_member_subscriber(detail::actor_as_subscriber(actor),
+                                 detail::ref_access::get(actor));
+  }
 
   /// Arrives at a barrier, and completes when `parties` members have arrived, this one included.
   /// Then all of them are released, and the next round can begin. If this node is removed from the
@@ -255,9 +272,8 @@ class clustered_actor_system : public actor_system {
   /// A node that destroys the future, or shortens its time with `within`, withdraws, too, but the
   /// others may have been released before.
   ///
-  /// @throws  `casty::error` with bad_argument if `parties` is 0, if `name` has more than 256
-  ///          bytes, or if this node belongs to no cluster: if it has none of the options of
-  ///          membership.
+  /// @throws  `casty::error` with bad_argument if `parties` is 0, or if `name` has more than 256
+  ///          bytes.
   future<barrier_passed> barrier(std::string_view name, std::uint32_t parties,
                                  duration timeout = duration::max());
 
@@ -321,6 +337,7 @@ class clustered_actor_system : public actor_system {
  private:
   struct parts;
   friend detail::shard_directory& detail::shards_of(clustered_actor_system& node);
+  friend detail::shard_directory& detail::shards_of(detail::system_services* system);
   friend sharding::shard_runner;
 
   // The messages of `Protocol` are the first ones of `descriptor`.
@@ -338,6 +355,8 @@ class clustered_actor_system : public actor_system {
     return pending_reply;
   }
 
+  std::uint64_t add_member_subscriber(detail::member_subscriber subscriber,
+                                      const detail::actor_handle& actor);
   void wait_for_members(const cluster_options& options);
   void end();
 

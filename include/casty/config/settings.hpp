@@ -80,7 +80,7 @@ struct named_actor_settings {
   }
 };
 
-/// `[cluster.gossip]`. Its keys are checked, but have no effect.
+/// `[cluster.gossip]`. Each node uses the values of its own file.
 struct gossip_settings {
   double interval_seconds = 1;
   std::uint32_t fanout = 3;  ///< members that are contacted per interval
@@ -88,14 +88,16 @@ struct gossip_settings {
   friend bool operator==(const gossip_settings&, const gossip_settings&) = default;
 };
 
-/// `[cluster.heartbeat]`. Its keys are checked, but have no effect.
+/// `[cluster.heartbeat]`. All members use the values that the founder with the first address had
+/// when the cluster formed.
 struct heartbeat_settings {
   double interval_seconds = 0.5;
 
   friend bool operator==(const heartbeat_settings&, const heartbeat_settings&) = default;
 };
 
-/// `[cluster.failure_detector]`. Its keys are checked, but have no effect.
+/// `[cluster.failure_detector]`. All members use the values of one founder, as for `heartbeat`. A
+/// value that the member leases cannot tolerate is raised, with a warning.
 /// @source  Hayashibara et al. 2004, "The φ accrual failure detector".
 struct failure_detector_settings {
   double threshold = 8;

@@ -1,9 +1,12 @@
 #include "net/transport/host_and_port.hpp"
 
+#include <arpa/inet.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 
+#include <algorithm>
+#include <array>
 #include <cstddef>
 #include <memory>
 
@@ -35,9 +38,41 @@ host_and_port parts_of(const std::string& address) {
   return {host, address.substr(colon + 1)};
 }
 
+namespace {
+
+// The zone of an IPv6 address is the name of an interface, in which case matters.
+std::string canonical_host(std::string host) {
+  const std::size_t zone = std::min(host.find('%'), host.size());
+  in6_addr number{};
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  if (::inet_pton(AF_INET6, host.substr(0, zone).c_str(), &number) == 1 &&
+      ::inet_ntop(AF_INET6, &number, text.data(), text.size()) != nullptr) {
+    return "[" + (text.data() + host.substr(zone)) + "]";
+  }
+  for (char& letter : host) {
+    letter = letter >= 'A' && letter <= 'Z' ? static_cast<char>(letter - 'A' + 'a') : letter;
+  }
+  return host;
+}
+
+}  // namespace
+
+std::string canonical_address(const std::string& address) {
+  try {
+    const host_and_port parts = parts_of(address);
+    return canonical_host(parts.host) + ":" + std::to_string(std::stoul(parts.port));
+  } catch (const error&) {
+    return address;
+  }
+}
+
+bool is_same_address(const std::string& one, const std::string& other) {
+  return one == other || canonical_address(one) == canonical_address(other);
+}
+
 // As the resolver reads numbers, so that `127.1` is one.
 bool is_loopback(const std::string& host) {
-  if (host == "localhost") {
+  if (canonical_host(host) == "localhost") {
     return true;
   }
   addrinfo only_numbers{};

@@ -34,4 +34,15 @@ TEST_CASE("net/transport/host_and_port: is_loopback refuses names that look like
   }
 }
 
+TEST_CASE("net/transport/host_and_port: all spellings of an address have one canonical form") {
+  using casty::net::canonical_address;
+
+  CHECK(canonical_address("[0:0:0:0:0:0:0:1]:25520") == "[::1]:25520");
+  CHECK(canonical_address("2001:DB8:0::1:80") == "[2001:db8::1]:80");
+  CHECK(canonical_address("[FE80::0:1%Eth0]:80") == "[fe80::1%Eth0]:80");
+  CHECK(canonical_address("Node1.Example.COM:080") == "node1.example.com:80");
+  CHECK(canonical_address("No Port") == "No Port");
+  CHECK(!casty::net::is_same_address("localhost:80", "127.0.0.1:80"));
+}
+
 }  // namespace
