@@ -82,6 +82,7 @@ core_sources = [
   'wire/bytes.cpp',
   'wire/codec.cpp',
   'wire/description.cpp',
+  'wire/shared_objects.cpp',
 ]
 if unity_build
   arguments = ['core', meson.current_source_dir(), core_sources]

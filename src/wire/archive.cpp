@@ -9,12 +9,53 @@ namespace casty::wire {
 output_archive::output_archive() : OutputArchive(this) {}
 output_archive::~output_archive() = default;
 
+std::uint32_t output_archive::registerSharedPointer(const std::shared_ptr<const void>& object) {
+  const std::uint32_t number = OutputArchive::registerSharedPointer(object);
+  const bool is_new = (number & cereal::detail::msb_32bit) != 0;
+  const bool fits = is_new ? shared_->add(number & ~cereal::detail::msb_32bit, nullptr)
+                           : number == 0 || shared_->find(number) != nullptr;
+  if (!fits) {
+    detail::throw_not_shareable();
+  }
+  if (shared_->deepest() > nesting_max) {
+    detail::throw_too_deep();
+  }
+  return number;
+}
+
 input_archive::input_archive() : InputArchive(this) {}
 input_archive::~input_archive() = default;
+
+void input_archive::registerSharedPointer(std::uint32_t number, std::shared_ptr<void> made) {
+  if (!shared_->add(number & ~cereal::detail::msb_32bit, std::move(made))) {
+    value_.from.throw_bad("two shared objects have the same number");
+  }
+}
+
+std::shared_ptr<void> input_archive::getSharedPointer(std::uint32_t number) {
+  if (number == 0) {
+    return nullptr;
+  }
+  const std::shared_ptr<void>* const found = shared_->find(number);
+  if (found == nullptr) {
+    value_.from.throw_bad("a shared_ptr refers to no object of its type that was read before");
+  }
+  if (shared_->deepest() > nesting_max) {
+    value_.from.throw_bad("nested too deep");
+  }
+  return *found;
+}
 
 }  // namespace casty::wire
 
 namespace casty::wire::detail {
+
+shared_objects& made(std::unique_ptr<shared_objects>& objects) {
+  if (objects == nullptr) {
+    objects = std::make_unique<shared_objects>();
+  }
+  return *objects;
+}
 
 void throw_too_deep() {
   throw error(errc::bad_argument,

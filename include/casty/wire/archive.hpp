@@ -46,12 +46,7 @@ namespace detail {
                                      std::uint64_t known);
 
 // Created on demand, because few archives need it.
-inline shared_objects& made(std::unique_ptr<shared_objects>& objects) {
-  if (objects == nullptr) {
-    objects = std::make_unique<shared_objects>();
-  }
-  return *objects;
-}
+shared_objects& made(std::unique_ptr<shared_objects>& objects);
 
 }  // namespace detail
 
@@ -89,19 +84,7 @@ class output_archive : public cereal::OutputArchive<output_archive> {
 
   [[nodiscard]] detail::shared_objects& shared() { return detail::made(shared_); }
   // Hides the function of cereal with the same name, which cereal calls.
-  [[nodiscard]] std::uint32_t registerSharedPointer(const std::shared_ptr<const void>& object) {
-    const std::uint32_t number = OutputArchive::registerSharedPointer(object);
-    const bool is_new = (number & cereal::detail::msb_32bit) != 0;
-    const bool fits = is_new ? shared_->add(number & ~cereal::detail::msb_32bit, nullptr)
-                             : number == 0 || shared_->find(number) != nullptr;
-    if (!fits) {
-      detail::throw_not_shareable();
-    }
-    if (shared_->deepest() > nesting_max) {
-      detail::throw_too_deep();
-    }
-    return number;
-  }
+  [[nodiscard]] std::uint32_t registerSharedPointer(const std::shared_ptr<const void>& object);
 
  private:
   value_state value_;
@@ -150,24 +133,8 @@ class input_archive : public cereal::InputArchive<input_archive> {
 
   [[nodiscard]] detail::shared_objects& shared() { return detail::made(shared_); }
   // Hide the functions of cereal with the same names, which cereal calls.
-  void registerSharedPointer(std::uint32_t number, std::shared_ptr<void> made) {
-    if (!shared_->add(number & ~cereal::detail::msb_32bit, std::move(made))) {
-      value_.from.throw_bad("two shared objects have the same number");
-    }
-  }
-  [[nodiscard]] std::shared_ptr<void> getSharedPointer(std::uint32_t number) {
-    if (number == 0) {
-      return nullptr;
-    }
-    const std::shared_ptr<void>* const found = shared_->find(number);
-    if (found == nullptr) {
-      value_.from.throw_bad("a shared_ptr refers to no object of its type that was read before");
-    }
-    if (shared_->deepest() > nesting_max) {
-      value_.from.throw_bad("nested too deep");
-    }
-    return *found;
-  }
+  void registerSharedPointer(std::uint32_t number, std::shared_ptr<void> made);
+  [[nodiscard]] std::shared_ptr<void> getSharedPointer(std::uint32_t number);
 
  private:
   value_state value_;

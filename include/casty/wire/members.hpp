@@ -30,7 +30,7 @@ namespace casty::wire {
 namespace probing {
 
 struct output : cereal::OutputArchive<output> {
-  output() : OutputArchive(this) {}
+  output();
 };
 
 template <portable_number Number>

@@ -6,12 +6,10 @@
 /// type here. It can be referred to only when it is complete, so an object cannot contain itself.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <type_traits>
-#include <utility>
 #include <vector>
 
 namespace casty::wire::detail {
@@ -22,47 +20,28 @@ inline char type_key = 0;
 
 class shared_objects {
  public:
+  shared_objects();
+  ~shared_objects();
+
   // Called before and after a pointer to an object of type `Part`. `depth` is the number of structs
   // around the pointer.
   template <class Part>
   void begin(unsigned depth) {
-    open_.push_back({&type_key<std::remove_const_t<Part>>, nullptr, depth, depth});
+    begin(&type_key<std::remove_const_t<Part>>, depth);
   }
-  void end() noexcept {
-    const expected ended = open_.back();
-    open_.pop_back();
-    if (ended.begun != nullptr) {
-      ended.begun->is_complete = true;
-      ended.begun->height = ended.deepest - ended.depth;
-    }
-    if (!open_.empty()) {
-      open_.back().deepest = std::max(open_.back().deepest, ended.deepest);
-    }
-  }
+  void end() noexcept;
   // After `find`: the depth of the deepest pointer, as if the found object were nested here.
   // Pointers to earlier objects can form a long chain, whose destructors would overflow the stack.
-  [[nodiscard]] unsigned deepest() const noexcept { return open_.back().deepest; }
+  [[nodiscard]] unsigned deepest() const noexcept;
 
   // Called before the content of an object. Returns false if the number is already in use.
-  [[nodiscard]] bool add(std::uint32_t number, std::shared_ptr<void> pointer) {
-    const auto [added, is_new] =
-        objects_.try_emplace(number, object{std::move(pointer), open_.back().type});
-    open_.back().begun = &added->second;
-    return is_new;
-  }
+  [[nodiscard]] bool add(std::uint32_t number, std::shared_ptr<void> pointer);
   // Returns null unless a complete object with this number exists, and has the expected type.
-  [[nodiscard]] const std::shared_ptr<void>* find(std::uint32_t number) {
-    const auto found = objects_.find(number);
-    const bool fits = found != objects_.end() && found->second.is_complete &&
-                      found->second.type == open_.back().type;
-    if (!fits) {
-      return nullptr;
-    }
-    open_.back().deepest += found->second.height;
-    return &found->second.pointer;
-  }
+  [[nodiscard]] const std::shared_ptr<void>* find(std::uint32_t number);
 
  private:
+  void begin(const void* type, unsigned depth);
+
   struct object {
     std::shared_ptr<void> pointer;
     const void* type;
