@@ -101,7 +101,7 @@ casty::sharded_ref<TaskQueue> open_queues(casty::clustered_actor_system& node,
                                           const casty::journal& journal) {
   return node.spawn(
       behaviors::sharded([journal](const std::string& id) { return task_queue(id, journal); },
-                         {.role = "worker"}),
+                         {.role = "worker", .journal = journal}),
       "queues");
 }
 // end of part

@@ -40,7 +40,7 @@ casty::sharded_ref<Account> open_accounts(casty::clustered_actor_system& node,
                                           const std::string& conninfo) {
   const casty::journal journal = casty::postgres_journal(conninfo);
   const auto entity = [journal](const std::string& id) { return account("bank/" + id, journal); };
-  return node.spawn(behaviors::sharded(entity), "accounts");
+  return node.spawn(behaviors::sharded(entity, {.journal = journal}), "accounts");
 }
 // end of part
 

@@ -30,6 +30,7 @@ core_sources = [
   'persistence/sqlite_journal.cpp',
   'runtime/actor/context.cpp',
   'runtime/actor/death_watch.cpp',
+  'runtime/actor/idle_stop.cpp',
   'runtime/actor/interceptors.cpp',
   'runtime/actor/lifecycle.cpp',
   'runtime/actor/subscriptions.cpp',
@@ -159,6 +160,7 @@ if libcrypto.found() and libssl.found()
     'cluster/membership_messages.cpp',
     'cluster/membership_watching.cpp',
     'cluster/node_barriers.cpp',
+    'cluster/node_journals.cpp',
     'cluster/node_membership.cpp',
     'cluster/node_shards.cpp',
     'cluster/open_commands.cpp',
@@ -213,7 +215,13 @@ if libcrypto.found() and libssl.found()
     'remote/remote_ask.cpp',
     'remote/secret_numbers.cpp',
     'sharding/entity_list.cpp',
+    'sharding/entity_options.cpp',
+    'sharding/entity_places.cpp',
+    'sharding/failed_entities.cpp',
     'sharding/hand_off.cpp',
+    'sharding/journal_claims.cpp',
+    'sharding/journal_gate.cpp',
+    'sharding/journal_keeper.cpp',
     'sharding/shard.cpp',
     'sharding/shard_entities.cpp',
     'sharding/shard_hand_off.cpp',
@@ -236,6 +244,10 @@ if libcrypto.found() and libssl.found()
     'simulation/run.cpp',
     'simulation/world.cpp',
   ]
+  sharding_files = []  # for tests with planted bugs
+  foreach source : cluster_sources
+    sharding_files += source.startswith('sharding/') ? files(source) : []
+  endforeach
   if unity_build
     arguments = ['cluster', meson.current_source_dir(), cluster_sources]
     cluster_sources = custom_target(

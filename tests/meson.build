@@ -73,6 +73,7 @@ unit_tests = {
     'runtime/coroutines.cpp',
     'runtime/endings.cpp',
     'runtime/events.cpp',
+    'runtime/actor/idle_stop.cpp',
     'runtime/actor/interceptors.cpp',
     'runtime/scheduler/migration.cpp',
     'runtime/scheduler/migration_groups.cpp',
@@ -202,6 +203,12 @@ unit_tests = {
     'sharding/sharded_failures.cpp',
     'sharding/sharded_hand_off.cpp',
     'sharding/sharded.cpp',
+    'sharding/entity_options.cpp',
+    'sharding/entity_places.cpp',
+    'sharding/failed_entities.cpp',
+    'sharding/journal_claims.cpp',
+    'sharding/journal_keeper.cpp',
+    'sharding/shard_entities.cpp',
   ],
   'consensus': [
     'consensus/raft_codec.cpp',
@@ -462,6 +469,7 @@ if libcrypto.found() and libssl.found() and not sanitized
         'shard_with_bugs',
         input: [
           '../src/cluster/shard_table.cpp',  # replaces that of the library
+          '../src/sharding/failed_entities.cpp',
           '../src/sharding/hand_off.cpp',
           '../src/sharding/shard.cpp',
           '../src/sharding/shard_entities.cpp',
@@ -478,6 +486,27 @@ if libcrypto.found() and libssl.found() and not sanitized
       link_with: [doctest_main, membership_with_bugs],
       dependencies: [casty_cluster_dep, doctest],
       override_options: simulation_level,
+    ),
+    suite: 'sharding',
+    timeout: 300,
+  )
+  test(
+    'claim_planted_bugs',
+    executable(
+      'test_claim_planted_bugs',
+      'sharding/journal_claims_planted_bugs.cpp',
+      custom_target(
+        'claims_with_bugs',
+        input: sharding_files,  # they replace those of the library
+        output: 'claims_with_bugs.cc',
+        command: [python, files('support/claim_planted_bugs.py'), '@INPUT@', '@OUTPUT@'],
+        depend_files: files('support/planted_bugs.py'),
+      ),
+      cpp_args: '-w',
+      include_directories: [private, include_directories('.')],
+      link_with: doctest_main,
+      dependencies: [casty_cluster_dep, doctest],
+      override_options: unoptimized,
     ),
     suite: 'sharding',
     timeout: 300,

@@ -162,6 +162,8 @@ std::string admin::execute(duration now, const std::vector<std::string>& words) 
     form({words.begin() + 1, words.end()});
   } else if (words[0] == "take-over" && words.size() == 1) {
     take_over(now);
+  } else if (words[0] == "claim" && words.size() == 2) {
+    claim(words[1]);
   } else if (words[0] != "status" || words.size() != 1) {
     refuse("unknown request '" + words[0] + "' with " + std::to_string(words.size() - 1) +
            " arguments");
@@ -233,6 +235,7 @@ std::vector<std::string> admin::describe_shards() const {
       return std::to_string(std::ranges::count(type.rows, owner, &shard_row::owner));
     };
     std::vector<std::string> hosts;
+    bool is_replaced = false;
     for (const member_id id : type.hosts) {
       const auto planned = moves.find(id);
       const auto moving = planned == moves.end()
@@ -240,11 +243,18 @@ std::vector<std::string> admin::describe_shards() const {
                               : std::ranges::count(planned->second, name, &shard_move::type);
       const std::string reason =
           moving == 0 ? "" : reason_of_moves(state, driver_.strategies(), name, id);
+      const journal_record record = journals_.record_of(name, id);
+      is_replaced = is_replaced || !record.successors.empty();
+      std::vector<std::string> journal_ids;
+      for (const std::uint64_t each : record.journal_ids) {
+        journal_ids.push_back(journal_id_text(each));
+      }
       hosts.push_back(json_object({{"address", json_string(state.find(id)->node.address)},
                                    {"shards", owned_by(id)},
                                    {"shard_numbers", json_string(shard_ranges(type, id))},
                                    {"moving", std::to_string(moving)},
-                                   {"reason", json_string(reason)}}));
+                                   {"reason", json_string(reason)},
+                                   {"journals", json_strings(journal_ids)}}));
     }
     types.push_back(json_object(
         {{"type", json_string(name)},
@@ -252,6 +262,7 @@ std::vector<std::string> admin::describe_shards() const {
          {"num_shards", std::to_string(type.rows.size())},
          {"without_owner", owned_by(0)},
          {"without_owner_numbers", json_string(shard_ranges(type, 0))},
+         {"is_replaced", json_bool(is_replaced)},
          {"hosts", json_array(hosts)},
          {"moves", json_array(describe_moves(state, driver_.strategies(), name, moves))}}));
   }
@@ -308,6 +319,9 @@ std::vector<admin::obstacle> admin::obstacles(duration now) const {
                        "Shards of '" + name + "' wait for the members to which they are pinned: " +
                            listed(missing) + ".",
                        missing});
+    }
+    if (const std::string problem = journals_.problem_of(name); !problem.empty()) {
+      found.push_back({"journal", "Entities of '" + name + "': " + problem + "."});
     }
   }
   if (now >= core->may_act_until() && members.at(core->self()).status != member_status::leaving) {
@@ -402,6 +416,12 @@ void admin::take_over(duration now) {
     refuse("most voters may still run, and elect a leader. There is nothing to take over yet");
   }
   driver_.take_over();
+}
+
+void admin::claim(const std::string& type) {
+  if (!journals_.overrule_successors(type)) {
+    refuse("no member has found that another cluster uses a journal of '" + type + "'");
+  }
 }
 
 }  // namespace casty::cluster

@@ -10,6 +10,7 @@
 ///   form HOST:PORT...
 ///                the cluster forms without these founders, which do not run
 ///   take-over    this node continues the cluster without the lost majority
+///   claim TYPE   the cluster takes the journals of a type back from a later cluster
 ///
 /// Requests return at once. Clients repeat `status` until the change has happened.
 #pragma once
@@ -21,6 +22,7 @@
 #include <vector>
 
 #include "cluster/membership_driver.hpp"
+#include "cluster/node_journals.hpp"
 
 namespace casty::cluster {
 
@@ -33,9 +35,10 @@ class admin {
     std::uint32_t required_quorum = 0;
   };
 
-  /// @param seeds   Outlives this object, like `driver`.
-  admin(settings chosen, const seed_names& seeds, membership_driver& driver)
-      : settings_(std::move(chosen)), seeds_(seeds), driver_(driver) {}
+  /// @param seeds   Outlives this object, like `driver` and `journals`.
+  admin(settings chosen, const seed_names& seeds, membership_driver& driver,
+        node_journals& journals)
+      : settings_(std::move(chosen)), seeds_(seeds), driver_(driver), journals_(journals) {}
 
   void state_changed(duration now);
   /// This node is not a member any more.
@@ -71,10 +74,12 @@ class admin {
   void remove(const std::string& id);
   void form(const std::vector<std::string>& excluded);
   void take_over(duration now);
+  void claim(const std::string& type);
 
   const settings settings_;
   const seed_names& seeds_;
   membership_driver& driver_;
+  node_journals& journals_;
   std::map<member_id, observation> observations_;
   std::map<std::string, duration> heard_at_;  // by address
   bool has_met_quorum_ = false;

@@ -42,6 +42,16 @@ std::vector<node_incarnation> identities(const std::vector<node_description>& no
   return result;
 }
 
+// The log ids are random, so no two clusters have the same id.
+std::uint64_t cluster_id_of(const std::vector<node_description>& founders) noexcept {
+  std::uint64_t hash = 0;
+  for (const node_description& each : founders) {
+    hash = (hash ^ each.log_id) * 0x9E3779B97F4A7C15U;
+    hash ^= hash >> 32;
+  }
+  return hash == 0 ? 1 : hash;
+}
+
 std::vector<std::byte> encode(const command& proposed) { return to_bytes(proposed); }
 
 command decode_command(byte_view bytes) { return decode_stored<command>(bytes); }
@@ -190,6 +200,22 @@ struct cluster_state::application {
     return cluster::apply(state.shards, state.index, new_epoch(), proposer, released)
                ? change_result::applied
                : change_result::unchanged;
+  }
+
+  change_result apply(const raise_epochs& raised) {
+    if (raised.floor > epoch_max) {
+      return change_result::too_large;
+    }
+    if (new_epoch() < raised.floor) {
+      state.epoch_base = raised.floor - state.index;
+    }
+    (void)cluster::apply(state.shards, state.index, new_epoch(), raised);
+    return change_result::applied;
+  }
+
+  change_result apply(const host_first& first) {
+    return cluster::apply(state.shards, state.index, proposer, first) ? change_result::applied
+                                                                      : change_result::unchanged;
   }
 };
 

@@ -42,6 +42,8 @@ struct node_description {
   return {node.address, node.incarnation, node.log_id};
 }
 [[nodiscard]] std::vector<node_incarnation> identities(const std::vector<node_description>& nodes);
+/// The id with which these nodes form a cluster. A take-over changes the id, but not the founders.
+[[nodiscard]] std::uint64_t cluster_id_of(const std::vector<node_description>& founders) noexcept;
 
 enum class member_status : std::uint8_t { joining, up, leaving };
 
@@ -86,8 +88,9 @@ struct withdraw {
   std::string barrier = {};
 };
 
-using change = std::variant<admit, set_up, leave, set_reachable, remove_members, unused_change,
-                            arrive, withdraw, use_shards, assign_shards, release_shards>;
+using change =
+    std::variant<admit, set_up, leave, set_reachable, remove_members, unused_change, arrive,
+                 withdraw, use_shards, assign_shards, release_shards, raise_epochs, host_first>;
 
 struct command {
   member_id proposer = 0;

@@ -11,16 +11,6 @@ namespace {
 constexpr duration report_current_for = duration::seconds(1);
 constexpr duration listening_time_min = duration::milliseconds(50);
 
-// The log ids are random, so no two clusters have the same id.
-std::uint64_t cluster_id_of(const std::vector<node_description>& founders) noexcept {
-  std::uint64_t hash = 0;
-  for (const node_description& each : founders) {
-    hash = (hash ^ each.log_id) * 0x9E3779B97F4A7C15U;
-    hash ^= hash >> 32;
-  }
-  return hash == 0 ? 1 : hash;
-}
-
 // At least one of the founders has restarted since.
 bool is_newer(const std::vector<node_description>& founders,
               const std::vector<node_description>& confirmed) {

@@ -1,5 +1,5 @@
 /// @file
-/// Levels: the newest version of the node protocol that each member can read.
+/// Levels: the newest version of the agreed log that each member can read.
 ///
 /// A member ends if the agreed log contains a change that it cannot read. So each member publishes
 /// its level as a gossip record, and a change is proposed only if all members have its level.
@@ -16,11 +16,13 @@
 
 namespace casty::cluster {
 
-/// The `net::version_max` of a node.
 using protocol_level = std::uint16_t;
 
 /// The level of the first release with a cluster. Its members do not publish a level.
 inline constexpr protocol_level first_level = 4;
+
+/// The level of this release.
+inline constexpr protocol_level current_level = 5;
 
 /// The key of the gossip record. The value begins with the level as a decimal number.
 inline constexpr const char* level_key = "casty\nlevel";
@@ -41,6 +43,8 @@ struct change_levels {
   protocol_level operator()(const use_shards&) const noexcept { return 4; }
   protocol_level operator()(const assign_shards&) const noexcept { return 4; }
   protocol_level operator()(const release_shards&) const noexcept { return 4; }
+  protocol_level operator()(const raise_epochs&) const noexcept { return 5; }
+  protocol_level operator()(const host_first&) const noexcept { return 5; }
 };
 
 [[nodiscard]] inline protocol_level level_of_change(const change& proposed) {

@@ -210,7 +210,9 @@ cluster_state& membership::agreed_state() {
 void membership::handle(const committed& event) {
   const command agreed = decode_command(event.command);
   command_result result = agreed_state().apply(event.index, agreed);
-  ++unsaved_commands_;
+  // An earlier release that joins later cannot read a newer change, but the state after it.
+  const auto is_newer = [](const change& each) { return level_of_change(each) > first_level; };
+  unsaved_commands_ += std::ranges::any_of(agreed.changes, is_newer) ? commands_a_snapshot : 1;
   unsaved_bytes_ += event.command.size();
   if (state_->find(event.index) != nullptr || std::ranges::any_of(result.events, is_departure)) {
     update_members();

@@ -50,7 +50,7 @@ struct membership_settings {
   gossip_pace gossip = {};
   bool is_local = false;  // see `formation`
   // Tests replace these two, to act as a later release.
-  protocol_level level = net::version_max;
+  protocol_level level = current_level;
   protocol_level (*level_of)(const change&) = level_of_change;
 };
 

@@ -67,7 +67,7 @@ node_membership::node_membership(actor_system& system, remote::node& node,
       admin_({.cluster = std::string(system.name()),
               .address = settings.address,
               .required_quorum = settings.first.required_quorum},
-             seeds_, driver_),
+             seeds_, driver_, shards_.journals()),
       driver_(with_strategies(std::move(settings), shards_.strategies()), *this) {}
 
 bool node_membership::start() {
@@ -82,6 +82,11 @@ bool node_membership::start() {
     system_.log().warning("no cluster can form yet", {{"reason", problem}});
   }
   node_.set_receiver(*this);
+  shards_.journals().connect(
+      {[this](const std::string& key, const std::string& value) {
+         driver_.write_record(key, value);
+       },
+       [this](const journal_mismatch& event) { system_.event_stream().publish(event); }});
   driver_.set_founders(seeds_.founders());
   driver_.start();
   run_maintenance();
@@ -108,8 +113,12 @@ std::unique_ptr<consensus::raft_storage> node_membership::open_storage() {
   if (log_thread_ == nullptr) {
     log_thread_ = std::make_unique<log_thread>(*this);
   }
+  const std::string file = (std::filesystem::path(data_dir_) / "cluster.db").string();
   return std::make_unique<consensus::sqlite_storage>(
-      (std::filesystem::path(data_dir_) / "cluster.db").string(), *log_thread_);
+      file, *log_thread_, [log = system_.log(), file](std::string_view damage) {
+        log.error("the stored cluster state is damaged and is deleted; check the disk",
+                  {{"file", file}, {"reason", damage}});
+      });
 }
 
 std::vector<cluster_member> node_membership::members() const {
@@ -284,6 +293,7 @@ void node_membership::lease_changed(local_event changed) {
 
 void node_membership::record_changed(member_id writer, const std::string& key) {
   services_->record_changed(writer, key, driver_.core()->records().find(writer, key));
+  shards_.record_changed(*driver_.core(), writer, key);
 }
 
 void node_membership::record_refused(const std::string& reason) {
@@ -317,6 +327,10 @@ void node_membership::ended(const ending& reason) {
   const bool was_member = !members().empty();
   set_members({});
   barriers_.member_ended();
+  if (const std::uint64_t cluster_id = shards_.journals().self().cluster_id;
+      reason.reason == end_reason::gave_up && cluster_id != 0) {
+    shards_.journals().cluster_given_up(cluster_id);
+  }
   shards_.member_ended();
   if (!is_terminating_) {  // else its actors use them until they stop
     services_->clear();

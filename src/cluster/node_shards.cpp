@@ -16,6 +16,8 @@ constexpr std::uint64_t first_token = std::uint64_t{1} << 63U;
 constexpr std::size_t batch_size_min = 2;
 constexpr std::size_t batches_max = 10;  // a leaving member has little time
 constexpr duration batch_timeout = duration::milliseconds(100);
+// Nodes that start together spawn a type within this time.
+constexpr duration obstacle_warning_delay = duration::seconds(5);
 
 shard_definition definition_of(const casty::detail::shard_type_options& type) {
   return {.num_shards = type.num_shards, .protocol = type.protocol, .pinned_to = type.pinned_to};
@@ -86,6 +88,7 @@ void node_shards::open(const casty::detail::shard_type_options& type,
     if (has_lapsed_) {
       observer->lease_changed(false);
     }
+    report_obstacles();
   });
 }
 
@@ -109,12 +112,87 @@ void node_shards::begin(const std::string& name, open_type& type) {
   propose_use(name, type);
 }
 
-void node_shards::propose_use(const std::string& name, const open_type& type) {
-  const auto has_role = [&](const std::string& role) {
-    return std::ranges::find(roles_, role) != roles_.end();
+bool node_shards::can_host(const std::string& role) const {
+  const auto has_role = [&](const std::string& wanted) {
+    return std::ranges::find(roles_, wanted) != roles_.end();
   };
-  const bool is_host =
-      !has_role("witness") && (type.options.role.empty() || has_role(type.options.role));
+  return !has_role("witness") && (role.empty() || has_role(role));
+}
+
+void node_shards::host(const std::string& type, bool if_first) {
+  transport_.post([=, this] {
+    const use_shards used{type, definition_of(types_.at(type).options), true};
+    propose_for_journal(type, if_first ? change(host_first{type}) : change(used));
+  });
+}
+
+void node_shards::raise_epochs(const std::string& type, std::uint64_t floor) {
+  transport_.post([=, this] {
+    const auto is_below = [&](const shard_row& row) { return row.owner != 0 && row.epoch < floor; };
+    if (std::ranges::any_of(types_.at(type).rows, is_below)) {
+      propose_for_journal(type, cluster::raise_epochs{type, floor});
+    }
+  });
+}
+
+void node_shards::propose_for_journal(const std::string& name, const change& wanted) {
+  if (open_type& type = types_.at(name); type.journal_change == 0 && self_ != 0) {
+    type.journal_change = first_token + ++last_token_;
+    propose_(type.journal_change, wanted);
+  }
+}
+
+void node_shards::publish(const std::string& type, journal_record record) {
+  transport_.post([this, type, record = std::move(record)] {
+    journals_.publish(type, record);
+    report_obstacles();
+  });
+}
+
+void node_shards::record_changed(const membership& core, member_id writer, const std::string& key) {
+  if (journals_.record_changed(core, writer, key)) {
+    report_obstacles();
+  }
+}
+
+void node_shards::find_table_obstacle(const cluster_state& state, const std::string& name,
+                                      open_type& type) {
+  const auto found = state.get().shards.find(name);
+  const shard_definition own = definition_of(type.options);
+  std::string obstacle;
+  if (found == state.get().shards.end()) {
+    obstacle = "the cluster has not agreed on the type yet";
+  } else if (found->second.definition != own) {
+    obstacle = "other members use the type for " + text_of(found->second.definition) +
+               ", and this node for " + text_of(own);
+  } else if (found->second.hosts.empty()) {
+    obstacle = type.options.role.empty()
+                   ? "no member hosts the type"
+                   : "no member with the role '" + type.options.role + "' hosts the type";
+  }
+  if (obstacle == type.table_obstacle) {
+    return;
+  }
+  type.table_obstacle = obstacle;
+  type.warning = obstacle.empty() ? nullptr : transport_.after(obstacle_warning_delay, [=, this] {
+    log_.warning("messages to entities wait", {{"type", name}, {"reason", obstacle}});
+  });
+}
+
+void node_shards::report_obstacles() {
+  for (auto& [name, type] : types_) {
+    const std::string obstacle = self_ == 0    ? "this node is not a member of a cluster"
+                                 : has_lapsed_ ? "this node has no contact with the leader"
+                                 : type.table_obstacle.empty() ? journals_.problem_of(name)
+                                                               : type.table_obstacle;
+    if (std::exchange(type.obstacle, obstacle) != obstacle) {
+      type.observer->obstacle_changed(obstacle);
+    }
+  }
+}
+
+void node_shards::propose_use(const std::string& name, const open_type& type) {
+  const bool is_host = can_host(type.options.role) && !type.options.checks_journal;
   const std::uint64_t token = first_token + ++last_token_;
   uses_[token] = name;
   propose_(token, use_shards{name, definition_of(type.options), is_host});
@@ -137,6 +215,7 @@ void node_shards::update(const membership& core) {
     return;
   }
   const cluster_state& state = *core.state();
+  journals_.update(core);
   const casty::detail::member_list former_members = members_;
   {
     const std::lock_guard lock(mutex_);
@@ -166,7 +245,9 @@ void node_shards::update(const membership& core) {
   last_change_ = state.get().index;
   for (auto& [name, type] : types_) {
     update(state, name, type);
+    find_table_obstacle(state, name, type);
   }
+  report_obstacles();
 }
 
 // Called before new owners are reported. Otherwise a shard could give old messages of a removed
@@ -218,6 +299,7 @@ void node_shards::lease_changed(bool is_valid) {
   for (const auto& [name, type] : types_) {
     type.observer->lease_changed(is_valid);
   }
+  report_obstacles();
 }
 
 // The request is from another node, so the shard may not exist.
@@ -275,6 +357,9 @@ bool node_shards::change_ended(const cluster::change_ended& ended) {
     }
     return true;
   }
+  for (auto& [name, type] : types_) {
+    type.journal_change = type.journal_change == ended.token ? 0 : type.journal_change;
+  }
   return ended.token >= first_token;
 }
 
@@ -282,11 +367,16 @@ void node_shards::member_ended() {
   uses_.clear();
   releases_.clear();
   waiting_moves_.clear();
+  journals_.member_ended();
   if (std::exchange(self_, 0) != 0) {
-    for (const auto& [name, type] : types_) {
+    for (auto& [name, type] : types_) {
+      type.journal_change = 0;
+      type.table_obstacle.clear();
+      type.warning.reset();
       type.observer->self_changed(0);
     }
   }
+  report_obstacles();
 }
 
 }  // namespace casty::cluster

@@ -18,6 +18,7 @@
 #include "casty/cluster/detail/shard_directory.hpp"
 #include "casty/runtime/log.hpp"
 #include "cluster/membership.hpp"
+#include "cluster/node_journals.hpp"
 #include "net/transport/transport.hpp"
 
 namespace casty::cluster {
@@ -33,7 +34,8 @@ class node_shards final : public casty::detail::shard_directory {
       : log_(std::move(log)),
         transport_(transport),
         roles_(std::move(roles)),
-        propose_(std::move(propose)) {}
+        propose_(std::move(propose)),
+        journals_(log_, transport) {}
 
   // shard_directory
   void open(const casty::detail::shard_type_options& type,
@@ -46,6 +48,17 @@ class node_shards final : public casty::detail::shard_directory {
     return transport_.recent_boot_time().count() < acts_until_.load(std::memory_order_acquire);
   }
 
+  // For the claims of journals, from any thread. A call has no effect while the change of an
+  // earlier one is open.
+
+  /// @param if_first  Only if the type has no host.
+  void host(const std::string& type, bool if_first);
+  void raise_epochs(const std::string& type, std::uint64_t floor);
+  void publish(const std::string& type, journal_record record);
+  [[nodiscard]] bool can_host(const std::string& role) const;
+  [[nodiscard]] node_journals& journals() noexcept { return journals_; }
+
+  void record_changed(const membership& core, member_id writer, const std::string& key);
   [[nodiscard]] const shard_strategies& strategies() const noexcept { return strategies_; }
   /// @thread  Any.
   [[nodiscard]] bool is_used() {
@@ -72,6 +85,10 @@ class node_shards final : public casty::detail::shard_directory {
     std::uint64_t refused =
         0;  // of the change after which the use of the type was refused; 0: never
     std::vector<shard_row> rows = {};
+    std::uint64_t journal_change = 0;  // the token of an open `host` or `raise_epochs`; 0: none
+    std::string table_obstacle = {};   // the part of `obstacle` that follows from the shard table
+    std::string obstacle = {};
+    std::unique_ptr<net::operation> warning = {};  // logs `table_obstacle` if it lasts
   };
   struct open_release {
     std::string type = {};
@@ -82,6 +99,9 @@ class node_shards final : public casty::detail::shard_directory {
   void begin(const std::string& name, open_type& type);
   void begin_batch();
   void propose_use(const std::string& name, const open_type& type);
+  void propose_for_journal(const std::string& name, const change& wanted);
+  void find_table_obstacle(const cluster_state& state, const std::string& name, open_type& type);
+  void report_obstacles();
   void report_members(const std::vector<member_id>& former_members);
   void update(const cluster_state& state, const std::string& name, open_type& type);
 
@@ -90,6 +110,7 @@ class node_shards final : public casty::detail::shard_directory {
   std::vector<std::string> roles_;
   propose_change propose_;
   std::atomic<std::int64_t> acts_until_ = 0;
+  node_journals journals_;
 
   member_id self_ = 0;
   bool has_lapsed_ = false;  // the member lease; stays set after a removal, until the next join

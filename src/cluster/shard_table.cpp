@@ -98,6 +98,32 @@ bool apply(shard_table& table, std::uint64_t index, std::uint64_t epoch, member_
                        [&](const shard_row& row) { return row.owner == proposer; });
 }
 
+bool apply(shard_table& table, std::uint64_t index, std::uint64_t epoch,
+           const raise_epochs& raised) {
+  const auto found = table.find(raised.type);
+  if (found == table.end()) {
+    return false;
+  }
+  for (shard_row& row : found->second.rows) {
+    if (row.owner != 0 && row.epoch < raised.floor) {
+      row.epoch = epoch;
+      found->second.changed_at = index;
+    }
+  }
+  return found->second.changed_at == index;
+}
+
+bool apply(shard_table& table, std::uint64_t index, member_id proposer, const host_first& first) {
+  const auto found = table.find(first.type);
+  if (found == table.end() || !found->second.hosts.empty() ||
+      !contains(found->second.users, proposer)) {
+    return false;
+  }
+  found->second.hosts = {proposer};
+  found->second.changed_at = index;
+  return true;
+}
+
 void remove_member(shard_table& table, std::uint64_t index, member_id removed) {
   for (auto& [name, type] : table) {
     if (std::erase(type.users, removed) == 0) {

@@ -78,16 +78,35 @@ struct release_shards {
   std::vector<owner_change> changes = {};
 };
 
+/// Gives each owned shard of a type with an epoch below `floor` a new one, with the same owner. All
+/// later epochs of the cluster are at least `floor`.
+struct raise_epochs {
+  std::string type = {};
+  std::uint64_t floor = 0;
+};
+/// The proposer, which uses the type, becomes its host if it has no other.
+struct host_first {
+  std::string type = {};
+};
+
+/// Numbers of requests shift an epoch by 20 bits.
+inline constexpr std::uint64_t epoch_max = (std::uint64_t{1} << 44U) - 1;
+
 /// @param index  Of the command.
 /// @returns      False if the type is in use with another definition, or beyond a limit.
 [[nodiscard]] bool apply(shard_table& table, std::uint64_t index, member_id proposer,
                          const use_shards& used);
 /// @param epoch  Of the new owners.
-/// @returns      Whether any row has changed. Also applies to the next function.
+/// @returns      Whether any row has changed. Also applies to the next two functions.
 [[nodiscard]] bool apply(shard_table& table, std::uint64_t index, std::uint64_t epoch,
                          const assign_shards& assigned);
 [[nodiscard]] bool apply(shard_table& table, std::uint64_t index, std::uint64_t epoch,
                          member_id proposer, const release_shards& released);
+[[nodiscard]] bool apply(shard_table& table, std::uint64_t index, std::uint64_t epoch,
+                         const raise_epochs& raised);
+/// @returns  Whether the proposer has become a host.
+[[nodiscard]] bool apply(shard_table& table, std::uint64_t index, member_id proposer,
+                         const host_first& first);
 /// The shards of a removed member have no owner.
 void remove_member(shard_table& table, std::uint64_t index, member_id removed);
 

@@ -14,6 +14,8 @@ namespace casty::detail {
 [[nodiscard]] bool is_exact(std::string_view name) noexcept;
 /// @throws  std::regex_error
 [[nodiscard]] std::shared_ptr<const void> make_pattern(const std::string& name);
+// The entry for a name, without the defaults.
+[[nodiscard]] actor_settings own_settings_for(const configuration& from, std::string_view name);
 // Values that `settings` lack come from `below`.
 [[nodiscard]] actor_settings inherit(actor_settings settings, const actor_settings& below);
 

@@ -86,6 +86,7 @@ void visit_keys(auto& v, maybe_const<supervision_settings> auto& settings) {
 
 void visit_keys(auto& v, maybe_const<actor_settings> auto& settings) {
   v.value("dispatcher", settings.dispatcher, limits{});
+  v.value("threads", settings.threads, limits{1, 1024});
   v.section("mailbox", settings.mailbox);
   v.section("supervision", settings.supervision);
 }

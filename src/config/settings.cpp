@@ -67,10 +67,16 @@ actor_settings inherit(actor_settings settings, const actor_settings& below) {
   take(settings.supervision.backoff_jitter, below.supervision.backoff_jitter);
   take(settings.supervision.backoff_reset_seconds, below.supervision.backoff_reset_seconds);
   take(settings.dispatcher, below.dispatcher);
+  take(settings.threads, below.threads);
   return settings;
 }
 
 }  // namespace detail
+
+actor_settings detail::own_settings_for(const configuration& from, std::string_view name) {
+  const named_actor_settings* entry = entry_for(from, name);
+  return entry == nullptr ? actor_settings() : entry->settings;
+}
 
 cluster_settings cluster_defaults(cluster_profile profile) {
   cluster_settings made;

@@ -51,6 +51,8 @@ std::string_view to_string(errc code) noexcept {
       return "too_large";
     case errc::not_event_sourced:
       return "not_event_sourced";
+    case errc::start_failed:
+      return "start_failed";
   }
   return "unknown";
 }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "casty/persistence/journal.hpp"
+#include "persistence/admission.hpp"
 #include "persistence/numbers.hpp"
 #include "persistence/page_budget.hpp"
 
@@ -136,7 +137,7 @@ class memory_journal final : public event_journal {
       const std::lock_guard lock(mutex_);
       for (auto each = entities_.upper_bound(previous);
            each != entities_.end() && page.entities.size() < count_max; ++each) {
-        if (each->second.last() != 0) {
+        if (each->second.last() != 0 && !each->first.starts_with(detail::claims_prefix)) {
           page.entities.push_back(each->first);
         }
       }
@@ -153,7 +154,7 @@ class memory_journal final : public event_journal {
            at != places_.end() && page.events.size() < count_max; ++at) {
         const auto& [name, entity] = *at->entity;
         const std::uint64_t sequence = at->sequence;
-        if (sequence <= entity.deleted) {
+        if (sequence <= entity.deleted || name.starts_with(detail::claims_prefix)) {
           continue;
         }
         const stored_value& event = entity.events[sequence - entity.deleted - 1];

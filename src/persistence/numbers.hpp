@@ -28,9 +28,7 @@ inline constexpr std::uint64_t number_max = INT64_MAX;  // the greatest number t
 // The error of a writer that a later one has replaced.
 [[nodiscard]] inline journal_status replaced_writer(const journal_writer& writer) {
   return {errc::conflict, "another node owns " + writer.group + " now; epoch " +
-                              std::to_string(writer.epoch) +
-                              " may not write any more. If no other node owns it, the cluster was "
-                              "formed with a clock that is behind: see docs/operating.md"};
+                              std::to_string(writer.epoch) + " may not write any more"};
 }
 
 [[nodiscard]] inline journal_status no_such_snapshot(std::uint64_t sequence) {

@@ -11,6 +11,7 @@
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/system/engine.hpp"
+#include "runtime/system/own_actors.hpp"
 
 namespace casty::remote {
 
@@ -40,9 +41,10 @@ node::node(actor_system& system, net::transport& transport, const node_settings&
       self_(settings.credentials.self),
       unreachable_timeout_(settings.unreachable_timeout),
       limits_(settings.limits),
-      watcher_(system.spawn(
-          watcher([this](const any_ref& gone) { actor_ended(detail::actor_handle(gone)); }))),
-      dead_ref_(detail::ref_access::get(system.spawn(dead_ref()))),
+      watcher_(detail::ref_access::make<WatcherMessages>(detail::spawn_own(
+          detail::services_of(system),
+          watcher([this](const any_ref& gone) { actor_ended(detail::actor_handle(gone)); })))),
+      dead_ref_(detail::spawn_own(detail::services_of(system), dead_ref())),
       waiting_bytes_{settings.limits.waiting_bytes_of_all, [this] { give_up_slowest(); }},
       numbers_{transport.random(), transport.random()},
       refusals_(transport, system.log()),

@@ -1,5 +1,6 @@
 #include "sharding/entity_list.hpp"
 
+#include <map>
 #include <set>
 #include <utility>
 
@@ -34,40 +35,49 @@ struct casty::schema<casty::sharding::entity_removed> {
 
 namespace casty::sharding {
 
+namespace {
+
+// An edit is repeated if its outcome is unknown. Only the last edit of an id counts.
+effect<list_change> events_of_edits(const ids& known, const edit_entities& m) {
+  m.reply_to.tell(true);
+  std::map<std::string, bool> last_edits;
+  for (const list_edit& each : m.edits) {
+    last_edits[each.id] = each.is_added;
+  }
+  std::vector<any_event<list_change>> events;
+  for (const auto& [id, is_added] : last_edits) {
+    if (is_added && !known.contains(id)) {
+      events.emplace_back(entity_added{id});
+    } else if (!is_added && known.contains(id)) {
+      events.emplace_back(entity_removed{id});
+    }
+  }
+  return events;
+}
+
+}  // namespace
+
 behavior<entity_list> stored_entity_list(const std::string& name, const journal& journal) {
-  return behaviors::event_sourced(
-      event_sourcing{.entity_id = name,
-                     .journal = journal,
-                     .initial_state = ids(),
-                     .on_event = on_event<list_change>(
-                         [](ids known, entity_added&& added) {
-                           known.insert(std::move(added.id));
-                           return known;
-                         },
-                         [](ids known, const entity_removed& removed) {
-                           known.erase(removed.id);
-                           return known;
-                         }),
-                     .on_command = on_command<entity_list>(
-                         [](const ids& known, const add_entity& m) -> effect<list_change> {
-                           m.reply_to.tell({m.id});
-                           if (known.contains(m.id)) {
-                             return behaviors::same;
-                           }
-                           return behaviors::persisted(entity_added{m.id});
-                         },
-                         [](const ids& known, const remove_entity& m) -> effect<list_change> {
-                           m.reply_to.tell({m.id});
-                           if (!known.contains(m.id)) {
-                             return behaviors::same;
-                           }
-                           return behaviors::persisted(entity_removed{m.id});
-                         },
-                         [](const ids& known, const get_entities& m) {
-                           m.reply_to.tell({known.begin(), known.end()});
-                           return behaviors::same;
-                         }),
-                     .snapshots = {.events = 1000, .keep = 1, .deletes_events = true}});
+  return behaviors::event_sourced(event_sourcing{
+      .entity_id = name,
+      .journal = journal,
+      .initial_state = ids(),
+      .on_event = on_event<list_change>(
+          [](ids known, entity_added&& added) {
+            known.insert(std::move(added.id));
+            return known;
+          },
+          [](ids known, const entity_removed& removed) {
+            known.erase(removed.id);
+            return known;
+          }),
+      .on_command = on_command<entity_list>(
+          [](const ids& known, const edit_entities& m) { return events_of_edits(known, m); },
+          [](const ids& known, const get_entities& m) {
+            m.reply_to.tell({known.begin(), known.end()});
+            return behaviors::same;
+          }),
+      .snapshots = {.events = 1000, .keep = 1, .deletes_events = true}});
 }
 
 }  // namespace casty::sharding

@@ -2,7 +2,6 @@
 /// Stores the ids of entities that start again after a move without waiting for a message.
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -11,31 +10,24 @@
 
 namespace casty::sharding {
 
-struct add_entity {
-  std::string id;
-  casty::reply_to<std::vector<std::string>> reply_to;  // the id, when it is stored
+struct list_edit {
+  std::string id;  // of the entity
+  bool is_added = false;
 };
-struct remove_entity {
-  std::string id;
-  casty::reply_to<std::vector<std::string>> reply_to;  // the id, when it is removed
+/// Stores all edits in one commit.
+struct edit_entities {
+  std::vector<list_edit> edits;
+  casty::reply_to<bool> reply_to;
 };
 struct get_entities {
   casty::reply_to<std::vector<std::string>> reply_to;
 };
-struct entity_list : protocol<add_entity, remove_entity, get_entities> {};
+struct entity_list : protocol<edit_entities, get_entities> {};
 
 /// An actor that keeps the list in a journal.
 ///
 /// @param name  Of the list in the journal.
 [[nodiscard]] behavior<entity_list> stored_entity_list(const std::string& name,
                                                        const journal& journal);
-
-struct list_request {
-  enum kind_of_request : std::uint8_t { all, addition, removal };
-
-  kind_of_request kind = all;
-  std::string id = {};     // of the entity
-  std::uint64_t list = 0;  // counts the lists that were opened
-};
 
 }  // namespace casty::sharding

@@ -326,7 +326,19 @@ void shard::end_ownership() {
   keep_left_over();
   to_start_.clear();
   hand_off_.cancel();
+  if (token_ != nullptr) {
+    token_->is_retired = true;
+  }
   update_token();
+}
+
+void shard::replace_token() {
+  if (token_ != nullptr) {
+    token_->is_retired = true;
+  }
+  token_ = std::make_shared<shard_token>(name_, epoch_, is_member_, may_move_);
+  token_->member = self_;
+  host_.prepare(*token_);
 }
 
 void shard::owner_changed(const shard_owner& owner) {
@@ -352,7 +364,7 @@ void shard::begin_epoch(const shard_owner& owner) {
   if (is_owner() && keeps_token) {
     token_->epoch = epoch_;
   } else if (is_owner()) {
-    token_ = std::make_shared<shard_token>(name_, epoch_, is_member_, may_move_);
+    replace_token();
     if (permanent_entity_ == nullptr && host_.keeps_list()) {
       host_.open_list();  // before the messages that have waited: they may add entities
     }
@@ -409,6 +421,16 @@ void shard::start_listed() {
   if (!to_start_.empty()) {
     host_.wake_after(shard_timer::retry, retry_interval);
   }
+}
+
+void shard::retry_failed() {
+  for (std::string& each : entities_.retry_failed()) {
+    if (entities_.listed().contains(each)) {
+      to_start_.push_back(std::move(each));
+    }
+  }
+  keep_undelivered();
+  start_listed();
 }
 
 void shard::switch_path(std::uint64_t former_owner, std::uint64_t former_epoch) {
@@ -544,6 +566,9 @@ void shard::woken(shard_timer timer) {
       break;
     case shard_timer::requests:
       requests_.tick(epoch_);
+      break;
+    case shard_timer::failed_starts:
+      retry_failed();
       break;
   }
 }

@@ -97,10 +97,13 @@ class shard {
   void move_requested(std::uint64_t epoch, std::uint64_t to);
   void release_refused(std::uint64_t epoch);
   void peer_found(std::uint64_t member, const actor_handle& actor) { peers_.found(member, actor); }
-  void peer_lost(std::uint64_t member, const actor_handle& actor) { peers_.lost(member, actor); }
+  void peer_lost(const actor_handle& actor) { peers_.lost(actor); }
   void entity_ended(const std::string& id, std::uint64_t run);
   /// The entity ends because it was idle when it should stop. Comes before `entity_ended`.
   void entity_idle(const std::string& id, std::uint64_t run) { entities_.idle(id, run); }
+  void entity_stops(const actor_handle& entity, detail::entity_end reason, unsigned failed_starts) {
+    entities_.stops(entity, reason, failed_starts);
+  }
   void entity_listed(const std::string& id);
   void entity_unlisted(const std::string& id);
   /// The entities that the former owner has listed.
@@ -112,7 +115,9 @@ class shard {
   void repeat(std::unique_ptr<repeated_request> request) {
     requests_.start(std::move(request), epoch_);
   }
-  void attempt_ended(std::uint64_t number, errc failure) { requests_.ended(number, failure); }
+  void attempt_ended(std::uint64_t number, errc failure) {
+    requests_.ended(number, failure, epoch_);
+  }
   /// For the entities that are started now.
   [[nodiscard]] const std::shared_ptr<shard_token>& token() const noexcept { return token_; }
 
@@ -154,6 +159,8 @@ class shard {
   void abandon_entities();
   void end_ownership();
   void start_listed();
+  void retry_failed();
+  void replace_token();
   void switch_path(std::uint64_t former_owner, std::uint64_t former_epoch);
   /// Call it after the shard has closed or opened.
   void update_token();

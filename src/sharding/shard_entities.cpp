@@ -8,19 +8,30 @@
 
 namespace casty::sharding {
 
+namespace {
+
+constexpr duration passivation_retry_delay = duration::milliseconds(20);
+
+}  // namespace
+
 bool shard_entities::entity::may_become(entity_state next) const noexcept {
   using enum entity_state;
+  if (next == abandoned || next == failed) {
+    return !is_ending();
+  }
   switch (state) {
     case running:
-      return next == passivating || next == interrupting || next == abandoned;
+      return next == passivating || next == interrupting;
+    case postponed:
+      return next == running || next == passivating || next == interrupting;
     case passivating:
-      return next == running || next == passivated || next == abandoned;
+      return next == running || next == postponed || next == passivated;
     case interrupting:
-      return next == running || next == interrupted || next == abandoned;
+      return next == running || next == postponed || next == interrupted;
     case passivated:
     case interrupted:
-      return next == abandoned;
     case abandoned:
+    case failed:
       break;
   }
   return false;
@@ -36,9 +47,15 @@ shard_entities::entity_table::value_type* shard_entities::find(const std::string
   return found == entities_.end() ? nullptr : &*found;
 }
 
+shard_entities::entity_table::value_type* shard_entities::find(const actor_handle& actor) noexcept {
+  const auto id = ids_.find(actor.actor);
+  entity_table::value_type* const found = id == ids_.end() ? nullptr : find(id->second);
+  return found != nullptr && found->second.actor == actor ? found : nullptr;
+}
+
 shard_entities::entity& shard_entities::start(const std::string& id) {
   const std::uint64_t run = ++last_run_;
-  const actor_handle actor = host_.start_entity(id, run);
+  const actor_handle actor = host_.start_entity(id, run, failed_.take(id));
   entity& started = entities_[id];
   started = {.actor = actor, .run = run, .used_in = scan_};
   ids_[actor.actor] = id;
@@ -61,8 +78,15 @@ void shard_entities::deliver(parcel_ptr parcel) {
     deliver_unlisted(std::move(parcel));
     return;
   }
+  if (found == entities_.end() && failed_.backs_off(parcel->entity())) {
+    failed_.hold(std::move(parcel));
+    return;
+  }
   entity& receiver = found == entities_.end() ? start(parcel->entity()) : found->second;
   receiver.used_in = scan_;
+  if (receiver.state == entity_state::postponed) {
+    resume(receiver);
+  }
   if (receiver.is_running()) {
     parcel->deliver(receiver.actor);
   } else if (receiver.waiting.size() < waiting_max) {
@@ -109,6 +133,7 @@ parcel_queue shard_entities::take_left_over() {
   for (auto& [id, waiting] : std::exchange(unlisted_, {})) {
     std::ranges::move(waiting, std::back_inserter(left_over_));
   }
+  failed_.take_waiting(left_over_);
   return std::exchange(left_over_, {});
 }
 
@@ -120,7 +145,7 @@ parcel_queue shard_entities::take_waiting() {
 }
 
 void shard_entities::ensure_running(const std::string& id) {
-  if (!entities_.contains(id)) {
+  if (!entities_.contains(id) && !failed_.backs_off(id)) {
     start(id);
   }
 }
@@ -161,8 +186,17 @@ bool shard_entities::is_interrupted(const std::string& id) const noexcept {
 }
 
 void shard_entities::continue_stopping() {
+  for (const std::string& id : std::exchange(postponed_, {})) {
+    if (auto* const found = find(id);
+        found != nullptr && found->second.state == entity_state::postponed) {
+      stop(*found);
+    }
+  }
+  if (!is_closing_) {
+    return;
+  }
   for (auto& each : entities_) {
-    if (is_closing_ && each.second.is_running()) {
+    if (each.second.is_running()) {
       stop(each);
     }
   }
@@ -170,7 +204,7 @@ void shard_entities::continue_stopping() {
 
 void shard_entities::abandon() {
   for (auto& [id, each] : entities_) {
-    if (each.state != entity_state::abandoned) {
+    if (!each.is_ending()) {
       each.become(entity_state::abandoned);
       host_.stop_now(each.actor);
     }
@@ -188,6 +222,8 @@ void shard_entities::forget_abandoned() {
 void shard_entities::reset() {
   abandon();
   forget_abandoned();
+  failed_.take_waiting(left_over_);
+  failed_.clear();
   listed_.clear();
   is_closing_ = false;
   is_draining_ = false;
@@ -195,6 +231,7 @@ void shard_entities::reset() {
 
 void shard_entities::resume(entity& resumed) {
   resumed.become(entity_state::running);
+  resumed.has_asked = false;
   for (parcel_ptr& each : std::exchange(resumed.waiting, {})) {
     deliver(std::move(each));
   }
@@ -217,6 +254,13 @@ bool shard_entities::ended(const std::string& id, std::uint64_t run) {
   const bool was_stopped = state == entity_state::passivated ||
                            state == entity_state::interrupted || state == entity_state::abandoned;
   parcel_queue waiting = std::move(found->second.waiting);
+  const bool is_passivated =
+      found->second.has_asked && waiting.empty() &&
+      (state == entity_state::passivated || state == entity_state::interrupted);
+  const bool has_finished = is_passivated || (!was_stopped && state != entity_state::failed);
+  if (found->second.failed_starts != 0) {
+    failed_.add(id, found->second.failed_starts);
+  }
   // Another entity may use the memory of this one already.
   if (const auto known = ids_.find(found->second.actor.actor);
       known != ids_.end() && known->second == id) {
@@ -225,7 +269,7 @@ bool shard_entities::ended(const std::string& id, std::uint64_t run) {
   last_found_ = nullptr;
   entities_.erase(found);
   // A singleton stays listed: a message may start it again, and then it needs the member lease.
-  if (!was_stopped && host_.keeps_list() && listed_.erase(id) != 0) {
+  if (has_finished && host_.keeps_list() && listed_.erase(id) != 0) {
     ended_.insert(id);
     host_.remove_from_list(id);
   }
@@ -240,8 +284,7 @@ bool shard_entities::ended(const std::string& id, std::uint64_t run) {
 
 void shard_entities::idle(const std::string& id, std::uint64_t run) {
   const auto found = entities_.find(id);
-  if (found != entities_.end() && found->second.run == run &&
-      found->second.state != entity_state::abandoned) {
+  if (found != entities_.end() && found->second.run == run && !found->second.is_ending()) {
     const bool is_passivating = found->second.state == entity_state::passivating;
     found->second.become(is_passivating ? entity_state::passivated : entity_state::interrupted);
   }
@@ -251,22 +294,50 @@ void shard_entities::idle(const std::string& id, std::uint64_t run) {
 // messages could overtake them.
 void shard_entities::busy(const std::string& id, std::uint64_t run) {
   const auto found = entities_.find(id);
-  if (found != entities_.end() && found->second.run == run &&
-      found->second.state != entity_state::abandoned) {
-    found->second.used_in = scan_;
-    resume(found->second);
+  if (found == entities_.end() || found->second.run != run || found->second.is_ending()) {
+    return;
   }
+  found->second.used_in = scan_;
+  if (!found->second.has_asked || !found->second.waiting.empty()) {
+    resume(found->second);
+    return;
+  }
+  found->second.become(entity_state::postponed);
+  if (postponed_.empty() && !is_closing_) {
+    host_.wake_after(shard_timer::retry, passivation_retry_delay);
+  }
+  postponed_.push_back(id);
 }
 
 void shard_entities::passivate(const actor_handle& entity) {
-  const auto id = ids_.find(entity.actor);
-  if (id == ids_.end()) {
+  entity_table::value_type* const found = find(entity);
+  if (found == nullptr) {
     return;
   }
-  const auto found = entities_.find(id->second);
-  if (found->second.actor == entity && found->second.is_running()) {
+  found->second.has_asked = true;
+  if (found->second.is_running()) {
     stop(*found);
   }
+}
+
+void shard_entities::stops(const actor_handle& entity, detail::entity_end reason,
+                           unsigned failed_starts) {
+  entity_table::value_type* const found = find(entity);
+  if (found == nullptr || found->second.is_ending()) {
+    return;
+  }
+  found->second.become(reason == detail::entity_end::no_lease ? entity_state::abandoned
+                                                              : entity_state::failed);
+  found->second.failed_starts = reason == detail::entity_end::cannot_start ? failed_starts : 0;
+}
+
+std::vector<std::string> shard_entities::retry_failed() {
+  parcel_queue due;
+  std::vector<std::string> ids = failed_.tick(due);
+  for (parcel_ptr& each : due) {
+    deliver(std::move(each));
+  }
+  return ids;
 }
 
 void shard_entities::passivate_idle() {

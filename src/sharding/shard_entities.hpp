@@ -8,7 +8,9 @@
 #include <string>
 #include <unordered_map>
 #include <utility>
+#include <vector>
 
+#include "sharding/failed_entities.hpp"
 #include "sharding/parcel_queue.hpp"
 #include "sharding/shard_host.hpp"
 
@@ -20,10 +22,11 @@ namespace casty::sharding {
 ///             --(stop)--> interrupting --(idle)--> interrupted --(ended)--> none
 ///
 /// New messages wait from `stop` on. A busy entity runs again, and gets them. Otherwise they start
-/// the next incarnation. An abandoned entity is the exception: it loses its mailbox.
+/// the next incarnation. An abandoned entity is the exception: it loses its mailbox. So does one
+/// that has failed for good.
 class shard_entities {
  public:
-  explicit shard_entities(shard_host& host) noexcept : host_(host) {}
+  explicit shard_entities(shard_host& host) noexcept : host_(host), failed_(host) {}
 
   /// No entity runs, and no message waits for one.
   [[nodiscard]] bool empty() const noexcept {
@@ -85,6 +88,10 @@ class shard_entities {
   void idle(const std::string& id, std::uint64_t run);
   void busy(const std::string& id, std::uint64_t run);
   void passivate(const actor_handle& entity);
+  /// The runtime stops the entity. Comes before `ended`.
+  void stops(const actor_handle& entity, detail::entity_end reason, unsigned failed_starts);
+  /// Tries to start entities again that could not. Returns them.
+  [[nodiscard]] std::vector<std::string> retry_failed();
   /// Passivates all entities without a message since the last but one call.
   void passivate_idle();
 
@@ -96,29 +103,39 @@ class shard_entities {
     passivated,    // was idle then, and ends
     interrupting,  // told to stop if it is idle, because the shard was closing
     interrupted,   // was idle then, and ends
+    postponed,     // has asked to be passivated, and was busy; a message makes it run again
     abandoned,     // told to stop after its current message
+    failed,        // ends, because it cannot start or has failed too often
   };
   struct entity {
     [[nodiscard]] bool is_running() const noexcept { return state == entity_state::running; }
+    [[nodiscard]] bool is_ending() const noexcept {
+      return state == entity_state::abandoned || state == entity_state::failed;
+    }
     [[nodiscard]] bool may_become(entity_state next) const noexcept;
     void become(entity_state next) noexcept;
 
     actor_handle actor = {};
     std::uint64_t run = 0;
     entity_state state = entity_state::running;
+    bool has_asked = false;      // to be passivated
+    unsigned failed_starts = 0;  // if it has failed because it cannot start
     std::uint64_t used_in = 0;  // the scan in which it got its last message
     parcel_queue waiting = {};
   };
   using entity_table = std::unordered_map<std::string, entity>;
 
   [[nodiscard]] entity_table::value_type* find(const std::string& id) noexcept;
+  [[nodiscard]] entity_table::value_type* find(const actor_handle& actor) noexcept;
   void deliver_unlisted(parcel_ptr parcel);
   entity& start(const std::string& id);
   void stop(entity_table::value_type& stopped);
   void resume(entity& resumed);
 
   shard_host& host_;
+  failed_entities failed_;
   entity_table entities_;
+  std::vector<std::string> postponed_;              // some may have another state by now
   entity_table::value_type* last_found_ = nullptr;  // a burst of messages needs one search
   std::unordered_map<const detail::cell*, std::string> ids_;
   std::set<std::string> listed_;

@@ -8,6 +8,7 @@
 #include "casty/core/detail/envelope.hpp"
 #include "casty/core/duration.hpp"
 #include "casty/sharding/detail/shard_parcel.hpp"
+#include "casty/sharding/detail/shard_token.hpp"
 
 namespace casty::sharding {
 
@@ -26,13 +27,19 @@ enum class shard_timer : std::uint8_t {
   cut_off,           // a lapsed member lease has not been renewed
   passivation_scan,  // entities may be idle
   requests,          // requests may have to be repeated
+  failed_starts,     // entities that could not start may try again
 };
 
 /// @thread  The one of the shard actor.
 class shard_host {
  public:
   /// Spawns an entity. Its end is reported with the same `run`.
-  [[nodiscard]] virtual actor_handle start_entity(const std::string& id, std::uint64_t run) = 0;
+  ///
+  /// @param failed_starts  See `entity_traits`.
+  [[nodiscard]] virtual actor_handle start_entity(const std::string& id, std::uint64_t run,
+                                                  unsigned failed_starts) = 0;
+  /// Completes a new token.
+  virtual void prepare(detail::shard_token& /*token*/) {}
   /// Stops an entity behind the messages in its mailbox, and reports whether it is idle or busy
   /// then. A busy one continues.
   virtual void stop_when_idle(const actor_handle& entity, const std::string& id,

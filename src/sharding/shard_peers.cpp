@@ -67,10 +67,11 @@ void shard_peers::found(std::uint64_t member, const actor_handle& actor) {
   }
 }
 
-void shard_peers::lost(std::uint64_t member, const actor_handle& actor) noexcept {
-  const auto known = peers_.find(member);
-  if (known != peers_.end() && known->second.actor == actor) {
-    known->second.actor = {};
+void shard_peers::lost(const actor_handle& actor) noexcept {
+  for (auto& [member, each] : peers_) {
+    if (each.actor == actor) {
+      each.actor = {};
+    }
   }
 }
 

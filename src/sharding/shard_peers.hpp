@@ -21,8 +21,9 @@ class shard_peers {
   void send(std::uint64_t member, parcel_ptr parcel);
   /// The result of a lookup. Without an actor, it is repeated.
   void found(std::uint64_t member, const actor_handle& actor);
-  /// The ref of a peer has ended. The next message looks it up again.
-  void lost(std::uint64_t member, const actor_handle& actor) noexcept;
+  /// The ref of a peer has ended. The next message looks it up again. Two members may have the
+  /// same ref: a lookup for a member that has restarted finds the actor of its successor.
+  void lost(const actor_handle& actor) noexcept;
   void retry_lookups();
   void member_removed(std::uint64_t member);
   void clear();

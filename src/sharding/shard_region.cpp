@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -10,8 +11,13 @@
 
 #include "casty/core/error.hpp"
 #include "casty/sharding/sharded.hpp"
+#include "cluster/node_shards.hpp"
 #include "cluster/shard_table.hpp"
 #include "net/transport/host_and_port.hpp"
+#include "runtime/services/system_services.hpp"
+#include "runtime/system/own_actors.hpp"
+#include "sharding/entity_places.hpp"
+#include "sharding/journal_gate.hpp"
 #include "sharding/shard_runner.hpp"
 
 namespace casty::detail {
@@ -28,8 +34,14 @@ constexpr std::size_t entity_id_bytes_max = 1024;
 // Passes the decisions of the cluster to the shard actors.
 class shard_region final : public shard_observer {
  public:
-  shard_region(shard_actors shards, const void* protocol) noexcept
-      : shards_(std::move(shards)), protocol_(protocol) {}
+  shard_region(const shard_type_options& options, const shard_type& type)
+      : shards_(type.shards), protocol_(type.protocol.key), gate_(type.gate), places_(options) {
+    for (std::uint32_t number = 0; number < shards_->size(); ++number) {
+      places_.describe((*shards_)[number], number, "");
+    }
+  }
+
+  [[nodiscard]] sharding::entity_places& places() noexcept { return places_; }
 
   [[nodiscard]] const actor_handle& shard_of(std::string_view id) const {
     return (*shards_)[shard_number(id, static_cast<std::uint32_t>(shards_->size()))];
@@ -37,12 +49,17 @@ class shard_region final : public shard_observer {
 
   [[nodiscard]] const void* protocol() const noexcept override { return protocol_; }
   void self_changed(std::uint64_t self) override {
+    places_.clear_owners();
     tell_all(event_for(&shard::self_changed, self));
+    if (self != 0) {
+      sharding::notify_gate(gate_);
+    }
   }
   void lease_changed(bool is_valid) override {
     tell_all(event_for(&shard::lease_changed, is_valid));
   }
   void owner_changed(std::uint32_t number, const shard_owner& owner) override {
+    places_.set_owner(number, owner.address);
     sharding::tell(shards_->at(number), event_for(&shard::owner_changed, owner));
   }
   void members_changed(const member_list& members) override {
@@ -57,6 +74,7 @@ class shard_region final : public shard_observer {
   void release_refused(std::uint32_t number, std::uint64_t epoch) override {
     sharding::tell(shards_->at(number), event_for(&shard::release_refused, epoch));
   }
+  void obstacle_changed(const std::string& obstacle) override { places_.set_obstacle(obstacle); }
 
  private:
   void tell_all(const shard_event& event) const {
@@ -67,6 +85,8 @@ class shard_region final : public shard_observer {
 
   shard_actors shards_;
   const void* protocol_;
+  actor_handle gate_;
+  sharding::entity_places places_;
 };
 
 void check_shard_type(const shard_type_options& type) {
@@ -107,24 +127,33 @@ actor_handle seen_by_other_nodes(actor_handle shard_actor, const shard_protocol&
   return shard_actor;
 }
 
-shard_actors open_region(clustered_actor_system& node, const shard_type_options& options,
-                         shard_type type) {
+shard_actors open_region(clustered_actor_system& node, shard_type_options options, shard_type type,
+                         const sharding::entity_options::requested& entities,
+                         const std::optional<journal>& store = {}) {
   check_shard_type(options);
   type.name = options.name;
   type.may_move = options.pinned_to.empty();
-  type.directory = &shards_of(node);
+  type.entities = std::make_shared<const sharding::entity_options>(services_of(node)->config,
+                                                                   options.name, entities);
+  auto& directory = static_cast<cluster::node_shards&>(shards_of(node));
+  type.directory = &directory;
+  options.checks_journal = store && type.may_move && directory.can_host(options.role);
+  type.gate = sharding::spawn_gate(node, {options.name, &directory, type.may_move,
+                                          options.checks_journal ? store : std::nullopt});
   const auto shards = std::make_shared<std::vector<actor_handle>>();
   type.shards = shards;  // no entity starts before it is complete
   const auto shared = std::make_shared<const shard_type>(std::move(type));
   try {
     for (std::uint32_t number = 0; number < options.num_shards; ++number) {
-      shards->push_back(spawn_top(services_of(node), sharding::shard_behavior(shared, number),
-                                  sharding::shard_actor_name(options.name, number), {}));
+      shards->push_back(spawn_own(services_of(node), sharding::shard_behavior(shared, number),
+                                  sharding::shard_actor_name(options.name, number),
+                                  shared->entities->of_shard_actor()));
       publish_actor(services_of(node), seen_by_other_nodes(shards->back(), shared->protocol),
                     shared->protocol.traffic_key);
     }
-    shared->directory->open(options, std::make_shared<shard_region>(shards, shared->protocol.key));
+    shared->directory->open(options, std::make_shared<shard_region>(options, *shared));
   } catch (...) {
+    request_stop(shared->gate);
     for (const actor_handle& each : *shards) {
       request_stop(each);
     }
@@ -148,20 +177,30 @@ shard_actors open_shards(clustered_actor_system& node, std::string_view name,
                      {.protocol = protocol,
                       .make_entity = make_entity,
                       .passivate_after = options.remember_in ? duration() : options.passivate_after,
-                      .remember_in = options.remember_in});
+                      .remember_in = options.remember_in},
+                     {{options.mailbox, options.dispatcher}, options.supervision, options.threads},
+                     options.journal);
 }
 
 actor_handle open_singleton(clustered_actor_system& node, std::string_view name,
                             const shard_protocol& protocol, const entity_factory& make_entity,
-                            const std::string& role) {
+                            const std::string& role, const spawn_options& options) {
   const shard_actors shards =
       open_region(node,
                   {.name = std::string(name),
                    .num_shards = 1,
                    .protocol = std::string(protocol.name),
                    .role = role},
-                  {.protocol = protocol, .make_entity = make_entity, .is_singleton = true});
+                  {.protocol = protocol, .make_entity = make_entity, .is_singleton = true},
+                  {.spawn = options, .threads = 1});
   return shards->front();
+}
+
+actor_handle spawn_forwarder(clustered_actor_system& node, std::string_view name,
+                             behavior_base&& forwarder) {
+  const actor_handle made = spawn_own(services_of(node), std::move(forwarder));
+  static_cast<shard_region&>(*shards_of(node).find(name)).places().describe(made, 0, "singleton ");
+  return made;
 }
 
 void write_entity(wire::output_archive& to, const actor_handle& shard_actor,

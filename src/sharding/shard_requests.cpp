@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <iterator>
 #include <utility>
+
+#include "casty/core/detail/identified_request.hpp"
 
 namespace casty::sharding {
 
@@ -16,7 +19,8 @@ constexpr std::uint32_t ticks_to_wait_max = 10;
 // Each attempt has twice the time of the previous one, because the entity may need longer.
 constexpr duration first_timeout = duration::seconds(5);
 constexpr std::uint32_t doublings_max = 8;
-// The handler fails, or does not reply. More attempts would only keep the entity from working.
+// The entity cannot start, or its handler fails or does not reply. More attempts would only keep
+// the entity from working.
 constexpr std::uint32_t without_reply_max = 3;
 
 }  // namespace
@@ -40,10 +44,23 @@ void shard_requests::start(std::unique_ptr<repeated_request> request, std::uint6
 // founded again. So new numbers are greater than the numbers in journals, although members get the
 // same ids again.
 void shard_requests::begin_waiting(std::uint64_t epoch) {
+  if (!refused_.empty()) {
+    // Requests in their first attempt may be refused, too. All keep their order.
+    const auto may_be_refused = [&](const auto& each) {
+      return each.second.failures == 0 && each.first < epoch << detail::request_number_shift;
+    };
+    if (std::ranges::any_of(open_, may_be_refused)) {
+      return;
+    }
+    for (; !refused_.empty(); refused_.erase(std::prev(refused_.end()))) {
+      waiting_.push_front(std::move(refused_.rbegin()->second));
+    }
+    is_new_session_ = true;
+  }
   while (!waiting_.empty() && epoch != 0 && open_.size() < open_max) {
     ++last_number_;
     if (std::exchange(is_new_session_, false)) {
-      last_number_ = std::max(last_number_, epoch << 20U);
+      last_number_ = std::max(last_number_, epoch << detail::request_number_shift);
     }
     const auto begun = open_.emplace(last_number_, std::move(waiting_.front())).first;
     waiting_.pop_front();
@@ -55,21 +72,40 @@ void shard_requests::send(std::uint64_t number, const open_request& sent) {
   const auto oldest = std::ranges::find_if(open_, [&](const auto& each) {
     return each.second.request->entity() == sent.request->entity();
   });
+  const std::uint64_t older = std::min<std::uint64_t>(number - oldest->first, UINT32_MAX);
   const std::uint32_t doublings = std::min(sent.failures, doublings_max);
   route_(sent.request->attempt(host_.self(),
                                {.request = number,
-                                .older = static_cast<std::uint32_t>(number - oldest->first),
+                                .older = static_cast<std::uint32_t>(older),
                                 .sender = sent.request->sender},
                                duration::nanoseconds(first_timeout.count() << doublings)));
 }
 
-void shard_requests::ended(std::uint64_t number, errc failure) {
+// If the shard table of this node lacks the raised epoch, the next tick tries again.
+void shard_requests::refused(std::uint64_t number, std::uint64_t epoch) {
+  auto ended = open_.extract(number);
+  if (ended.mapped().failures != 0) {
+    ended.mapped().request->fail(errc::unavailable);
+    return;
+  }
+  refused_.insert(std::move(ended));
+  if (number < epoch << detail::request_number_shift) {
+    begin_waiting(epoch);
+  }
+}
+
+void shard_requests::ended(std::uint64_t number, errc failure, std::uint64_t epoch) {
   const auto found = open_.find(number);
   if (found == open_.end()) {
     return;
   }
+  if (failure == errc::conflict) {
+    refused(number, epoch);
+    return;
+  }
   open_request& open = found->second;
-  open.without_reply = failure == errc::no_reply ? open.without_reply + 1 : 0;
+  const bool has_failed = failure == errc::no_reply || failure == errc::start_failed;
+  open.without_reply = has_failed ? open.without_reply + 1 : 0;
   constexpr std::array final_failures{errc{}, errc::not_event_sourced, errc::schema_mismatch,
                                       errc::too_large};
   const bool is_final = std::ranges::find(final_failures, failure) != final_failures.end() ||
@@ -91,7 +127,9 @@ void shard_requests::tick(std::uint64_t epoch) {
     }
   };
   std::ranges::for_each(open_, count_down, &decltype(open_)::value_type::second);
+  std::ranges::for_each(refused_, count_down, &decltype(refused_)::value_type::second);
   std::ranges::for_each(waiting_, count_down);
+  std::erase_if(refused_, [](const auto& each) { return each.second.ticks_left == 0; });
   std::erase_if(open_, [](const auto& each) { return each.second.ticks_left == 0; });
   std::erase_if(waiting_, [](const open_request& each) { return each.ticks_left == 0; });
   for (auto& [number, each] : open_) {
@@ -100,7 +138,7 @@ void shard_requests::tick(std::uint64_t epoch) {
     }
   }
   begin_waiting(epoch);
-  is_ticking_ = !open_.empty() || !waiting_.empty();
+  is_ticking_ = !open_.empty() || !refused_.empty() || !waiting_.empty();
   if (is_ticking_) {
     host_.wake_after(shard_timer::requests, tick_time);
   }

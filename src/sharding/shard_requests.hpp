@@ -24,6 +24,9 @@ using detail::repeated_request;
 ///
 /// A request keeps its number while it is repeated, and the entity answers a number that it has
 /// applied before with the stored reply. Numbers belong to one membership of this node.
+///
+/// An entity refuses a number that is too low for the claim of the cluster. If it has refused all
+/// attempts, the request was never applied, and gets a new number.
 class shard_requests {
  public:
   /// @param route  Passes an attempt to the shard.
@@ -33,7 +36,7 @@ class shard_requests {
   /// @param epoch  Of the shard; 0: unknown, so the request waits.
   void start(std::unique_ptr<repeated_request> request, std::uint64_t epoch);
   /// @param failure  `errc{}`: the asker has its reply.
-  void ended(std::uint64_t number, errc failure);
+  void ended(std::uint64_t number, errc failure, std::uint64_t epoch);
   void tick(std::uint64_t epoch);
   /// This node is not the same member any more, so it cannot repeat requests that it has sent.
   void end_session();
@@ -48,12 +51,14 @@ class shard_requests {
   };
 
   void begin_waiting(std::uint64_t epoch);
+  void refused(std::uint64_t number, std::uint64_t epoch);
   void send(std::uint64_t number, const open_request& sent);
 
   shard_host& host_;
   std::function<void(parcel_ptr)> route_;
   std::map<std::uint64_t, open_request> open_;  // by number
   std::deque<open_request> waiting_;            // without a number
+  std::map<std::uint64_t, open_request> refused_;  // by their former number
   std::uint64_t last_number_ = 0;
   bool is_new_session_ = true;
   bool is_ticking_ = false;

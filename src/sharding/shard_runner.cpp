@@ -1,5 +1,6 @@
 #include "sharding/shard_runner.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -8,6 +9,7 @@
 #include <vector>
 
 #include "casty/cluster/system.hpp"
+#include "persistence/admission.hpp"
 
 namespace casty::sharding {
 
@@ -23,18 +25,52 @@ using detail::shard_event;
 // runner sends no message through a ref of this type.
 struct any_entity {};
 
-// `make` runs in the new actor, so a failure does not affect other actors. `make` may fail for a
-// while, for example because the journal is not available.
-template <class Spawned, class Make>
-behavior<Spawned> with_token(const std::shared_ptr<shard_token>& token, Make make) {
-  return behaviors::supervise(
-      behaviors::setup<Spawned>([make = std::move(make), token](actor_context<Spawned>& ctx) {
-        detail::set_fencing_token(ref_access::get(ctx.self()).actor, token);
-        return behavior_access::retype<Spawned>(make());
-      }),
-      one_for_one_strategy{.max_restarts = UINT32_MAX,
-                           .backoff = {.min = duration::milliseconds(100)}});
+constexpr std::size_t edits_a_commit_max = 1000;
+constexpr duration list_retry_delay = duration::milliseconds(100);
+
+detail::behavior_base supervised_by(detail::behavior_base inner, detail::supervision strategy) {
+  return behavior_access::make<void, detail::supervised>(
+      detail::supervised::operations, detail::supervise(std::move(inner), std::move(strategy)));
 }
+
+// A failure never reaches the shard actor.
+detail::supervision outermost_strategy(duration back_off_max, bool is_entity) {
+  static const decider resumes_after_outage =
+      decide([](const detail::journal_outage& /*outage*/) { return directive::resume; });
+  detail::supervision strategy{
+      {.max_restarts = UINT32_MAX,
+       .decider = resumes_after_outage,
+       .backoff = {.min = duration::milliseconds(100), .max = back_off_max}}};
+  strategy.is_entity_default = is_entity;
+  return strategy;
+}
+
+// `make` runs in the new actor, so a failure does not affect other actors.
+template <class Make>
+detail::behavior_base with_token(const std::shared_ptr<shard_token>& token,
+                                 detail::entity_traits traits, Make make) {
+  return behaviors::setup<any_entity>(
+      [make = std::move(make), token, traits](actor_context<any_entity>& ctx) {
+        detail::become_entity(ref_access::get(ctx.self()).actor, token, traits);
+        return behavior_access::retype<any_entity>(make());
+      });
+}
+
+class host_of_entities final : public detail::entity_host {
+ public:
+  host_of_entities(const detail::shard_directory& directory, const actor_handle& shard_actor)
+      : directory_(&directory), shard_actor_(shard_actor) {}
+
+  [[nodiscard]] bool has_lease() const noexcept override { return directory_->has_lease(); }
+  void entity_stops(const actor_handle& entity, detail::entity_end reason,
+                    unsigned failed_starts) const override {
+    tell(shard_actor_, event_for(&shard::entity_stops, entity, reason, failed_starts));
+  }
+
+ private:
+  const detail::shard_directory* directory_;
+  actor_handle shard_actor_;
+};
 
 }  // namespace
 
@@ -68,19 +104,31 @@ shard_runner::shard_runner(const context& ctx, std::shared_ptr<const shard_type>
   scan_later();
 }
 
-actor_handle shard_runner::start_entity(const std::string& id, std::uint64_t run) {
+void shard_runner::prepare(shard_token& token) {
+  token.host = std::make_shared<host_of_entities>(directory_, self());
+  token.gate = type_->gate;
+}
+
+actor_handle shard_runner::start_entity(const std::string& id, std::uint64_t run,
+                                        unsigned failed_starts) {
+  const bool needs_lease = type_->is_singleton || keeps_list();
   const auto make = [&] {
-    return with_token<any_entity>(
-        shard_.token(), [type = type_, id] { return type->make_entity(id, type->shards); });
+    detail::behavior_base entity =
+        with_token(shard_.token(), {failed_starts, needs_lease},
+                   [type = type_, id] { return type->make_entity(id, type->shards); });
+    if (const std::optional<one_for_one_strategy>& of_type = type_->entities->supervision()) {
+      entity = supervised_by(std::move(entity), {*of_type, false, true});
+    }
+    return supervised_by(std::move(entity), outermost_strategy(restart_backoff().max, true));
   };
-  const auto spawn = [&] {
+  const auto spawn = [&, options = type_->entities->of_entity(id, needs_lease)] {
     try {
-      return ctx_.spawn(make(), id);
+      return detail::spawn_own_child(self().actor, make(), id, options);
     } catch (const error&) {  // not every id is a name, and the former entity may still be stopping
-      return ctx_.spawn(make());
+      return detail::spawn_own_child(self().actor, make(), {}, options);
     }
   };
-  const actor_ref<any_entity> started = spawn();
+  const auto started = ref_access::make<any_entity>(spawn());
   // With the pointer that `event_for` stores, the call would need a second block for each entity.
   ctx_.watch_with(started, runner_event([id, run](shard_runner& runner) {
                     runner.shard_.entity_ended(id, run);
@@ -110,10 +158,13 @@ void shard_runner::open_list() {
   ++opened_lists_;
   // With another number of shards, the entities are in other shards.
   std::string name = shard_.token()->group + " of " + std::to_string(type_->shards->size());
-  list_ = ctx_.spawn(with_token<entity_list>(
-      shard_.token(),
-      [name = std::move(name), journal = *store] { return stored_entity_list(name, journal); }));
-  ask_list({list_request::all, {}, opened_lists_});
+  detail::behavior_base list = with_token(
+      shard_.token(), {},
+      [name = std::move(name), journal = *store] { return stored_entity_list(name, journal); });
+  list_ = ref_access::make<entity_list>(detail::spawn_own_child(
+      self().actor,
+      supervised_by(std::move(list), outermost_strategy(duration::seconds(8), false))));
+  ask_list();
 }
 
 void shard_runner::close_list() {
@@ -121,44 +172,72 @@ void shard_runner::close_list() {
     ctx_.stop(*list_);
     list_.reset();
   }
+  is_list_read_ = false;
+  is_list_asked_ = false;
+  edits_.clear();
 }
 
 void shard_runner::add_to_list(const std::string& id) {
-  ask_list({list_request::addition, id, opened_lists_});
+  edits_.push_back({id, true});
+  ask_list();
 }
 
 void shard_runner::remove_from_list(const std::string& id) {
-  ask_list({list_request::removal, id, opened_lists_});
+  edits_.push_back({id, false});
+  ask_list();
 }
 
-void shard_runner::ask_list(const list_request& request) {
-  if (!list_) {
+void shard_runner::ask_list() {
+  if (!list_ || is_list_asked_) {
     return;
   }
-  auto reply = request.kind == list_request::all ? ctx_.ask<get_entities>(*list_)
-               : request.kind == list_request::addition
-                   ? ctx_.ask<add_entity>(*list_, request.id)
-                   : ctx_.ask<remove_entity>(*list_, request.id);
-  ctx_.pipe_to_self(std::move(reply), [request](result<std::vector<std::string>> ids) {
-    return runner_event([request, ids = std::move(ids)](shard_runner& runner) {
-      runner.list_replied(request, ids);
+  if (!is_list_read_) {
+    await_list(ctx_.ask<get_entities>(*list_));
+  } else if (!edits_.empty()) {
+    asked_edits_ = std::min(edits_.size(), edits_a_commit_max);
+    const auto end = edits_.begin() + static_cast<std::ptrdiff_t>(asked_edits_);
+    await_list(ctx_.ask<edit_entities>(*list_, std::vector(edits_.begin(), end)));
+  }
+}
+
+// The list replies or fails when its journal does, so the ask needs no timeout.
+template <class Reply>
+void shard_runner::await_list(pending<Reply> reply) {
+  is_list_asked_ = true;
+  ctx_.pipe_to_self(std::move(reply).within(duration::max()), [list = opened_lists_](
+                                                                  result<Reply> ended) {
+    return runner_event([list, ended = std::move(ended)](shard_runner& runner) {
+      if (!runner.list_ || list != runner.opened_lists_) {  // that list was closed since
+        return;
+      }
+      if (ended) {
+        runner.list_replied(*ended);
+      }
+      runner.is_list_asked_ = false;
+      if (ended) {
+        runner.ask_list();
+      } else {
+        runner.ctx_.timers().once(
+            "list", runner_event([](shard_runner& later) { later.ask_list(); }), list_retry_delay);
+      }
     });
   });
 }
 
-void shard_runner::list_replied(const list_request& request,
-                                const result<std::vector<std::string>>& ids) {
-  if (!list_ || request.list != opened_lists_) {  // that list was closed since
-    return;
-  }
-  if (!ids) {  // the journal is not available
-    ask_list(request);
-  } else if (request.kind == list_request::all) {
-    shard_.list_opened(*ids);
-  } else if (request.kind == list_request::addition) {
-    shard_.entity_listed(request.id);
-  } else {
-    shard_.entity_unlisted(request.id);
+void shard_runner::list_replied(const std::vector<std::string>& ids) {
+  is_list_read_ = true;
+  shard_.list_opened(ids);
+}
+
+void shard_runner::list_replied(bool /*is_stored*/) {
+  for (; asked_edits_ > 0; --asked_edits_) {
+    const list_edit stored = std::move(edits_.front());
+    edits_.pop_front();
+    if (stored.is_added) {
+      shard_.entity_listed(stored.id);
+    } else {
+      shard_.entity_unlisted(stored.id);
+    }
   }
 }
 
@@ -175,8 +254,7 @@ void shard_runner::find_peer(std::uint64_t member, const std::string& address) {
 // The link between two members may end without the removal of one. Then the ref ends, too.
 void shard_runner::peer_found(std::uint64_t member, const actor_handle& peer) {
   if (peer.actor != nullptr) {
-    ctx_.watch_with(ref_access::make<shard_control>(peer),
-                    event_for(&shard::peer_lost, member, peer));
+    ctx_.watch_with(ref_access::make<shard_control>(peer), event_for(&shard::peer_lost, peer));
   }
   shard_.peer_found(member, peer);
 }

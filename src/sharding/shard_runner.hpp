@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -15,6 +16,7 @@
 #include "casty/persistence/journal.hpp"
 #include "casty/sharding/detail/shard_region.hpp"
 #include "sharding/entity_list.hpp"
+#include "sharding/entity_options.hpp"
 #include "sharding/shard.hpp"
 #include "sharding/shard_host.hpp"
 
@@ -32,6 +34,8 @@ struct shard_type {
   bool may_move = true;
   detail::shard_actors shards = {};
   detail::shard_directory* directory = nullptr;
+  std::shared_ptr<const entity_options> entities = {};
+  actor_handle gate = {};
 };
 
 [[nodiscard]] std::string shard_actor_name(const std::string& type, std::uint32_t number);
@@ -53,7 +57,9 @@ class shard_runner final : public shard_host {
   [[nodiscard]] shard& logic() noexcept { return shard_; }
 
   // shard_host
-  [[nodiscard]] actor_handle start_entity(const std::string& id, std::uint64_t run) override;
+  [[nodiscard]] actor_handle start_entity(const std::string& id, std::uint64_t run,
+                                          unsigned failed_starts) override;
+  void prepare(shard_token& token) override;
   void stop_when_idle(const actor_handle& entity, const std::string& id,
                       std::uint64_t run) override;
   void stop_now(const actor_handle& entity) override;
@@ -72,8 +78,11 @@ class shard_runner final : public shard_host {
   [[nodiscard]] const std::string& address() const override;
 
  private:
-  void ask_list(const list_request& request);
-  void list_replied(const list_request& request, const result<std::vector<std::string>>& ids);
+  void ask_list();
+  template <class Reply>
+  void await_list(pending<Reply> reply);
+  void list_replied(const std::vector<std::string>& ids);
+  void list_replied(bool is_stored);
   void peer_found(std::uint64_t member, const actor_handle& peer);
   void woken(shard_timer timer);
   void scan_later();
@@ -85,6 +94,11 @@ class shard_runner final : public shard_host {
   shard shard_;
   std::optional<actor_ref<entity_list>> list_;
   std::uint64_t opened_lists_ = 0;
+  // The list gets one request at a time: first for its ids, then with the edits that have waited.
+  bool is_list_read_ = false;
+  bool is_list_asked_ = false;
+  std::deque<list_edit> edits_;
+  std::size_t asked_edits_ = 0;  // at the front of `edits_`
 };
 
 /// Returns a message that lets a shard actor run `call(shard_runner&)`.

@@ -22,7 +22,7 @@ TEST_CASE("core/error: a long detail is truncated") {
 }
 
 TEST_CASE("core/error: every code has a name") {
-  for (int code = 1; code <= static_cast<int>(casty::errc::too_large); ++code) {
+  for (int code = 1; code <= static_cast<int>(casty::errc::start_failed); ++code) {
     CHECK(casty::to_string(static_cast<casty::errc>(code)) != "unknown");
   }
   CHECK(casty::to_string(static_cast<casty::errc>(200)) == "unknown");

@@ -88,7 +88,8 @@ TEST_CASE("cluster/levels: a member publishes its newest version of the node pro
   REQUIRE(member.sent.size() == 1);
   const auto& published = std::get<gossip_records>(member.sent[0].content);
   CHECK(published.writer == 1);
-  CHECK(published.records.at("casty\nlevel").value == std::to_string(casty::net::version_max));
+  CHECK(published.records.at("casty\nlevel").value ==
+        std::to_string(casty::cluster::current_level));
 }
 
 TEST_CASE("cluster/levels: a member without a valid record has level 4") {

@@ -60,4 +60,18 @@ TEST_CASE_FIXTURE(routing_shard,
   CHECK(host.searched_addresses.empty());
 }
 
+// A lookup for a member that has restarted finds the actor of its successor.
+TEST_CASE_FIXTURE(routing_shard, "sharding/shard_peers: the end of a ref counts for all members") {
+  const casty::detail::actor_handle actor{.actor = reinterpret_cast<casty::detail::cell*>(&host)};
+  shard.owner_changed({.epoch = 5, .member = 2, .address = "b:1"});
+  shard.peer_found(2, actor);
+  shard.owner_changed({.epoch = 6, .member = 10, .address = "b:1"});
+  shard.peer_found(10, actor);
+
+  shard.peer_lost(actor);
+
+  casty::detail::shard_header header;
+  CHECK(shard.peer_for(header) == nullptr);
+}
+
 }  // namespace

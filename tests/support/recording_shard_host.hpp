@@ -21,7 +21,8 @@ inline casty::detail::member_list members(std::vector<std::uint64_t> numbers) {
 struct recording_shard_host final : casty::sharding::shard_host {
   using actor_handle = casty::detail::actor_handle;
 
-  actor_handle start_entity(const std::string& /*id*/, std::uint64_t /*run*/) override {
+  actor_handle start_entity(const std::string& /*id*/, std::uint64_t /*run*/,
+                            unsigned /*failed_starts*/) override {
     ++starts;
     return {};
   }

@@ -143,7 +143,8 @@ class simulated_shard final : public casty::sharding::shard_host, public shard_e
   [[nodiscard]] bool is_handing_off() const { return moves_to_ != 0; }
 
   // casty::sharding::shard_host
-  [[nodiscard]] actor_handle start_entity(const std::string& id, std::uint64_t run) override {
+  [[nodiscard]] actor_handle start_entity(const std::string& id, std::uint64_t run,
+                                          unsigned /*failed_starts*/) override {
     const shard_entity::identity self{.entity = static_cast<std::uint32_t>(std::stoul(id)),
                                       .shard = number_,
                                       .run = run,
@@ -187,8 +188,8 @@ class simulated_shard final : public casty::sharding::shard_host, public shard_e
     node_.find_peer(number_, address, [this, member](const actor_handle& peer) {
       post([this, member, peer](casty::sharding::shard& logic) {
         if (peer.actor != nullptr) {
-          node_.watch(peer, [this, member, peer] {
-            post([=](casty::sharding::shard& own) { own.peer_lost(member, peer); });
+          node_.watch(peer, [this, peer] {
+            post([=](casty::sharding::shard& own) { own.peer_lost(peer); });
           });
         }
         logic.peer_found(member, peer);

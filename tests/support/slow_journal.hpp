@@ -93,9 +93,8 @@ class journal_server {
     }
     casty::event_page page = journal.load(entity, previous, most);
     for (std::size_t at = 0; at < page.events.size() && bug == journal_bug::records_expire; ++at) {
-      const stored_event& stored = events.at(entity)[page.first + at - 1];
-      if (stored.event.type.label().name == "casty.request" &&
-          now - stored.time > casty::duration::seconds(10)) {
+      if (page.events[at].type.label().name == "casty.request" &&
+          now - events.at(entity)[page.first + at - 1].time > casty::duration::seconds(10)) {
         page.events[at] = casty::stored_value::of(Expired{});
       }
     }
@@ -184,7 +183,10 @@ class slow_journal final : public casty::event_journal {
   void persist(std::string_view entity, std::uint64_t previous,
                std::vector<casty::stored_value> events,
                casty::reply_to<casty::journal_status> done) override {
-    persist_as({}, entity, previous, std::move(events), std::move(done));
+    // Entities call `persist_as`, so these events are claims.
+    ask(std::move(done), [=, name = std::string(entity)](journal_server& to) {
+      return to.journal.persist(name, previous, events);
+    });
   }
   void load(std::string_view entity, std::uint64_t previous, std::size_t most,
             casty::reply_to<casty::event_page> done) override {

@@ -23,6 +23,7 @@ user of the node.
   remove HOST:PORT  another member leaves the cluster
   form              the cluster forms without founders that do not run
   take-over         the node continues the cluster after the loss of the majority
+  claim TYPE        the cluster takes a journal back from a cluster that came later
 
   --node HOST:PORT  the node to ask, if several of this user run on this machine
   --json            print JSON
@@ -73,6 +74,8 @@ its reason:
   rebalancing   other members have fewer shards
   strategy      the strategy of the type chooses another member
 
+A third table has the ids of the journals of each member. One database has one id.
+
 example:
   casty cluster shards
 )"},
@@ -117,6 +120,18 @@ Make sure that the lost voters do not run elsewhere: two clusters would exist un
 
 example:
   casty cluster take-over
+)"},
+    description{"claim", command::claim, true,
+                R"(usage: casty cluster claim TYPE [--yes] [--node HOST:PORT] [--json]
+
+A journal belongs to the cluster that came to it last. If that cluster is gone, this command
+gives the journal of a type of entities back to the cluster of the node. Use it when
+`casty cluster shards` reports that another cluster has taken over the journal.
+
+If the other cluster still runs, its entities stop working.
+
+example:
+  casty cluster claim accounts
 )"},
 };
 
@@ -195,6 +210,13 @@ std::optional<arguments> parse(const std::vector<std::string>& words) {
       throw usage_error("remove needs the address of a member, HOST:PORT");
     }
     result.address = rest.front();
+    rest.erase(rest.begin());
+  }
+  if (chosen.asked == command::claim) {
+    if (rest.empty() || rest.front().starts_with("-")) {
+      throw usage_error("claim needs the name of a type of entities");
+    }
+    result.type = rest.front();
     rest.erase(rest.begin());
   }
   if (!rest.empty()) {

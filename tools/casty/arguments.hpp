@@ -14,13 +14,14 @@ struct usage_error : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-enum class command { members, leader, shards, leave, remove, form, take_over };
+enum class command { members, leader, shards, leave, remove, form, take_over, claim };
 
 struct arguments {
   command asked = command::members;
   std::string node = {};                   // HOST:PORT; empty: the only one
   std::string address = {};                // of `remove`
   std::vector<std::string> excluded = {};  // --without
+  std::string type = {};                   // of `claim`
   bool is_json = false;
   bool is_confirmed = false;  // --yes
 };

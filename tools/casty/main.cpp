@@ -151,6 +151,14 @@ int take_over(const arguments& asked, const tool::node_client& node) {
               }));
 }
 
+int claim(const arguments& asked, const tool::node_client& node) {
+  confirm(asked, "This cluster takes the journal of '" + asked.type +
+                     "' back. If the other cluster still runs, its entities stop working.");
+  return show_shards(asked, change(node, "claim " + asked.type, [&](const json::object& status) {
+                       return !tool::is_replaced(status, asked.type);
+                     }));
+}
+
 int execute(const arguments& asked) {
   const bool only_shows = asked.asked == tool::command::members ||
                           asked.asked == tool::command::leader ||
@@ -171,6 +179,8 @@ int execute(const arguments& asked) {
       return form(asked, node);
     case tool::command::take_over:
       return take_over(asked, node);
+    case tool::command::claim:
+      return claim(asked, node);
   }
   return exit_usage;
 }

@@ -115,7 +115,29 @@ std::string moves_text(const json::object& status) {
   return rows.size() > 1 ? '\n' + table(rows) : "";
 }
 
+// Empty if no member uses a journal. Nodes of earlier releases do not report any.
+std::string journals_text(const json::object& status) {
+  std::vector<row> rows{{"TYPE", "MEMBER", "JOURNAL"}};
+  for (const json::value& type : status.at("shards").as_array()) {
+    std::string name = text(type.as_object(), "type");
+    for (const json::value& host : type.at("hosts").as_array()) {
+      const json::value* const ids = host.as_object().if_contains("journals");
+      for (const json::value& id : ids == nullptr ? json::array() : ids->as_array()) {
+        rows.push_back({std::exchange(name, ""), text(host.as_object(), "address"),
+                        json::value_to<std::string>(id)});
+      }
+    }
+  }
+  return rows.size() > 1 ? '\n' + table(rows) : "";
+}
+
 }  // namespace
+
+bool is_replaced(const json::object& status, const std::string& type) {
+  return std::ranges::any_of(status.at("shards").as_array(), [&](const json::value& each) {
+    return text(each.as_object(), "type") == type && each.at("is_replaced").as_bool();
+  });
+}
 
 const json::object* find_member(const json::object& status, const std::string& address) {
   for (const json::value& each : status.at("members").as_array()) {
@@ -163,7 +185,7 @@ std::string shards_text(const json::object& status) {
   const std::string waiting = waiting_text(status);
   return title(status) + '\n' +
          (rows.size() > 1 ? table(rows) : "No member has started a type of entities.\n") +
-         moves_text(status) + (waiting.empty() ? "" : '\n' + waiting);
+         moves_text(status) + journals_text(status) + (waiting.empty() ? "" : '\n' + waiting);
 }
 
 }  // namespace tool

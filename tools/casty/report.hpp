@@ -13,6 +13,8 @@ namespace tool {
                                                      const std::string& address);
 /// The member with this id.
 [[nodiscard]] bool has_member(const boost::json::object& status, std::uint64_t id);
+/// Whether a member has found that another cluster uses a journal of this type.
+[[nodiscard]] bool is_replaced(const boost::json::object& status, const std::string& type);
 
 /// A table of the members, and why the cluster waits.
 [[nodiscard]] std::string members_text(const boost::json::object& status);

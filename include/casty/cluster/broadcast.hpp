@@ -342,7 +342,9 @@ broadcast_ref<Protocol> clustered_actor_system::spawn(broadcasted_behavior<Proto
     const actor_ref<Protocol> actor = spawn(std::move(local.local), name, options);
     const service_key<Protocol> key("broadcast " + std::string(name));
     receptionist(*this).register_service(key, actor);
-    return broadcast_ref<Protocol>(spawn(detail::broadcaster_of(std::string(name), key, actor)));
+    const detail::actor_handle own = detail::spawn_internal(
+        detail::services_of(*this), detail::broadcaster_of(std::string(name), key, actor), {}, {});
+    return broadcast_ref<Protocol>(detail::ref_access::make<detail::broadcaster<Protocol>>(own));
   } else {
     decltype(explain(detail::unsendable_message_of<Protocol>{}))::see();
   }

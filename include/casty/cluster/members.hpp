@@ -52,6 +52,13 @@ struct leader_changed {
   cluster_member leader;
 };
 
+/// This node and another member keep entities of one type in different journals. An entity that
+/// moves between them does not find its events.
+struct journal_mismatch {
+  std::string type;
+  std::string address;  ///< of the other member
+};
+
 /// This node has no contact with the leader, and must not act for the cluster any more.
 struct lease_lapsed {};
 struct lease_renewed {};

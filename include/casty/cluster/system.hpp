@@ -92,7 +92,7 @@ struct cluster_options {
   /// The longest wait for `required_quorum`.
   duration start_timeout = duration::seconds(60);
 
-  /// Number of threads that run actors; 0 selects the number of cores.
+  /// Number of threads that run actors; 0 selects one per usable processor.
   unsigned workers = 0;
   log_level log = log_level::as_configured;
   log_hook log_to = {};

@@ -23,7 +23,7 @@ namespace casty {
 /// `[system]`
 struct system_settings {
   std::string name = "casty";
-  std::uint32_t workers = 0;  ///< threads that run actors; 0: one per core
+  std::uint32_t workers = 0;  ///< threads that run actors; 0: one per usable processor
   double shutdown_deadline_seconds = 10;
 
   friend bool operator==(const system_settings&, const system_settings&) = default;
@@ -64,6 +64,7 @@ struct actor_settings {
   mailbox_settings mailbox = {};
   supervision_settings supervision = {};
   std::optional<casty::dispatcher> dispatcher = {};  ///< shared or blocking; shared
+  std::optional<std::uint32_t> threads = {};  ///< of a type of blocking entities, per node; 16
 
   friend bool operator==(const actor_settings&, const actor_settings&) = default;
 };

@@ -114,6 +114,8 @@ struct journal_writer {
 
 namespace detail {
 
+struct journal_access;
+
 [[nodiscard]] inline journal_status& status_in(journal_status& status) noexcept { return status; }
 template <class Reply>
 [[nodiscard]] journal_status& status_in(Reply& reply) noexcept {
@@ -177,7 +179,9 @@ class event_journal {
   /// Deletes the events up to `sequence`. The next sequence number does not change.
   virtual void delete_to(std::string_view entity, std::uint64_t sequence,
                          reply_to<journal_status> done) = 0;
-  /// Returns entities that have or had events, with names above `previous`.
+  /// Returns entities that have or had events, with names above `previous`. A cluster keeps its
+  /// claims as events of entities that begin with `casty.claims/`; casty's own journals omit them
+  /// here and in `read`.
   virtual void entities(std::string_view previous, std::size_t count_max,
                         reply_to<entity_page> done) = 0;
   /// Returns events of all entities with positions above `previous`, in the order in which they
@@ -201,6 +205,8 @@ class journal {
   [[nodiscard]] event_journal* operator->() const noexcept { return kept_.get(); }
 
  private:
+  friend detail::journal_access;
+
   void check() const;
 
   std::shared_ptr<event_journal> kept_;

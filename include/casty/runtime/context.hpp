@@ -51,7 +51,7 @@ struct child_place {
 [[nodiscard]] actor_handle child_at(const cell* parent, const child_place& place) noexcept;
 void request_stop(const actor_handle& actor) noexcept;
 // Stops an actor if it is idle after the messages that are in its mailbox now. An idle actor has no
-// queued or stashed messages, and does not wait for a piped reply.
+// queued or stashed messages, does not wait for a reply, and has only idle children.
 // - If the actor is idle, `idle` is sent before the end of the actor is reported.
 // - Otherwise `busy` is sent, and the actor keeps running.
 void stop_when_idle(const actor_handle& actor, envelope* busy, envelope* idle);

@@ -17,7 +17,7 @@ namespace casty {
 struct system_options {
   /// Names the system in logs. Letters, digits, `-`, `_`, `.`. Default: "casty".
   std::string_view name = {};
-  /// Number of threads that run actors. 0 selects the number of cores.
+  /// Number of threads that run actors. 0 selects one per usable processor.
   unsigned workers = 0;
   /// Minimum level of log entries. Default: `log_level::info`.
   log_level log = log_level::as_configured;

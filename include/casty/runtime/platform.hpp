@@ -60,8 +60,8 @@ class io_driver {
   /// Handles pending events without waiting. Returns false if there were none, or if another thread
   /// is handling them.
   virtual bool poll() noexcept = 0;
-  /// Like `poll`, but waits for events until `deadline` or `interrupt`. Returns false immediately
-  /// if another thread is handling them.
+  /// Like `poll`, but waits for events until `deadline` or `interrupt`. May return false
+  /// immediately if another thread is handling them.
   virtual bool wait(duration deadline) noexcept = 0;
   /// Ends the current `wait`, or the next one. From any thread.
   virtual void interrupt() noexcept = 0;

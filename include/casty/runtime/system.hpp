@@ -23,7 +23,7 @@ namespace detail {
 
 [[nodiscard]] system_services* services_of(actor_system& system) noexcept;
 // Spawns an actor of casty itself, on the first worker, which also handles the network. A proxy has
-// the path of its remote actor.
+// the path of its remote actor. The configuration does not apply.
 [[nodiscard]] actor_handle spawn_internal(system_services* system, behavior_base&& first,
                                           std::string_view path, const spawn_options& options);
 [[nodiscard]] actor_handle spawn_top(system_services* system, behavior_base&& first,

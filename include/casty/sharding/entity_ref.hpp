@@ -17,7 +17,6 @@
 #include "casty/cluster/system.hpp"
 #include "casty/sharding/detail/shard_messages.hpp"
 #include "casty/sharding/detail/shard_number.hpp"
-#include "casty/sharding/detail/shard_token.hpp"
 #include "casty/sharding/detail/typed_request.hpp"
 
 namespace casty {
@@ -71,13 +70,17 @@ template <class Message, class Build>
 
 // Opens an ask, and passes the request to `send`.
 template <template <class> class Ask, class Message, class Asker, class Send, class... Fields>
-[[nodiscard]] auto ask_entity(Asker* asker, const actor_handle& shard, const Send& send,
-                              Fields&&... fields) {
+[[nodiscard]] auto ask_entity(Asker* asker, const actor_handle& shard, std::string_view id,
+                              const Send& send, Fields&&... fields) {
   using reply_type = reply_of<Message>;
   constexpr unsigned leading = reply_at<Message>;
   constexpr unsigned trailing = sizeof...(Fields);
   static_assert(trailing >= leading, "casty: fields before the reply_to are missing");
-  ask_state* const block = detail::open_ask_for<reply_type, Message>(asker, shard);
+  static_assert(alignof(reply_type) <= block_unit,
+                "casty: a reply is aligned to more than 64 bytes");
+  ask_state* const block =
+      detail::open_ask(asker, entity_reply_operations_of<reply_type, Message>, shard);
+  detail::name_entity(block, id);
   awaitable_with<Ask<reply_type>, Fields...> made = ask_access::make<Ask<reply_type>>(block);
   reply_to<reply_type> reply = reply_access::make<reply_type>(block);
   meta::argument_pack<std::make_integer_sequence<unsigned, trailing>, Fields...> pack{
@@ -109,7 +112,7 @@ class exactly_once_ref {
       return detail::ask_access::make<detail::refused<Ask, Message>>(nullptr);
     } else {
       return detail::ask_entity<Ask, Message>(
-          asker, shard_,
+          asker, shard_, id_,
           [this, asker](detail::ask_state* ask, Message&& request) {
             detail::set_timeout(ask, deadline_);
             std::unique_ptr<detail::repeated_request> sent(
@@ -181,7 +184,9 @@ class entity_ref {
   /// The entity must be event-sourced, and reply in the handler of the request. The ask fails with:
   ///
   /// - timeout after the deadline. The request may have been applied, or may still be.
-  /// - unavailable if this node was removed from the cluster. The same holds.
+  /// - unavailable if this node was removed from the cluster, or if the cluster has claimed the
+  ///   journal again during the request. The same holds.
+  /// - start_failed if the entity cannot start. The same holds.
   /// - no_reply if the handler fails three times, or persists events without a reply
   /// - not_event_sourced
   /// - too_large if the request or the reply exceeds the limit for sending between nodes
@@ -200,7 +205,7 @@ class entity_ref {
   template <template <class> class Ask, class Message, class Asker, class... Fields>
   [[nodiscard]] auto ask_from(Asker* asker, Fields&&... fields) const {
     return detail::ask_entity<Ask, Message>(
-        asker, shard_,
+        asker, shard_, id_,
         [this, asker](detail::ask_state* /*ask*/, Message&& request) {
           send<Message>(std::move(request), detail::kind_of_asker(asker));
         },
@@ -261,8 +266,8 @@ class sharded_ref {
   detail::shard_actors shards_;
 };
 
-/// Stops the entity that calls it when it has handled the messages in its mailbox. The next message
-/// starts it again.
+/// Stops the entity that calls it when it has handled the messages in its mailbox, and its children
+/// have handled theirs. The next message starts it again. Until then it is not remembered.
 ///
 /// @throws  `casty::error` with bad_argument if the actor is not an entity of `behaviors::sharded`.
 template <class Protocol>

@@ -21,7 +21,9 @@
 
 namespace casty {
 
-/// Options of a type of entities. All nodes must use the same, except for `passivate_after`.
+/// Options of a type of entities. All nodes must use the same `num_shards`, `role`, `strategy` and
+/// `pinned_to`, and the same journals. `[actors.TYPE]` in the configuration provides `mailbox`,
+/// `supervision`, `dispatcher` and `threads` if they are not set here.
 struct sharding_options {
   /// Entities are grouped into shards, which move between members as a whole. From 1 to 4,096.
   std::uint32_t num_shards = 100;
@@ -32,8 +34,8 @@ struct sharding_options {
   duration passivate_after = duration::seconds(120);
   /// Entities start again after a move of their shard, without waiting for a message, and are not
   /// stopped when they are idle. Their ids are stored in this journal, which all nodes use. An
-  /// entity that stops by itself, with `behaviors::stopped`, is removed from it.
-  std::optional<journal> remember_in = {};
+  /// entity that stops by itself, with `behaviors::stopped` or `passivate`, is removed from it.
+  std::optional<casty::journal> remember_in = {};
   /// Chooses the members for the shards. By default, all members have the same number of shards, or
   /// one more.
   shard_strategy strategy = {};
@@ -41,6 +43,19 @@ struct sharding_options {
   /// The shards never move: while a node is down, its entities are unavailable. Neither this list
   /// nor `num_shards` may change later.
   std::vector<std::string> pinned_to = {};
+  /// Of each entity. `overflow::backpressure` acts like `drop_new`.
+  casty::mailbox mailbox = {.capacity = mailbox::as_configured};
+  /// For entities without a strategy of their own. An entity that reaches its limit stops, and its
+  /// next message starts it again.
+  std::optional<one_for_one_strategy> supervision = {};
+  /// With `blocking`, the entities run on threads of their type, where handlers may block. A
+  /// handler that blocks delays only the entities on its thread.
+  casty::dispatcher dispatcher = dispatcher::as_configured;
+  /// The most threads for a blocking type on this node, up to 1,024. 0: as configured, or 16.
+  std::uint32_t threads = 0;
+  /// The journal of the entities. A node runs entities only after it has checked that the other
+  /// members use the same database. Pinned shards are not checked.
+  std::optional<casty::journal> journal = {};
 };
 
 /// The entities of a type, as `behaviors::sharded` describes them.
@@ -55,6 +70,7 @@ template <class Protocol>
 struct singleton_behavior {
   std::function<behavior<Protocol>()> make_actor;
   std::string role;
+  spawn_options options = {};
 };
 
 // diagnostic
@@ -91,7 +107,8 @@ namespace behaviors {
 ///     (const std::string& id [, const sharded_ref<Protocol>& entities]) -> behavior<Protocol>
 ///
 /// It is called on several threads, also for entities that restart. An entity that fails restarts
-/// after 0.1 s, and then after longer times up to 30 s, unless it has a strategy of its own.
+/// after 0.1 s, and then after longer times up to 30 s, unless it has a strategy of its own. If its
+/// start fails four times, its asks fail with `errc::start_failed`.
 template <class Factory>
 [[nodiscard]] auto sharded(Factory factory, sharding_options options = {}) {
   if constexpr (detail::makes_behavior<Factory, const std::string&>) {
@@ -113,11 +130,13 @@ template <class Factory>
 /// Describes an actor that runs once in the cluster. It starts at once, and starts again on another
 /// member when its own one leaves or is removed.
 ///
-/// @param role  Only members with this role run it. Empty: all.
+/// @param role     Only members with this role run it. Empty: all.
+/// @param options  `[actors.NAME]` in the configuration provides missing ones.
 template <class Factory>
   requires detail::makes_behavior<Factory>
-[[nodiscard]] auto singleton(Factory factory, std::string role = {}) {
-  return singleton_behavior<detail::protocol_made_by<Factory>>{std::move(factory), std::move(role)};
+[[nodiscard]] auto singleton(Factory factory, std::string role = {}, spawn_options options = {}) {
+  return singleton_behavior<detail::protocol_made_by<Factory>>{std::move(factory), std::move(role),
+                                                               options};
 }
 
 }  // namespace behaviors
@@ -147,9 +166,12 @@ actor_ref<Protocol> clustered_actor_system::spawn(singleton_behavior<Protocol> s
           return make();
         });
     const detail::actor_handle shard = detail::open_singleton(
-        *this, name, detail::shard_protocol_of<Protocol>(), factory, single.role);
-    return spawn(detail::forwarder_to(entity_ref<Protocol>(shard, std::string(name)),
-                                      messages_of<Protocol>{}));
+        *this, name, detail::shard_protocol_of<Protocol>(), factory, single.role, single.options);
+    register_protocol(detail::protocol_tag<Protocol>{});
+    return detail::ref_access::make<Protocol>(
+        detail::spawn_forwarder(*this, name,
+                                detail::forwarder_to(entity_ref<Protocol>(shard, std::string(name)),
+                                                     messages_of<Protocol>{})));
   } else {
     decltype(explain(detail::unsendable_message_of<Protocol>{}))::see();
   }

@@ -4,11 +4,17 @@
 #include <atomic>
 #include <utility>
 
+#include "casty/core/detail/fencing_token.hpp"
 #include "casty/persistence/event_sourcing.hpp"
+#include "persistence/admission.hpp"
 
 namespace casty::detail {
 
 namespace {
+
+// Attempts of a recovery that fail as unavailable, although the journal serves other requests.
+constexpr unsigned own_outages_max = 3;
+constexpr duration outage_pause = duration::milliseconds(50);
 
 logger log_of(cell* actor) { return actor_context<protocol<recovery>>(actor).log(); }
 
@@ -21,7 +27,16 @@ entity_base::~entity_base() = default;
 
 template <class Reply>
 Reply entity_base::settled(result<Reply>&& reply, std::string_view activity) const {
-  return settled_reply(std::move(reply), {settings().id, sequence_, activity});
+  try {
+    return settled_reply(std::move(reply), {settings().id, sequence_, activity});
+  } catch (const error& failed) {
+    if (token_ == nullptr || failed.code() != errc::unavailable) {
+      throw;
+    }
+    ref_access::make<admission_request>(token_->gate)
+        .tell(admission_request{settings().journal, token_, 0, failed.what(), ignored});
+    throw journal_outage(failed);
+  }
 }
 
 journal_writer entity_base::writer() const {
@@ -31,7 +46,7 @@ journal_writer entity_base::writer() const {
 pending<event_page> entity_base::load(std::uint64_t previous, std::size_t count_max) const {
   return request_journal<event_page>(self_, [&](reply_to<event_page> done) {
     const entity_settings entity = settings();
-    entity.journal.load(entity.id, previous, count_max, std::move(done));
+    entity.journal->load(entity.id, previous, count_max, std::move(done));
   });
 }
 
@@ -40,29 +55,69 @@ pending<journal_status> entity_base::persist(std::vector<stored_value>& records)
   return request_journal<journal_status>(self_, [&](reply_to<journal_status> done) {
     const entity_settings entity = settings();
     if (token_ == nullptr) {
-      entity.journal.persist(entity.id, sequence_, std::move(records), std::move(done));
+      entity.journal->persist(entity.id, sequence_, std::move(records), std::move(done));
     } else {
-      entity.journal.persist_as(writer(), entity.id, sequence_, std::move(records),
-                                std::move(done));
+      entity.journal->persist_as(writer(), entity.id, sequence_, std::move(records),
+                                 std::move(done));
     }
   });
 }
 
 task<void> entity_base::recover() {
   is_current_ = false;
+  set_recovering(self_, true);
+  for (unsigned own_outages = 0; !is_current_;) {
+    try {
+      if (token_ != nullptr) {
+        auto becoming = become_writer(own_outages);
+        co_await becoming;
+      }
+      auto replaying = replay_journal();
+      co_await replaying;
+    } catch (const journal_outage& outage) {
+      if (++own_outages == own_outages_max) {
+        throw error(outage);
+      }
+    }
+    if (!is_current_) {
+      auto pause = sleeping(self_, outage_pause);
+      co_await pause;
+    }
+  }
+  set_recovering(self_, false);
+}
+
+// After a refusal, the node may raise the epoch of the shard.
+task<void> entity_base::become_writer(unsigned& own_outages) {
+  for (std::uint64_t refused_epoch = 0;;) {
+    auto asking = request_journal<admission>(self_, [&](reply_to<admission> done) {
+      ref_access::make<admission_request>(token_->gate)
+          .tell(admission_request{settings().journal, token_, refused_epoch, {}, std::move(done)});
+    });
+    auto waiting = std::move(asking).within(duration::max()).outcome();
+    result<admission> permission = co_await waiting;
+    const admission granted = settled(std::move(permission), "becoming the writer");
+    own_outages = granted.was_outage ? 0 : own_outages;
+    floor_ = granted.floor;
+    auto admitting = ask_journal<journal_status>(self_, [&](reply_to<journal_status> done) {
+      settings().journal->admit({token_->group, granted.epoch, token_->may_move}, std::move(done));
+    });
+    result<journal_status> reply = co_await admitting;
+    if (!reply || reply->failure != errc::conflict) {
+      (void)settled(std::move(reply), "becoming the writer");
+      co_return;
+    }
+    refused_epoch = granted.epoch;
+  }
+}
+
+task<void> entity_base::replay_journal() {
   reset_state();
   requests_.clear();
   sequence_ = 0;
-  if (token_ != nullptr) {
-    auto admitting = ask_journal<journal_status>(self_, [this](reply_to<journal_status> done) {
-      settings().journal.admit(writer(), std::move(done));
-    });
-    result<journal_status> reply = co_await admitting;
-    (void)settled(std::move(reply), "becoming its writer");
-  }
   if (codec() != nullptr) {
     auto loading = ask_journal<snapshot_result>(self_, [this](reply_to<snapshot_result> done) {
-      settings().journal.load_snapshot(settings().id, std::move(done));
+      settings().journal->load_snapshot(settings().id, std::move(done));
     });
     result<snapshot_result> reply = co_await loading;
     const snapshot_result found = settled(std::move(reply), "loading a snapshot");
@@ -130,7 +185,7 @@ task<void> entity_base::restore(const stored_snapshot& snapshot) {
 }
 
 bool entity_base::settle(const request_scope& request, const void* message) {
-  return requests_.settle(request, message, *token_);
+  return requests_.settle(request, message, *token_, floor_);
 }
 
 pending<journal_status> entity_base::begin_write(std::vector<stored_value>& events,
@@ -171,8 +226,8 @@ task<void> entity_base::save_snapshot() {
   }
   auto saving = ask_journal<journal_status>(self_, [this, sequence](reply_to<journal_status> done) {
     const entity_settings entity = settings();
-    entity.journal.save_snapshot(entity.id, {sequence, codec()->save(state())},
-                                 std::max(entity.snapshots.keep, 1U), std::move(done));
+    entity.journal->save_snapshot(entity.id, {sequence, codec()->save(state())},
+                                  std::max(entity.snapshots.keep, 1U), std::move(done));
   });
   const result<journal_status> reply = co_await saving;
   after_snapshot(reply, sequence);
@@ -194,7 +249,7 @@ void entity_base::after_snapshot(const result<journal_status>& reply, std::uint6
     snapshots_.erase(snapshots_.begin());
   }
   if (entity.snapshots.deletes_events && snapshots_.size() == keep) {
-    entity.journal.delete_to(entity.id, snapshots_.front(), ignored);
+    entity.journal->delete_to(entity.id, snapshots_.front(), ignored);
   }
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "casty/core/detail/fencing_token.hpp"
 #include "casty/wire/codec.hpp"
 
 namespace casty::detail {
@@ -49,6 +50,8 @@ stored_value record_of(const request_id& applied, const request_records::reply& 
 
 }  // namespace
 
+void request_records::clear() noexcept { senders_.clear(); }
+
 void request_records::drop_removed(const fencing_token& token) {
   std::erase_if(senders_, [&](const auto& each) { return !token.is_member(each.first); });
 }
@@ -61,10 +64,14 @@ request_records::sender& request_records::update(const request_id& latest) {
 }
 
 bool request_records::settle(const request_scope& request, const void* message,
-                             const fencing_token& token) {
+                             const fencing_token& token, std::uint64_t floor) {
   const request_id& id = request.id();
   if (!token.is_member(id.sender)) {
     request.operations().fail(message, errc::unavailable);
+    return true;
+  }
+  if (id.number < floor << request_number_shift) {
+    request.operations().fail(message, errc::conflict);
     return true;
   }
   if (!senders_.contains(id.sender)) {
@@ -76,7 +83,8 @@ bool request_records::settle(const request_scope& request, const void* message,
     return false;
   }
   if (applied == known.replies.end() || !applied->second) {
-    request.operations().fail(message, errc::no_reply);
+    request.operations().fail(message,
+                              applied == known.replies.end() ? errc::conflict : errc::no_reply);
     return true;
   }
   try {

@@ -145,11 +145,14 @@ constexpr statement statements[] = {
      "casty.entities WHERE name = $1) ORDER BY sequence DESC LIMIT 1"},
     {"delete_events", "SELECT casty.delete_events($1, $2)"},
     {"list_entities",
-     "SELECT name FROM casty.entities WHERE name > $1 AND last > 0 ORDER BY name LIMIT $2"},
+     "SELECT name FROM casty.entities WHERE name > $1 AND last > 0 "
+     "AND name NOT LIKE 'casty.claims/%' ORDER BY name LIMIT $2"},
     {"read",
      "SELECT position, name, sequence, type, bytes FROM ("
      "SELECT *, sum(octet_length(bytes)) OVER (ORDER BY position) AS upto "
-     "FROM (SELECT * FROM casty.events WHERE position > $1 ORDER BY position LIMIT $2) AS few"
+     "FROM (SELECT * FROM casty.events WHERE position > $1 AND entity <> ALL (ARRAY("
+     "SELECT id FROM casty.entities WHERE name >= 'casty.claims/' AND name < 'casty.claims0'"
+     ")) ORDER BY position LIMIT $2) AS few"
      ") AS summed JOIN casty.entities ON entities.id = entity "
      "WHERE upto <= $3 OR upto = octet_length(bytes) ORDER BY position"},
 };

@@ -82,9 +82,11 @@ struct store::statements {
                                          "WHERE entity = ? ORDER BY sequence DESC LIMIT 1")),
         old_events(database.prepare("DELETE FROM events WHERE entity = ? AND sequence <= ?")),
         names(database.prepare("SELECT name FROM entities WHERE name > ? AND (last > 0 OR EXISTS "
-                               "(SELECT 1 FROM events WHERE entity = id)) ORDER BY name LIMIT ?")),
+                               "(SELECT 1 FROM events WHERE entity = id)) "
+                               "AND substr(name, 1, 13) <> 'casty.claims/' ORDER BY name LIMIT ?")),
         select_all(database.prepare("SELECT position, name, sequence, type, bytes FROM events "
                                     "JOIN entities ON entities.id = entity WHERE position > ? "
+                                    "AND substr(name, 1, 13) <> 'casty.claims/' "
                                     "ORDER BY position LIMIT ?")) {}
 
   statement begin;

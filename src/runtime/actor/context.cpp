@@ -16,8 +16,18 @@ actor_system& facade_of(cell*) noexcept {
   return *std::launder(reinterpret_cast<actor_system*>(worker::current()->system.facade));
 }
 
-void set_fencing_token(cell* actor, std::shared_ptr<const fencing_token> token) {
-  rare_data_of(actor).token = std::move(token);
+void become_entity(cell* actor, std::shared_ptr<const fencing_token> token, entity_traits traits) {
+  rare_data& rare = rare_data_of(actor);
+  rare.is_recovering = false;
+  if (rare.token == nullptr) {
+    rare.token = std::move(token);
+    rare.failed_starts = static_cast<std::uint8_t>(traits.failed_starts);
+    rare.needs_lease = traits.needs_lease;
+  }
+}
+
+void set_recovering(cell* actor, bool is_recovering) {
+  rare_data_of(actor).is_recovering = is_recovering;
 }
 
 const std::shared_ptr<const fencing_token>& fencing_token_of(const cell* actor) noexcept {

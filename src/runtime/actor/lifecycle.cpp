@@ -64,34 +64,6 @@ void worker::request_stop(cell* actor) noexcept {
   }
 }
 
-void stop_when_idle(const actor_handle& actor, envelope* busy, envelope* idle) {
-  post(make_system_message<idle_stop_request>(system_message::stop_when_idle, actor, busy, idle));
-}
-
-void worker::begin_idle_stop(cell* actor, envelope* request) {
-  rare_data& rare = rare_data_of(actor);
-  if (rare.idle_stop != nullptr) {
-    discard(rare.idle_stop);
-  }
-  rare.idle_stop = request;
-  actor->flags |= yielding;
-}
-
-void worker::stop_if_idle(cell* actor) noexcept {
-  rare_data& rare = *actor->rare;
-  envelope* const request = std::exchange(rare.idle_stop, nullptr);
-  constexpr auto occupied =
-      static_cast<std::uint16_t>(starting | waiting | restart_requested | restarting);
-  if ((actor->flags & occupied) == 0 && actor->mail.empty() && rare.stash.empty() &&
-      rare.piped == nullptr && rare.deferred_replies.empty()) {
-    actor->flags |= stop_requested;
-    post(std::exchange(payload_of<idle_stop_request>(request).idle, nullptr));
-  } else {
-    post(std::exchange(payload_of<idle_stop_request>(request).busy, nullptr));
-  }
-  discard(request);
-}
-
 void worker::begin(cell* actor) {
   actor->flags &= static_cast<std::uint16_t>(~starting);
   rare_data& rare = *actor->rare;
@@ -121,7 +93,8 @@ void worker::drop_messages(cell* actor) noexcept {
   while (!actor->mail.empty()) {
     envelope* message = actor->mail.pop();
     address_to(actor, message);
-    to_dead_letters(message, dead_letter_reason::stopped);
+    to_dead_letters(
+        message, actor->rare == nullptr ? dead_letter_reason::stopped : actor->rare->stop_reason);
   }
   if (actor->rare == nullptr) {
     return;

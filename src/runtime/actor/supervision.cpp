@@ -106,7 +106,30 @@ bool will_have_group_strategy(const cell* actor) noexcept {
   return false;
 }
 
+// Counts the failed starts of an entity. True if this failure is one.
+bool counts_failed_start(cell* actor) noexcept {
+  rare_data* const rare = actor->rare;
+  if (rare == nullptr || rare->token == nullptr) {
+    return false;
+  }
+  const bool is_starting = actor->operations == nullptr || rare->is_recovering;
+  rare->failed_starts =
+      is_starting ? static_cast<std::uint8_t>(std::min(rare->failed_starts + 1, 100)) : 0;
+  return is_starting;
+}
+
+void report_entity_end(const cell* actor, entity_end reason) noexcept {
+  if (const rare_data& rare = *actor->rare; rare.token != nullptr) {
+    rare.token->host->entity_stops(handle_of(actor), reason, rare.failed_starts);
+  }
+}
+
 }  // namespace
+
+void worker::stop_without_lease(cell* entity) noexcept {
+  report_entity_end(entity, entity_end::no_lease);
+  entity->flags |= stop_requested;
+}
 
 void worker::fail(cell* actor, envelope* message, const std::exception_ptr& failure) noexcept {
   if (message != nullptr) {
@@ -129,6 +152,8 @@ void worker::decide(cell* actor, const std::exception_ptr& failure) noexcept {
   const actor_path path = any_ref(handle_of(actor)).path();
   bool escalates = false;
   bool together = false;
+  bool is_at_limit = false;
+  const bool is_failed_start = counts_failed_start(actor);
   const char* text = "actor failed, it stops";
   for (interceptor* interceptor = actor->rare == nullptr ? nullptr : actor->rare->interceptors;
        interceptor != nullptr; interceptor = interceptor->outer) {
@@ -136,10 +161,23 @@ void worker::decide(cell* actor, const std::exception_ptr& failure) noexcept {
     if (strategy == nullptr || is_overruled(actor, *strategy)) {
       continue;
     }
+    if (strategy->is_entity_default && is_at_limit && !escalates) {
+      report_entity_end(actor, entity_end::restart_limit);
+      break;
+    }
+    if (strategy->is_entity_default && actor->rare->failed_starts >= failed_starts_max) {
+      report_entity_end(actor, entity_end::cannot_start);
+      text = "entity cannot start, its messages fail";
+      escalates = false;
+      break;
+    }
     switch (ask_decider(*strategy, failure, system.log)) {
       case directive::resume:
         if (actor->operations != nullptr && actor->rare->restart == nullptr) {
-          system.log.write_exception("actor failed, it resumes", failure, path);
+          // The outermost strategy of an entity resumes after an outage, which its node logs once.
+          if (actor->rare->token == nullptr || interceptor->outer != nullptr) {
+            system.log.write_exception("actor failed, it resumes", failure, path);
+          }
           return;
         }
         escalates = false;
@@ -151,6 +189,7 @@ void worker::decide(cell* actor, const std::exception_ptr& failure) noexcept {
           return;
         }
         text = "actor failed too often, it stops";
+        is_at_limit = true;
         together = together || strategy->all_for_one;
         escalates = false;
         break;
@@ -166,6 +205,9 @@ void worker::decide(cell* actor, const std::exception_ptr& failure) noexcept {
     if (interceptor == nullptr) {
       break;
     }
+  }
+  if (is_failed_start) {
+    actor->rare->stop_reason = dead_letter_reason::start_failed;
   }
   if (escalates && actor->parent != nullptr) {
     text = "actor failed, it stops and escalates to its parent";
@@ -278,10 +320,15 @@ void worker::take_failure(cell* parent, const std::exception_ptr& failure) noexc
 void worker::restart_on_request(cell* actor) noexcept {
   if (interceptor* supervising = supervising_interceptor(actor)) {
     bool together = false;
+    const interceptor* const innermost = supervising;
     for (; supervising != nullptr; supervising = supervising->outer) {
       const supervision* strategy = strategy_of(*supervising);
       if (strategy == nullptr || is_overruled(actor, *strategy)) {
         continue;
+      }
+      if (strategy->is_entity_default && supervising != innermost) {
+        report_entity_end(actor, entity_end::restart_limit);
+        break;
       }
       if (plan_restart(actor, *supervising, nullptr)) {
         return;
@@ -361,6 +408,7 @@ bool worker::end_restart(cell* actor) {
       worker.schedule(expired.actor);
     };
     timers.set(rare.restart->wakes);
+    stop_in_back_off(actor);
     return false;
   }
   if (!rare.restart->has_left) {

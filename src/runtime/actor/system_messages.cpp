@@ -96,6 +96,7 @@ void worker::handle_system_message(envelope* message) noexcept {
     case system_message::identified_request:
       if (lives() && (actor->flags & ending) == 0) {
         enqueue(actor, message);
+        stop_in_back_off(actor);
         return;
       }
       break;

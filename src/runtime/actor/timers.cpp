@@ -230,8 +230,14 @@ void set_receive_timeout(cell* owner, const timer_plan& plan) {
   }
 }
 
+static bool has_receive_timeout(const cell* actor) noexcept {
+  return (actor->flags & idle_timed) != 0 && actor->rare->timers != nullptr &&
+         actor->rare->timers->idle != nullptr;
+}
+
 void cancel_receive_timeout(cell* owner) noexcept {
-  if ((owner->flags & idle_timed) != 0) {
+  if (has_receive_timeout(owner)) {
+    owner->rare->is_unchanged = false;
     owner->flags &= static_cast<std::uint16_t>(~idle_timed);
     owner->rare->timers->idle.reset();
     if (effect_sink* sink = sink_for(owner)) {
@@ -267,7 +273,12 @@ void attach_timers(worker& worker, cell* actor) noexcept {
 }
 
 void note_activity(cell* actor) noexcept {
-  actor->rare->timers->last_message = worker::current()->system.now().count();
+  actor->rare->is_unchanged = false;
+  if (has_receive_timeout(actor)) {
+    actor->rare->timers->last_message = worker::current()->system.now().count();
+  } else {
+    actor->flags &= static_cast<std::uint16_t>(~idle_timed);
+  }
 }
 
 void set_timer(system_services* system, const timer_plan& plan) {

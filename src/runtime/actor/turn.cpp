@@ -18,6 +18,10 @@ namespace {
 // The most messages that a turn takes from a bounded mailbox.
 constexpr unsigned bounded_turn = 256;
 
+[[nodiscard]] bool lacks_lease(const cell* actor) noexcept {
+  return actor->rare->needs_lease && !actor->rare->token->host->has_lease();
+}
+
 std::uint64_t mix(std::uint64_t hash, std::uint64_t word) noexcept {
   hash = (hash ^ word) * 0x9E3779B97F4A7C15U;
   return hash ^ (hash >> 29);
@@ -154,6 +158,10 @@ void worker::run_chosen_turn() noexcept {
 
 void worker::handle_in_order(cell* actor, unsigned messages, envelope_queue& from) {
   for (; messages > 0 && !from.empty() && (actor->flags & needs_attention) == 0; --messages) {
+    if ((actor->flags & bounded) != 0 && lacks_lease(actor)) [[unlikely]] {
+      stop_without_lease(actor);
+      return;
+    }
     handling_ = from.pop();
     if (handling_->kind != envelope_kind::message) [[unlikely]] {
       handling_ = unwrap(actor, handling_);
@@ -177,6 +185,9 @@ void worker::run_slow_turn(cell* actor, unsigned messages) noexcept {
       release_cell(actor);
     }
     return;
+  }
+  if ((actor->flags & (bounded | ending | gone)) == bounded && lacks_lease(actor)) [[unlikely]] {
+    stop_without_lease(actor);
   }
   handling_ = nullptr;
   envelope_queue turn;

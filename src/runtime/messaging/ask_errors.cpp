@@ -9,10 +9,13 @@
 #include <functional>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <string>
+#include <unordered_map>
 
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
+#include "runtime/services/printable_text.hpp"
 #include "runtime/services/system_services.hpp"
 
 namespace casty::detail {
@@ -35,12 +38,12 @@ std::string text_of_timeout(std::uint16_t packed) {
 // them.
 class failed_requests {
  public:
-  [[nodiscard]] std::uint32_t add(const char* text) noexcept {
+  [[nodiscard]] std::uint32_t add(std::string_view text) noexcept {
     const std::lock_guard lock(mutex_);
     last_ = std::max(last_ + 1, 1U);
     entry& oldest = entries_[last_ % entries_.size()];
     oldest.number = last_;
-    std::memcpy(oldest.text, text, lookup_target_bytes);
+    oldest.text[text.copy(oldest.text, sizeof(oldest.text) - 1)] = '\0';
     return last_;
   }
   /// Empty if many requests have failed since.
@@ -53,11 +56,11 @@ class failed_requests {
  private:
   struct entry {
     std::uint32_t number = 0;
-    char text[lookup_target_bytes] = {};
+    char text[sizeof(error)] = {};
   };
 
   std::mutex mutex_;
-  std::array<entry, 64> entries_ = {};
+  std::array<entry, 256> entries_ = {};
   std::uint32_t last_ = 0;
 };
 
@@ -97,6 +100,56 @@ unreachable_nodes& unreachable() {
   return *table;
 }
 
+class described_receivers {
+ public:
+  void set(const actor_handle& actor, std::function<receiver_text()> describe) {
+    const std::lock_guard lock(mutex_);
+    if (describe) {
+      receivers_[actor_key_of(actor)] = std::move(describe);
+    } else {
+      receivers_.erase(actor_key_of(actor));
+    }
+  }
+  [[nodiscard]] std::optional<receiver_text> find(const ask_failure& failure) {
+    const std::lock_guard lock(mutex_);
+    const auto found = receivers_.find({failure.receiver, failure.generation});
+    return found == receivers_.end() ? std::nullopt : std::optional(found->second());
+  }
+
+ private:
+  std::mutex mutex_;
+  std::unordered_map<actor_key, std::function<receiver_text()>, actor_key_hash> receivers_;
+};
+
+// Never destroyed, like `unreachable`.
+described_receivers& receivers() {
+  static auto* const table = new described_receivers;
+  return *table;
+}
+
+// The first byte is the size of the id, up to one more than fits.
+[[nodiscard]] std::uint32_t entity_id_position(const ask_state* block) noexcept {
+  return block->head.operations->bytes - entity_id_text_bytes;
+}
+
+// The text is made at the time of the failure, because the entity may move. A line break separates
+// the obstacle.
+void describe_entity(const ask_state* block, ask_failure& failure) noexcept {
+  const char* const stored = reinterpret_cast<const char*>(block) + entity_id_position(block);
+  const auto size = static_cast<unsigned char>(stored[0]);
+  try {
+    if (const std::optional<receiver_text> entities = receivers().find(failure)) {
+      std::string text = " to entity '";
+      append_printable(text, {stored + 1, std::min<std::size_t>(size, entity_id_text_bytes - 1)});
+      text += size == entity_id_text_bytes ? "...' of " : "' of ";
+      failure.generation =
+          last_failed_requests.add(text + entities->place + '\n' + entities->obstacle);
+      failure.receiver = nullptr;
+    }
+  } catch (const std::bad_alloc&) {  // the text names the shard actor
+  }
+}
+
 // A described request has no receiver. Its `generation` is the position of the description in the
 // block.
 [[nodiscard]] bool is_described(const ask_state* block) noexcept {
@@ -106,16 +159,22 @@ unreachable_nodes& unreachable() {
 std::string text_of(const ask_failure& failure) {
   std::string text(failure.operations->request);
   std::string reason;
-  if (failure.receiver != nullptr) {
+  if (const std::optional<receiver_text> singleton = receivers().find(failure)) {
+    text += " to " + singleton->place;
+    reason = singleton->obstacle;
+  } else if (failure.receiver != nullptr) {
     text += " to " + path_text_of({failure.receiver, failure.generation, 0});
   } else if (failure.generation != 0) {
     text += last_failed_requests.find(failure.generation);
-    reason = unreachable().find(text);
+    if (const std::size_t end = text.find('\n'); end != std::string::npos) {
+      reason = text.substr(end + 1);
+      text.erase(end);
+    }
+    if (reason.empty() && failure.code == errc::timeout) {
+      reason = unreachable().find(text);
+    }
   }
-  if (failure.code != errc::timeout) {
-    return text;
-  }
-  if (failure.timeout != UINT16_MAX) {
+  if (failure.code == errc::timeout && failure.timeout != UINT16_MAX) {
     text += " after " + text_of_timeout(failure.timeout);
   }
   return reason.empty() ? text : text + ": " + reason;
@@ -143,6 +202,16 @@ void describe_request(ask_state* block, std::string_view text) noexcept {
   block->head.generation = position;
 }
 
+void name_entity(ask_state* block, std::string_view id) noexcept {
+  char* const stored = reinterpret_cast<char*>(block) + entity_id_position(block);
+  stored[0] = static_cast<char>(std::min<std::size_t>(id.size(), entity_id_text_bytes));
+  std::memcpy(stored + 1, id.data(), std::min<std::size_t>(id.size(), entity_id_text_bytes - 1));
+}
+
+void describe_receiver(const actor_handle& actor, std::function<receiver_text()> describe) {
+  receivers().set(actor, std::move(describe));
+}
+
 void note_unreachable(std::string_view node, std::string_view reason) {
   unreachable().set(node, reason);
 }
@@ -165,6 +234,8 @@ ask_failure failure_of(const ask_state* block, errc code) noexcept {
   if (is_described(block)) {
     const char* text = reinterpret_cast<const char*>(block) + block->head.generation;
     failure.generation = code == errc{} ? 0 : last_failed_requests.add(text);
+  } else if (failure.operations->has_entity_id && code != errc{}) {
+    describe_entity(block, failure);
   }
   return failure;
 }

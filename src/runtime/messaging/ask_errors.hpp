@@ -2,6 +2,7 @@
 /// Describes actors and requests for the texts of errors.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -21,5 +22,15 @@ void describe_request(ask_state* block, std::string_view text) noexcept;
 /// the reason, until an empty one is stored.
 /// @thread  Any.
 void note_unreachable(std::string_view node, std::string_view reason);
+
+/// The place of the entities behind a local actor.
+struct receiver_text {
+  std::string place;     // "'accounts' on 10.0.0.1:25520"
+  std::string obstacle;  // the reason why they may not reply; empty: none is known
+};
+/// Errors of asks to `actor` contain the result of `describe` in place of the path of the actor,
+/// until an empty function is stored.
+/// @thread  Any. That also applies to `describe`.
+void describe_receiver(const actor_handle& actor, std::function<receiver_text()> describe);
 
 }  // namespace casty::detail

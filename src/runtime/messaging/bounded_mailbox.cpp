@@ -279,7 +279,8 @@ void overflow_to_dead_letters(envelope* message) noexcept {
 
 bool acquire_permit(worker& worker, cell* actor, envelope* message, envelope*& displaced) noexcept {
   mailbox_bound& bound = *actor->rare->bound;
-  if (message->kind != envelope_kind::message || (message->flags & envelope::passes_bound) != 0) {
+  if (message->kind != envelope_kind::message || (message->flags & envelope::passes_bound) != 0 ||
+      message->tag < bound.exempt) {
     return true;
   }
   if (bound.overflow == overflow::backpressure) {

@@ -47,6 +47,7 @@ struct mailbox_bound {
   casty::overflow overflow = casty::overflow::drop_new;
   std::uint32_t waiting = 0;    // messages in the mailbox; not used with backpressure
   std::uint32_t record = 0;     // the number of its permit counter; only with backpressure
+  std::uint16_t exempt = 0;     // so many messages at the front of the protocol do not count
   bool counts_current = false;  // a message keeps its permit until it has been handled
   bool has_current = false;
   std::deque<blocked_send> blocked_sends;

@@ -26,6 +26,8 @@ errc error_for(dead_letter_reason reason) noexcept {
       return errc::system_terminated;
     case dead_letter_reason::peer_lost:
       return errc::unavailable;
+    case dead_letter_reason::start_failed:
+      return errc::start_failed;
     default:
       return errc::no_reply;
   }

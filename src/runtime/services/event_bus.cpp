@@ -24,6 +24,8 @@ std::string_view to_string(dead_letter_reason reason) noexcept {
       return "overflow";
     case dead_letter_reason::peer_lost:
       return "peer_lost";
+    case dead_letter_reason::start_failed:
+      return "start_failed";
     case dead_letter_reason::late_reply:
       return "late_reply";
     case dead_letter_reason::system_terminated:

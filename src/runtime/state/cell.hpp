@@ -21,6 +21,7 @@
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/core/detail/identified_request.hpp"
 #include "casty/core/detail/interceptor.hpp"
+#include "casty/runtime/events.hpp"
 #include "core/assert.hpp"
 #include "runtime/state/inbox.hpp"
 #include "runtime/state/timer_wheel.hpp"
@@ -262,6 +263,11 @@ struct rare_data {
   bool base_open = false;       // the interceptors up to `base` are being entered
   bool begun = true;            // the first start has succeeded and was announced
   bool has_group = false;       // a child has an all-for-one strategy
+  bool is_unchanged = false;    // has had no turn since an idle check: see idle_stop.cpp
+  bool is_recovering = false;   // see `set_recovering`
+  bool needs_lease = false;     // see `entity_traits`
+  std::uint8_t failed_starts = 0;                                // in a row; only of an entity
+  dead_letter_reason stop_reason = dead_letter_reason::stopped;  // for its mailbox
   std::unique_ptr<restart_plan> restart;
   std::list<std::exception_ptr> escalated;  // failures of children
   waiting_handler waiting;
@@ -296,7 +302,7 @@ enum cell_flag : std::uint16_t {
   unadopted = 512,         // no worker has adopted it yet: spawned by another thread, or migrating
   child_failed = 1024,     // a child has escalated its failure
   bounded = 2048,          // has a bounded mailbox
-  idle_timed = 4096,       // has a receive timeout
+  idle_timed = 4096,       // has a receive timeout, or `is_unchanged` is set
   yielding = 8192,         // its turn ends after the current message
   migrated = 16384,        // its parent lists it in `migrated_children`
   defers_replies = 32768,  // its replies are held: see deferred_replies.cpp

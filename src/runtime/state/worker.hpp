@@ -73,7 +73,7 @@ class non_worker_scope {
 // The purpose of a worker.
 enum class worker_use : std::uint8_t {
   actors,     // actors, which move between these workers
-  dedicated,  // one blocking actor and its children
+  dedicated,  // one blocking actor and its children, or the actors of a `thread_pool`
   timers,     // the timers of the system and the timeouts of futures; no actors
 };
 
@@ -165,6 +165,8 @@ struct worker {
   // decided when the turn has returned the messages behind it.
   void begin_idle_stop(cell* actor, envelope* request);
   void stop_if_idle(cell* actor) noexcept;
+  // Decides a `stop_when_idle` that is the only message of an actor that waits for its restart.
+  void stop_in_back_off(cell* actor) noexcept;
   [[nodiscard]] path_step* kept_step(cell* actor);
 
   system_services& system;
@@ -262,6 +264,7 @@ struct worker {
   void decide(cell* actor, const std::exception_ptr& failure) noexcept;
   [[nodiscard]] bool plan_restart(cell* actor, interceptor& interceptor,
                                   const std::exception_ptr& failure);
+  void stop_without_lease(cell* entity) noexcept;
   void apply_to_siblings(cell* actor, const sibling_action& action);
   void apply_to_children(cell* parent, const cell* failed_child, const sibling_action& action);
   void take_sibling_action(cell* actor, const sibling_action& action);

@@ -8,6 +8,7 @@
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
 #include "runtime/system/engine.hpp"
+#include "runtime/system/own_actors.hpp"
 #include "runtime/system/spawn_config.hpp"
 
 namespace casty::detail {
@@ -37,6 +38,7 @@ struct spawn_request {
   std::string_view name;
   const spawn_options& options;
   std::string_view remote_path = {};  // path of the remote actor, if this is its proxy
+  std::uint16_t exempt_messages = 0;  // see `own_options`
 };
 
 // Each worker takes numbers in ranges, so that workers do not compete for the shared counter.
@@ -49,7 +51,7 @@ struct spawn_request {
 }
 
 cell* make_cell(system_services& system, worker_inbox* home, const spawn_request& request) {
-  const auto& [parent, first, name, options, remote_path] = request;
+  const auto& [parent, first, name, options, remote_path, exempt_messages] = request;
   check_name(name);
   if (first.operations() == nullptr && first.as_outcome() != outcome::stopped) {
     throw error(errc::bad_behavior,
@@ -62,6 +64,7 @@ cell* make_cell(system_services& system, worker_inbox* home, const spawn_request
   give_number(actor, next_number(system));
   if (options.mailbox.capacity != 0 && options.mailbox.capacity != mailbox::as_configured) {
     bind_mailbox(actor, options.mailbox);
+    actor->rare->bound->exempt = exempt_messages;
   }
   const bool has_layers = interceptor_of(first) != nullptr;
   if (has_layers || !name.empty()) {
@@ -155,6 +158,27 @@ mailbox counting(const mailbox& requested) {
                                                                : requested.overflow};
 }
 
+// Starts a child on another worker. False if its parent stops, or the system terminates.
+bool spawn_migrated(system_services& system, worker& home, const spawn_request& request,
+                    actor_handle& made) {
+  cell* parent = request.parent;
+  return !is_stopping_children(parent) && pool_of(system).before_shutdown([&] {
+    std::vector<actor_handle>& children = rare_data_of(parent).migrated_children;
+    if (children.size() == children.capacity()) {
+      children.reserve(2 * children.size() + 1);
+    }
+    cell* actor = make_cell(system, home.inbox, request);
+    envelope* adoption = make_system_message<nothing>(system_message::adopt, handle_of(actor));
+    actor->flags |= unadopted | migrated;
+    actor->next_sibling = static_cast<std::uint32_t>(children.size());
+    children.push_back(handle_of(actor));
+    ++parent->rare->children;
+    made = self_of(actor);
+    send_to(*home.inbox, adoption);
+    return true;
+  });
+}
+
 actor_handle spawn_on(system_services& system, worker& home, const spawn_request& request) {
   if (worker::current() != &home) {
     return spawn_on_other_worker(system, home, request);
@@ -209,20 +233,8 @@ actor_handle worker::spawn_routee(cell* parent, behavior_base&& first, const spa
     settled.mailbox = counting(settled.mailbox);
   }
   actor_handle made;
-  if (&home != this && !wants_dedicated_thread(settled) && !is_stopping_children(parent) &&
-      pool.before_shutdown([&] {
-        std::vector<actor_handle>& children = rare_data_of(parent).migrated_children;
-        children.reserve(children.size() + 1);
-        cell* actor = make_cell(system, home.inbox, {parent, first, {}, settled});
-        envelope* adoption = make_system_message<nothing>(system_message::adopt, handle_of(actor));
-        actor->flags |= unadopted | migrated;
-        actor->next_sibling = static_cast<std::uint32_t>(children.size());
-        children.push_back(handle_of(actor));
-        ++parent->rare->children;
-        made = self_of(actor);
-        send_to(*home.inbox, adoption);
-        return true;
-      })) {
+  if (&home != this && !wants_dedicated_thread(settled) &&
+      spawn_migrated(system, home, {parent, first, {}, settled}, made)) {
     return made;
   }
   return spawn_settled(*this, {parent, first, {}, settled});
@@ -250,8 +262,46 @@ actor_handle spawn_internal(system_services* system, behavior_base&& first, std:
   if (system->terminated.load(std::memory_order_acquire)) {
     throw error(errc::system_terminated, "a terminated system cannot spawn actors");
   }
-  const spawn_options settled = settled_options(*system, first, {}, options);
-  return spawn_on(*system, *pool_of(*system).workers.front(), {nullptr, first, {}, settled, path});
+  return spawn_on(*system, *pool_of(*system).workers.front(), {nullptr, first, {}, options, path});
+}
+
+actor_handle spawn_own(system_services* system, behavior_base&& first, std::string_view name,
+                       const own_options& options) {
+  if (system->terminated.load(std::memory_order_acquire)) {
+    throw error(errc::system_terminated, "a terminated system cannot spawn actors");
+  }
+  const spawn_options settled{options.mailbox, dispatcher::shared};
+  return spawn_on(*system, pool_of(*system).next_worker(),
+                  {nullptr, first, name, settled, {}, options.exempt_messages});
+}
+
+actor_handle spawn_own_child(cell* parent, behavior_base&& first, std::string_view name,
+                             const own_options& options) {
+  worker& current = *worker::current();
+  const spawn_options settled{options.mailbox, options.dispatcher};
+  const spawn_request request{parent, first, name, settled, {}, options.exempt_messages};
+  worker* const home =
+      options.pool == nullptr ? nullptr : options.pool->next_worker(current.system);
+  actor_handle made;
+  return home != nullptr && spawn_migrated(current.system, *home, request, made)
+             ? made
+             : spawn_settled(current, request);
+}
+
+// The threads are taken from those of blocking actors, and are not given back.
+worker* thread_pool::next_worker(system_services& system) {
+  const std::lock_guard lock(mutex_);
+  if (workers_.size() < threads_max_ &&
+      pool_of(system).on_dedicated_thread([this](worker& added) { workers_.push_back(&added); })) {
+    return workers_.back();
+  }
+  for (std::size_t skipped = 0; skipped < workers_.size(); ++skipped) {
+    worker* const next = workers_[next_++ % workers_.size()];
+    if (!next->has_long_turns()) {
+      return next;
+    }
+  }
+  return workers_.empty() ? nullptr : workers_[next_++ % workers_.size()];
 }
 
 bool worker::may_spawn_plain() const noexcept {

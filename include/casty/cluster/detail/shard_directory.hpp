@@ -47,6 +47,8 @@ class shard_observer {
   virtual void move_requested(std::uint32_t shard, std::uint64_t epoch, std::uint64_t to) = 0;
   /// A `release` had no effect: the new owner cannot own the shard, or the epoch has changed.
   virtual void release_refused(std::uint32_t shard, std::uint64_t epoch) = 0;
+  /// The reason why entities of the type may not reply; empty: none is known.
+  virtual void obstacle_changed(const std::string& /*obstacle*/) {}
 };
 
 struct shard_type_options {
@@ -56,6 +58,7 @@ struct shard_type_options {
   std::string role = {};  // only members with this role own shards; empty: all
   shard_strategy strategy = {};
   std::vector<std::string> pinned_to = {};
+  bool checks_journal = false;  // this node owns shards only after `node_shards::host`
 };
 
 /// @thread  Any.

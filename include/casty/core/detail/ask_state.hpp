@@ -75,6 +75,7 @@ struct ask_state {
 
 struct reply_operations : message_operations {
   std::string_view request;  // for error texts; empty if the reply does not belong to an ask
+  bool has_entity_id = false;  // at the end of the block: see `name_entity`
 };
 
 // The name of a request in error texts.
@@ -98,6 +99,19 @@ inline constexpr reply_operations reply_operations_of{
      reply_offset<Reply>, reply_bytes<Reply>, detail::chain_of(reply_bytes<Reply>),
      meta::type_name<Reply>},
     request_name<Request>};
+
+inline constexpr std::uint32_t entity_id_text_bytes = block_unit;
+
+// The same for an ask to an entity.
+template <class Reply, class Request>
+inline constexpr reply_operations entity_reply_operations_of{
+    {std::is_trivially_destructible_v<Reply> ? nullptr : &destroy_message<Reply>,
+     reply_offset<Reply>, reply_bytes<Reply> + entity_id_text_bytes,
+     detail::chain_of(reply_bytes<Reply> + entity_id_text_bytes), meta::type_name<Reply>},
+    request_name<Request>,
+    true};
+// Copies the beginning of the id into the block, for the text of errors.
+void name_entity(ask_state* block, std::string_view id) noexcept;
 
 template <class Reply>
 [[nodiscard]] Reply& stored_reply(ask_state* block) noexcept {

@@ -9,9 +9,28 @@
 #include <string>
 #include <utility>
 
+#include "casty/core/detail/envelope.hpp"
+
 namespace casty::detail {
 
-struct cell;
+/// The reason why the runtime stops an entity that has not decided to stop.
+enum class entity_end : std::uint8_t {
+  no_lease,       // another member may run it already
+  cannot_start,   // it has no strategy of its own, and its start has failed several times
+  restart_limit,  // of its own strategy
+};
+
+/// The shard of an entity, as the runtime sees it.
+///
+/// @thread  Any.
+class entity_host {
+ public:
+  virtual ~entity_host() = default;
+  [[nodiscard]] virtual bool has_lease() const noexcept = 0;
+  /// Called before the end of the entity is reported to its watchers.
+  virtual void entity_stops(const actor_handle& entity, entity_end reason,
+                            unsigned failed_starts) const = 0;
+};
 
 /// Shared by all entities of a shard, while their node owns it. A later owner gets another one,
 /// and so does an owner that keeps the shard after it has released it.
@@ -29,9 +48,24 @@ struct fencing_token {
   /// Whether a member of the cluster has not been removed. From any thread.
   const member_check is_member;
   const bool may_move;  // see `journal_writer`
+
+  // Set before the first entity starts.
+  std::shared_ptr<const entity_host> host;
+  actor_handle gate;  // takes each `admission_request`
 };
 
-void set_fencing_token(cell* actor, std::shared_ptr<const fencing_token> token);
+/// An entity without a strategy of its own stops when so many starts in a row have failed.
+inline constexpr unsigned failed_starts_max = 4;
+
+struct entity_traits {
+  unsigned failed_starts = 0;  // of earlier actors for the same entity
+  bool needs_lease = false;    // before each message; the actor needs a bounded mailbox for that
+};
+
+/// Called in each start of the actor.
+void become_entity(cell* actor, std::shared_ptr<const fencing_token> token, entity_traits traits);
+/// A failure of an event-sourced actor counts as a failed start while the actor recovers.
+void set_recovering(cell* actor, bool is_recovering);
 /// Null for an actor that is not an entity of a shard.
 [[nodiscard]] const std::shared_ptr<const fencing_token>& fencing_token_of(
     const cell* actor) noexcept;

@@ -16,6 +16,9 @@ struct request_id {
   std::uint64_t open_from = 0;  // lower requests of the sender have ended
 };
 
+/// A sender begins with the epoch of the shard, shifted by so many bits.
+inline constexpr unsigned request_number_shift = 20;
+
 // A request without its type.
 struct request_operations {
   const message_operations* message;

@@ -18,6 +18,8 @@ struct supervision : one_for_one_strategy {
   bool all_for_one = false;
   // Set by the configuration. A strategy in the code takes precedence.
   bool as_configured = false;
+  // The outermost strategy of an entity. It does not extend the limits of the other strategies.
+  bool is_entity_default = false;
 };
 
 // Operations of an interceptor, a behavior that handles no messages itself but wraps another one.

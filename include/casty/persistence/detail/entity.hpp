@@ -11,7 +11,6 @@
 
 #include "casty/core/behaviors.hpp"
 #include "casty/core/detail/deferred_replies.hpp"
-#include "casty/core/detail/fencing_token.hpp"
 #include "casty/persistence/detail/entity_base.hpp"
 #include "casty/persistence/detail/entity_handlers.hpp"
 #include "casty/persistence/detail/journal_client.hpp"
@@ -153,7 +152,7 @@ class entity final : public entity_base {
   }
 
   [[nodiscard]] entity_settings settings() const noexcept override {
-    return {parts_->entity_id, *parts_->journal, parts_->snapshots};
+    return {parts_->entity_id, parts_->journal, parts_->snapshots};
   }
   void reset_state() override { state_ = parts_->initial_state; }
   [[nodiscard]] bool replay(const stored_value& event, std::uint64_t sequence) override {

@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "casty/core/detail/deferred_replies.hpp"
-#include "casty/core/detail/fencing_token.hpp"
 #include "casty/core/task.hpp"
 #include "casty/persistence/detail/journal_client.hpp"
 #include "casty/persistence/detail/request_records.hpp"
@@ -26,7 +25,7 @@ namespace detail {
 /// The parts of an `event_sourcing` that do not depend on the types of its entity.
 struct entity_settings {
   const std::string& id;
-  event_journal& journal;
+  const casty::journal& journal;
   const snapshot_policy& snapshots;
 };
 
@@ -53,7 +52,8 @@ class entity_base {
   entity_base(const entity_base&) = delete;
   entity_base& operator=(const entity_base&) = delete;
 
-  /// Restores the state from the newest snapshot and all events after it.
+  /// Restores the state from the newest snapshot and all events after it. An entity of a shard
+  /// waits while the journal is unavailable.
   [[nodiscard]] task<void> recover();
 
  protected:
@@ -97,6 +97,8 @@ class entity_base {
   [[nodiscard]] pending<journal_status> persist(std::vector<stored_value>& records);
   [[nodiscard]] pending<event_page> load(std::uint64_t previous, std::size_t count_max) const;
   [[nodiscard]] journal_writer writer() const;
+  [[nodiscard]] task<void> become_writer(unsigned& own_outages);
+  [[nodiscard]] task<void> replay_journal();
   [[nodiscard]] bool replay_page(const event_page& page);
   [[nodiscard]] task<void> restore(const stored_snapshot& snapshot);
   void after_snapshot(const result<journal_status>& reply, std::uint64_t sequence);
@@ -104,6 +106,7 @@ class entity_base {
   cell* self_;
   std::shared_ptr<const fencing_token> token_;  // null: not an entity of a shard
   request_records requests_;
+  std::uint64_t floor_ = 0;  // see `admission`
   std::uint64_t sequence_ = 0;
   std::uint64_t last_snapshot_ = 0;       // last snapshot that was saved, or failed to save
   std::vector<std::uint64_t> snapshots_;  // sequence numbers of the newest ones, at most `keep`

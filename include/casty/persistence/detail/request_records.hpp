@@ -9,11 +9,12 @@
 #include <vector>
 
 #include "casty/core/detail/ask_state.hpp"
-#include "casty/core/detail/fencing_token.hpp"
 #include "casty/core/detail/identified_request.hpp"
 #include "casty/persistence/journal.hpp"
 
 namespace casty::detail {
+
+struct fencing_token;
 
 // The reply to a request, without its type.
 struct recorded_request : request_operations {
@@ -79,15 +80,18 @@ class request_records {
 
   /// Answers a request that was applied before, and fails one whose sender does not wait any more.
   /// False for a new request.
+  ///
+  /// @param floor  Numbers from lower epochs fail with conflict: an earlier cluster may have used
+  ///               them.
   [[nodiscard]] bool settle(const request_scope& request, const void* message,
-                            const fencing_token& token);
+                            const fencing_token& token, std::uint64_t floor);
   /// Returns the record for the journal.
   [[nodiscard]] stored_value add(const request_id& applied, reply given);
   /// Reads a record from the journal. False for an event of the entity.
   [[nodiscard]] bool restore(const stored_value& stored);
   /// The records of all requests that may be repeated.
   [[nodiscard]] std::vector<stored_value> stored(const fencing_token& token);
-  void clear() noexcept { senders_.clear(); }
+  void clear() noexcept;
 
  private:
   struct sender {

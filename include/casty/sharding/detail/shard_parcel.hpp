@@ -23,6 +23,14 @@ enum class sender_kind : std::uint8_t {
   entity,          // of a shard that is open
 };
 
+struct system_services;
+
+/// @thread  The asker's.
+[[nodiscard]] sender_kind kind_of_asker(const cell* asker) noexcept;
+[[nodiscard]] inline sender_kind kind_of_asker(const system_services* /*asker*/) noexcept {
+  return sender_kind::not_an_entity;
+}
+
 /// The route of a message to a shard. The shard actor on the sender's node fills it in.
 struct shard_header {
   std::uint64_t epoch = 0;    // of the owner that should handle it; 0: not addressed yet

@@ -3,14 +3,12 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/sharding/detail/shard_parcel.hpp"
 
 namespace casty::detail {
-
-struct cell;
-struct system_services;
 
 /// The fencing token of an entity, and whether its shard is closing.
 struct shard_token : fencing_token {
@@ -22,12 +20,8 @@ struct shard_token : fencing_token {
   }
 
   std::atomic<bool> is_closing = false;
+  std::atomic<bool> is_retired = false;  // the shard has moved, or has a newer token
+  std::uint64_t member = 0;              // its owner
 };
-
-/// @thread  The asker's.
-[[nodiscard]] sender_kind kind_of_asker(const cell* asker) noexcept;
-[[nodiscard]] inline sender_kind kind_of_asker(const system_services* /*asker*/) noexcept {
-  return sender_kind::not_an_entity;
-}
 
 }  // namespace casty::detail

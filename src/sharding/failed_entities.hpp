@@ -1,0 +1,45 @@
+/// @file
+/// The entities of a shard that cannot start. Until the next attempt, their asks fail at once, and
+/// their other messages wait. No actor exists meanwhile, so they do not delay a hand-off.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "sharding/parcel_queue.hpp"
+#include "sharding/shard_host.hpp"
+
+namespace casty::sharding {
+
+class failed_entities {
+ public:
+  explicit failed_entities(shard_host& host) noexcept : host_(host) {}
+
+  void add(const std::string& id, unsigned failed_starts);
+  /// Whether the next attempt is not due yet.
+  [[nodiscard]] bool backs_off(const std::string& id) const;
+  /// For an entity that backs off.
+  void hold(parcel_ptr parcel);
+  /// The entity starts. Returns how many of its last starts have failed.
+  [[nodiscard]] unsigned take(const std::string& id);
+  /// For `shard_timer::failed_starts`. Returns the entities whose next attempt has become due, and
+  /// appends their messages to `due`.
+  [[nodiscard]] std::vector<std::string> tick(parcel_queue& due);
+  /// Appends all waiting messages to `to`.
+  void take_waiting(parcel_queue& to);
+  void clear() noexcept { failed_.clear(); }
+
+ private:
+  struct failure {
+    unsigned failed_starts = 0;
+    int ticks_left = 0;  // until the next attempt; then negative, until the failure is forgotten
+    parcel_queue waiting = {};
+  };
+
+  shard_host& host_;
+  std::map<std::string, failure> failed_;
+};
+
+}  // namespace casty::sharding

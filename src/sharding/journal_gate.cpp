@@ -1,0 +1,166 @@
+#include "sharding/journal_gate.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <unordered_map>
+#include <utility>
+
+#include "runtime/system/own_actors.hpp"
+#include "sharding/journal_keeper.hpp"
+
+namespace casty::sharding {
+
+namespace {
+
+// A type with more journals has one for each group of entities, so members need none in common.
+constexpr std::size_t published_journals_max = 16;
+
+struct member_joined {};
+struct keeper_changed {
+  std::uint64_t number;
+  keeper_report report;
+};
+struct gate_messages : protocol<detail::admission_request, member_joined, keeper_changed> {};
+
+class gate {
+ public:
+  gate(const actor_context<gate_messages>& ctx, gate_settings settings)
+      : ctx_(ctx), settings_(std::move(settings)) {
+    if (settings_.checked) {
+      checked_ = keeper_of(*settings_.checked).number;
+    }
+  }
+
+  void forward(detail::admission_request&& request) {
+    const known_keeper& keeper = keeper_of(request.journal);
+    keeper.actor.tell(std::move(request));
+  }
+
+  void joined() {
+    if (settings_.checked) {
+      keeper_of(*settings_.checked).actor.tell(journal_review{});
+      publish();
+    }
+  }
+
+  void changed(const keeper_changed& changed) {
+    reports_[changed.number] = changed.report;
+    publish();
+  }
+
+ private:
+  struct known_keeper {
+    std::weak_ptr<event_journal> journal;
+    std::uint64_t number;
+    actor_ref<keeper_messages> actor;
+  };
+
+  const known_keeper& keeper_of(const journal& store) {
+    const auto found = keepers_.find(&*store);
+    if (found != keepers_.end() && !found->second.journal.expired()) {
+      return found->second;
+    }
+    if (found != keepers_.end()) {
+      forget(found->second);
+      keepers_.erase(found);
+    } else if (keepers_.size() >= sweep_at_) {
+      sweep();
+    }
+    const std::uint64_t number = ++last_number_;
+    const std::weak_ptr<event_journal> weak = detail::journal_access::weak(store);
+    const auto report = [gate = ctx_.self(), number](const keeper_report& current) {
+      gate.tell(keeper_changed{number, current});
+    };
+    const bool is_checked = settings_.checked && &**settings_.checked == &*store;
+    const detail::actor_handle actor = detail::spawn_own_child(
+        detail::ref_access::get(ctx_.self()).actor,
+        journal_keeper({settings_.type, settings_.shards, weak, is_checked, report}));
+    const known_keeper added{weak, number, detail::ref_access::make<keeper_messages>(actor)};
+    return keepers_.emplace(&*store, added).first->second;
+  }
+
+  void forget(const known_keeper& keeper) {
+    ctx_.stop(keeper.actor);
+    reports_.erase(keeper.number);
+  }
+
+  // In the order of the numbers, so that a simulation does not depend on addresses.
+  void sweep() {
+    std::map<std::uint64_t, const event_journal*> expired;
+    for (const auto& [address, each] : keepers_) {
+      if (each.journal.expired()) {
+        expired[each.number] = address;
+      }
+    }
+    for (const auto& [number, address] : expired) {
+      forget(keepers_.extract(address).mapped());
+    }
+    sweep_at_ = (2 * keepers_.size()) + published_journals_max;
+  }
+
+  void publish() {
+    cluster::journal_record record{.cluster_id = settings_.shards->journals().self().cluster_id,
+                                   .is_checked = settings_.checked.has_value()};
+    const bool has_ids = settings_.may_move && last_number_ <= published_journals_max;
+    std::size_t count = 0;
+    for (const auto& [number, report] : reports_) {
+      if (++count > published_journals_max) {
+        break;
+      }
+      if (report.cluster_id != record.cluster_id) {
+        continue;
+      }
+      record.checked_id = number == checked_ ? report.journal_id : record.checked_id;
+      if (has_ids && report.journal_id != 0) {
+        record.journal_ids.push_back(report.journal_id);
+      }
+      if (report.successor != 0) {
+        record.successors.push_back(report.successor);
+      }
+      record.problem = report.problem.empty() ? record.problem : report.problem;
+    }
+    if (std::exchange(published_, record) != record) {
+      settings_.shards->publish(settings_.type, std::move(record));
+    }
+  }
+
+  actor_context<gate_messages> ctx_;
+  gate_settings settings_;
+  std::unordered_map<const event_journal*, known_keeper> keepers_;
+  std::size_t sweep_at_ = published_journals_max;
+  std::uint64_t last_number_ = 0;
+  std::uint64_t checked_ = 0;  // the number of its keeper
+  std::map<std::uint64_t, keeper_report> reports_;
+  cluster::journal_record published_;
+};
+
+}  // namespace
+
+detail::actor_handle spawn_gate(actor_system& system, gate_settings settings) {
+  auto start = [settings = std::move(settings)](actor_context<gate_messages>& ctx) {
+    const auto state = std::make_shared<gate>(ctx, settings);
+    return behaviors::receive<gate_messages>(
+        [state](detail::admission_request&& request) {
+          state->forward(std::move(request));
+          return behaviors::same;
+        },
+        [state](member_joined /*joined*/) {
+          state->joined();
+          return behaviors::same;
+        },
+        [state](const keeper_changed& changed) {
+          state->changed(changed);
+          return behaviors::same;
+        });
+  };
+  return detail::spawn_own(detail::services_of(system),
+                           behaviors::setup<gate_messages>(std::move(start)));
+}
+
+void notify_gate(const detail::actor_handle& gate) {
+  detail::ref_access::make<gate_messages>(gate).tell(member_joined{});
+}
+
+}  // namespace casty::sharding

@@ -1,0 +1,26 @@
+/// @file
+/// The actor that receives each `admission_request` of the entities of one type on this node. It
+/// has a `journal_keeper` for each journal that they use, and publishes what the keepers report.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "casty/actor.hpp"
+#include "casty/persistence/journal.hpp"
+#include "cluster/node_shards.hpp"
+
+namespace casty::sharding {
+
+struct gate_settings {
+  std::string type;
+  cluster::node_shards* shards;
+  bool may_move;                   // false: each node has its own journal
+  std::optional<journal> checked;  // see `keeper_settings::is_checked`
+};
+
+[[nodiscard]] detail::actor_handle spawn_gate(actor_system& system, gate_settings settings);
+/// Call it when this node has become a member.
+void notify_gate(const detail::actor_handle& gate);
+
+}  // namespace casty::sharding

@@ -1,0 +1,335 @@
+#include "sharding/journal_keeper.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "casty/persistence/detail/journal_client.hpp"
+#include "casty/sharding/detail/shard_token.hpp"
+#include "runtime/services/system_services.hpp"
+#include "sharding/journal_claims.hpp"
+
+namespace casty::sharding {
+
+namespace {
+
+using detail::admission;
+using detail::admission_request;
+using detail::shard_token;
+
+constexpr duration probe_interval = duration::milliseconds(500);  // of an unavailable journal
+// Many entities report the same event. One load in this time serves all of them.
+constexpr duration claims_current_for = duration::milliseconds(20);
+constexpr duration outage_log_interval = duration::seconds(10);
+constexpr duration poll_interval_min = duration::milliseconds(2);
+constexpr duration poll_interval_max = duration::milliseconds(250);
+constexpr duration successor_interval = duration::seconds(1);
+constexpr duration mismatch_interval = duration::seconds(5);
+// Hosts whose program does not set `sharding_options::journal` publish nothing in this time.
+constexpr duration record_timeout = duration::seconds(2);
+
+// Handles one request at a time. While it waits, all later requests would wait for the same.
+class keeper {
+ public:
+  keeper(const actor_context<keeper_messages>& ctx, keeper_settings settings)
+      : ctx_(ctx),
+        self_(detail::ref_access::get(ctx.self()).actor),
+        settings_(std::move(settings)),
+        entity_(claims_entity(ctx.system().name(), settings_.type)) {}
+
+  task<behavior<keeper_messages>> handle(admission_request request) {
+    if (!request.outage.empty() && now() >= log_outage_at_) {
+      log_outage_at_ = now() + outage_log_interval;
+      ctx_.log().warning("an operation of a journal has failed",
+                         {{"type", settings_.type}, {"reason", request.outage}});
+    }
+    if (!request.outage.empty() || request.refused_epoch != 0) {
+      is_loaded_ = is_loaded_ && now() - loaded_at_ < claims_current_for;
+    }
+    auto deciding = decide(request.journal, static_cast<const shard_token*>(request.token.get()),
+                           request.refused_epoch);
+    admission decided = co_await deciding;
+    decided.was_outage = now() < outage_counts_until_;
+    request.reply_to.tell(std::move(decided));
+    co_return behaviors::same;
+  }
+
+  task<behavior<keeper_messages>> review() {
+    const std::shared_ptr<event_journal> locked = settings_.journal.lock();
+    if (locked == nullptr || shards().journals().self().member == 0) {
+      co_return behaviors::same;
+    }
+    const journal store(locked);
+    if (settings_.is_checked && !shards().journals().hosts_of(settings_.type).is_host) {
+      auto seeking = seek_hosting(store);
+      co_await seeking;
+      review_after(std::exchange(check_pause_, doubled(check_pause_)));
+      co_return behaviors::same;
+    }
+    check_pause_ = poll_interval_min;
+    hosts_seen_at_.reset();
+    is_loaded_ = is_loaded_ && reported_.successor == 0;
+    auto deciding = decide(store, nullptr, 0);
+    const admission decided = co_await deciding;
+    if (decided.status.failed() || reported_.successor != 0) {
+      review_after(successor_interval);
+    }
+    co_return behaviors::same;
+  }
+
+ private:
+  [[nodiscard]] cluster::node_shards& shards() const noexcept { return *settings_.shards; }
+  [[nodiscard]] duration now() const noexcept { return detail::system_of(self_)->now(); }
+  [[nodiscard]] static duration doubled(duration pause) noexcept {
+    return std::min(pause + pause, poll_interval_max);
+  }
+  void review_after(duration delay) { ctx_.timers().once("review", journal_review{}, delay); }
+
+  // Without a token, the keeper only makes sure that the cluster has a claim.
+  task<admission> decide(const journal& store, const shard_token* token,
+                         std::uint64_t refused_epoch) {
+    using enum claim_step::action;
+    for (duration pause = poll_interval_min;;) {
+      const bool is_fresh = !is_loaded_;
+      if (is_fresh) {
+        auto loading = load(store);
+        if (journal_status status = co_await loading; status.failed()) {
+          co_return admission{.status = std::move(status)};
+        }
+      }
+      const claim_request request = request_of(token, refused_epoch);
+      if (request.self.member == 0 ||
+          (token != nullptr && (token->member != request.self.member || token->is_retired ||
+                                (request.is_refused && token->is_closing)))) {
+        co_return admission{.status = {errc::unavailable, "the shard moves to another node"}};
+      }
+      report(request.self);
+      const claim_step step = next_step(claims_, request);
+      if (step.next == admit || (token == nullptr && (step.next == raise || step.next == wait))) {
+        co_return admission{.epoch = request.epoch, .floor = step.floor};
+      }
+      if (step.next == refuse && now() - loaded_at_ < claims_current_for) {
+        co_return admission{.status = {errc::conflict, refusal_text()}};
+      }
+      if (step.next == append && is_fresh && shards().has_lease()) {
+        auto appending = append_claim(store, step.appended);
+        if (journal_status status = co_await appending; status.failed()) {
+          co_return admission{.status = std::move(status)};
+        }
+        continue;
+      }
+      is_loaded_ = step.next == raise || step.next == wait;
+      if (step.next == raise) {
+        shards().raise_epochs(settings_.type, step.floor);
+      }
+      if (is_loaded_ || is_fresh) {
+        auto sleeping = ctx_.sleep(std::exchange(pause, doubled(pause)));
+        co_await sleeping;
+      }
+    }
+  }
+
+  [[nodiscard]] claim_request request_of(const shard_token* token, std::uint64_t refused_epoch) {
+    claim_request request{.self = shards().journals().self()};
+    request.epoch = token == nullptr ? request.self.newest_epoch : token->epoch.load();
+    request.is_refused = refused_epoch == request.epoch;
+    request.may_replace =
+        std::ranges::all_of(successors_of(claims_, request.self), [&](const claim& each) {
+          return shards().journals().may_replace(settings_.type, each.cluster_id,
+                                                 key_of(claims_.back()));
+        });
+    if (claim_of(claims_, request.self.cluster_id) == nullptr) {
+      request.new_journal_id = detail::system_of(self_)->platform.random->next() | 1U;
+    }
+    return request;
+  }
+
+  // Waits while the journal is unavailable.
+  task<journal_status> load(const journal& store) {
+    for (claims_.clear(); !is_loaded_;) {
+      auto loading = detail::ask_journal<event_page>(self_, [&](reply_to<event_page> done) {
+        store->load(entity_, claims_.size(), detail::events_a_page, std::move(done));
+      });
+      const result<event_page> page = co_await loading;
+      const journal_status status = page ? take_page(*page) : silence(page.error());
+      if (status.failure == errc::unavailable) {
+        auto waiting = wait_for_journal(status);
+        co_await waiting;
+      } else if (status.failed()) {
+        co_return status;
+      }
+    }
+    loaded_at_ = now();
+    if (!std::exchange(outage_, {}).empty()) {
+      outage_counts_until_ = now() + outage_log_interval;
+      ctx_.log().info("the journal is available again", {{"type", settings_.type}});
+      report(shards().journals().self());
+    }
+    co_return journal_status();
+  }
+
+  [[nodiscard]] journal_status take_page(const event_page& page) {
+    if (page.status.failed()) {
+      return page.status;
+    }
+    if (page.events.empty() ? page.last != claims_.size() : page.first != claims_.size() + 1) {
+      return {errc::corrupt, "events of '" + entity_ + "' were deleted"};
+    }
+    try {
+      for (const stored_value& each : page.events) {
+        claims_.push_back(claim_in(each));
+      }
+    } catch (const error& unreadable) {
+      return {unreadable.code(), "'" + entity_ + "': " + unreadable.what()};
+    }
+    is_loaded_ = claims_.size() == page.last;
+    return {};
+  }
+
+  // After a lost race or an unknown outcome, the next load shows what counts.
+  task<journal_status> append_claim(const journal& store, claim appended) {
+    auto storing = detail::ask_journal<journal_status>(self_, [&](reply_to<journal_status> done) {
+      store->persist(entity_, claims_.size(), {stored_claim(appended)}, std::move(done));
+    });
+    const result<journal_status> reply = co_await storing;
+    const journal_status status = reply ? *reply : silence(reply.error());
+    is_loaded_ = !status.failed();
+    if (is_loaded_) {
+      claims_.push_back(appended);
+    } else if (status.failure == errc::unavailable) {
+      auto waiting = wait_for_journal(status);
+      co_await waiting;
+    } else if (status.failure != errc::conflict) {
+      co_return status;
+    }
+    co_return journal_status();
+  }
+
+  [[nodiscard]] static journal_status silence(errc failure) {
+    return {errc::unavailable, std::string(to_string(failure))};
+  }
+
+  task<void> wait_for_journal(const journal_status& status) {
+    if (outage_.empty() && now() >= outage_counts_until_) {
+      ctx_.log().warning("the journal is unavailable, and its entities wait",
+                         {{"type", settings_.type}, {"reason", status.detail}});
+    }
+    outage_ = "the journal is unavailable";
+    report(shards().journals().self());
+    auto sleeping = ctx_.sleep(probe_interval);
+    co_await sleeping;
+  }
+
+  // The first host claims the journal. Each later one must find the id of that claim.
+  task<void> seek_hosting(const journal& store) {
+    const cluster::type_hosts hosts = shards().journals().hosts_of(settings_.type);
+    const cluster::claimant self = shards().journals().self();
+    if (!hosts.is_user) {
+      co_return;
+    }
+    if (hosts.journal_id != 0) {
+      if (hosts.journal_id != missing_id_ || now() - loaded_at_ >= mismatch_interval) {
+        is_loaded_ = false;
+        auto loading = load(store);
+        (void)co_await loading;
+        compare_with(hosts);
+      }
+    } else if (missing_id_ != 0) {
+      co_return;  // the hosts with the other journal may return
+    } else if (!hosts.has_hosts && self.levels != cluster::member_levels::unknown) {
+      shards().host(settings_.type, self.levels == cluster::member_levels::sufficient);
+    } else if (hosts.has_hosts && !hosts.has_checked_host) {
+      hosts_seen_at_ = hosts_seen_at_.value_or(now());
+      if (now() - *hosts_seen_at_ >= record_timeout) {
+        shards().host(settings_.type, false);
+      }
+    }
+  }
+
+  void compare_with(const cluster::type_hosts& hosts) {
+    if (std::ranges::find(claims_, hosts.journal_id, &claim::journal_id) != claims_.end()) {
+      missing_id_ = 0;
+      mismatch_.clear();
+      shards().host(settings_.type, false);
+    } else if (std::exchange(missing_id_, hosts.journal_id) != hosts.journal_id) {
+      mismatch_ = "the journal is not the one of " + hosts.address + ", so no entities run there";
+      ctx_.log().error(
+          "this node runs no entities of a type, because another member keeps them in another "
+          "journal; give all nodes the same journal",
+          {{"type", settings_.type}, {"address", hosts.address}});
+      ctx_.system().event_stream().publish(journal_mismatch{settings_.type, hosts.address});
+    }
+    report(shards().journals().self());
+  }
+
+  [[nodiscard]] std::string refusal_text() const {
+    if (reported_.successor == 0) {
+      return "the journal has later epochs than this cluster, which cannot raise its own; update "
+             "casty on all members";
+    }
+    return "the cluster " + std::to_string(claims_.back().cluster_id) +
+           " has taken over the journal; if it is gone, run: casty cluster claim " + settings_.type;
+  }
+
+  void report(const cluster::claimant& self) {
+    keeper_report current = reported_;
+    if (is_loaded_) {
+      const claim* const own = claim_of(claims_, self.cluster_id);
+      current.journal_id = own == nullptr ? 0 : own->journal_id;
+      current.successor = successors_of(claims_, self).empty() ? 0 : key_of(claims_.back());
+    } else if (current.cluster_id != self.cluster_id) {
+      current = {};
+    }
+    current.cluster_id = self.cluster_id;
+    const keeper_report former = std::exchange(reported_, current);
+    if (current.successor != 0 && is_loaded_) {
+      reported_.problem = refusal_text();
+    } else {
+      reported_.problem = outage_.empty() ? mismatch_ : outage_;
+    }
+    if (current.successor != 0 && former.successor == 0) {
+      ctx_.log().error("another cluster uses the journal of a type of entities",
+                       {{"type", settings_.type}, {"reason", reported_.problem}});
+      review_after(successor_interval);
+    }
+    if (reported_ != former) {
+      settings_.report(reported_);
+    }
+  }
+
+  actor_context<keeper_messages> ctx_;
+  detail::cell* self_;
+  keeper_settings settings_;
+  std::string entity_;  // whose events are the claims
+
+  std::vector<claim> claims_;
+  bool is_loaded_ = false;
+  duration loaded_at_;
+  keeper_report reported_;
+
+  std::string outage_;  // empty: none
+  duration outage_counts_until_ = duration::nanoseconds(INT64_MIN);
+  duration log_outage_at_ = duration::nanoseconds(INT64_MIN);
+
+  duration check_pause_ = poll_interval_min;
+  std::optional<duration> hosts_seen_at_;
+  std::uint64_t missing_id_ = 0;  // of the hosts, which this journal lacks
+  std::string mismatch_;
+};
+
+}  // namespace
+
+behavior<keeper_messages> journal_keeper(keeper_settings settings) {
+  using context = actor_context<keeper_messages>;
+  return behaviors::setup<keeper_messages>([settings = std::move(settings)](context& ctx) {
+    const auto state = std::make_shared<keeper>(ctx, settings);
+    return behaviors::receive<keeper_messages>(
+        [state](context& /*ctx*/, admission_request&& request) {
+          return state->handle(std::move(request));
+        },
+        [state](context& /*ctx*/, journal_review /*review*/) { return state->review(); });
+  });
+}
+
+}  // namespace casty::sharding

@@ -1,0 +1,42 @@
+/// @file
+/// The actor that admits the entities of one type on this node to one journal. It keeps the claims
+/// of the cluster, and lets the entities wait while the journal is unavailable.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "casty/actor.hpp"
+#include "cluster/node_shards.hpp"
+#include "persistence/admission.hpp"
+
+namespace casty::sharding {
+
+/// Makes the keeper do what no entity waits for: the check of `sharding_options::journal`, and the
+/// return of a replaced cluster.
+struct journal_review {};
+struct keeper_messages : protocol<detail::admission_request, journal_review> {};
+
+/// The part of a `cluster::journal_record` that is about one journal.
+struct keeper_report {
+  std::uint64_t cluster_id = 0;
+  std::uint64_t journal_id = 0;  // 0: the cluster has no claim
+  std::uint64_t successor = 0;   // the key of its claim; 0: none
+  std::string problem = {};
+
+  friend bool operator==(const keeper_report&, const keeper_report&) = default;
+};
+
+struct keeper_settings {
+  std::string type;
+  cluster::node_shards* shards;
+  std::weak_ptr<event_journal> journal;
+  bool is_checked;  // this node hosts the type only if the other hosts use the same journal
+  std::function<void(const keeper_report&)> report;  // called after each change
+};
+
+[[nodiscard]] behavior<keeper_messages> journal_keeper(keeper_settings settings);
+
+}  // namespace casty::sharding
