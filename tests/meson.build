@@ -202,6 +202,7 @@ unit_tests = {
     'sharding/sharded_event_sourced.cpp',
     'sharding/sharded_failures.cpp',
     'sharding/sharded_hand_off.cpp',
+    'sharding/sharded_real_stack.cpp',
     'sharding/sharded.cpp',
     'sharding/entity_options.cpp',
     'sharding/entity_places.cpp',
