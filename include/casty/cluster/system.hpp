@@ -248,6 +248,9 @@ class clustered_actor_system : public actor_system {
   /// subscription like any other one of `event_stream()`.
   template <class... Callbacks>
   casty::event_stream::subscription subscribe_members(Callbacks... callbacks) {
+    static_assert((detail::takes_member_change<Callbacks> && ...),
+                  "casty::subscribe_members: a callback takes an event that is not about members; "
+                  "subscribe it with event_stream()");
     return add_member_subscriber(detail::callbacks_as_subscriber(std::move(callbacks)...), {});
   }
   /// Sends those of these events that its protocol accepts to an actor, until the actor stops.

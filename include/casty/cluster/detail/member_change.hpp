@@ -19,13 +19,19 @@ using member_change = std::variant<member_up, member_left, member_removed, unrea
 using member_subscriber = std::function<void(const member_change&)>;
 
 template <class Callback>
+using event_of_callback = typename event_of<decltype(&Callback::operator())>::type;
+
+template <class Callback>
+inline constexpr bool takes_member_change =
+    std::is_constructible_v<member_change, std::in_place_type_t<event_of_callback<Callback>>>;
+
+// `subscribe_members` reports a callback of another event.
+template <class Callback>
 void call_for_its_event(Callback& callback, const member_change& change) {
-  using event = typename event_of<decltype(&Callback::operator())>::type;
-  static_assert(std::is_constructible_v<member_change, std::in_place_type_t<event>, const event&>,
-                "casty::subscribe_members: a callback takes an event that is not about members; "
-                "subscribe it with event_stream()");
-  if (const event* const found = std::get_if<event>(&change)) {
-    callback(*found);
+  if constexpr (takes_member_change<Callback>) {
+    if (const auto* const found = std::get_if<event_of_callback<Callback>>(&change)) {
+      callback(*found);
+    }
   }
 }
 
