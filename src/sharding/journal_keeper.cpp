@@ -145,7 +145,7 @@ class keeper {
     return request;
   }
 
-  // Waits while the journal is unavailable.
+  // Waits while the journal is unavailable, unless this node has left its cluster.
   task<journal_status> load(const journal& store) {
     for (claims_.clear(); !is_loaded_;) {
       auto loading = detail::ask_journal<event_page>(self_, [&](reply_to<event_page> done) {
@@ -153,7 +153,7 @@ class keeper {
       });
       const result<event_page> page = co_await loading;
       const journal_status status = page ? take_page(*page) : silence(page.error());
-      if (status.failure == errc::unavailable) {
+      if (status.failure == errc::unavailable && shards().journals().self().member != 0) {
         auto waiting = wait_for_journal(status);
         co_await waiting;
       } else if (status.failed()) {

@@ -353,6 +353,12 @@ class Choice(CliTest):
         self.assert_done(self.casty("members"), 0, *nodes)
         self.assert_done(self.casty("leave", "--yes"), 2, "--node", *nodes)
 
+    def test_claim_is_refused_if_no_other_cluster_uses_the_journal(self):
+        nodes = self.form(3)
+        done = self.casty("claim", "accounts", "--yes", "--node", nodes[0])
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("no member has found that another cluster uses", done.stderr)
+
     def test_usage(self):
         for words in (
             ["sleep"],
@@ -365,6 +371,7 @@ class Choice(CliTest):
             ["form", "--yes"],
             ["form", "--without"],
             ["take-over", "127.0.0.1:1"],
+            ["claim", "--yes"],
         ):
             with self.subTest(words=words):
                 self.assert_done(self.casty(*words), 2, "casty: ")

@@ -121,6 +121,12 @@ TEST_CASE("persistence/postgres_journal: only the newest writer of a group may w
   support::check_writers(journal);
 }
 
+TEST_CASE("persistence/postgres_journal: claims are not among the entities and events") {
+  support::postgres_server server;
+  blocking_journal journal(casty::postgres_journal(server.conninfo()));
+  support::check_hidden_claims(journal);
+}
+
 TEST_CASE("persistence/postgres_journal: appends of one commit succeed and fail one by one") {
   support::postgres_server server;
   blocking_journal journal(casty::postgres_journal(server.conninfo()));

@@ -17,6 +17,7 @@
 #include "casty/testkit/journal_conformance.hpp"
 #include "persistence/sqlite/database.hpp"
 #include "support/folder.hpp"
+#include "support/journal_writers.hpp"
 #include "testkit/blocking_journal.hpp"
 
 namespace {
@@ -61,6 +62,12 @@ TEST_CASE(
     INFO(name);
     CHECK(problem == "");
   }
+}
+
+TEST_CASE("persistence/sqlite_journal: claims are not among the entities and events") {
+  const support::folder folder;
+  casty::testkit::blocking_journal journal(casty::sqlite_journal(folder.file("journal.sqlite")));
+  support::check_hidden_claims(journal);
 }
 
 TEST_CASE("persistence/sqlite_journal: a file of another program is refused, and not changed") {

@@ -9,6 +9,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -219,6 +220,14 @@ class Cluster:
         oldest = min(each["id"] for each in self.status()["members"])
         check(oldest > newest, "the nodes have formed a new cluster instead of the stored one")
 
+    def form_again(self, version):
+        """Kills all nodes, and forms a new cluster on the same journal."""
+        self.kill_all()
+        for address in self.addresses:
+            shutil.rmtree(self.folder / address)
+            self.start(address, version)
+        self.settle()
+
     def check_accounts(self):
         """Each deposit is stored at most once, and an acknowledged one at its balance."""
         for node in self.nodes.values():
@@ -261,6 +270,11 @@ def mix(cluster, earlier, current):
     cluster.roll(earlier, current)
     cluster.roll(current, earlier)
     cluster.restart_all(current)
+    cluster.restart_all(earlier)
+    # The second cluster begins below the claim of the first one, so it raises its epochs.
+    cluster.form_again(current)
+    cluster.form_again(current)
+    cluster.replace(cluster.leader(), earlier)
     cluster.restart_all(earlier)
 
     cluster.check_accounts()

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include <doctest/doctest.h>
@@ -28,15 +29,25 @@ inline void check_writers(casty::testkit::blocking_journal& journal) {
   CHECK(journal.admit(older).failure == errc::conflict);
   const casty::journal_status refused = journal.persist_as(older, "alice", 1, event);
   CHECK(refused.failure == errc::conflict);
-  CHECK(refused.detail ==
-        "another node owns accounts:70 now; epoch 5 may not write any more. If no other node owns "
-        "it, the cluster was formed with a clock that is behind: see docs/operating.md");
+  CHECK(refused.detail == "another node owns accounts:70 now; epoch 5 may not write any more");
   CHECK(journal.persist_as(newer, "alice", 1, event).detail == "");
 
   // Other groups, and entities without one, are not concerned.
   CHECK(journal.persist_as({"accounts:71", 5}, "bob", 0, event).detail == "");
   CHECK(journal.persist("carl", 0, event).detail == "");
   CHECK(journal.load("alice", 0).last == 2);
+}
+
+/// The claims of clusters can be loaded, but are not among the entities and events.
+inline void check_hidden_claims(casty::testkit::blocking_journal& journal) {
+  const std::vector<casty::stored_value> event = {casty::stored_value::of(std::int64_t{1})};
+  for (const char* const entity : {"casty.claims/a/b", "casty.claims/a/c", "casty.claims0"}) {
+    CHECK(journal.persist(entity, 0, event).detail == "");
+  }
+
+  CHECK(journal.load("casty.claims/a/b", 0).last == 1);
+  CHECK(journal.entities("", 1).entities == std::vector<std::string>{"casty.claims0"});
+  CHECK(journal.read(0, 1).events.at(0).entity == "casty.claims0");
 }
 
 }  // namespace support

@@ -129,7 +129,6 @@ class troublemaker {
 
   void pause() {
     const unsigned node = some_nodes(1).front();
-    ++seen_.pauses[node];
     c_[node].pause();
     c_.run_for(up_to(9000));
     c_[node].resume();

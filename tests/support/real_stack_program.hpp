@@ -88,7 +88,6 @@ struct history {
 
   std::map<std::string, unsigned> running;  // incarnations of the devices and of "clock"
   std::uint64_t newest_clock = 0;
-  std::map<unsigned, unsigned> pauses;  // by node
   bool had_two_clocks = false;
 
   // States that are hard to reach.
@@ -171,20 +170,17 @@ inline casty::behavior<Service> device(const std::string& id, history& seen) {
       [](Tick) { return behaviors::same; });
 }
 
-/// Notes if its timer fires after a later incarnation has started. A paused process cannot stop its
-/// singleton in time, so each pause excuses one tick.
-inline casty::behavior<Service> cluster_clock(unsigned node, history& seen) {
-  return behaviors::setup<Service>([node, &seen](casty::actor_context<Service>& ctx) {
+/// Notes if its timer fires after a later incarnation has started.
+inline casty::behavior<Service> cluster_clock(history& seen) {
+  return behaviors::setup<Service>([&seen](casty::actor_context<Service>& ctx) {
     ctx.timers().every("tick", Tick{}, duration::milliseconds(100));
     return behaviors::receive<Service>(
         [alive = std::make_shared<presence>(seen.running["clock"])](const Ping& message) {
           message.reply_to.tell(std::uint64_t{1});
           return behaviors::same;
         },
-        [node, &seen, self = ++seen.newest_clock,
-         pauses = std::make_shared<unsigned>(seen.pauses[node])](Tick) {
-          const bool was_paused = std::exchange(*pauses, seen.pauses[node]) != seen.pauses[node];
-          seen.had_two_clocks = seen.had_two_clocks || (self != seen.newest_clock && !was_paused);
+        [&seen, self = ++seen.newest_clock](Tick) {
+          seen.had_two_clocks = seen.had_two_clocks || self != seen.newest_clock;
           return behaviors::same;
         });
   });
@@ -261,7 +257,7 @@ inline void start_program(simulation::node& node, history& seen, const entity_op
     return list(id, journal, options.snapshots);
   };
   const auto make_device = [&seen](const std::string& id) { return device(id, seen); };
-  const auto make_clock = [&seen, number = node.number()] { return cluster_clock(number, seen); };
+  const auto make_clock = [&seen] { return cluster_clock(seen); };
   const casty::sharding_options remembered{.num_shards = device_shards, .remember_in = journal};
   seen.refs.insert_or_assign(
       node.number(),

@@ -96,6 +96,9 @@ task<void> entity_base::become_writer(unsigned& own_outages) {
     });
     auto waiting = std::move(asking).within(duration::max()).outcome();
     result<admission> permission = co_await waiting;
+    if (!permission || permission->status.failure == errc::unavailable) {
+      throw journal_outage(error(errc::unavailable, "the shard does not belong to this node"));
+    }
     const admission granted = settled(std::move(permission), "becoming the writer");
     own_outages = granted.was_outage ? 0 : own_outages;
     floor_ = granted.floor;
