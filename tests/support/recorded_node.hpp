@@ -63,9 +63,11 @@ struct recorded_node {
         scheduler(world, {}, 1, false),
         below(links, address, scheduler.number(), &scheduler.time()),
         transport(below, incarnation),
+        disk(world),
+        log(world, disk, scheduler),
         system(options, scheduler,
                std::make_unique<recorded_platform>(transport, world, scheduler, below, address,
-                                                   incarnation, requests)) {}
+                                                   incarnation, requests, log)) {}
   /// The node leaves the simulation without a word.
   ~recorded_node() {
     scheduler.leave();
@@ -79,6 +81,8 @@ struct recorded_node {
   casty::simulation::simulated_transport below;
   recording_transport transport;
   casty::simulation::simulated_platform::local_requests requests;
+  casty::simulation::disk disk;
+  casty::simulation::disk_log log;
   casty::simulation::simulated_system system;
 
  private:
