@@ -8,6 +8,7 @@
 
 #include "casty/core/error.hpp"
 #include "cluster/json_text.hpp"
+#include "net/transport/host_and_port.hpp"
 
 namespace casty::cluster {
 
@@ -389,16 +390,19 @@ void admin::remove(const std::string& id) {
 }
 
 // All missing founders must be named, so that the operator has thought of each.
-void admin::form(const std::vector<std::string>& excluded) {
+void admin::form(std::vector<std::string> excluded) {
   const membership* const core = driver_.core();
   if (core == nullptr || core->cluster_id() != 0 || !core->is_founder()) {
     refuse("only a founder that has no cluster yet can form one");
   }
   const std::vector<std::string> missing = core->missing_founders();
-  for (const std::string& each : excluded) {
-    if (std::ranges::find(missing, each) == missing.end()) {
+  for (std::string& each : excluded) {
+    const auto found = std::ranges::find_if(
+        missing, [&](const std::string& founder) { return net::is_same_address(founder, each); });
+    if (found == missing.end()) {
       refuse(each + " is not a missing founder. Missing: " + listed(missing));
     }
+    each = *found;
   }
   for (const std::string& each : missing) {
     if (std::ranges::find(excluded, each) == excluded.end()) {

@@ -72,7 +72,7 @@ class admin {
   [[nodiscard]] obstacle missing_leader(duration now) const;
   void leave();
   void remove(const std::string& id);
-  void form(const std::vector<std::string>& excluded);
+  void form(std::vector<std::string> excluded);
   void take_over(duration now);
   void claim(const std::string& type);
 

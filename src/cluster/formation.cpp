@@ -4,6 +4,8 @@
 #include <set>
 #include <utility>
 
+#include "net/transport/host_and_port.hpp"
+
 namespace casty::cluster {
 
 namespace {
@@ -65,7 +67,9 @@ std::set<std::string> formation::listed() const {
 std::vector<std::string> formation::founders() const {
   std::set<std::string> found = listed();
   const auto exclude = [&](const formation_message& from) {
-    std::ranges::for_each(from.excluded, [&](const std::string& each) { found.erase(each); });
+    for (const std::string& each : from.excluded) {  // the lists may spell it differently
+      std::erase_if(found, [&](const std::string& one) { return net::is_same_address(one, each); });
+    }
   };
   exclude(own_);
   // Only founders can exclude others. So the exclusions of nodes that are on no list are ignored.

@@ -367,6 +367,16 @@ void node_membership::founder_met(const std::string& advertised) {
   }
 }
 
+// Later, because the connection that was refused is among the callers.
+void node_membership::respelled(const std::string& called, const std::string& advertised) {
+  transport_.post([this, called, advertised] {
+    if (driver_.is_forming()) {
+      founder_met(advertised);
+      node_.end_best_effort(called);
+    }
+  });
+}
+
 void node_membership::received(const net::node_identity& from, byte_view message) {
   founder_met(from.address);
   admin_.message_received(now(), from.address);

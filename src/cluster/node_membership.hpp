@@ -97,6 +97,7 @@ class node_membership final : private membership_host, private remote::cluster_m
   void received(const net::node_identity& from, byte_view message) override;
   void connection_refused(const std::string& address) override;
   void refs_ended(const std::string& address) override;
+  void respelled(const std::string& called, const std::string& advertised) override;
 
   void set_members(std::vector<cluster_member> members);
   void check_timing(const cluster_timing& agreed);

@@ -123,7 +123,7 @@ std::vector<node::pending_lookup> node::take_expired_lookups(duration now) {
 void node::lookup(std::string_view path, std::string_view address,
                   const wire::protocol_descriptor& descriptor,
                   std::unique_ptr<detail::lookup_request> pending) {
-  if (address == self_.address) {
+  if (net::is_same_address(std::string(address), self_.address)) {
     const std::optional<published> local = published_at(path);
     if (local && local->descriptor == &descriptor) {
       pending->resolved(local->actor);
@@ -149,10 +149,11 @@ void node::lookup(std::string_view path, std::string_view address,
     for (unsigned at = 0; at < descriptor.count; ++at) {
       request.append_number(descriptor.messages[at].fingerprint);
     }
-    send_lookup(std::string(address), request);
-    pending_lookups_.add(number,
-                         pending_lookup{std::string(address), std::string(path), &descriptor,
-                                        std::move(pending), std::move(request), now});
+    const auto spelled = spellings_.find(std::string(address));
+    const std::string target = spelled == spellings_.end() ? std::string(address) : spelled->second;
+    send_lookup(target, request);
+    pending_lookups_.add(number, pending_lookup{target, std::string(path), &descriptor,
+                                                std::move(pending), std::move(request), now});
   } catch (const error& failed) {
     pending->fail(failed.code());
   }

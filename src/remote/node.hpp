@@ -51,6 +51,8 @@ class cluster_messages {
   /// All refs to actors of the node at this address have ended, because that node was lost or has
   /// restarted.
   virtual void refs_ended(const std::string& address) = 0;
+  /// The node that was called advertises another spelling of that address.
+  virtual void respelled(const std::string& called, const std::string& advertised) = 0;
 
  protected:
   ~cluster_messages() = default;
@@ -342,6 +344,8 @@ class node final : public detail::remote_node,
   void end_incarnations(const std::string& address, std::uint64_t kept);
   void forget_holder(const std::string& address);
   void fail_ask(std::uint64_t number, errc error) noexcept;
+  // Sends the lookups for a node to the spelling of its address that the node advertises.
+  void redirect_lookups(const std::string& called, const std::string& advertised);
   void repeat_lookups(const std::string& address);
   void send_lookup(const std::string& address, const wire::byte_buffer& request);
   void fail_last_calls(const std::string& address);
@@ -381,6 +385,7 @@ class node final : public detail::remote_node,
   std::size_t pending_asks_max_ = pending_asks_min;  // then those that have timed out are removed
   pending_table<pending_lookup> pending_lookups_;
   std::size_t pending_lookups_max_ = pending_asks_min;
+  std::map<std::string, std::string> spellings_;  // as advertised, by the address of a lookup
   std::map<std::string, published, std::less<>> published_;  // by path
   std::map<cell_key, std::string> published_paths_;
   std::map<std::string, known_incarnations> incarnations_;  // by address

@@ -207,6 +207,28 @@ void node::node_removed(const std::string& address, std::uint64_t incarnation) {
   }
 }
 
+void node::redirect_lookups(const std::string& called, const std::string& advertised) {
+  {
+    const std::lock_guard lock(mutex_);
+    pending_lookups_.for_each(
+        called, [&](const pending_lookup& each) { send_lookup(advertised, each.request); });
+    if (!pending_lookups_.transfer(called, advertised)) {
+      return;
+    }
+    spellings_.erase(advertised);  // the node may have restarted with another spelling
+    spellings_[called] = advertised;
+  }
+  // The connection that was refused is among the callers.
+  transport_.post([this, called] {
+    if (!peers_.contains(called)) {
+      lost_.insert(called);  // no node was ever known by this spelling, so none is lost
+    }
+    endpoint_.forget(called, net::lane::user);
+    detail::note_unreachable(called, {});
+    unreachable_.erase(called);
+  });
+}
+
 void node::repeat_lookups(const std::string& address) {
   const std::lock_guard lock(mutex_);
   pending_lookups_.for_each(
@@ -247,7 +269,14 @@ void node::authenticated(const net::node_identity& peer, net::lane lane) {
 }
 
 void node::refused(const std::string& address, const net::refusal& refusal) {
-  refusals_.add(address, refusal.detail);
+  if (refusal.advertised.empty()) {
+    refusals_.add(address, refusal.detail);
+    return;
+  }
+  redirect_lookups(address, refusal.advertised);
+  if (receiver_ != nullptr) {
+    receiver_->respelled(address, refusal.advertised);
+  }
 }
 
 void node::connected(const std::string& address, net::lane lane) {

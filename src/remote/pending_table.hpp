@@ -67,6 +67,15 @@ class pending_table {
     }
     return taken;
   }
+  /// Another node owes the replies of this one. Returns false if there are none.
+  bool transfer(const std::string& from, const std::string& to) {
+    for_each(from, [&](Entry& each) { each.node = to; });
+    const auto counted = counts_.extract(from);
+    if (counted) {
+      counts_[to] += counted.mapped();
+    }
+    return !counted.empty();
+  }
   /// Calls `visit` with each entry of this node.
   template <class Visit>
   void for_each(const std::string& node, const Visit& visit) {

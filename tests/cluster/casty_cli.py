@@ -259,6 +259,21 @@ class Changes(CliTest):
         itself = self.casty("remove", nodes[0], "--yes", "--node", nodes[0])
         self.assert_done(itself, 1, "casty cluster leave")
 
+    def test_arguments_may_spell_an_address_differently(self):
+        nodes = self.addresses(3)
+        spelled = [each.replace(self.host, f"[{self.host}]") for each in nodes]
+        for node in nodes[:2]:
+            self.start(node, nodes)
+        self.wait_for(
+            nodes[0], lambda status: [each["nodes"] for each in status["waiting"]] == [nodes[2:]]
+        )
+        self.assert_done(self.casty("form", "--without", spelled[2], "--yes", "--node", spelled[0]))
+        self.wait_for(nodes[0], lambda status: is_whole(status, nodes[:2]))
+
+        itself = self.casty("remove", spelled[0], "--yes", "--node", nodes[0])
+        self.assert_done(itself, 1, "casty cluster leave")
+        self.assert_done(self.casty("remove", spelled[1], "--yes", "--node", nodes[0]))
+
     def test_an_unreachable_member_is_removed(self):
         nodes = self.form(3)
         self.nodes[nodes[2]].send_signal(signal.SIGSTOP)

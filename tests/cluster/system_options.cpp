@@ -1,6 +1,10 @@
 // The effects of options that differ between the nodes of a cluster, on the loopback.
 #include "casty/cluster/system.hpp"
 
+#include <atomic>
+#include <chrono>
+#include <future>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <vector>
@@ -119,6 +123,72 @@ TEST_CASE("cluster/system_options: localhost beside 127.0.0.1 is reported with t
   CHECK_THROWS_WITH_AS(clustered_actor_system{options}, doctest::Contains(remedy.c_str()),
                        casty::error);
   CHECK(warnings.contains(remedy));
+}
+
+TEST_CASE("cluster/system_options: founders that each spell the other differently form a cluster") {
+  const std::vector<std::string> addresses = support::free_addresses(2);
+  casty::cluster_options one = support::member_options(addresses, 0, 2);
+  casty::cluster_options other = support::member_options(addresses, 1, 2);
+  one.host = other.host = "LocalHost";
+  one.seed_nodes = {"localhost" + port_of(addresses[1])};
+  other.seed_nodes = {"LOCALHOST" + port_of(addresses[0])};
+  one.required_quorum = 0;
+
+  const clustered_actor_system first(one);
+  const clustered_actor_system second(other);
+
+  CHECK(second.members().size() == 2);
+}
+
+TEST_CASE("cluster/system_options: lookup and address_map accept each spelling of an address") {
+  const casty::log_level log = casty::log_level::error;
+  const std::vector<std::string> addresses = support::free_addresses(2);
+  const std::string& real = addresses[0];
+  const std::string port = port_of(addresses[1]);  // nothing listens there
+  casty::cluster_options behind_nat = support::member_options({real}, 0, 0);
+  behind_nat.required_quorum = 0;
+  behind_nat.advertise = "LocalHost" + port;
+  clustered_actor_system server(behind_nat);
+  clustered_actor_system client({.name = "test",
+                                 .address_map = {{"LOCALHOST" + port, real}},
+                                 .secret = "sesame",
+                                 .workers = 1,
+                                 .log = log});
+  const auto local = server.spawn(ponger(), "pong");
+  std::atomic<bool> was_lost = false;
+  casty::event_stream events = client.event_stream();
+  const casty::scoped_subscription watching(
+      events, events.subscribe([&](const casty::node_lost& /*event*/) { was_lost = true; }));
+
+  const auto found = client.lookup<Ping>("/user/pong", "localhost" + port).get();
+
+  CHECK(client.ask<Ping>(found).get() == 1);
+  CHECK(client.lookup<Ping>("/user/pong", "localhost" + port).get() == found);
+  CHECK(server.lookup<Ping>("/user/pong", "localhost" + port).get() == local);
+  CHECK(!was_lost);
+}
+
+TEST_CASE("cluster/system_options: a cluster of one shares the services from before its start") {
+  const casty::service_key<Ping> key("pongs");
+  clustered_actor_system first({.workers = 1, .log = casty::log_level::error});
+  casty::receptionist(first).register_service(key, first.spawn(ponger()));
+  first.barrier("start", 1).get();
+
+  clustered_actor_system second(
+      {.seed_nodes = {first.address()}, .workers = 1, .log = casty::log_level::error});
+  const auto found = std::make_shared<std::promise<void>>();
+  casty::receptionist(second).subscribe(
+      key,
+      second.spawn(behaviors::receive<casty::listing<Ping>>(
+          [found](const casty::listing<Ping>& listed) -> casty::behavior<casty::listing<Ping>> {
+            if (listed.empty()) {
+              return behaviors::same;
+            }
+            found->set_value();
+            return behaviors::stopped;
+          })));
+
+  CHECK(found->get_future().wait_for(std::chrono::seconds(60)) == std::future_status::ready);
 }
 
 }  // namespace

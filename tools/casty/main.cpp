@@ -16,6 +16,7 @@
 #include <boost/json/value_to.hpp>
 
 #include "arguments.hpp"
+#include "net/transport/host_and_port.hpp"
 #include "node_client.hpp"
 #include "report.hpp"
 
@@ -108,7 +109,7 @@ int leave(const arguments& asked, const tool::node_client& node) {
 
 int remove(const arguments& asked, const tool::node_client& node) {
   const json::object before = node.status();
-  if (asked.address == json::value_to<std::string>(before.at("node"))) {
+  if (casty::net::is_same_address(asked.address, json::value_to<std::string>(before.at("node")))) {
     throw std::runtime_error("a node does not remove itself; use casty cluster leave");
   }
   const json::object* const member = tool::find_member(before, asked.address);

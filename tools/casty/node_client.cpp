@@ -21,6 +21,7 @@
 #include <boost/json/value_to.hpp>
 
 #include "arguments.hpp"
+#include "net/transport/host_and_port.hpp"
 #include "net/transport/local_server.hpp"
 
 namespace tool {
@@ -138,8 +139,9 @@ node_client::node_client(const std::string& address, bool any_member) {
   std::vector<std::string> paths = sockets();
   // The file is named after the node, unless the address is too long. So a node that does not reply
   // delays only those who do not choose another one.
-  std::ranges::partition(
-      paths, [&](const std::string& path) { return filesystem::path(path).stem() == address; });
+  std::ranges::partition(paths, [&](const std::string& path) {
+    return casty::net::is_same_address(filesystem::path(path).stem().string(), address);
+  });
   std::string running;
   std::string silent;
   std::set<std::string> clusters;
@@ -152,7 +154,7 @@ node_client::node_client(const std::string& address, bool any_member) {
       }
       const json::object status = read(path, *reply);
       const auto node = json::value_to<std::string>(status.at("node"));
-      if (node == address) {
+      if (casty::net::is_same_address(node, address)) {
         path_ = path;
         return;
       }

@@ -10,6 +10,8 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value_to.hpp>
 
+#include "net/transport/host_and_port.hpp"
+
 namespace tool {
 
 namespace {
@@ -141,7 +143,7 @@ bool is_replaced(const json::object& status, const std::string& type) {
 
 const json::object* find_member(const json::object& status, const std::string& address) {
   for (const json::value& each : status.at("members").as_array()) {
-    if (text(each.as_object(), "address") == address) {
+    if (casty::net::is_same_address(text(each.as_object(), "address"), address)) {
       return &each.as_object();
     }
   }

@@ -284,8 +284,11 @@ bool dialer::take_challenge(byte_view body, wire::byte_buffer& out) {
   }
   // A node with two addresses would count as two peers, and their sessions would end each other.
   if (!known_as_.empty() && decoded.self.address != known_as_) {
+    const std::string& advertised = decoded.self.address;
     return refuse({refusal_reason::other_node,
-                   known_as_ + " was called, and " + called(decoded.self) + " has replied"},
+                   known_as_ + " was called, and " + called(decoded.self) + " has replied; write " +
+                       advertised,
+                   is_same_address(known_as_, advertised) ? advertised : std::string()},
                   out);
   }
   append_body(transcript_, body);

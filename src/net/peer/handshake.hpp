@@ -59,6 +59,8 @@ enum class refusal_reason : std::uint8_t {
 struct refusal {
   refusal_reason reason = refusal_reason::broken;
   std::string detail = {};
+  /// Set if the called node advertises another spelling of its address: call this one instead.
+  std::string advertised = {};
 };
 
 /// Returns whether the peer has proven, with its certificate, that it belongs to a host. Empty:

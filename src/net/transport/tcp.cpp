@@ -1,5 +1,6 @@
 #include "net/transport/tcp.hpp"
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <ctime>
@@ -287,7 +288,8 @@ std::unique_ptr<operation> tcp_transport::listen(
 std::unique_ptr<operation> tcp_transport::connect(
     const std::string& address,
     std::function<void(std::unique_ptr<stream>, std::string_view reason)> done) {
-  const auto mapped = parts_->address_map.find(address);
+  const auto mapped = std::ranges::find_if(
+      parts_->address_map, [&](const auto& each) { return is_same_address(each.first, address); });
   const std::string& target = mapped == parts_->address_map.end() ? address : mapped->second;
   return std::make_unique<connect_operation>(parts_->streams, parts_->names, target,
                                              std::move(done));

@@ -223,7 +223,7 @@ class register_of_services {
   void remove(const remove_subscriber& m);
   void show(context& ctx, show_services&& m);
   void set(context& ctx, set_services&& m);
-  void join(const join_cluster& m) noexcept { cluster_ = m.cluster; }
+  void join(context& ctx, const join_cluster& m);
   void end(context& ctx, const actor_handle& actor);
   void tell_changes(context& ctx);
 
@@ -317,6 +317,16 @@ void register_of_services::change(context& ctx, named_service& changed) {
   due_.push_back(changed.first);
   if (due_.size() == 1) {
     ctx.self().tell(changes_due{});
+  }
+}
+
+// A node without seeds may have services before it becomes a cluster.
+void register_of_services::join(context& ctx, const join_cluster& m) {
+  cluster_ = m.cluster;
+  for (named_service& each : services_) {
+    if (!each.second.entries.values().empty()) {
+      change_entries(ctx, each);
+    }
   }
 }
 
@@ -467,8 +477,8 @@ behavior<reception> receives() {
           services.set(ctx, std::move(m));
           return behaviors::same;
         },
-        [](state& services, const join_cluster& m) {
-          services.join(m);
+        [](context& ctx, state& services, const join_cluster& m) {
+          services.join(ctx, m);
           return behaviors::same;
         },
         [](context& ctx, state& services, const actor_ended& m) {

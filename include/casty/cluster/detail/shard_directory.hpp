@@ -82,9 +82,9 @@ class shard_directory {
   ~shard_directory() = default;
 };
 
-/// @throws  `casty::error` with bad_argument if the node belongs to no cluster.
+/// A node that has only done remoting becomes a cluster of one.
 [[nodiscard]] shard_directory& shards_of(clustered_actor_system& node);
-/// The same for the node that has received a message.
+/// For the node that has received a message. The node stays as it is.
 [[nodiscard]] shard_directory& shards_of(system_services* system);
 
 }  // namespace detail
