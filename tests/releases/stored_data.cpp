@@ -12,6 +12,7 @@
 
 #include <doctest/doctest.h>
 
+#include "casty/core/detail/fencing_token.hpp"
 #include "casty/persistence/detail/request_records.hpp"
 #include "stored_node.hpp"
 #include "support/folder.hpp"
