@@ -39,7 +39,7 @@ class keeper {
         entity_(claims_entity(ctx.system().name(), settings_.type)) {}
 
   task<behavior<keeper_messages>> handle(admission_request request) {
-    if (!request.outage.empty() && now() >= log_outage_at_) {
+    if (!request.outage.empty() && now() >= std::max(log_outage_at_, outage_counts_until_)) {
       log_outage_at_ = now() + outage_log_interval;
       ctx_.log().warning("an operation of a journal has failed",
                          {{"type", settings_.type}, {"reason", request.outage}});

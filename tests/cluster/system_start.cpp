@@ -73,10 +73,13 @@ TEST_CASE("cluster/system_start: entities reply within 0.2 s after the start of 
       CAPTURE(founders);
       CAPTURE(others);
       from_start(founders, founders + others, spawn_counters,
-                 [](simulation::cluster& c, const Counters& counters) {
-                   ask_from_all(c, counters);
-
+                 [founders](simulation::cluster& c, const Counters& counters) {
+                   ask_from_all(c, Counters(counters.begin(), counters.lower_bound(founders)));
                    CHECK(c.now().count() <= promised.count());
+
+                   // A further node joins after that, and opens its connections.
+                   ask_from_all(c, Counters(counters.lower_bound(founders), counters.end()));
+                   CHECK(c.now().count() <= (promised + duration::milliseconds(50)).count());
                  });
     }
   }

@@ -35,7 +35,7 @@ struct postgres_options {
 /// the journal; if two of them write to the same entity, the second one gets a conflict.
 ///
 /// If the connection is lost, pending operations fail with unavailable. The journal reconnects
-/// after a delay that grows from 0.1 s to 10 s. Replies and the destructor do not wait for a server
+/// after a delay that grows from 0.1 s to 1 s. Replies and the destructor do not wait for a server
 /// that does not respond.
 ///
 /// @param conninfo  Connection string of libpq: `host=/run/postgresql dbname=bank`, or a URI.

@@ -19,7 +19,7 @@ constexpr std::int64_t page_bytes_max = event_journal::page_bytes_max;
 constexpr std::size_t append_bytes_max = 8'000'000;  // of one statement
 constexpr std::chrono::milliseconds lock_timeout_max{5'000};
 constexpr std::chrono::milliseconds reconnect_pause_min{100};
-constexpr std::chrono::milliseconds reconnect_pause_max{10'000};
+constexpr std::chrono::milliseconds reconnect_pause_max{1000};
 
 // Names are stored as bytes: any name is valid, and names are sorted by their bytes.
 //
