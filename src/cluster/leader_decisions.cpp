@@ -104,9 +104,10 @@ std::vector<set_reachable> leader_decisions::decide_reachable(duration now,
   return changes;
 }
 
-// A member that has just been admitted has had no time to renew its lease.
+// A member that has just been admitted has had no time to renew its lease. For the earlier members,
+// `last_renewal` counts from the election.
 void leader_decisions::note_members(duration now, const cluster_state& state) {
-  const duration since = members_since_.empty() ? elected_at_ : now;
+  const duration since = members_since_.empty() ? duration() : now;
   std::erase_if(members_since_,
                 [&](const auto& each) { return state.find(each.first) == nullptr; });
   for (const auto& [id, each] : state.members()) {
