@@ -183,6 +183,7 @@ unit_tests = {
     'cluster/membership_traffic.cpp',
     'cluster/node_barriers.cpp',
     'cluster/node_membership.cpp',
+    'cluster/node_membership_restarts.cpp',
     'cluster/node_shards.cpp',
     'cluster/open_commands.cpp',
     'cluster/quorum_loss.cpp',

@@ -362,6 +362,15 @@ admin::obstacle admin::missing_leader(duration now) const {
           missing};
 }
 
+std::string admin::missing_majority(duration now) const {
+  const membership* const core = driver_.core();
+  if (core == nullptr || core->state() == nullptr || !core->lacks_leader()) {
+    return {};
+  }
+  obstacle found = missing_leader(now);
+  return found.reason == lost_majority ? std::move(found.text) : std::string();
+}
+
 void admin::leave() {
   if (driver_.has_left()) {
     refuse("this node has left its cluster already");

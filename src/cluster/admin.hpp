@@ -45,6 +45,8 @@ class admin {
   void membership_ended();
   void message_received(duration now, const std::string& from) { heard_at_[from] = now; }
 
+  /// Names the missing voters, if the cluster cannot elect a leader. Otherwise empty.
+  [[nodiscard]] std::string missing_majority(duration now) const;
   /// @param request  A line, without its end.
   [[nodiscard]] std::string reply(duration now, std::string_view request);
 

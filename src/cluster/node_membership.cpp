@@ -164,6 +164,9 @@ void node_membership::run_maintenance() {
       system_.log().warning("no cluster can form without this founder", {{"address", each}});
     }
   }
+  if (const std::string problem = admin_.missing_majority(this->now()); !problem.empty()) {
+    system_.log().warning("this node waits for the majority of its cluster", {{"reason", problem}});
+  }
   std::erase_if(sent_at_, [&](const auto& each) {
     const bool is_unused = now - each.second > unused_max;
     if (is_unused) {
@@ -176,6 +179,9 @@ void node_membership::run_maintenance() {
 
 void node_membership::send(const std::string& address, consensus::message_lane lane,
                            byte_view message) {
+  if (address == address_) {
+    return;  // to an earlier incarnation of this node
+  }
   const bool is_bulk = lane == consensus::message_lane::bulk;
   try {
     node_.send_best_effort(address, is_bulk ? net::lane::bulk : net::lane::control, message);

@@ -74,9 +74,10 @@ class gate {
       gate.tell(keeper_changed{number, current});
     };
     const bool is_checked = settings_.checked && &**settings_.checked == &*store;
+    const bool is_watched = settings_.may_move && number <= published_journals_max;
     const detail::actor_handle actor = detail::spawn_own_child(
         detail::ref_access::get(ctx_.self()).actor,
-        journal_keeper({settings_.type, settings_.shards, weak, is_checked, report}));
+        journal_keeper({settings_.type, settings_.shards, weak, is_checked, is_watched, report}));
     const known_keeper added{weak, number, detail::ref_access::make<keeper_messages>(actor)};
     return keepers_.emplace(&*store, added).first->second;
   }

@@ -25,6 +25,7 @@ constexpr duration outage_log_interval = duration::seconds(10);
 constexpr duration poll_interval_min = duration::milliseconds(2);
 constexpr duration poll_interval_max = duration::milliseconds(250);
 constexpr duration successor_interval = duration::seconds(1);
+constexpr duration watch_interval = duration::seconds(5);  // see `keeper_settings::is_watched`
 constexpr duration mismatch_interval = duration::seconds(5);
 // Hosts whose program does not set `sharding_options::journal` publish nothing in this time.
 constexpr duration record_timeout = duration::seconds(2);
@@ -36,11 +37,13 @@ class keeper {
       : ctx_(ctx),
         self_(detail::ref_access::get(ctx.self()).actor),
         settings_(std::move(settings)),
-        entity_(claims_entity(ctx.system().name(), settings_.type)) {}
+        entity_(claims_entity(ctx.system().name(), settings_.type)) {
+    watch_later();
+  }
 
   task<behavior<keeper_messages>> handle(admission_request request) {
-    if (!request.outage.empty() && now() >= std::max(log_outage_at_, outage_counts_until_)) {
-      log_outage_at_ = now() + outage_log_interval;
+    if (!request.outage.empty() && now() >= std::max(log_failure_at_, outage_counts_until_)) {
+      log_failure_at_ = now() + outage_log_interval;
       ctx_.log().warning("an operation of a journal has failed",
                          {{"type", settings_.type}, {"reason", request.outage}});
     }
@@ -57,6 +60,7 @@ class keeper {
 
   task<behavior<keeper_messages>> review() {
     const std::shared_ptr<event_journal> locked = settings_.journal.lock();
+    watch_later();
     if (locked == nullptr || shards().journals().self().member == 0) {
       co_return behaviors::same;
     }
@@ -69,11 +73,13 @@ class keeper {
     }
     check_pause_ = poll_interval_min;
     hosts_seen_at_.reset();
-    is_loaded_ = is_loaded_ && reported_.successor == 0;
+    is_loaded_ = false;
     auto deciding = decide(store, nullptr, 0);
     const admission decided = co_await deciding;
     if (decided.status.failed() || reported_.successor != 0) {
       review_after(successor_interval);
+    } else if (shards().journals().self().levels == cluster::member_levels::sufficient) {
+      shards().raise_epochs(settings_.type, decided.floor);  // running entities then recover
     }
     co_return behaviors::same;
   }
@@ -85,6 +91,11 @@ class keeper {
     return std::min(pause + pause, poll_interval_max);
   }
   void review_after(duration delay) { ctx_.timers().once("review", journal_review{}, delay); }
+  void watch_later() {
+    if (settings_.is_watched) {
+      review_after(watch_interval);
+    }
+  }
 
   // Without a token, the keeper only makes sure that the cluster has a claim.
   task<admission> decide(const journal& store, const shard_token* token,
@@ -161,9 +172,11 @@ class keeper {
       }
     }
     loaded_at_ = now();
+    if (std::exchange(is_outage_logged_, false)) {
+      ctx_.log().info("the journal is available again", {{"type", settings_.type}});
+    }
     if (!std::exchange(outage_, {}).empty()) {
       outage_counts_until_ = now() + outage_log_interval;
-      ctx_.log().info("the journal is available again", {{"type", settings_.type}});
       report(shards().journals().self());
     }
     co_return journal_status();
@@ -211,7 +224,9 @@ class keeper {
   }
 
   task<void> wait_for_journal(const journal_status& status) {
-    if (outage_.empty() && now() >= outage_counts_until_) {
+    if (!is_outage_logged_ && now() >= log_next_outage_at_) {
+      is_outage_logged_ = true;
+      log_next_outage_at_ = now() + outage_log_interval;
       ctx_.log().warning("the journal is unavailable, and its entities wait",
                          {{"type", settings_.type}, {"reason", status.detail}});
     }
@@ -310,7 +325,9 @@ class keeper {
 
   std::string outage_;  // empty: none
   duration outage_counts_until_ = duration::nanoseconds(INT64_MIN);
-  duration log_outage_at_ = duration::nanoseconds(INT64_MIN);
+  bool is_outage_logged_ = false;
+  duration log_next_outage_at_ = duration::nanoseconds(INT64_MIN);
+  duration log_failure_at_ = duration::nanoseconds(INT64_MIN);  // of a single operation
 
   duration check_pause_ = poll_interval_min;
   std::optional<duration> hosts_seen_at_;

@@ -34,6 +34,7 @@ struct keeper_settings {
   cluster::node_shards* shards;
   std::weak_ptr<event_journal> journal;
   bool is_checked;  // this node hosts the type only if the other hosts use the same journal
+  bool is_watched;  // the keeper looks for later clusters regularly, not only after a refusal
   std::function<void(const keeper_report&)> report;  // called after each change
 };
 

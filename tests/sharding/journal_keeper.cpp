@@ -155,10 +155,22 @@ TEST_CASE("sharding/journal_keeper: a cluster gets its journal back from one tha
     c.heal();
     support::form_cluster(c);
 
-    // An entity that has run all the time notices the other writer with its next event.
-    const bool is_first_stored = bank.deposit(c, 2).has_value();
-    CHECK((is_first_stored ? bank.deposit(c, 2).value() - 1 : bank.deposit(c, 2).value()) == 3);
+    c.run_for(duration::seconds(7));
+
+    CHECK(c[2].system().ask<support::GetBalance>(bank.accounts.at(2)["alice"]).get() == 2);
+    CHECK(bank.deposit_once(c, 2).value() == 3);
   });
+}
+
+// Returns the floor of the claim.
+std::uint64_t claim_for_other_cluster(simulation::cluster& c) {
+  const std::uint64_t floor = support::stored_claims(c, 0).back().ceiling;
+  const casty::sharding::claim other{99, 99, 0, floor, floor + 70'000, 99};
+  (void)support::call_journal<casty::journal_status>(
+      c, 0, [other, name = support::claims_of_accounts(c, 0)](auto& journal, const auto& done) {
+        journal.persist(name, 1, {casty::sharding::stored_claim(other)}, done);
+      });
+  return floor;
 }
 
 TEST_CASE("sharding/journal_keeper: an operator takes a journal back from a cluster that is gone") {
@@ -166,13 +178,7 @@ TEST_CASE("sharding/journal_keeper: an operator takes a journal back from a clus
     support::form_cluster(c);
     CHECK(bank.deposit(c, 0).value() == 1);
     CHECK(support::admin_request(c, 0, "claim accounts").find("\"error\"") != std::string::npos);
-    const std::uint64_t floor = support::stored_claims(c, 0).back().ceiling;
-    const casty::sharding::claim other{99, 99, 0, floor, floor + 70'000, 99};
-    (void)support::call_journal<casty::journal_status>(
-        c, 0, [other, name = support::claims_of_accounts(c, 0)](auto& journal, const auto& done) {
-          journal.persist(name, 1, {casty::sharding::stored_claim(other)}, done);
-        });
-    support::admit_other_writer(c, 0, floor);
+    support::admit_other_writer(c, 0, claim_for_other_cluster(c));
     CHECK(bank.deposit(c, 0).error() == casty::errc::persist_failed);
     c.run_for(duration::seconds(3));
 
@@ -185,6 +191,23 @@ TEST_CASE("sharding/journal_keeper: an operator takes a journal back from a clus
     CHECK(bank.deposit_once(c, 1).value() == 2);
     CHECK(support::admin_request(c, 2, "status").find("\"is_replaced\":true") == std::string::npos);
   });
+}
+
+TEST_CASE("sharding/journal_keeper: a cluster without writes notices that it is replaced") {
+  support::recorded_log log;
+  (void)simulation::run<claimed_bank>(
+      log.with(support::three_founders(1)), claimed_bank::spawn,
+      [](simulation::cluster& c, claimed_bank& bank) {
+        support::form_cluster(c);
+        CHECK(bank.deposit(c, 0).value() == 1);
+
+        (void)claim_for_other_cluster(c);
+        c.run_for(duration::seconds(7));
+
+        CHECK(support::admin_request(c, 2, "status").find("has taken over") != std::string::npos);
+      });
+
+  CHECK(log.count("another cluster uses the journal") == 1);
 }
 
 TEST_CASE("sharding/journal_keeper: claims are not among the entities and events of a journal") {

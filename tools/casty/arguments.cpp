@@ -74,7 +74,7 @@ its reason:
   rebalancing   other members have fewer shards
   strategy      the strategy of the type chooses another member
 
-A third table has the ids of the journals of each member. One database has one id.
+A third table has the ids of the journals. The members of a type must have the same ones.
 
 example:
   casty cluster shards

@@ -43,6 +43,11 @@ journal_writer entity_base::writer() const {
   return {token_->group, token_->epoch.load(std::memory_order_relaxed), token_->may_move};
 }
 
+// The epoch of a running entity is raised if another cluster may have written to its journal.
+bool entity_base::has_admitted_epoch() const noexcept {
+  return token_->epoch.load(std::memory_order_relaxed) == admitted_epoch_;
+}
+
 pending<event_page> entity_base::load(std::uint64_t previous, std::size_t count_max) const {
   return request_journal<event_page>(self_, [&](reply_to<event_page> done) {
     const entity_settings entity = settings();
@@ -101,6 +106,7 @@ task<void> entity_base::become_writer(unsigned& own_outages) {
     }
     const admission granted = settled(std::move(permission), "becoming the writer");
     own_outages = granted.was_outage ? 0 : own_outages;
+    admitted_epoch_ = granted.epoch;
     floor_ = granted.floor;
     auto admitting = ask_journal<journal_status>(self_, [&](reply_to<journal_status> done) {
       settings().journal->admit({token_->group, granted.epoch, token_->may_move}, std::move(done));

@@ -1,4 +1,5 @@
 // Spawns actors. Children start on the worker of their parent, except blocking actors and routees.
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -295,10 +296,13 @@ worker* thread_pool::next_worker(system_services& system) {
       pool_of(system).on_dedicated_thread([this](worker& added) { workers_.push_back(&added); })) {
     return workers_.back();
   }
-  for (std::size_t skipped = 0; skipped < workers_.size(); ++skipped) {
-    worker* const next = workers_[next_++ % workers_.size()];
-    if (!next->has_long_turns()) {
-      return next;
+  // If most threads are blocked, the others would get all new actors, and keep them.
+  const auto blocked = std::count_if(workers_.begin(), workers_.end(),
+                                     [](const worker* each) { return each->has_long_turns(); });
+  if (static_cast<std::size_t>(2 * blocked) <= workers_.size()) {
+    for (auto left = blocked; left > 0 && workers_[next_ % workers_.size()]->has_long_turns();
+         --left) {
+      ++next_;
     }
   }
   return workers_.empty() ? nullptr : workers_[next_++ % workers_.size()];

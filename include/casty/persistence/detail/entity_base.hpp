@@ -73,7 +73,9 @@ class entity_base {
   [[nodiscard]] cell* self() const noexcept { return self_; }
   [[nodiscard]] bool is_sharded() const noexcept { return token_ != nullptr; }
   /// Whether the state matches the journal. If not, the entity recovers before its next command.
-  [[nodiscard]] bool is_current() const noexcept { return is_current_; }
+  [[nodiscard]] bool is_current() const noexcept {
+    return is_current_ && (token_ == nullptr || has_admitted_epoch());
+  }
   /// The state is not current until `end_write` has succeeded.
   void begin_change() noexcept { is_current_ = false; }
   [[nodiscard]] std::uint64_t events_since_snapshot() const noexcept {
@@ -97,6 +99,7 @@ class entity_base {
   [[nodiscard]] pending<journal_status> persist(std::vector<stored_value>& records);
   [[nodiscard]] pending<event_page> load(std::uint64_t previous, std::size_t count_max) const;
   [[nodiscard]] journal_writer writer() const;
+  [[nodiscard]] bool has_admitted_epoch() const noexcept;
   [[nodiscard]] task<void> become_writer(unsigned& own_outages);
   [[nodiscard]] task<void> replay_journal();
   [[nodiscard]] bool replay_page(const event_page& page);
@@ -106,6 +109,7 @@ class entity_base {
   cell* self_;
   std::shared_ptr<const fencing_token> token_;  // null: not an entity of a shard
   request_records requests_;
+  std::uint64_t admitted_epoch_ = 0;
   std::uint64_t floor_ = 0;  // see `admission`
   std::uint64_t sequence_ = 0;
   std::uint64_t last_snapshot_ = 0;       // last snapshot that was saved, or failed to save
