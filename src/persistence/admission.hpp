@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "casty/core/detail/fencing_token.hpp"
+#include "casty/persistence/detail/request_records.hpp"
 #include "casty/persistence/journal.hpp"
 
 namespace casty::detail {
@@ -20,7 +21,7 @@ inline constexpr std::string_view claims_prefix = "casty.claims/";
 struct admission {
   journal_status status = {};
   std::uint64_t epoch = 0;  // with which the entity may call `admit`
-  std::uint64_t floor = 0;  // lower epochs belong to earlier clusters
+  epoch_floors floors = {};
   bool was_outage = false;  // the journal was unavailable for all entities
 };
 

@@ -79,7 +79,8 @@ class keeper {
     if (decided.status.failed() || reported_.successor != 0) {
       review_after(successor_interval);
     } else if (shards().journals().self().levels == cluster::member_levels::sufficient) {
-      shards().raise_epochs(settings_.type, decided.floor);  // running entities then recover
+      shards().raise_epochs(settings_.type,
+                            decided.floors.newest);  // running entities then recover
     }
     co_return behaviors::same;
   }
@@ -118,7 +119,8 @@ class keeper {
       report(request.self);
       const claim_step step = next_step(claims_, request);
       if (step.next == admit || (token == nullptr && (step.next == raise || step.next == wait))) {
-        co_return admission{.epoch = request.epoch, .floor = step.floor};
+        const auto first = std::ranges::find(claims_, request.self.cluster_id, &claim::cluster_id);
+        co_return admission{.epoch = request.epoch, .floors = {first->floor, step.floor}};
       }
       if (step.next == refuse && now() - loaded_at_ < claims_current_for) {
         co_return admission{.status = {errc::conflict, refusal_text()}};

@@ -82,12 +82,13 @@ void shard_requests::send(std::uint64_t number, const open_request& sent) {
 }
 
 // If the shard table of this node lacks the raised epoch, the next tick tries again.
-void shard_requests::refused(std::uint64_t number, std::uint64_t epoch) {
+void shard_requests::refused(std::uint64_t number, errc failure, std::uint64_t epoch) {
   auto ended = open_.extract(number);
-  if (ended.mapped().failures != 0) {
+  if (ended.mapped().failures != 0 && failure == detail::number_refused) {
     ended.mapped().request->fail(errc::unavailable);
     return;
   }
+  ended.mapped().failures = 0;
   refused_.insert(std::move(ended));
   if (number < epoch << detail::request_number_shift) {
     begin_waiting(epoch);
@@ -99,8 +100,8 @@ void shard_requests::ended(std::uint64_t number, errc failure, std::uint64_t epo
   if (found == open_.end()) {
     return;
   }
-  if (failure == errc::conflict) {
-    refused(number, epoch);
+  if (failure == detail::number_refused || failure == detail::number_never_valid) {
+    refused(number, failure, epoch);
     return;
   }
   open_request& open = found->second;

@@ -26,7 +26,7 @@ using detail::repeated_request;
 /// applied before with the stored reply. Numbers belong to one membership of this node.
 ///
 /// An entity refuses a number that is too low for the claim of the cluster. If it has refused all
-/// attempts, the request was never applied, and gets a new number.
+/// attempts, or the number was never valid, the request was not applied, and gets a new number.
 class shard_requests {
  public:
   /// @param route  Passes an attempt to the shard.
@@ -51,7 +51,7 @@ class shard_requests {
   };
 
   void begin_waiting(std::uint64_t epoch);
-  void refused(std::uint64_t number, std::uint64_t epoch);
+  void refused(std::uint64_t number, errc failure, std::uint64_t epoch);
   void send(std::uint64_t number, const open_request& sent);
 
   shard_host& host_;

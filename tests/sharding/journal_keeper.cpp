@@ -140,6 +140,20 @@ TEST_CASE("sharding/journal_keeper: two clusters do not take a journal from each
   }
 }
 
+TEST_CASE("sharding/journal_keeper: a request directly after a take-over is applied once") {
+  for_each_seed(claimed_bank::spawn, [](simulation::cluster& c, claimed_bank& bank) {
+    support::form_cluster(c);
+    CHECK(bank.deposit_once(c, 2).value() == 1);
+    c[0].kill();
+    c[1].kill();
+    c.run_for(duration::seconds(8));
+
+    support::take_over_on(c, 2);
+
+    CHECK(bank.deposit_once(c, 2).value() == 2);
+  });
+}
+
 TEST_CASE("sharding/journal_keeper: a cluster gets its journal back from one that gives way") {
   for_each_seed(claimed_bank::spawn, [](simulation::cluster& c, claimed_bank& bank) {
     support::form_cluster(c);

@@ -18,7 +18,7 @@ BUGS = {
         ("is_fresh && shards().has_lease()", "is_fresh && (BUG || shards().has_lease())"),
     ],
     "a request gets a new number after an unknown outcome": [
-        ("if (ended.mapped().failures != 0) {", "if (!BUG && ended.mapped().failures != 0) {"),
+        ("if (ended.mapped().failures != 0 &&", "if (!BUG && ended.mapped().failures != 0 &&"),
     ],
 }
 

@@ -43,7 +43,7 @@ inline void form_cluster(simulation::cluster& c) {
 
 /// Calls the shared journal from an actor of a node, and returns its reply.
 template <class Reply, class Call>
-Reply call_journal(simulation::cluster& c, unsigned node, Call call) {
+Reply call_journal(simulation::cluster& c, unsigned node, const Call& call) {
   struct Request {
     casty::reply_to<Reply> reply_to;
   };

@@ -107,7 +107,7 @@ task<void> entity_base::become_writer(unsigned& own_outages) {
     const admission granted = settled(std::move(permission), "becoming the writer");
     own_outages = granted.was_outage ? 0 : own_outages;
     admitted_epoch_ = granted.epoch;
-    floor_ = granted.floor;
+    floors_ = granted.floors;
     auto admitting = ask_journal<journal_status>(self_, [&](reply_to<journal_status> done) {
       settings().journal->admit({token_->group, granted.epoch, token_->may_move}, std::move(done));
     });
@@ -194,7 +194,7 @@ task<void> entity_base::restore(const stored_snapshot& snapshot) {
 }
 
 bool entity_base::settle(const request_scope& request, const void* message) {
-  return requests_.settle(request, message, *token_, floor_);
+  return requests_.settle(request, message, *token_, floors_);
 }
 
 pending<journal_status> entity_base::begin_write(std::vector<stored_value>& events,

@@ -64,14 +64,19 @@ request_records::sender& request_records::update(const request_id& latest) {
 }
 
 bool request_records::settle(const request_scope& request, const void* message,
-                             const fencing_token& token, std::uint64_t floor) {
+                             const fencing_token& token, const epoch_floors& floors) {
   const request_id& id = request.id();
   if (!token.is_member(id.sender)) {
     request.operations().fail(message, errc::unavailable);
     return true;
   }
-  if (id.number < floor << request_number_shift) {
-    request.operations().fail(message, errc::conflict);
+  if (id.number < floors.newest << request_number_shift) {
+    // Members of a release without claims apply any number, and leave a record.
+    const auto recorded = senders_.find(id.sender);
+    const bool may_be_applied =
+        id.number >= floors.first << request_number_shift ||
+        (recorded != senders_.end() && recorded->second.replies.contains(id.number));
+    request.operations().fail(message, may_be_applied ? number_refused : number_never_valid);
     return true;
   }
   if (!senders_.contains(id.sender)) {
@@ -84,7 +89,7 @@ bool request_records::settle(const request_scope& request, const void* message,
   }
   if (applied == known.replies.end() || !applied->second) {
     request.operations().fail(message,
-                              applied == known.replies.end() ? errc::conflict : errc::no_reply);
+                              applied == known.replies.end() ? number_refused : errc::no_reply);
     return true;
   }
   try {

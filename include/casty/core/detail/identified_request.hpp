@@ -19,6 +19,11 @@ struct request_id {
 /// A sender begins with the epoch of the shard, shifted by so many bits.
 inline constexpr unsigned request_number_shift = 20;
 
+/// The failures of a request whose number an earlier cluster may have used. The first one means
+/// that this attempt was not applied, and the second one that no attempt was.
+inline constexpr errc number_refused = errc::conflict;
+inline constexpr errc number_never_valid = errc::bad_argument;
+
 // A request without its type.
 struct request_operations {
   const message_operations* message;

@@ -110,7 +110,7 @@ class entity_base {
   std::shared_ptr<const fencing_token> token_;  // null: not an entity of a shard
   request_records requests_;
   std::uint64_t admitted_epoch_ = 0;
-  std::uint64_t floor_ = 0;  // see `admission`
+  epoch_floors floors_;
   std::uint64_t sequence_ = 0;
   std::uint64_t last_snapshot_ = 0;       // last snapshot that was saved, or failed to save
   std::vector<std::uint64_t> snapshots_;  // sequence numbers of the newest ones, at most `keep`

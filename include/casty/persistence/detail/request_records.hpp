@@ -16,6 +16,12 @@ namespace casty::detail {
 
 struct fencing_token;
 
+/// The lowest epochs of the claims of this cluster. Other clusters may have used lower ones.
+struct epoch_floors {
+  std::uint64_t first = 0;
+  std::uint64_t newest = 0;
+};
+
 // The reply to a request, without its type.
 struct recorded_request : request_operations {
   /// The ask that waits for the reply.
@@ -80,11 +86,8 @@ class request_records {
 
   /// Answers a request that was applied before, and fails one whose sender does not wait any more.
   /// False for a new request.
-  ///
-  /// @param floor  Numbers from lower epochs fail with conflict: an earlier cluster may have used
-  ///               them.
   [[nodiscard]] bool settle(const request_scope& request, const void* message,
-                            const fencing_token& token, std::uint64_t floor);
+                            const fencing_token& token, const epoch_floors& floors);
   /// Returns the record for the journal.
   [[nodiscard]] stored_value add(const request_id& applied, reply given);
   /// Reads a record from the journal. False for an event of the entity.
