@@ -156,6 +156,8 @@ class Cluster:
             and [sorted(up), *owners] == [sorted(self.nodes)] * 3
             and not any(each["moves"] for each in status["shards"])
             and status["leader"] in self.nodes
+            # Until the third member votes, the cluster does not survive the loss of its leader.
+            and (len(self.nodes) < 3 or all(each["votes"] for each in status["members"]))
             and not status["waiting"]
         )
         return status if is_whole else None
