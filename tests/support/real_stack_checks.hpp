@@ -121,12 +121,14 @@ inline void expect_acknowledged_events(simulation::cluster& c, history& seen) {
     seen.refs.at(0).lists[std::to_string(each)].tell(Unload{});
   }
   c.run_for(duration::milliseconds(100));
+  // A repeated request may still be applied after its list was read.
+  const std::vector<acknowledgement> acknowledged = seen.acknowledged;
   for (unsigned each = 0; each < list_count; ++each) {
     const auto target = seen.refs.at(0).lists[std::to_string(each)];
     const numbers& values = lists.emplace_back(c[0].system().ask<Read>(target).get());
     c.check("no event is doubled", std::set(values.begin(), values.end()).size() == values.size());
   }
-  for (const acknowledgement& each : seen.acknowledged) {
+  for (const acknowledgement& each : acknowledged) {
     const numbers& values = lists.at(each.list);
     c.check("each acknowledged event is at its position",
             each.position < values.size() && values[each.position] == each.value);
