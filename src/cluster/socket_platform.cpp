@@ -1,5 +1,6 @@
 #include "cluster/socket_platform.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <future>
 #include <utility>
@@ -13,6 +14,7 @@ namespace casty::cluster {
 namespace {
 
 constexpr duration poll_again_after = duration::milliseconds(2);
+constexpr duration poll_pause_max = duration::milliseconds(20);
 
 std::string address_text(const std::string& host, std::uint16_t port) {
   const bool is_six = host.find(':') != std::string::npos;
@@ -49,6 +51,7 @@ struct socket_platform::waiting_thread {
   duration until;
   std::promise<void> ended = {};
   std::unique_ptr<net::operation> next_poll = {};
+  duration pause = poll_again_after;
 };
 
 socket_platform::socket_platform(const logger& log, const cluster_options& options,
@@ -90,7 +93,10 @@ void socket_platform::poll(waiting_thread& waiting) {
     waiting.ended.set_value();
     return;
   }
-  waiting.next_poll = tcp_.after(poll_again_after, [this, &waiting] { poll(waiting); });
+  // Many nodes on one machine would otherwise spend their time on these polls.
+  const duration pause =
+      std::exchange(waiting.pause, std::min(waiting.pause + poll_again_after, poll_pause_max));
+  waiting.next_poll = tcp_.after(pause, [this, &waiting] { poll(waiting); });
 }
 
 }  // namespace casty::cluster

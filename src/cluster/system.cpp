@@ -350,21 +350,24 @@ void clustered_actor_system::wait_for_members(const cluster_options& options) {
   };
   bool is_complete = false;
   std::string missing;
-  parts_->platform->wait_until(
-      [&] {
-        is_complete = has_quorum();
-        missing.clear();
-        for (const std::string& each : parts_->membership->missing_founders()) {
-          missing += (missing.empty() ? "; not reached: " : ", ") + each;
-        }
-        const std::string problem = parts_->membership->seeds().problem();
-        if (parts_->membership->is_forming() && !problem.empty()) {
-          missing += "; " + problem;
-        }
-        return is_complete;
-      },
-      options.start_timeout);
+  const auto note_obstacles = [&] {
+    for (const std::string& each : parts_->membership->missing_founders()) {
+      missing += (missing.empty() ? "; not reached: " : ", ") + each;
+    }
+    const std::string problem = parts_->membership->seeds().problem();
+    if (parts_->membership->is_forming() && !problem.empty()) {
+      missing += "; " + problem;
+    }
+  };
+  parts_->platform->wait_until([&] { return is_complete = has_quorum(); }, options.start_timeout);
   if (!is_complete) {
+    parts_->platform->wait_until(
+        [&] {  // on the network's thread
+          missing.clear();
+          note_obstacles();
+          return true;
+        },
+        duration::seconds(1));
     const std::size_t present = members().size();
     end();
     throw error(errc::unavailable, std::to_string(present) + " of required_quorum = " +
