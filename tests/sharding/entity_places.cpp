@@ -67,6 +67,24 @@ TEST_CASE("sharding/entity_places: a timeout names the entity and its node") {
             .starts_with(" to entity '" + std::string(63, 'x') + "...' of 'counters'"));
 }
 
+TEST_CASE("sharding/entity_places: an error contains an id of each length") {
+  const auto program = [](simulation::node& node, State& state) {
+    const auto entity = [](const std::string& /*id*/) {
+      return behaviors::receive<Do>(behaviors::ignore<Do>);
+    };
+    state.counters.insert_or_assign(node.number(),
+                                    node.system().spawn(behaviors::sharded(entity), "counters"));
+  };
+  (void)simulation::run<State>(
+      support::three_founders(1), program, [](simulation::cluster& c, State& state) {
+        for (std::string id; id.size() <= 63; id += static_cast<char>('a' + (id.size() % 26))) {
+          const auto reply = c[0].system().ask<Do>(state.counters.at(0)[id]).wait();
+
+          CHECK(support::error_text(reply).find("entity '" + id + "' of") != std::string::npos);
+        }
+      });
+}
+
 TEST_CASE("sharding/entity_places: a timeout names the node to which the shard is pinned") {
   CHECK(error_of({.pinned_to = {"node7:1"}}, "alice")
             .ends_with("after 5 s: its shard is pinned to node7:1, which is not a member"));

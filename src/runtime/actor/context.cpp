@@ -30,9 +30,11 @@ void set_recovering(cell* actor, bool is_recovering) {
   rare_data_of(actor).is_recovering = is_recovering;
 }
 
+// Outside the function, where each ask to an entity would check a guard for its destructor.
+static constinit const std::shared_ptr<const fencing_token> no_token;
+
 const std::shared_ptr<const fencing_token>& fencing_token_of(const cell* actor) noexcept {
-  static constinit const std::shared_ptr<const fencing_token> none;
-  return actor->rare == nullptr ? none : actor->rare->token;
+  return actor->rare == nullptr ? no_token : actor->rare->token;
 }
 
 actor_handle parent_of(const cell* actor) noexcept {

@@ -103,9 +103,11 @@ ask_state* open_ask(cell* asker, const reply_operations& operations, const actor
   (void)rare_data_of(asker);  // allocates the extension, which awaiting and piping use
   // With a constant size, the allocation need not wait for the load of `operations.bytes`.
   constexpr std::uint32_t usual_bytes = reply_bytes<std::int64_t>;
+  constexpr std::uint32_t entity_bytes = usual_bytes + entity_id_text_bytes;
   void* const storage = __builtin_expect(operations.bytes == usual_bytes, 1)
                             ? allocate_block(usual_bytes)
-                            : allocate_block(operations.bytes);
+                        : operations.bytes == entity_bytes ? allocate_block(entity_bytes)
+                                                           : allocate_block(operations.bytes);
   // Futures and pipes write the fields that only they use. All other fields are written once here,
   // so that the compiler combines the writes of neighbouring fields. Reading these fields back at
   // once would be slow.
