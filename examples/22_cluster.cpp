@@ -52,6 +52,7 @@ casty::cluster_options options(const std::string& host, std::size_t node) {
 int serve(const std::string& host, std::size_t number) {
   casty::clustered_actor_system node(options(host, number));
   node.spawn(greeter(roles.at(number)), "greeter");
+  node.barrier("spawned", 3).get();
   return node.run_until_signal() ? 0 : 1;
 }
 
@@ -63,6 +64,7 @@ void greet(casty::clustered_actor_system& node, const std::string& address) {
 void play(const std::string& host, pid_t victim) {
   casty::clustered_actor_system node(options(host, 0));
   std::printf("%zu members are up\n", node.members().size());
+  node.barrier("spawned", 3).get();  // the others have their greeters
   greet(node, host + ":25522");
 
   std::promise<std::string> removed;
