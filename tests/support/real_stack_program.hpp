@@ -72,7 +72,7 @@ struct acknowledgement {
   std::uint64_t position;
 };
 
-/// What the actors of a run have seen.
+/// The observations of the actors in one run.
 struct history {
   std::map<unsigned, entities> refs;  // by node
   bool has_load = true;
