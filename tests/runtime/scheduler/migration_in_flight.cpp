@@ -54,6 +54,7 @@ struct crew {
   std::atomic<int> worker_turns[2] = {};
   std::atomic<int> out_of_order{0};
   std::atomic<int> ended{0};
+  std::atomic<bool> is_complete{false};  // all members are spawned
 };
 
 struct seen_of {
@@ -87,6 +88,7 @@ behavior<Parent> parent(crew& team) {
         for (std::size_t each = 0; each < crew_size; ++each) {
           team.members.push_back(ctx.spawn(busy(team)));
         }
+        team.is_complete = true;
         return behaviors::same;
       },
       [&team](context& ctx, Go m) {
@@ -157,19 +159,29 @@ class slow_sender {
   std::thread thread_;
 };
 
-// Lets the crew work until one of them has left this inbox; null when none does.
-cell* wait_for_one_to_leave(casty::actor_system& system, const casty::actor_ref<Parent>& first,
-                            const crew& team, const casty::detail::worker_inbox& home) {
-  for (int attempt = 0; attempt < 1000; ++attempt) {
-    first.tell(Go{20});
-    (void)system.ask<Rest>(first).get();
-    for (const auto& each : team.members) {
-      if (casty::detail::load(cell_of(each)->owner) != &home) {
-        return cell_of(each);
-      }
-    }
+template <class Condition>
+void wait_until(Condition holds) {
+  while (!holds()) {
+    std::this_thread::sleep_for(100us);
   }
-  return nullptr;
+}
+
+// Lets the crew work until one of them has left this inbox; null when none does. It cannot use an
+// ask: after a long round, a worker runs no turn until its migration has ended.
+cell* wait_for_one_to_leave(const casty::actor_ref<Parent>& first, const crew& team,
+                            const casty::detail::worker_inbox& home) {
+  constexpr int rounds = 20;
+  cell* leaves = nullptr;
+  for (int attempt = 1; attempt <= 1000 && leaves == nullptr; ++attempt) {
+    first.tell(Go{rounds});
+    wait_until([&] {
+      for (const auto& each : team.members) {
+        leaves = casty::detail::load(cell_of(each)->owner) == &home ? leaves : cell_of(each);
+      }
+      return leaves != nullptr || team.worker_turns[0] == attempt * rounds * int{crew_size};
+    });
+  }
+  return leaves;
 }
 
 struct parks {
@@ -196,18 +208,18 @@ TEST_CASE(
   casty::detail::ask_state future{};
   casty::actor_system system(two_workers());
   const auto first = system.spawn(parent(team));
-  first.tell(Begin{});
-  (void)system.ask<Rest>(first).get();
   slow_sender holds_up(cell_of(first));
-  cell* leaves = wait_for_one_to_leave(system, first, team, holds_up.to());
+  first.tell(Begin{});
+  wait_until([&team] { return team.is_complete.load(); });
+  cell* leaves = wait_for_one_to_leave(first, team, holds_up.to());
   REQUIRE(leaves != nullptr);
 
   using namespace casty::detail;
   const actor_handle to = handle_of(leaves);
   auto* wait = ::new (allocate_block(sizeof(future_wait))) future_wait{to, parked, &future, false};
   send_to(holds_up.to(), make_system_message<future_wakeup>(system_message::wake, to, wait));
-  (void)system.ask<Rest>(first).get();
-  (void)system.ask<Rest>(first).get();
+  wait_until([&] { return holds_up.to().empty(); });
+  wait_until([&] { return home_of(leaves)->empty(); });
   CHECK(where.load() == -1);
 
   holds_up.go_on();
