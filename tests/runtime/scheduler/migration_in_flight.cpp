@@ -162,7 +162,7 @@ class slow_sender {
 template <class Condition>
 void wait_until(Condition holds) {
   while (!holds()) {
-    std::this_thread::sleep_for(100us);
+    std::this_thread::yield();
   }
 }
 
