@@ -103,6 +103,7 @@ if libcrypto.found() and libssl.found()
     'casty/cluster/shard_strategy.hpp',
     'casty/cluster/members.hpp',
     'casty/cluster/system.hpp',
+    'casty/replication/options.hpp',
     'casty/sharding/detail/repeated_request.hpp',
     'casty/sharding/detail/request_reply.hpp',
     'casty/sharding/detail/shard_actor.hpp',

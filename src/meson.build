@@ -28,6 +28,7 @@ core_sources = [
   'persistence/sqlite/database.cpp',
   'persistence/sqlite/store.cpp',
   'persistence/sqlite_journal.cpp',
+  'persistence/streams/record_codec.cpp',
   'runtime/actor/context.cpp',
   'runtime/actor/death_watch.cpp',
   'runtime/actor/idle_stop.cpp',

@@ -45,6 +45,9 @@ struct journal_access {
   [[nodiscard]] static std::weak_ptr<event_journal> weak(const journal& shared) noexcept {
     return shared.kept_;
   }
+  [[nodiscard]] static streams::stream_source* streams_of(const journal& shared) noexcept {
+    return shared->source_of_streams();
+  }
 };
 
 }  // namespace casty::detail

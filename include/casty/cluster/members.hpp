@@ -59,6 +59,13 @@ struct journal_mismatch {
   std::string address;  ///< of the other member
 };
 
+/// A shard of a replicated type continues with the newest copy that is left, or empty. Acknowledged
+/// events may be lost.
+struct shard_lost {
+  std::string type;
+  std::uint32_t shard = 0;
+};
+
 /// This node has no contact with the leader, and must not act for the cluster any more.
 struct lease_lapsed {};
 struct lease_renewed {};

@@ -99,6 +99,10 @@ struct cluster_options {
   /// Configuration of the system, its actors, gossip, heartbeats and the failure detector. For the
   /// other settings of the node, see `cluster_options_of`.
   shared_configuration config = {};
+
+  /// Any text, such as a rack or a data center. The copies of a replicated shard go to different
+  /// zones where possible. Empty: the host of the node's address.
+  std::string zone = {};
 };
 
 /// Returns the options in `[system]` and `[cluster]` of `casty.toml`, together with the whole

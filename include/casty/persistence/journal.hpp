@@ -17,6 +17,10 @@
 
 namespace casty {
 
+namespace streams {
+class stream_source;
+}  // namespace streams
+
 /// The name and schema of a type at the time when a value was stored. Each distinct one exists once
 /// per process, so that copying and comparing are pointer operations.
 ///
@@ -189,6 +193,12 @@ class event_journal {
   /// pages, see `load`.
   virtual void read(std::uint64_t previous, std::size_t count_max,
                     reply_to<event_stream_page> done) = 0;
+
+ private:
+  friend detail::journal_access;
+
+  // Null if the journal cannot keep the copies of replicated types.
+  [[nodiscard]] virtual streams::stream_source* source_of_streams() noexcept { return nullptr; }
 };
 
 /// A shared pointer to an `event_journal`, which is never null.

@@ -16,6 +16,7 @@
 #include "casty/actor.hpp"
 #include "casty/cluster/system.hpp"
 #include "casty/persistence/journal.hpp"
+#include "casty/replication/options.hpp"  // IWYU pragma: export
 #include "casty/sharding/detail/shard_region.hpp"
 #include "casty/sharding/entity_ref.hpp"  // IWYU pragma: export
 
@@ -54,8 +55,11 @@ struct sharding_options {
   /// The most threads for a blocking type on this node, up to 1,024. 0: as configured, or 16.
   std::uint32_t threads = 0;
   /// The journal of the entities. A node runs entities only after it has checked that the other
-  /// members use the same database. Pinned shards are not checked.
+  /// members use the same database. Pinned shards are not checked. With replicas, it is the journal
+  /// that keeps this node's copies: a SQLite file, or by default memory.
   std::optional<casty::journal> journal = {};
+  /// Keeps the events of each shard on several nodes, so that they survive the loss of one.
+  replication_options replication = {};
 };
 
 /// The entities of a type, as `behaviors::sharded` describes them.

@@ -23,6 +23,8 @@ struct shard_owner {
   std::uint64_t epoch = 0;   // of the last owner; 0: the shard never had one
   std::uint64_t member = 0;  // 0: none
   std::string address = {};  // of the member
+  /// The shard is replicated, and has no in-sync set yet. Its copies may have greater epochs.
+  bool is_tentative = false;
 };
 
 /// The numbers of all members, in ascending order. Later members have greater numbers.
@@ -59,6 +61,7 @@ struct shard_type_options {
   shard_strategy strategy = {};
   std::vector<std::string> pinned_to = {};
   bool checks_journal = false;  // this node owns shards only after `node_shards::host`
+  bool is_replicated = false;   // this node owns shards only after it has opened a store
 };
 
 /// @thread  Any.

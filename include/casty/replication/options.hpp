@@ -1,0 +1,28 @@
+/// @file
+/// Options of replication, which keeps the events of entities on several nodes.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "casty/core/duration.hpp"
+
+namespace casty {
+
+/// Missing values come from `[actors.TYPE.replication]` in the configuration, and then from
+/// `[defaults.replication]`. If nodes differ, the values of the node that has spawned the type last
+/// apply.
+struct replication_options {
+  /// Copies besides the primary, up to 15; by default 0. A cluster with too few nodes has fewer.
+  std::optional<std::uint32_t> replicas = {};
+  /// The number of replicas that must have an event before its reply is sent; up to `replicas`.
+  ///
+  /// - Not set: a reply waits for all in-sync copies. Without any replica, the primary continues.
+  /// - 1 or more: the same, but with fewer in-sync replicas, messages wait and asks fail.
+  /// - 0: a reply waits only for the primary's copy. A failover may lose the newest events.
+  std::optional<std::uint32_t> min_acks = {};
+  /// A write that has waited for this time fails, and may still take effect. By default 5 s.
+  std::optional<duration> ack_timeout = {};
+};
+
+}  // namespace casty

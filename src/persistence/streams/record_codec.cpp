@@ -1,0 +1,106 @@
+#include "persistence/streams/record_codec.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace casty::streams {
+
+namespace {
+
+void append_text(wire::byte_buffer& to, std::string_view text) {
+  to.append_varint(text.size());
+  to.append(text.data(), text.size());
+}
+
+template <class Bytes>
+Bytes read_sized(wire::byte_reader& from) {
+  Bytes bytes(from.read_count(), {});
+  from.read(bytes.data(), bytes.size());
+  return bytes;
+}
+
+std::uint32_t read_small_number(wire::byte_reader& from) {
+  const std::uint64_t number = from.read_varint();
+  if (number > UINT32_MAX) {
+    from.throw_bad("a number of a record exceeds 32 bits");
+  }
+  return static_cast<std::uint32_t>(number);
+}
+
+bool is_possible(const stream_record& record) {
+  const std::size_t values = record.values.size();
+  if (record.kind == record_kind::events) {
+    return values != 0 && values <= record.index && record.number <= UINT64_MAX - values;
+  }
+  return record.index != 0 && values == (record.kind == record_kind::snapshot ? 1U : 0U);
+}
+
+}  // namespace
+
+void record_encoder::append(wire::byte_buffer& to, const stream_record& record) {
+  to.append_varint(static_cast<std::uint64_t>(record.kind));
+  to.append_varint(record.index);
+  to.append_varint(record.number);
+  to.append_varint(record.keep);
+  append_text(to, record.entity);
+  to.append_varint(record.values.size());
+  for (const stored_value& each : record.values) {
+    append_type(to, each.type);
+    to.append_varint(each.bytes.size());
+    to.append(each.bytes.data(), each.bytes.size());
+  }
+}
+
+// The number of the type. After the next unused number follows the label.
+void record_encoder::append_type(wire::byte_buffer& to, const stored_type& type) {
+  const auto known = std::ranges::find(types_, type);
+  to.append_varint(static_cast<std::uint64_t>(known - types_.begin()));
+  if (known == types_.end()) {
+    append_text(to, type.label().name);
+    to.append_varint(type.label().version);
+    append_text(to, type.label().description);
+    types_.push_back(type);
+  }
+}
+
+record_ptr record_decoder::read(wire::byte_reader& from) {
+  auto record = std::make_shared<stream_record>();
+  const std::uint64_t kind = from.read_varint();
+  if (kind > static_cast<std::uint64_t>(record_kind::deletion)) {
+    from.throw_bad("an unknown kind of record");
+  }
+  record->kind = static_cast<record_kind>(kind);
+  record->index = from.read_varint();
+  record->number = from.read_varint();
+  record->keep = read_small_number(from);
+  record->entity = read_sized<std::string>(from);
+  for (std::size_t left = from.read_count(); left != 0; --left) {
+    const stored_type type = read_type(from);
+    record->values.push_back({type, read_sized<std::vector<std::byte>>(from)});
+  }
+  if (!is_possible(*record)) {
+    from.throw_bad("a record whose numbers do not fit its kind");
+  }
+  return record;
+}
+
+stored_type record_decoder::read_type(wire::byte_reader& from) {
+  const std::uint64_t number = from.read_varint();
+  if (number > types_.size()) {
+    from.throw_bad("a record with an unknown type");
+  }
+  if (number == types_.size()) {
+    const auto name = read_sized<std::string>(from);
+    const std::uint32_t version = read_small_number(from);
+    const auto description = read_sized<std::string>(from);
+    types_.emplace_back(wire::type_label{name, version, description});
+  }
+  return types_[number];
+}
+
+}  // namespace casty::streams

@@ -1,0 +1,37 @@
+/// @file
+/// The bytes of stream records, in messages and in files. A sequence of records contains the label
+/// of each type once, where the type first occurs.
+#pragma once
+
+#include <vector>
+
+#include "casty/wire/bytes.hpp"
+#include "persistence/streams/stream_record.hpp"
+
+namespace casty::streams {
+
+class record_encoder {
+ public:
+  void append(wire::byte_buffer& to, const stream_record& record);
+  /// Begins another sequence.
+  void clear() noexcept { types_.clear(); }
+
+ private:
+  void append_type(wire::byte_buffer& to, const stored_type& type);
+
+  std::vector<stored_type> types_;
+};
+
+/// Reads the records of one sequence, in order.
+class record_decoder {
+ public:
+  /// @throws  `casty::error` with corrupt.
+  [[nodiscard]] record_ptr read(wire::byte_reader& from);
+
+ private:
+  [[nodiscard]] stored_type read_type(wire::byte_reader& from);
+
+  std::vector<stored_type> types_;
+};
+
+}  // namespace casty::streams

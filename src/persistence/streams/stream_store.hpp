@@ -1,0 +1,134 @@
+/// @file
+/// `stream_store`: the copies that one node keeps of the streams of one replicated type.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "casty/persistence/journal.hpp"
+#include "persistence/streams/stream_record.hpp"
+
+namespace casty::streams {
+
+/// Stored data contains these numbers.
+enum class change_kind : std::uint8_t {
+  append = 0,    // the copy ends at `previous`, gets `records`, and then ends at `end`
+  truncate = 1,  // removes the records behind `end`; none of them is confirmed in this copy
+  erase = 2,     // the copy becomes empty
+};
+
+struct stream_change {
+  change_kind kind = change_kind::append;
+  std::uint32_t shard = 0;
+  std::uint64_t previous = 0;
+  std::uint64_t end = 0;
+  /// In ascending order. There are gaps where the primary has compacted its stream. An append
+  /// without records, with `previous` equal to `end`, only sets `confirmed`.
+  std::vector<record_ptr> records = {};
+  /// Of the copy after the change. It never falls below a record that the copy has confirmed.
+  stream_position confirmed = {};
+};
+
+struct store_write {
+  std::vector<stream_change> changes = {};  // in order; a shard may have several
+  std::optional<store_list> list = {};      // replaces the stored one
+};
+
+struct store_description {
+  journal_status status = {};
+  store_id id = 0;
+  store_list list = {};
+  std::map<std::uint32_t, copy_state> copies = {};  // by shard; empty copies may be missing
+};
+
+struct stream_page {
+  journal_status status = {};
+  std::vector<record_ptr> records = {};
+  /// The page has all records up to this index that the copy still has.
+  std::uint64_t end = 0;
+  bool is_last = false;  // `end` is the end of the copy
+};
+
+/// A record is *visible* if the copy has it, and its index is not above `confirmed`. Entities,
+/// projections and compaction see only visible records:
+///
+/// - Of the deletions of an entity, the one with the greatest number stays; of equal ones, the
+///   latest. It hides the events up to that number, and removes records that have no others.
+/// - A snapshot replaces one with the same sequence number. Then all but the `keep` snapshots with
+///   the greatest sequence numbers are removed.
+/// - The last sequence number of an entity is that of its last event, or of its deletion.
+///
+/// All functions return immediately, and reply once, from any thread. Operations run, and reply, in
+/// the order of their calls. The reply to a write means that it is durable. Damaged data gives
+/// `errc::corrupt`, never a wrong or a missing record.
+///
+/// @thread  One at a time.
+class stream_store {
+ public:
+  stream_store() = default;
+  stream_store(const stream_store&) = delete;
+  stream_store& operator=(const stream_store&) = delete;
+  virtual ~stream_store() = default;
+
+  /// Comes before all other operations, and again after one has failed.
+  ///
+  /// @param new_id  For a store that has no id yet. The reply waits until the id is durable.
+  virtual void describe(store_id new_id, reply_to<store_description> done) = 0;
+  /// Makes all changes, or none. Fails with conflict if an append does not begin at the end of its
+  /// copy, or if a truncation would remove a visible record.
+  virtual void write(store_write changes, reply_to<journal_status> done) = 0;
+  /// Returns the records with an index above `previous`, visible or not, as long as their
+  /// `bytes_of` fit into `bytes_max`. The first record always fits.
+  virtual void read(std::uint32_t shard, std::uint64_t previous, std::size_t bytes_max,
+                    reply_to<stream_page> done) = 0;
+
+  // As in `event_journal`, for the visible records of one shard.
+
+  /// Fails with conflict if the journal has events of this entity outside of streams.
+  virtual void load(std::uint32_t shard, std::string_view entity, std::uint64_t previous,
+                    std::size_t count_max, reply_to<event_page> done) = 0;
+  virtual void load_snapshot(std::uint32_t shard, std::string_view entity,
+                             reply_to<snapshot_result> done) = 0;
+  virtual void entities(std::uint32_t shard, std::string_view previous, std::size_t count_max,
+                        reply_to<entity_page> done) = 0;
+  /// Like `event_journal::read`. The position of an event is its index.
+  virtual void events(std::uint32_t shard, std::uint64_t previous, std::size_t count_max,
+                      reply_to<event_stream_page> done) = 0;
+
+  /// Copies the journal to a new file, in which the stores have new ids. Other operations continue
+  /// meanwhile, so its reply is not in their order. Fails with bad_argument for a store in memory,
+  /// and if `path` exists.
+  virtual void backup(const std::string& path, store_id new_id, reply_to<journal_status> done) = 0;
+};
+
+enum class store_medium : std::uint8_t {
+  memory,
+  file,
+  unsynced_file,  // a crash of the machine may lose its last writes
+};
+
+/// The part of a journal that keeps streams: see `journal_access::streams_of`.
+///
+/// @thread  Any.
+class stream_source {
+ public:
+  [[nodiscard]] virtual store_medium medium() const noexcept = 0;
+  /// Opens the store of a type, which keeps the journal alive. A file has one store for each type.
+  /// A journal in memory returns a store that is not in use, or else a new one.
+  ///
+  /// @throws  `casty::error` with bad_argument if the store has another number of shards, or if the
+  ///          store of a file is in use.
+  [[nodiscard]] virtual std::shared_ptr<stream_store> open(std::string_view type,
+                                                           std::uint32_t num_shards) = 0;
+
+ protected:
+  ~stream_source() = default;
+};
+
+}  // namespace casty::streams
