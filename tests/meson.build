@@ -229,10 +229,12 @@ unit_tests = {
   'simulation': [
     'simulation/cluster.cpp',
     'simulation/disk_log.cpp',
+    'simulation/disk_streams.cpp',
     'simulation/fabric.cpp',
     'simulation/faults.cpp',
     'simulation/journal_server.cpp',
     'simulation/node.cpp',
+    'simulation/node_disk_image.cpp',
     'simulation/run.cpp',
     'simulation/transport.cpp',
     'simulation/world.cpp',
@@ -266,6 +268,7 @@ unit_tests = {
     'persistence/sqlite_journal.cpp',
     'persistence/sqlite_journal_crash.cpp',
     'persistence/sqlite_journal_golden.cpp',
+    'persistence/streams/memory_streams.cpp',
   ],
   'persistence': [
     'persistence/effect.cpp',

@@ -1,3 +1,5 @@
+#include "persistence/memory_journal.hpp"
+
 #include <algorithm>
 #include <map>
 #include <mutex>
@@ -30,8 +32,28 @@ struct place {
   std::uint64_t sequence;
 };
 
-class memory_journal final : public event_journal {
+class memory_journal final : public event_journal, public streams::memory_streams {
  public:
+  [[nodiscard]] journal copy() {
+    auto made = std::make_shared<memory_journal>();
+    const std::lock_guard lock(mutex_);
+    made->entities_ = entities_;
+    made->places_ = places_;
+    for (place& each : made->places_) {
+      each.entity = &made->entry_of(each.entity->first);
+    }
+    made->writers_ = writers_;
+    made->deleted_places_ = deleted_places_;
+    made->last_position_ = last_position_;
+    return journal(std::move(made));
+  }
+
+  [[nodiscard]] bool has_plain_events(std::string_view entity) override {
+    const std::lock_guard lock(mutex_);
+    const auto found = entities_.find(entity);
+    return found != entities_.end() && found->second.last() != 0;
+  }
+
   void persist(std::string_view entity, std::uint64_t previous, std::vector<stored_value> events,
                reply_to<journal_status> done) override {
     done.tell(append(nullptr, entity, previous, events));
@@ -168,6 +190,8 @@ class memory_journal final : public event_journal {
   }
 
  private:
+  [[nodiscard]] streams::stream_source* source_of_streams() noexcept override { return this; }
+
   // `writer` is null for entities that are not sharded.
   [[nodiscard]] journal_status append(const journal_writer* writer, std::string_view entity,
                                       std::uint64_t previous, std::vector<stored_value>& events) {
@@ -206,7 +230,23 @@ class memory_journal final : public event_journal {
   std::uint64_t last_position_ = 0;
 };
 
+memory_journal& as_memory_journal(const journal& original) {
+  auto* const found = dynamic_cast<memory_journal*>(&*original);
+  if (found == nullptr) {
+    throw error(errc::bad_argument, "the journal is not an in_memory_journal");
+  }
+  return *found;
+}
+
 }  // namespace
+
+streams::memory_streams& detail::streams_in_memory(const journal& original) {
+  return as_memory_journal(original);
+}
+
+journal detail::copy_in_memory(const journal& original) {
+  return as_memory_journal(original).copy();
+}
 
 journal in_memory_journal() { return journal(std::make_shared<memory_journal>()); }
 

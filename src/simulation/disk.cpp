@@ -3,6 +3,8 @@
 #include <utility>
 #include <vector>
 
+#include "simulation/disk_streams.hpp"
+
 namespace casty::simulation {
 
 namespace {
@@ -13,10 +15,18 @@ constexpr std::int64_t slow_by = 100;
 }  // namespace
 
 // Passes operations to the disk, which runs them on the stored journal.
-class disk_journal final : public event_journal {
+class disk_journal final : public event_journal, public streams::stream_source {
  public:
-  disk_journal(disk& disk, journal kept, process_number owner)
-      : disk_(disk), kept_(std::move(kept)), owner_(owner), process_(disk.process_) {}
+  explicit disk_journal(disk::handle handle)
+      : handle_(std::move(handle)), kept_(handle_.file->plain) {}
+
+  [[nodiscard]] streams::store_medium medium() const noexcept override {
+    return streams::store_medium::file;
+  }
+  [[nodiscard]] std::shared_ptr<streams::stream_store> open(std::string_view type,
+                                                            std::uint32_t num_shards) override {
+    return open_streams(handle_, type, num_shards);
+  }
 
   void persist(std::string_view entity, std::uint64_t previous, std::vector<stored_value> events,
                reply_to<journal_status> done) override {
@@ -64,35 +74,50 @@ class disk_journal final : public event_journal {
   }
 
  private:
-  // `act`: (reply_to<Reply>) -> void. Its reply may be ignored.
+  [[nodiscard]] streams::stream_source* source_of_streams() noexcept override { return this; }
+
   template <class Reply, class Act>
   void ask(bool writes, reply_to<Reply> done, Act act) {
-    if (process_ != disk_.process_) {
-      return;  // the process that has opened the journal is dead
-    }
-    disk_.begin(
-        {.happens = [act = std::move(act), done](
-                        bool sends_reply) { act(sends_reply ? done : reply_to<Reply>(ignored)); },
-         .fails =
-             [done](const journal_status& status) {
-               done.tell(casty::detail::refusal<Reply>(status));
-             },
-         .writes = writes},
-        owner_);
+    handle_.ask(writes, std::move(done), std::move(act));
   }
 
-  disk& disk_;
+  disk::handle handle_;
   journal kept_;
-  process_number owner_;
-  std::uint64_t process_;
 };
 
 journal disk::open(std::string_view name, process_number process) {
+  if (find(name) == nullptr) {
+    add(name, {});
+  }
+  return journal(
+      std::make_shared<disk_journal>(handle{this, kept_.find(name)->second, process, process_}));
+}
+
+const disk_file* disk::find(std::string_view name) const {
   const auto found = kept_.find(name);
-  const journal& kept = found != kept_.end()
-                            ? found->second
-                            : kept_.emplace(std::string(name), in_memory_journal()).first->second;
-  return journal(std::make_shared<disk_journal>(*this, kept, process));
+  return found == kept_.end() ? nullptr : found->second.get();
+}
+
+void disk::add(std::string_view name, disk_file file) {
+  kept_.emplace(std::string(name), std::make_shared<disk_file>(std::move(file)));
+}
+
+disk_content disk::save() const {
+  disk_content content{.agreed_log = agreed_log_};
+  for (const auto& [name, file] : kept_) {
+    content.files.emplace(name, file->copy());
+  }
+  return content;
+}
+
+void disk::restore(const disk_content& content, disk_parts parts) {
+  kept_.clear();
+  for (const auto& [name, file] : content.files) {
+    add(name, file.copy());
+  }
+  if (parts == disk_parts::everything) {
+    agreed_log_ = content.agreed_log;
+  }
 }
 
 void disk::begin(operation operation, process_number process) {
@@ -142,6 +167,7 @@ void disk::end_process() {
     }
   }
   in_flight_.clear();
+  users_.clear();
 }
 
 }  // namespace casty::simulation

@@ -11,13 +11,20 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "casty/persistence/journal.hpp"
 #include "casty/simulation/node.hpp"
 #include "consensus/raft_storage.hpp"
+#include "simulation/disk_file.hpp"
 #include "simulation/world.hpp"
 
 namespace casty::simulation {
+
+struct disk_content {
+  std::map<std::string, disk_file> files = {};
+  std::optional<consensus::stored_log> agreed_log = {};
+};
 
 /// @thread  The thread of the world.
 class disk {
@@ -28,6 +35,16 @@ class disk {
 
   /// Opens the journal with this name, for as long as the process lives.
   [[nodiscard]] journal open(std::string_view name, process_number process);
+  /// Null if the disk has no journal with this name.
+  [[nodiscard]] const disk_file* find(std::string_view name) const;
+  void add(std::string_view name, disk_file file);
+  /// The open store of the current process for these streams.
+  [[nodiscard]] std::weak_ptr<streams::stream_store>& user_of(const streams::kept_streams& data) {
+    return users_[&data];
+  }
+  [[nodiscard]] disk_content save() const;
+  /// Call it only while no process runs.
+  void restore(const disk_content& content, disk_parts parts);
   void set(disk_state to) noexcept { state_ = to; }
   [[nodiscard]] disk_state state() const noexcept { return state_; }
   /// Called when the process has ended. The first of the operations in progress are done, the
@@ -52,15 +69,41 @@ class disk {
 
   void begin(operation operation, process_number process);
 
- private:
-  friend class disk_journal;
+  /// A journal that a process has opened.
+  struct handle {
+    disk* storage;
+    std::shared_ptr<disk_file> file;
+    process_number owner;
+    std::uint64_t process;
 
+    [[nodiscard]] bool is_alive() const noexcept { return process == storage->process_; }
+
+    // `act`: (reply_to<Reply>) -> void. Its reply may be ignored.
+    template <class Reply, class Act>
+    void ask(bool writes, reply_to<Reply> done, Act act) const {
+      if (!is_alive()) {
+        return;
+      }
+      storage->begin(
+          {.happens = [act = std::move(act), done](
+                          bool sends_reply) { act(sends_reply ? done : reply_to<Reply>(ignored)); },
+           .fails =
+               [done](const journal_status& status) {
+                 done.tell(casty::detail::refusal<Reply>(status));
+               },
+           .writes = writes},
+          owner);
+    }
+  };
+
+ private:
   void finish_first(process_number owner);
   [[nodiscard]] duration takes();
 
   world& world_;
   disk_state state_ = disk_state::good;
-  std::map<std::string, journal, std::less<>> kept_;
+  std::map<std::string, std::shared_ptr<disk_file>, std::less<>> kept_;
+  std::map<const streams::kept_streams*, std::weak_ptr<streams::stream_store>> users_;
   std::optional<consensus::stored_log> agreed_log_;
   std::deque<operation> in_flight_;
   std::uint64_t process_ = 0;  // the number of the current process

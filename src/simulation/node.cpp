@@ -160,6 +160,21 @@ void node::wipe_disk() {
   parts_->storage.wipe();
 }
 
+disk_image node::save_disk() const {
+  disk_image image;
+  image.content_ = std::make_shared<const disk_content>(parts_->storage.save());
+  return image;
+}
+
+void node::restore_disk(const disk_image& image, disk_parts parts) {
+  if (parts_->is_up) {
+    throw error(errc::bad_argument,
+                parts_->address + " is up: stop or kill it before restore_disk");
+  }
+  const disk_content empty;
+  parts_->storage.restore(image.content_ == nullptr ? empty : *image.content_, parts);
+}
+
 void node::set_disk(disk_state to) { parts_->storage.set(to); }
 
 void node::set_drift(std::int32_t millionths) {

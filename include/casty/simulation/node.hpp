@@ -19,6 +19,23 @@ enum class disk_state : std::uint8_t {
   full,     ///< writes fail, and the data is not on the disk
 };
 
+/// The parts of a disk that `node::restore_disk` replaces.
+enum class disk_parts : std::uint8_t {
+  everything,
+  journals,  ///< `data_dir` stays as it is
+};
+
+struct disk_content;
+
+/// The content of a disk at one moment, from `node::save_disk`. It never changes, and can be
+/// restored any number of times, on any node. A default-constructed image is an empty disk.
+class disk_image {
+ private:
+  friend class node;
+
+  std::shared_ptr<const disk_content> content_;
+};
+
 /// HOST:PORT of the node with this number, after all restarts: "node2:1".
 [[nodiscard]] std::string address_of(unsigned number);
 
@@ -85,6 +102,14 @@ class node {
   void resume();
   /// Erases the disk, with its journals and `data_dir`. The node must be down.
   void wipe_disk();
+  /// Copies the disk: its journals with their replicated events, and `data_dir`. The node may be
+  /// up; then the image lacks the writes that are in progress.
+  [[nodiscard]] disk_image save_disk() const;
+  /// Replaces the content of the disk, as an operator does who puts older files back. Journals that
+  /// are not in the image are erased.
+  ///
+  /// @throws  `casty::error` with bad_argument if the node is up.
+  void restore_disk(const disk_image& image, disk_parts parts = disk_parts::everything);
   void set_disk(disk_state to);
   /// Makes the clock of the machine run faster by this many parts per million, or slower if
   /// negative. Also applies to later processes.

@@ -32,6 +32,8 @@ std::uint32_t read_small_number(wire::byte_reader& from) {
   return static_cast<std::uint32_t>(number);
 }
 
+}  // namespace
+
 bool is_possible(const stream_record& record) {
   const std::size_t values = record.values.size();
   if (record.kind == record_kind::events) {
@@ -39,8 +41,6 @@ bool is_possible(const stream_record& record) {
   }
   return record.index != 0 && values == (record.kind == record_kind::snapshot ? 1U : 0U);
 }
-
-}  // namespace
 
 void record_encoder::append(wire::byte_buffer& to, const stream_record& record) {
   to.append_varint(static_cast<std::uint64_t>(record.kind));

@@ -10,6 +10,9 @@
 
 namespace casty::streams {
 
+/// True if the numbers of a record fit its kind. The decoder refuses other records.
+[[nodiscard]] bool is_possible(const stream_record& record);
+
 class record_encoder {
  public:
   void append(wire::byte_buffer& to, const stream_record& record);

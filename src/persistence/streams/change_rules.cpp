@@ -1,0 +1,136 @@
+#include "persistence/streams/change_rules.hpp"
+
+#include <algorithm>
+#include <map>
+#include <string>
+
+#include "persistence/numbers.hpp"
+#include "persistence/streams/record_codec.hpp"
+
+namespace casty::streams {
+
+namespace {
+
+struct copy_bounds {
+  std::uint64_t end = 0;
+  std::uint64_t visible = 0;
+};
+
+journal_status refused_change(errc code, const stream_change& change, const std::string& reason) {
+  return {code, "the copy of shard " + std::to_string(change.shard) + " " + reason};
+}
+
+bool has_ordered_records(const stream_change& change) {
+  std::uint64_t previous = change.previous;
+  for (const record_ptr& record : change.records) {
+    if (record == nullptr || record->index <= previous || !is_possible(*record)) {
+      return false;
+    }
+    previous = record->index;
+  }
+  return previous <= change.end && change.end <= detail::number_max;
+}
+
+// Also sets `bounds` to the result of the change.
+journal_status check_change(const stream_change& change, copy_bounds& bounds) {
+  if (change.kind == change_kind::erase) {
+    bounds = {};
+    return {};
+  }
+  if (change.kind == change_kind::append && change.previous != bounds.end) {
+    return refused_change(errc::conflict, change,
+                          "ends at " + std::to_string(bounds.end) +
+                              ", but an append begins after " + std::to_string(change.previous));
+  }
+  if (change.kind == change_kind::append && !has_ordered_records(change)) {
+    return refused_change(errc::bad_argument, change,
+                          "cannot store records that are not valid, or not in order from " +
+                              std::to_string(change.previous) + " to " +
+                              std::to_string(change.end));
+  }
+  bounds.end = change.kind == change_kind::append ? change.end : std::min(bounds.end, change.end);
+  const std::uint64_t visible = std::min(bounds.end, change.confirmed.index);
+  if (visible < bounds.visible) {
+    return refused_change(errc::conflict, change,
+                          "has confirmed records up to " + std::to_string(bounds.visible) +
+                              ", and cannot go back to " + std::to_string(visible));
+  }
+  bounds.visible = visible;
+  return {};
+}
+
+}  // namespace
+
+journal_status check_changes(const store_write& write, std::uint32_t num_shards,
+                             const state_finder& state_of) {
+  // Ascending shards are the usual case, and need no table.
+  const bool may_repeat = std::ranges::adjacent_find(write.changes, std::greater_equal(),
+                                                     &stream_change::shard) != write.changes.end();
+  std::map<std::uint32_t, copy_bounds> changed;
+  for (const stream_change& change : write.changes) {
+    if (change.shard >= num_shards) {
+      return refused_change(errc::bad_argument, change,
+                            "does not exist: num_shards is " + std::to_string(num_shards));
+    }
+    const copy_state* const state = state_of(change.shard);
+    copy_bounds stored =
+        state == nullptr ? copy_bounds() : copy_bounds{state->end, visible_end(*state)};
+    copy_bounds& bounds =
+        may_repeat ? changed.try_emplace(change.shard, stored).first->second : stored;
+    if (journal_status status = check_change(change, bounds); status.failed()) {
+      return status;
+    }
+  }
+  return {};
+}
+
+void apply_to_state(copy_state& state, const stream_change& change) {
+  if (change.kind == change_kind::erase) {
+    state = {};
+    return;
+  }
+  if (change.kind == change_kind::truncate) {
+    state.end = std::min(state.end, change.end);
+    std::erase_if(state.epochs,
+                  [&state](const stream_position& each) { return each.index > state.end; });
+  } else {
+    for (const record_ptr& record : change.records) {
+      if (record->kind == record_kind::epoch) {
+        state.epochs.push_back({record->number, record->index});
+      }
+    }
+    state.end = change.end;
+  }
+  state.confirmed = change.confirmed;
+}
+
+store_id id_in_backup(store_id new_id, std::string_view type) noexcept {
+  return std::max<store_id>(new_id ^ wire::fingerprint_of_text(type), 1);
+}
+
+journal_status other_num_shards(std::string_view type, std::uint32_t stored, std::uint32_t wanted) {
+  return {errc::bad_argument, "the journal has the events of '" + std::string(type) + "' in " +
+                                  std::to_string(stored) + " shards, but num_shards is " +
+                                  std::to_string(wanted) + "; set it to " + std::to_string(stored)};
+}
+
+journal_status store_in_use(std::string_view type) {
+  return {errc::bad_argument, "the journal already keeps the copies of '" + std::string(type) +
+                                  "' for a running node; give each node a file of its own"};
+}
+
+journal_status store_without_id() {
+  return {errc::bad_argument, "the store has no id; call describe with an id that is not 0"};
+}
+
+journal_status entity_outside_streams(std::string_view entity) {
+  return {errc::conflict, "the journal has events of '" + std::string(entity) +
+                              "' that are not replicated; give the replicated type another "
+                              "journal, or the entity another name"};
+}
+
+journal_status backup_exists(std::string_view path) {
+  return {errc::bad_argument, std::string(path) + " exists; choose another path for the backup"};
+}
+
+}  // namespace casty::streams

@@ -1,0 +1,47 @@
+/// @file
+/// `kept_streams`: the data of a stream store in memory, or on a simulated disk.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "persistence/streams/stream_copy.hpp"
+
+namespace casty::streams {
+
+/// A value with the synchronous operations of `stream_store`.
+///
+/// @thread  One at a time.
+class kept_streams {
+ public:
+  explicit kept_streams(std::string type) noexcept : type_(std::move(type)) {}
+
+  [[nodiscard]] const std::string& type() const noexcept { return type_; }
+  /// 0 before the first `describe`.
+  [[nodiscard]] store_id id() const noexcept { return id_; }
+  [[nodiscard]] const store_list& list() const noexcept { return list_; }
+  /// By shard. Empty copies may be missing.
+  [[nodiscard]] const std::map<std::uint32_t, stream_copy>& copies() const noexcept {
+    return copies_;
+  }
+  /// An empty copy if the store has none of this shard.
+  [[nodiscard]] const stream_copy& copy(std::uint32_t shard) const noexcept;
+
+  /// The first `describe` fixes the number of shards.
+  [[nodiscard]] journal_status check_num_shards(std::uint32_t num_shards) const;
+  [[nodiscard]] store_description describe(store_id new_id, std::uint32_t num_shards);
+  [[nodiscard]] journal_status write(const store_write& write);
+  /// For the store in a backup.
+  void replace_id(store_id new_id) noexcept { id_ = new_id; }
+
+ private:
+  std::string type_;
+  store_id id_ = 0;
+  std::uint32_t num_shards_ = 0;
+  store_list list_;
+  std::map<std::uint32_t, stream_copy> copies_;
+};
+
+}  // namespace casty::streams
