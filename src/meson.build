@@ -151,6 +151,7 @@ pkg.generate(core_lib, description: 'Actors whose protocols the compiler checks'
 if libcrypto.found() and libssl.found()
   cluster_sources = [
     'cluster/admin.cpp',
+    'cluster/attached_services.cpp',
     'cluster/cluster_state.cpp',
     'cluster/configured_timing.cpp',
     'cluster/failure_detector.cpp',

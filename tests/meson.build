@@ -165,6 +165,7 @@ unit_tests = {
   ],
   'membership': [
     'cluster/admin.cpp',
+    'cluster/attached_services.cpp',
     'cluster/broadcast.cpp',
     'cluster/cluster_state.cpp',
     'cluster/configured_timing.cpp',
@@ -172,6 +173,7 @@ unit_tests = {
     'cluster/formation.cpp',
     'cluster/gossip.cpp',
     'cluster/leader_decisions.cpp',
+    'cluster/leader_duty.cpp',
     'cluster/member_events.cpp',
     'cluster/member_lease.cpp',
     'cluster/member_watch.cpp',

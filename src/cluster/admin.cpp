@@ -229,7 +229,7 @@ std::string admin::describe(duration now, const member& described) const {
 std::vector<std::string> admin::describe_shards() const {
   const cluster_state& state = *driver_.core()->state();
   const std::map<member_id, std::vector<shard_move>> moves =
-      plan_moves(state, driver_.strategies());
+      plan_moves(state, &strategies_);
   std::vector<std::string> types;
   for (const auto& [name, type] : state.get().shards) {
     const auto owned_by = [&](member_id owner) {
@@ -243,7 +243,7 @@ std::vector<std::string> admin::describe_shards() const {
                               ? std::ptrdiff_t{0}
                               : std::ranges::count(planned->second, name, &shard_move::type);
       const std::string reason =
-          moving == 0 ? "" : reason_of_moves(state, driver_.strategies(), name, id);
+          moving == 0 ? "" : reason_of_moves(state, &strategies_, name, id);
       const journal_record record = journals_.record_of(name, id);
       is_replaced = is_replaced || !record.successors.empty();
       std::vector<std::string> journal_ids;
@@ -265,7 +265,7 @@ std::vector<std::string> admin::describe_shards() const {
          {"without_owner_numbers", json_string(shard_ranges(type, 0))},
          {"is_replaced", json_bool(is_replaced)},
          {"hosts", json_array(hosts)},
-         {"moves", json_array(describe_moves(state, driver_.strategies(), name, moves))}}));
+         {"moves", json_array(describe_moves(state, &strategies_, name, moves))}}));
   }
   return types;
 }

@@ -23,6 +23,7 @@
 
 #include "cluster/membership_driver.hpp"
 #include "cluster/node_journals.hpp"
+#include "cluster/shard_allocator.hpp"
 
 namespace casty::cluster {
 
@@ -35,10 +36,14 @@ class admin {
     std::uint32_t required_quorum = 0;
   };
 
-  /// @param seeds   Outlives this object, like `driver` and `journals`.
+  /// @param seeds   Outlives this object, like the other references.
   admin(settings chosen, const seed_names& seeds, membership_driver& driver,
-        node_journals& journals)
-      : settings_(std::move(chosen)), seeds_(seeds), driver_(driver), journals_(journals) {}
+        node_journals& journals, const shard_strategies& strategies)
+      : settings_(std::move(chosen)),
+        seeds_(seeds),
+        driver_(driver),
+        journals_(journals),
+        strategies_(strategies) {}
 
   void state_changed(duration now);
   /// This node is not a member any more.
@@ -82,6 +87,7 @@ class admin {
   const seed_names& seeds_;
   membership_driver& driver_;
   node_journals& journals_;
+  const shard_strategies& strategies_;
   std::map<member_id, observation> observations_;
   std::map<std::string, duration> heard_at_;  // by address
   bool has_met_quorum_ = false;

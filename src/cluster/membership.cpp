@@ -23,13 +23,16 @@ bool is_departure(const cluster_event& event) noexcept {
          (changed->kind == member_event_kind::removed || changed->kind == member_event_kind::left);
 }
 
+template <class Message>
+constexpr bool is_service_message = std::convertible_to<Message, service_message>;
+
 // Only members send this. Others could change the services of members, or make them leave.
 bool is_for_members_only(const message_content& content) noexcept {
   return std::holds_alternative<gossip_digest>(content) ||
          std::holds_alternative<gossip_versions>(content) ||
          std::holds_alternative<gossip_records>(content) ||
          std::holds_alternative<leave_request>(content) ||
-         std::holds_alternative<move_request>(content);
+         std::visit([](const auto& each) { return is_service_message<decltype(each)>; }, content);
 }
 
 std::shared_ptr<const std::vector<std::byte>> share(std::vector<std::byte> bytes) {
@@ -219,7 +222,7 @@ void membership::handle(const committed& event) {
   }
   if (!result.events.empty() || result.result == change_result::applied) {
     output_.has_new_state = true;
-    lead_at_ = state_->get().shards.empty() ? lead_at_ : now_;  // some may have no owner now
+    lead_at_ = has_duties() ? now_ : lead_at_;
   }
   publish(std::move(result.events));
   if (agreed.proposer == commands_.proposer() && result.result != change_result::none) {
@@ -366,9 +369,7 @@ void membership::settle(std::uint64_t request, change_result result) {
     decisions_->settle();
     decision_ = 0;
   }
-  if (request == allocation_) {
-    allocation_ = 0;
-  }
+  std::ranges::replace(duty_requests_, request, std::uint64_t{0});
   std::erase_if(admissions_, [&](const auto& each) { return each.second == request; });
   if (const auto token = tokens_.extract(request); !token.empty()) {
     output_.changes.push_back({token.mapped(), result});

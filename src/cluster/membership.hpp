@@ -13,6 +13,7 @@
 #pragma once
 
 #include <algorithm>
+#include <concepts>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -27,13 +28,13 @@
 #include "cluster/formation.hpp"
 #include "cluster/gossip.hpp"
 #include "cluster/leader_decisions.hpp"
+#include "cluster/leader_duty.hpp"
 #include "cluster/levels.hpp"
 #include "cluster/member_lease.hpp"
 #include "cluster/member_watch.hpp"
 #include "cluster/membership_messages.hpp"
 #include "cluster/open_commands.hpp"
 #include "cluster/quorum_loss.hpp"
-#include "cluster/shard_allocator.hpp"
 #include "net/peer/handshake.hpp"
 
 namespace casty::cluster {
@@ -41,9 +42,9 @@ namespace casty::cluster {
 struct membership_settings {
   node_description self = {};
   std::vector<std::string> seed_nodes = {};
-  formation_settings first = {};                 // used if this node is the first founder
-  const shard_strategies* strategies = nullptr;  // null: none
-  std::uint32_t founders_min = 0;                // see `formation`
+  formation_settings first = {};  // used if this node is the first founder
+  leader_duties duties = {};
+  std::uint32_t founders_min = 0;  // see `formation`
   std::vector<std::string> excluded_founders = {};
   std::uint64_t stored_cluster_id = 0;  // of the log on disk, which the driver has started; 0: none
   unsigned failures = 0;  // incarnations before this one that were removed, or had a corrupt log
@@ -165,7 +166,7 @@ struct membership_output {
   std::optional<std::vector<cluster_event>> joined = {};
   std::vector<local_event> lease_events = {};
   std::vector<change_ended> changes = {};
-  std::vector<shard_move> moves = {};  // requested by the leader
+  std::vector<service_message> service_messages = {};  // from the duties of the leader
   // Reported again only when other members lack the level.
   std::vector<missing_level> missing_levels = {};
   // Gossip records of other members that have changed or ended.
@@ -278,7 +279,8 @@ class membership {
   void watch();
   void renew_lease();
   void lead();
-  void allocate_shards();
+  void perform_duties();
+  [[nodiscard]] bool has_duties() const;
   void send_heartbeats();
   void send_gossip();
   void gossip_soon();
@@ -287,7 +289,12 @@ class membership {
   void receive(const node_incarnation& from, const lease_renewal& received);
   void receive(const node_incarnation& from, const lease_confirmation& received);
   void receive(const node_incarnation& from, const leave_request& received);
-  void receive(const node_incarnation& from, const move_request& received);
+  template <std::convertible_to<service_message> Message>
+  void receive(const node_incarnation& /*from*/, const Message& received) {
+    if (self_ != 0 && received.cluster_id == cluster_id_) {
+      output_.service_messages.emplace_back(received);
+    }
+  }
   void receive(const node_incarnation& from, const probe& received);
   void receive(const node_incarnation& from, const gossip_digest& received);
   void receive(const node_incarnation& from, const gossip_versions& received);
@@ -348,8 +355,7 @@ class membership {
   std::optional<leader_decisions> decisions_;
   duration lead_at_ = {};
   std::uint64_t decision_ = 0;  // the request that is open
-  std::optional<shard_allocator> allocator_;
-  std::uint64_t allocation_ = 0;                     // the request that is open
+  std::vector<std::uint64_t> duty_requests_;         // the open request of each duty; 0: none
   std::map<std::string, std::uint64_t> admissions_;  // open requests, by address
 };
 

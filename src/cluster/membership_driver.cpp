@@ -78,7 +78,7 @@ void membership_driver::begin(const std::optional<consensus::stored_log>& stored
                                         .version = settings_.version},
                                .seed_nodes = founders_.addresses,
                                .first = first,
-                               .strategies = settings_.strategies,
+                               .duties = settings_.duties,
                                .founders_min = founders_.founders_min,
                                .excluded_founders = excluded_founders_,
                                .stored_cluster_id = stored ? stored->identity.cluster_id : 0,
@@ -167,8 +167,8 @@ void membership_driver::handle(membership_output& output) {
   for (const change_ended& each : output.changes) {
     host_.change_ended(each);
   }
-  for (const shard_move& each : output.moves) {
-    host_.move_requested(each);
+  for (const service_message& each : output.service_messages) {
+    host_.service_message_received(each);
   }
   for (const auto& [writer, key] : output.records) {
     host_.record_changed(writer, key);

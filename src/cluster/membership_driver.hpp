@@ -48,8 +48,8 @@ class membership_host {
   virtual void lease_changed(local_event changed) = 0;
   /// After each step: the end of the member lease, until which this node may serve its shards.
   virtual void lease_extended(duration until) = 0;
-  /// The leader requests that this node hands off a shard. It may repeat the request.
-  virtual void move_requested(const shard_move& move) = 0;
+  /// A message from a duty of the leader, which may repeat it.
+  virtual void service_message_received(const service_message& message) = 0;
   /// A change of `request_change` has been applied, or never will be.
   virtual void change_ended(const change_ended& ended) = 0;
   /// A gossip record of another member has changed, or has ended with it. See
@@ -73,7 +73,7 @@ struct membership_driver_settings {
   std::uint64_t process_incarnation = 0;  // greater than in all earlier processes at this address
   std::vector<std::string> roles = {};
   std::string version = {};  // of the program
-  const shard_strategies* strategies = nullptr;
+  leader_duties duties = {};
   formation_settings first = {};
   gossip_pace gossip = {};
   bool is_local = false;  // see `formation`
@@ -127,7 +127,6 @@ class membership_driver final : private consensus::raft_host, private consensus:
   void take_over();
   [[nodiscard]] bool can_take_over() const noexcept;
 
-  [[nodiscard]] const shard_strategies* strategies() const noexcept { return settings_.strategies; }
   /// Null while this node waits to join again, and after it has left.
   [[nodiscard]] const membership* core() const noexcept {
     return core_ && !has_ended_ ? &*core_ : nullptr;

@@ -15,7 +15,7 @@
 #include "cluster/formation.hpp"
 #include "cluster/gossip.hpp"
 #include "cluster/leader_decisions.hpp"
-#include "cluster/shard_allocator.hpp"
+#include "cluster/service_message.hpp"
 
 namespace casty::cluster {
 
@@ -58,13 +58,6 @@ struct join_reply {
 /// An operator removes the receiver, on the machine of the sender.
 struct leave_request {
   std::uint64_t cluster_id = 0;
-};
-
-/// The leader requests that the receiver hands off these shards. The leader repeats the message
-/// until the shards have moved.
-struct move_request {
-  std::uint64_t cluster_id = 0;
-  std::vector<shard_move> moves = {};
 };
 
 struct lease_confirmation {

@@ -1,6 +1,5 @@
 // Heartbeats, leases, the decisions of the leader, and gossip among members.
 #include <algorithm>
-#include <iterator>
 #include <set>
 #include <string>
 #include <utility>
@@ -93,8 +92,10 @@ void membership::lead() {
     commands_.continue_after(state_->get().requests.newest(commands_.proposer()));
     decisions_.emplace(timing, commands_.proposer(), now_);
     decision_ = 0;
-    allocator_.emplace(settings_.strategies);
-    allocation_ = 0;
+    for (const std::shared_ptr<leader_duty>& each : settings_.duties) {
+      each->begin_term();
+    }
+    duty_requests_.assign(settings_.duties.size(), 0);
     admissions_.clear();
     lead_at_ = now_;
     if (lease_) {
@@ -112,33 +113,40 @@ void membership::lead() {
   } else if (decision_ == 0) {
     decisions_->settle();  // it decides again, also about changes that were not proposed
   }
-  if (!state_->get().shards.empty()) {
-    allocate_shards();
-    lead_at_ = std::min(lead_at_, allocator_->next_deadline(now_));
-  }
+  perform_duties();
 }
 
-void membership::allocate_shards() {
-  if (allocation_ == 0) {
-    std::vector<change> assigned = allocator_->assign(
-        now_, *state_, [this](member_id id) { return decisions_->has_lease_ended(now_, id); });
-    std::erase_if(assigned, [this](const change& each) { return !may_propose(each); });
-    if (!assigned.empty()) {
-      allocation_ = commands_.add(std::move(assigned), log_.term);
-    }
-  }
-  for (auto& [owner, moves] : allocator_->take_moves(now_, *state_)) {
-    if (owner == self_) {
-      std::ranges::move(moves, std::back_inserter(output_.moves));
-    } else {
-      send(owner, move_request{cluster_id_, std::move(moves)});
-    }
-  }
+bool membership::has_duties() const {
+  return std::ranges::any_of(settings_.duties,
+                             [this](const auto& each) { return each->is_used(*state_); });
 }
 
-void membership::receive(const node_incarnation& /*from*/, const move_request& received) {
-  if (self_ != 0 && received.cluster_id == cluster_id_) {
-    output_.moves.insert(output_.moves.end(), received.moves.begin(), received.moves.end());
+void membership::perform_duties() {
+  for (std::size_t at = 0; at < settings_.duties.size(); ++at) {
+    leader_duty& duty = *settings_.duties[at];
+    if (!duty.is_used(*state_)) {
+      continue;
+    }
+    if (duty_requests_[at] == 0) {
+      std::vector<change> decided = duty.decide(
+          now_, *state_, [this](member_id id) { return decisions_->has_lease_ended(now_, id); });
+      std::erase_if(decided, [this](const change& each) { return !may_propose(each); });
+      if (!decided.empty()) {
+        duty_requests_[at] = commands_.add(std::move(decided), log_.term);
+      }
+    }
+    for (leader_duty::addressed_message& each : duty.take_messages(now_, *state_)) {
+      const auto deliver = [&](auto& content) {
+        content.cluster_id = cluster_id_;
+        if (each.receiver == self_) {
+          receive(identity(settings_.self), content);
+        } else {
+          send(each.receiver, std::move(content));
+        }
+      };
+      std::visit(deliver, each.content);
+    }
+    lead_at_ = std::min(lead_at_, duty.next_deadline(now_));
   }
 }
 
@@ -244,16 +252,19 @@ void membership::receive(const node_incarnation& /*from*/, const leave_request& 
   }
 }
 
-// True when this member owns no shards any more, and all members know that: then no member sends to
-// its former shards. Shards that no other member can take end with this member.
+// True when all duties let this member leave, and all members know that: then no member sends to
+// its former shards.
 bool membership::has_handed_off() {
   const member* const own = state_ ? state_->find(self_) : nullptr;
+  const auto holds_back = [this](const std::shared_ptr<leader_duty>& each) {
+    return each->is_used(*state_) && !each->may_leave(*state_, self_);
+  };
   if (own == nullptr || own->status != member_status::leaving ||
-      can_hand_off_shards(*state_, self_)) {
+      std::ranges::any_of(settings_.duties, holds_back)) {
     handed_off_at_ = 0;
     return false;
   }
-  if (state_->get().shards.empty() || state_->members().size() == 1) {
+  if (!has_duties() || state_->members().size() == 1) {
     return true;
   }
   if (handed_off_at_ == 0) {

@@ -8,6 +8,8 @@ namespace casty::cluster {
 
 namespace {
 
+constexpr duration barrier_interval = duration::milliseconds(100);  // at which timeouts are checked
+
 using callers = std::vector<node_barriers::caller>;
 
 // The caller has given up if only the copies of its `reply_to` hold the ask.
@@ -39,7 +41,14 @@ void expire(duration now, callers& waiting) {
 
 }  // namespace
 
-void node_barriers::arrive(const std::string& name, caller arriving) {
+void node_barriers::arrive(const std::string& name, const caller& arriving) {
+  transport_.post([this, name, arriving] {
+    add_caller(name, arriving);
+    update();
+  });
+}
+
+void node_barriers::add_caller(const std::string& name, caller arriving) {
   barrier& reached = barriers_[name];
   if (reached.at == stage::withdrawing) {
     reached.next.push_back(std::move(arriving));
@@ -58,21 +67,38 @@ void node_barriers::refuse(const std::string& name, const caller& refused, std::
 
 // Changes are proposed last, because a proposal can end another change at once, and so modify
 // `barriers_`.
-void node_barriers::update(duration now, const membership* core) {
-  std::vector<std::pair<std::uint64_t, change>> wanted;
-  for (auto each = barriers_.begin(); each != barriers_.end();) {
-    each = advance(now, core, *each, wanted) ? std::next(each) : barriers_.erase(each);
+void node_barriers::update() {
+  if (host_.has_left()) {
+    fail_all();
   }
-  for (const auto& [token, each] : wanted) {
-    propose_(token, each);
+  const duration now = transport_.now();
+  std::vector<std::pair<std::string, change>> wanted;
+  for (auto each = barriers_.begin(); each != barriers_.end();) {
+    each = advance(now, *each, wanted) ? std::next(each) : barriers_.erase(each);
+  }
+  for (const auto& each : wanted) {
+    host_.propose(each.second, [this, name = each.first](change_result result) {
+      if (const auto found = barriers_.find(name); found != barriers_.end()) {
+        settle(*found, result);
+      }
+      update();
+    });
+  }
+  if (barriers_.empty()) {
+    timer_.reset();
+  } else if (timer_ == nullptr) {
+    timer_ = transport_.after(barrier_interval, [this] {
+      timer_.reset();
+      update();
+    });
   }
 }
 
 // Returns false when nobody waits any more.
-bool node_barriers::advance(duration now, const membership* core, named_barrier& named,
-                            std::vector<std::pair<std::uint64_t, change>>& wanted) {
+bool node_barriers::advance(duration now, named_barrier& named,
+                            std::vector<std::pair<std::string, change>>& wanted) {
   auto& [name, reached] = named;
-  const bool is_member = core != nullptr && core->self() != 0;
+  const bool is_member = host_.self() != 0;
   if (reached.at == stage::idle) {
     expire(now, reached.callers);
     if (reached.callers.empty()) {
@@ -80,15 +106,14 @@ bool node_barriers::advance(duration now, const membership* core, named_barrier&
     }
     if (is_member) {
       reached.at = stage::arriving;
-      reached.token = ++last_token_;
-      wanted.emplace_back(reached.token, cluster::arrive{name, reached.callers.front().parties});
+      wanted.emplace_back(name, cluster::arrive{name, reached.callers.front().parties});
     }
     return true;
   }
   if (reached.at != stage::waiting || !is_member) {
     return true;
   }
-  if (!core->state()->is_waiting(core->self(), name)) {
+  if (!host_.state()->is_waiting(host_.self(), name)) {
     release(reached.callers);
     return false;
   }
@@ -100,25 +125,16 @@ bool node_barriers::advance(duration now, const membership* core, named_barrier&
     expire(now, reached.callers);
   } else {
     reached.at = stage::withdrawing;
-    reached.token = ++last_token_;
-    wanted.emplace_back(reached.token, withdraw{name});
+    wanted.emplace_back(name, withdraw{name});
   }
   return true;
-}
-
-void node_barriers::change_ended(const cluster::change_ended& ended) {
-  const auto found = std::ranges::find_if(
-      barriers_, [&](const auto& each) { return each.second.token == ended.token; });
-  if (found != barriers_.end()) {
-    settle(*found, ended.result);
-  }
 }
 
 // Callers that have come while the node withdrew arrive in the next round.
 void node_barriers::begin_again(named_barrier& named) {
   const callers next = std::exchange(named.second, {}).next;
   for (const caller& each : next) {
-    arrive(named.first, each);
+    add_caller(named.first, each);
   }
 }
 
@@ -151,7 +167,7 @@ void node_barriers::settle(named_barrier& named, change_result result) {
   }
 }
 
-void node_barriers::member_ended() {
+void node_barriers::member_ended(const member_ending& /*ending*/) {
   for (named_barrier& each : barriers_) {
     if (each.second.at != stage::idle) {
       fail(each.second.callers, errc::unavailable);
@@ -160,8 +176,9 @@ void node_barriers::member_ended() {
   }
 }
 
+// This node will not be a member again.
 void node_barriers::fail_all() {
-  member_ended();
+  member_ended({});
   for (const auto& [name, reached] : std::exchange(barriers_, {})) {
     fail(reached.callers, errc::unavailable);
   }

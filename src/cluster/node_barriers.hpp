@@ -10,19 +10,20 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "casty/cluster/system.hpp"
-#include "cluster/membership.hpp"
+#include "cluster/cluster_service.hpp"
+#include "net/transport/transport.hpp"
 
 namespace casty::cluster {
 
-/// @thread  One at a time.
-class node_barriers {
+/// @thread  The network's, except where noted.
+class node_barriers final : public cluster_service {
  public:
   struct caller {
     reply_to<barrier_passed> asker;
@@ -30,47 +31,41 @@ class node_barriers {
     std::uint32_t parties = 0;
     duration deadline = {};
   };
-  /// Proposes a change. `change_ended` receives the token with the result.
-  using propose_change = std::function<void(std::uint64_t token, const change& wanted)>;
 
-  node_barriers(logger log, propose_change propose)
-      : log_(std::move(log)), propose_(std::move(propose)) {}
+  node_barriers(logger log, net::transport& transport, service_host& host)
+      : log_(std::move(log)), transport_(transport), host_(host) {}
 
-  [[nodiscard]] bool empty() const noexcept { return barriers_.empty(); }
-  /// Call `update` afterwards.
-  void arrive(const std::string& name, caller arriving);
-  /// Takes the next steps. Call it after each change of the cluster state, and several times a
-  /// second for the deadlines.
-  ///
-  /// @param core  Null while this node is between two clusters.
-  void update(duration now, const membership* core);
-  void change_ended(const cluster::change_ended& ended);
-  /// This incarnation is not a member any more. Callers whose arrival may be in the log get an
-  /// error; the others wait until the node is a member again.
-  void member_ended();
-  /// This node will not be a member again.
-  void fail_all();
+  /// @thread  Any.
+  void arrive(const std::string& name, const caller& arriving);
+
+  void state_changed(const cluster_state& /*state*/, member_id /*self*/) override { update(); }
+  /// Callers whose arrival may be in the log get an error; the others wait until the node is a
+  /// member again.
+  void member_ended(const member_ending& ending) override;
 
  private:
   enum class stage : std::uint8_t { idle, arriving, waiting, withdrawing };
   struct barrier {
     stage at = stage::idle;
-    std::uint64_t token = 0;
     std::vector<caller> callers = {};
     std::vector<caller> next = {};  // that have come while the node withdraws
   };
   using named_barrier = std::map<std::string, barrier>::value_type;
 
-  [[nodiscard]] bool advance(duration now, const membership* core, named_barrier& named,
-                             std::vector<std::pair<std::uint64_t, change>>& wanted);
+  void add_caller(const std::string& name, caller arriving);
+  void update();
+  void fail_all();
+  [[nodiscard]] bool advance(duration now, named_barrier& named,
+                             std::vector<std::pair<std::string, change>>& wanted);
   void settle(named_barrier& named, change_result result);
   void begin_again(named_barrier& named);
   void refuse(const std::string& name, const caller& refused, std::uint32_t parties);
 
   logger log_;
-  propose_change propose_;
-  std::uint64_t last_token_ = 0;
+  net::transport& transport_;
+  service_host& host_;
   std::map<std::string, barrier> barriers_;
+  std::unique_ptr<net::operation> timer_;
 };
 
 }  // namespace casty::cluster

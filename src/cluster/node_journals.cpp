@@ -5,6 +5,7 @@
 
 #include "casty/core/error.hpp"
 #include "casty/wire/codec.hpp"
+#include "cluster/levels.hpp"
 
 namespace casty::cluster {
 
@@ -55,10 +56,10 @@ std::string journal_id_text(std::uint64_t id) {
   return text;
 }
 
-void node_journals::update(const membership& core) {
-  const cluster_state::content& state = core.state()->get();
+void node_journals::update(const cluster_state& agreed, member_id self) {
+  const cluster_state::content& state = agreed.get();
   const std::lock_guard lock(mutex_);
-  self_ = {.member = core.self(),
+  self_ = {.member = self,
            .cluster_id = state.cluster_id,
            .origin = cluster_id_of(state.founders),
            .take_overs = state.take_overs,
@@ -68,26 +69,25 @@ void node_journals::update(const membership& core) {
     addresses_.try_emplace(id, each.node.address);
   }
   for (const auto& [name, type] : state.shards) {
-    types_[name].is_user = has_number(type.users, core.self());
+    types_[name].is_user = has_number(type.users, self);
     types_[name].hosts = type.hosts;
   }
-  update_levels(core);
+  update_levels();
 }
 
-void node_journals::update_levels(const membership& core) {
-  if (members_below(current_level, *core.state(), core.records()).empty()) {
+void node_journals::update_levels() {
+  if (host_.all_can_read(raise_epochs{})) {
     lacks_levels_since_.reset();
   } else if (!lacks_levels_since_) {
     lacks_levels_since_ = transport_.boot_time();
   }
 }
 
-bool node_journals::record_changed(const membership& core, member_id writer,
-                                   const std::string& key) {
-  const std::string* const value = core.records().find(writer, key);
+bool node_journals::record_changed(member_id writer, const std::string& key,
+                                   const std::string* value) {
   std::unique_lock lock(mutex_);
   if (key == level_key) {
-    update_levels(core);
+    update_levels();
   } else if (key == given_up_key && value == nullptr) {
     given_up_.erase(writer);
   } else if (key == given_up_key) {
@@ -105,7 +105,10 @@ bool node_journals::record_changed(const membership& core, member_id writer,
   return true;
 }
 
-void node_journals::member_ended() {
+void node_journals::member_ended(const member_ending& ending) {
+  if (ending.has_given_up && self_.cluster_id != 0) {
+    cluster_given_up(self_.cluster_id);
+  }
   const std::lock_guard lock(mutex_);
   self_ = {};
   lacks_levels_since_.reset();
@@ -124,7 +127,7 @@ void node_journals::cluster_given_up(std::uint64_t cluster_id) {
     own.erase(own.begin());
   }
   lock.unlock();
-  node_.write_record(given_up_key, record_text(own));
+  host_.write_record(given_up_key, record_text(own));
 }
 
 void node_journals::publish(const std::string& type, journal_record record) {
@@ -135,7 +138,7 @@ void node_journals::publish(const std::string& type, journal_record record) {
   }
   own = std::move(record);
   lock.unlock();
-  node_.write_record(std::string(journal_key_prefix) + type, record_text(own));
+  host_.write_record(std::string(journal_key_prefix) + type, record_text(own));
   report_mismatches(type);
 }
 
@@ -172,7 +175,7 @@ void node_journals::report_mismatches(const std::string& type) {
         "another member keeps these entities in another journal, so they lose their state when "
         "they move; give all nodes the same journal",
         {{"type", type}, {"address", address}});
-    node_.publish({type, address});
+    on_mismatch_({type, address});
   }
 }
 

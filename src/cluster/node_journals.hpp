@@ -15,7 +15,7 @@
 
 #include "casty/cluster/members.hpp"
 #include "casty/runtime/log.hpp"
-#include "cluster/membership.hpp"
+#include "cluster/cluster_service.hpp"
 #include "net/transport/transport.hpp"
 
 namespace casty::cluster {
@@ -62,21 +62,16 @@ struct type_hosts {
 /// @thread  The network's, except where noted.
 class node_journals {
  public:
-  struct callbacks {
-    std::function<void(const std::string& key, const std::string& value)> write_record;
-    std::function<void(const journal_mismatch& event)> publish;
-  };
+  using mismatch_handler = std::function<void(const journal_mismatch& event)>;
 
-  node_journals(logger log, net::transport& transport)
-      : log_(std::move(log)), transport_(transport) {}
+  node_journals(logger log, net::transport& transport, service_host& host)
+      : log_(std::move(log)), transport_(transport), host_(host) {}
 
-  void connect(callbacks node) { node_ = std::move(node); }
-  void update(const membership& core);
+  void on_mismatch(mismatch_handler handler) { on_mismatch_ = std::move(handler); }
+  void update(const cluster_state& agreed, member_id self);
   /// @returns  False for a record of another feature.
-  bool record_changed(const membership& core, member_id writer, const std::string& key);
-  void member_ended();
-  /// This node has left its cluster for another one, so the claims of that cluster do not count.
-  void cluster_given_up(std::uint64_t cluster_id);
+  bool record_changed(member_id writer, const std::string& key, const std::string* value);
+  void member_ended(const member_ending& ending);
   void publish(const std::string& type, journal_record record);
   /// The decision of an operator. False if no member has found another cluster in a journal.
   [[nodiscard]] bool overrule_successors(const std::string& type);
@@ -102,7 +97,9 @@ class node_journals {
     std::set<member_id> mismatches = {};  // that were reported
   };
 
-  void update_levels(const membership& core);
+  void update_levels();
+  /// This node has left its cluster for another one, so the claims of that cluster do not count.
+  void cluster_given_up(std::uint64_t cluster_id);
   void report_mismatches(const std::string& type);
   /// The records of this cluster, the own one first. The caller holds the lock.
   [[nodiscard]] std::vector<std::pair<member_id, const journal_record*>> records_of(
@@ -110,7 +107,8 @@ class node_journals {
 
   logger log_;
   net::transport& transport_;
-  callbacks node_ = {[](const std::string&, const std::string&) {}, [](const journal_mismatch&) {}};
+  service_host& host_;
+  mismatch_handler on_mismatch_ = [](const journal_mismatch&) {};
 
   mutable std::mutex mutex_;  // only the network's thread changes the members below
   claimant self_;

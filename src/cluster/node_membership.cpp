@@ -1,6 +1,7 @@
 #include "cluster/node_membership.hpp"
 
 #include <filesystem>
+#include <functional>
 #include <utility>
 #include <variant>
 
@@ -15,12 +16,11 @@ namespace {
 
 constexpr duration maintenance_interval = duration::seconds(10);
 constexpr duration lookup_interval = duration::seconds(1);
-constexpr duration unused_max = duration::seconds(30);              // then a connection is closed
-constexpr duration barrier_interval = duration::milliseconds(100);  // at which timeouts are checked
+constexpr duration unused_max = duration::seconds(30);  // then a connection is closed
 
-membership_driver_settings with_strategies(membership_driver_settings settings,
-                                           const shard_strategies& strategies) {
-  settings.strategies = &strategies;
+membership_driver_settings with_duties(membership_driver_settings settings,
+                                       const shard_strategies& strategies) {
+  settings.duties = {std::make_shared<shard_allocator>(&strategies)};
   return settings;
 }
 
@@ -55,38 +55,38 @@ node_membership::node_membership(actor_system& system, remote::node& node,
       address_(settings.address),
       own_timing_(settings.first.timing),
       events_(system),
-      barriers_(system.log(),
-                [this](std::uint64_t token, const change& wanted) {
-                  driver_.request_change(token, wanted);
-                }),
-      shards_(system.log(), transport, settings.roles,
-              [this](std::uint64_t token, const change& wanted) {
-                driver_.request_change(token, wanted);
-              }),
+      services_(
+          {.core = [this] { return driver_.core(); },
+           .has_left = [this] { return driver_.has_left(); },
+           .request_change = std::bind_front(&membership_driver::request_change, &driver_),
+           .write_record = std::bind_front(&membership_driver::write_record, &driver_)}),
+      barriers_(system.log(), transport, services_),
+      shards_(system.log(), transport, settings.roles, services_),
       seeds_(std::move(seeds)),
       admin_({.cluster = std::string(system.name()),
               .address = settings.address,
               .required_quorum = settings.first.required_quorum},
-             seeds_, driver_, shards_.journals()),
-      driver_(with_strategies(std::move(settings), shards_.strategies()), *this) {}
+             seeds_, driver_, shards_.journals(), shards_.strategies()),
+      driver_(with_duties(std::move(settings), shards_.strategies()), *this) {}
 
 bool node_membership::start() {
   if (is_terminating_) {
     return false;
   }
-  services_.emplace(system_, node_, address_,
-                    [this](const std::string& key, const std::optional<std::string>& value) {
-                      transport_.post([this, key, value] { driver_.write_record(key, value); });
-                    });
+  receptionist_.emplace(
+      system_, node_, address_,
+      [this](const std::string& key, const std::optional<std::string>& value) {
+        transport_.post([this, key, value] { services_.write_record(key, value); });
+      });
+  services_.attach(*receptionist_);
+  services_.attach(shards_);
+  services_.attach(barriers_);
   if (const std::string problem = seeds_.loopback_problem(true); !problem.empty()) {
     system_.log().warning("no cluster can form yet", {{"reason", problem}});
   }
   node_.set_receiver(*this);
-  shards_.journals().connect(
-      {[this](const std::string& key, const std::string& value) {
-         driver_.write_record(key, value);
-       },
-       [this](const journal_mismatch& event) { system_.event_stream().publish(event); }});
+  shards_.journals().on_mismatch(
+      [this](const journal_mismatch& event) { system_.event_stream().publish(event); });
   driver_.set_founders(seeds_.founders());
   driver_.start();
   run_maintenance();
@@ -194,19 +194,17 @@ void node_membership::send(const std::string& address, consensus::message_lane l
 
 void node_membership::state_changed() {
   std::vector<cluster_member> members;
-  const membership& core = *driver_.core();
-  if (core.self() != 0) {
+  if (const cluster_state* const state = services_.state(); state != nullptr) {
     if (members_.empty()) {  // only this thread changes them
-      check_timing(core.state()->get().timing);
+      check_timing(state->get().timing);
     }
-    for (const auto& [id, each] : core.state()->members()) {
+    for (const auto& [id, each] : state->members()) {
       members.push_back(describe(each));
     }
   }
   set_members(std::move(members));
   admin_.state_changed(now());
-  shards_.update(core);
-  update_barriers();
+  services_.state_changed();
 }
 
 void node_membership::check_timing(const cluster_timing& agreed) {
@@ -224,35 +222,6 @@ void node_membership::check_timing(const cluster_timing& agreed) {
        {"min_std_deviation_ms", in_ms(agreed.deviation_min)},
        {"acceptable_heartbeat_pause_ms", in_ms(agreed.acceptable_pause)},
        {"first_heartbeat_estimate_ms", in_ms(agreed.first_interval)}});
-}
-
-void node_membership::arrive(const std::string& barrier, const node_barriers::caller& arriving) {
-  transport_.post([this, barrier, arriving] {
-    barriers_.arrive(barrier, arriving);
-    update_barriers();
-  });
-}
-
-void node_membership::update_barriers() {
-  if (driver_.has_left()) {
-    barriers_.fail_all();
-  }
-  barriers_.update(transport_.now(), driver_.core());
-  if (barriers_.empty()) {
-    barrier_timer_.reset();
-  } else if (barrier_timer_ == nullptr) {
-    barrier_timer_ = transport_.after(barrier_interval, [this] {
-      barrier_timer_.reset();
-      update_barriers();
-    });
-  }
-}
-
-void node_membership::change_ended(const cluster::change_ended& ended) {
-  if (!shards_.change_ended(ended)) {
-    barriers_.change_ended(ended);
-    update_barriers();
-  }
 }
 
 void node_membership::happened(const cluster_event& event) {
@@ -288,18 +257,13 @@ std::uint64_t node_membership::subscribe(detail::member_subscriber subscriber,
 }
 
 void node_membership::lease_changed(local_event changed) {
-  shards_.lease_changed(changed == local_event::renewed);
+  services_.lease_changed(changed == local_event::renewed);
   if (changed == local_event::lapsed) {
     system_.log().warning("this node has no contact with the leader of its cluster");
     system_.event_stream().publish(lease_lapsed{});
   } else {
     system_.event_stream().publish(lease_renewed{});
   }
-}
-
-void node_membership::record_changed(member_id writer, const std::string& key) {
-  services_->record_changed(writer, key, driver_.core()->records().find(writer, key));
-  shards_.record_changed(*driver_.core(), writer, key);
 }
 
 void node_membership::record_refused(const std::string& reason) {
@@ -323,7 +287,7 @@ void node_membership::refs_ended(const std::string& address) {
   const member* const found =
       core == nullptr || core->state() == nullptr ? nullptr : core->state()->find_address(address);
   if (found != nullptr) {
-    for (const std::string& key : services_->keys_of(found->id)) {
+    for (const std::string& key : receptionist_->keys_of(found->id)) {
       record_changed(found->id, key);
     }
   }
@@ -332,15 +296,8 @@ void node_membership::refs_ended(const std::string& address) {
 void node_membership::ended(const ending& reason) {
   const bool was_member = !members().empty();
   set_members({});
-  barriers_.member_ended();
-  if (const std::uint64_t cluster_id = shards_.journals().self().cluster_id;
-      reason.reason == end_reason::gave_up && cluster_id != 0) {
-    shards_.journals().cluster_given_up(cluster_id);
-  }
-  shards_.member_ended();
-  if (!is_terminating_) {  // else its actors use them until they stop
-    services_->clear();
-  }
+  services_.member_ended(
+      {.has_given_up = reason.reason == end_reason::gave_up, .is_terminating = is_terminating_});
   admin_.membership_ended();
   std::string text;
   switch (reason.reason) {

@@ -15,6 +15,7 @@
 #include "casty/cluster/members.hpp"
 #include "casty/runtime/system.hpp"
 #include "cluster/admin.hpp"
+#include "cluster/attached_services.hpp"
 #include "cluster/member_events.hpp"
 #include "cluster/membership_driver.hpp"
 #include "cluster/node_barriers.hpp"
@@ -58,7 +59,9 @@ class node_membership final : private membership_host, private remote::cluster_m
   [[nodiscard]] bool is_forming() const noexcept { return driver_.is_forming(); }
 
   /// @thread  Any.
-  void arrive(const std::string& barrier, const node_barriers::caller& arriving);
+  void arrive(const std::string& barrier, const node_barriers::caller& arriving) {
+    barriers_.arrive(barrier, arriving);
+  }
   /// @thread  Any.
   [[nodiscard]] node_shards& shards() noexcept { return shards_; }
   /// Replies to a request of the program `casty`.
@@ -86,10 +89,14 @@ class node_membership final : private membership_host, private remote::cluster_m
   void state_changed() override;
   void happened(const cluster_event& event) override;
   void lease_changed(local_event changed) override;
-  void lease_extended(duration until) override { shards_.set_lease(until); }
-  void move_requested(const shard_move& move) override { shards_.move_requested(move); }
-  void change_ended(const cluster::change_ended& ended) override;
-  void record_changed(member_id writer, const std::string& key) override;
+  void lease_extended(duration until) override { services_.lease_extended(until); }
+  void service_message_received(const service_message& message) override {
+    services_.received(message);
+  }
+  void change_ended(const cluster::change_ended& ended) override { services_.change_ended(ended); }
+  void record_changed(member_id writer, const std::string& key) override {
+    services_.record_changed(writer, key);
+  }
   void record_refused(const std::string& reason) override;
   void level_missing(const missing_level& missing) override;
   void ended(const ending& reason) override;
@@ -104,7 +111,6 @@ class node_membership final : private membership_host, private remote::cluster_m
   void founder_met(const std::string& advertised);
   void run_maintenance();
   void look_up_seeds(std::size_t done);
-  void update_barriers();
 
   actor_system& system_;
   remote::node& node_;
@@ -117,14 +123,14 @@ class node_membership final : private membership_host, private remote::cluster_m
   std::map<std::string, duration> sent_at_;  // the last message to each address
   std::unique_ptr<net::operation> maintenance_timer_;
   std::unique_ptr<net::operation> seed_lookup_;
-  std::unique_ptr<net::operation> barrier_timer_;
 
   mutable std::mutex mutex_;
   std::vector<cluster_member> members_;
 
   std::unique_ptr<log_thread> log_thread_;
   member_events events_;
-  std::optional<shared_services> services_;  // from `start` on
+  attached_services services_;
+  std::optional<shared_services> receptionist_;  // from `start` on
   node_barriers barriers_;
   node_shards shards_;
   seed_names seeds_;

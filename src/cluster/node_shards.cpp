@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <exception>
 #include <optional>
+#include <variant>
 
 #include "casty/core/error.hpp"
 
@@ -10,8 +11,6 @@ namespace casty::cluster {
 
 namespace {
 
-// Tokens of barriers count from 1.
-constexpr std::uint64_t first_token = std::uint64_t{1} << 63U;
 // Batches of moves. tests/sharding/sharded_many.cpp measures their effect.
 constexpr std::size_t batch_size_min = 2;
 constexpr std::size_t batches_max = 10;  // a leaving member has little time
@@ -136,9 +135,9 @@ void node_shards::raise_epochs(const std::string& type, std::uint64_t floor) {
 }
 
 void node_shards::propose_for_journal(const std::string& name, const change& wanted) {
-  if (open_type& type = types_.at(name); type.journal_change == 0 && self_ != 0) {
-    type.journal_change = first_token + ++last_token_;
-    propose_(type.journal_change, wanted);
+  if (open_type& type = types_.at(name); !type.has_journal_change && self_ != 0) {
+    type.has_journal_change = true;
+    host_.propose(wanted, [&type](change_result /*result*/) { type.has_journal_change = false; });
   }
 }
 
@@ -149,8 +148,9 @@ void node_shards::publish(const std::string& type, journal_record record) {
   });
 }
 
-void node_shards::record_changed(const membership& core, member_id writer, const std::string& key) {
-  if (journals_.record_changed(core, writer, key)) {
+void node_shards::record_changed(member_id writer, const std::string& key,
+                                 const std::string* value) {
+  if (journals_.record_changed(writer, key, value)) {
     report_obstacles();
   }
 }
@@ -193,29 +193,36 @@ void node_shards::report_obstacles() {
 
 void node_shards::propose_use(const std::string& name, const open_type& type) {
   const bool is_host = can_host(type.options.role) && !type.options.checks_journal;
-  const std::uint64_t token = first_token + ++last_token_;
-  uses_[token] = name;
-  propose_(token, use_shards{name, definition_of(type.options), is_host});
+  const use_shards used{name, definition_of(type.options), is_host};
+  host_.propose(used, [this, name](change_result result) {
+    if (result == change_result::type_differs || result == change_result::too_large) {
+      open_type& refused = types_.at(name);
+      refused.refused = last_change_;
+      log_.error(
+          "this node cannot use a type of entities yet, because other members define it "
+          "differently, or the cluster has too many shards",
+          {{"type", name}, {"here", text_of(definition_of(refused.options))}});
+    }
+  });
 }
 
 void node_shards::release(const std::string& type, std::uint32_t shard, std::uint64_t epoch,
                           std::uint64_t to) {
   transport_.post([=, this] {
-    const std::uint64_t token = first_token + ++last_token_;
-    releases_[token] = {type, shard, epoch};
-    propose_(token, release_shards{type, {{.shard = shard, .epoch = epoch, .owner = to}}});
+    const release_shards released{type, {{.shard = shard, .epoch = epoch, .owner = to}}};
+    host_.propose(released, [=, this](change_result result) {
+      if (result != change_result::applied && types_.contains(type)) {
+        types_.at(type).observer->release_refused(shard, epoch);
+      }
+    });
     if (closing_.erase({type, shard}) != 0 && closing_.empty()) {
       begin_batch();
     }
   });
 }
 
-void node_shards::update(const membership& core) {
-  if (core.self() == 0) {
-    return;
-  }
-  const cluster_state& state = *core.state();
-  journals_.update(core);
+void node_shards::state_changed(const cluster_state& state, member_id self) {
+  journals_.update(state, self);
   const casty::detail::member_list former_members = members_;
   {
     const std::lock_guard lock(mutex_);
@@ -229,8 +236,8 @@ void node_shards::update(const membership& core) {
       }
     }
   }
-  if (self_ != core.self()) {
-    self_ = core.self();
+  if (self_ != self) {
+    self_ = self;
     has_lapsed_ = false;
     for (auto& [name, type] : types_) {
       begin(name, type);
@@ -302,6 +309,14 @@ void node_shards::lease_changed(bool is_valid) {
   report_obstacles();
 }
 
+void node_shards::received(const service_message& message) {
+  if (const auto* const request = std::get_if<move_request>(&message)) {
+    for (const shard_move& each : request->moves) {
+      move_requested(each);
+    }
+  }
+}
+
 // The request is from another node, so the shard may not exist.
 void node_shards::move_requested(const shard_move& move) {
   const auto found = types_.find(move.type);
@@ -338,39 +353,12 @@ void node_shards::begin_batch() {
   next_batch_ = transport_.after(batch_timeout, [this] { begin_batch(); });
 }
 
-bool node_shards::change_ended(const cluster::change_ended& ended) {
-  if (const auto used = uses_.extract(ended.token); !used.empty()) {
-    if (ended.result == change_result::type_differs || ended.result == change_result::too_large) {
-      open_type& type = types_.at(used.mapped());
-      type.refused = last_change_;
-      log_.error(
-          "this node cannot use a type of entities yet, because other members define it "
-          "differently, or the cluster has too many shards",
-          {{"type", used.mapped()}, {"here", text_of(definition_of(type.options))}});
-    }
-    return true;
-  }
-  if (const auto released = releases_.extract(ended.token); !released.empty()) {
-    const open_release& open = released.mapped();
-    if (ended.result != change_result::applied && types_.contains(open.type)) {
-      types_.at(open.type).observer->release_refused(open.shard, open.epoch);
-    }
-    return true;
-  }
-  for (auto& [name, type] : types_) {
-    type.journal_change = type.journal_change == ended.token ? 0 : type.journal_change;
-  }
-  return ended.token >= first_token;
-}
-
-void node_shards::member_ended() {
-  uses_.clear();
-  releases_.clear();
+void node_shards::member_ended(const member_ending& ending) {
   waiting_moves_.clear();
-  journals_.member_ended();
+  journals_.member_ended(ending);
   if (std::exchange(self_, 0) != 0) {
     for (auto& [name, type] : types_) {
-      type.journal_change = 0;
+      type.has_journal_change = false;
       type.table_obstacle.clear();
       type.warning.reset();
       type.observer->self_changed(0);

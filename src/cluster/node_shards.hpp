@@ -17,25 +17,23 @@
 
 #include "casty/cluster/detail/shard_directory.hpp"
 #include "casty/runtime/log.hpp"
-#include "cluster/membership.hpp"
+#include "cluster/cluster_service.hpp"
 #include "cluster/node_journals.hpp"
+#include "cluster/shard_allocator.hpp"
 #include "net/transport/transport.hpp"
 
 namespace casty::cluster {
 
 /// @thread  The network's, except for the functions of `shard_directory`.
-class node_shards final : public casty::detail::shard_directory {
+class node_shards final : public casty::detail::shard_directory, public cluster_service {
  public:
-  /// Proposes a change. `change_ended` receives the token with the result.
-  using propose_change = std::function<void(std::uint64_t token, const change& wanted)>;
-
   node_shards(logger log, net::transport& transport, std::vector<std::string> roles,
-              propose_change propose)
+              service_host& host)
       : log_(std::move(log)),
         transport_(transport),
         roles_(std::move(roles)),
-        propose_(std::move(propose)),
-        journals_(log_, transport) {}
+        host_(host),
+        journals_(log_, transport, host) {}
 
   // shard_directory
   void open(const casty::detail::shard_type_options& type,
@@ -58,24 +56,22 @@ class node_shards final : public casty::detail::shard_directory {
   [[nodiscard]] bool can_host(const std::string& role) const;
   [[nodiscard]] node_journals& journals() noexcept { return journals_; }
 
-  void record_changed(const membership& core, member_id writer, const std::string& key);
   [[nodiscard]] const shard_strategies& strategies() const noexcept { return strategies_; }
   /// @thread  Any.
   [[nodiscard]] bool is_used() {
     const std::lock_guard lock(mutex_);
     return !observers_.empty();
   }
-  void set_lease(duration until) noexcept {
+
+  // cluster_service
+  void state_changed(const cluster_state& state, member_id self) override;
+  void lease_extended(duration until) override {
     acts_until_.store(until.count(), std::memory_order_release);
   }
-  void lease_changed(bool is_valid);
-  /// The state of the cluster has changed.
-  void update(const membership& core);
-  void move_requested(const shard_move& move);
-  /// Returns false for the token of another user.
-  bool change_ended(const cluster::change_ended& ended);
-  /// This incarnation is not a member any more.
-  void member_ended();
+  void lease_changed(bool is_valid) override;
+  void record_changed(member_id writer, const std::string& key, const std::string* value) override;
+  void received(const service_message& message) override;
+  void member_ended(const member_ending& ending) override;
 
  private:
   struct open_type {
@@ -85,18 +81,14 @@ class node_shards final : public casty::detail::shard_directory {
     std::uint64_t refused =
         0;  // of the change after which the use of the type was refused; 0: never
     std::vector<shard_row> rows = {};
-    std::uint64_t journal_change = 0;  // the token of an open `host` or `raise_epochs`; 0: none
-    std::string table_obstacle = {};   // the part of `obstacle` that follows from the shard table
+    bool has_journal_change = false;  // a `host` or `raise_epochs` is open
+    std::string table_obstacle = {};  // the part of `obstacle` that follows from the shard table
     std::string obstacle = {};
     std::unique_ptr<net::operation> warning = {};  // logs `table_obstacle` if it lasts
   };
-  struct open_release {
-    std::string type = {};
-    std::uint32_t shard = 0;
-    std::uint64_t epoch = 0;
-  };
 
   void begin(const std::string& name, open_type& type);
+  void move_requested(const shard_move& move);
   void begin_batch();
   void propose_use(const std::string& name, const open_type& type);
   void propose_for_journal(const std::string& name, const change& wanted);
@@ -108,7 +100,7 @@ class node_shards final : public casty::detail::shard_directory {
   logger log_;
   net::transport& transport_;
   std::vector<std::string> roles_;
-  propose_change propose_;
+  service_host& host_;
   std::atomic<std::int64_t> acts_until_ = 0;
   node_journals journals_;
 
@@ -117,9 +109,6 @@ class node_shards final : public casty::detail::shard_directory {
   std::map<std::string, open_type> types_;
   shard_strategies strategies_;
   std::uint64_t last_change_ = 0;  // the index of the newest command
-  std::uint64_t last_token_ = 0;
-  std::map<std::uint64_t, std::string> uses_;  // open `use_shards`, by token
-  std::map<std::uint64_t, open_release> releases_;
 
   using shard_key = std::pair<std::string, std::uint32_t>;  // the type and the number
   std::map<shard_key, owner_change> waiting_moves_;

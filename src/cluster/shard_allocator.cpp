@@ -290,7 +290,7 @@ duration shard_allocator::next_deadline(duration now) const noexcept {
   return next;
 }
 
-std::vector<change> shard_allocator::assign(duration now, const cluster_state& state,
+std::vector<change> shard_allocator::decide(duration now, const cluster_state& state,
                                             const lease_check& has_lease_ended) {
   std::vector<change> changes;
   counts total = count_all(state);
@@ -331,7 +331,7 @@ std::vector<change> shard_allocator::assign(duration now, const cluster_state& s
   return changes;
 }
 
-std::map<member_id, std::vector<shard_move>> shard_allocator::take_moves(
+std::vector<leader_duty::addressed_message> shard_allocator::take_messages(
     duration now, const cluster_state& state) {
   std::vector<member_id> hosts;
   for (const auto& [name, type] : state.get().shards) {
@@ -349,7 +349,11 @@ std::map<member_id, std::vector<shard_move>> shard_allocator::take_moves(
     return {};
   }
   request_at_ = now + request_interval;
-  return plan_moves(state, strategies_);
+  std::vector<addressed_message> messages;
+  for (auto& [owner, moves] : plan_moves(state, strategies_)) {
+    messages.push_back({owner, move_request{.moves = std::move(moves)}});
+  }
+  return messages;
 }
 
 }  // namespace casty::cluster

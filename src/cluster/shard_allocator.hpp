@@ -3,25 +3,17 @@
 /// members with the fewest, and plans moves until all members have the same number.
 #pragma once
 
-#include <functional>
 #include <map>
 #include <string>
 #include <vector>
 
 #include "casty/cluster/shard_strategy.hpp"
 #include "cluster/cluster_state.hpp"
+#include "cluster/leader_duty.hpp"
 
 namespace casty::cluster {
 
 using shard_strategies = std::map<std::string, shard_strategy>;
-
-/// The request to a member to hand off one of its shards. The change names the new owner.
-struct shard_move {
-  std::string type = {};
-  owner_change wanted = {};
-
-  friend bool operator==(const shard_move&, const shard_move&) = default;
-};
 
 /// Moves that would make the numbers of shards even: first for each type, then in total. A pure
 /// function of the state, so a new leader continues where the last one has stopped. While members
@@ -40,24 +32,28 @@ struct shard_move {
 /// Whether a leaving member owns shards that another member can take.
 [[nodiscard]] bool can_hand_off_shards(const cluster_state& state, member_id leaving);
 
-/// Belongs to one term.
-class shard_allocator {
+class shard_allocator final : public leader_duty {
  public:
-  /// Whether the member lease of a former owner has ended.
-  using lease_check = std::function<bool(member_id former)>;
-
   explicit shard_allocator(const shard_strategies* strategies) noexcept : strategies_(strategies) {}
 
+  [[nodiscard]] bool is_used(const cluster_state& state) const override {
+    return !state.get().shards.empty();
+  }
+  /// Shards that no other member can take end with the leaving member.
+  [[nodiscard]] bool may_leave(const cluster_state& state, member_id self) const override {
+    return !can_hand_off_shards(state, self);
+  }
+  void begin_term() override { *this = shard_allocator(strategies_); }
   /// The changes to propose for shards without an owner, for this term only. The shards of a new
   /// type wait until all members use it, but no longer than 40 ms.
-  [[nodiscard]] std::vector<change> assign(duration now, const cluster_state& state,
-                                           const lease_check& has_lease_ended);
+  [[nodiscard]] std::vector<change> decide(duration now, const cluster_state& state,
+                                           const lease_check& has_lease_ended) override;
   /// The moves to request now. They are requested again until they are done. There are none until
   /// the same members have hosted the same types for a second.
-  [[nodiscard]] std::map<member_id, std::vector<shard_move>> take_moves(duration now,
-                                                                        const cluster_state& state);
+  [[nodiscard]] std::vector<addressed_message> take_messages(duration now,
+                                                             const cluster_state& state) override;
   /// The time at which a new type stops waiting for more members.
-  [[nodiscard]] duration next_deadline(duration now) const noexcept;
+  [[nodiscard]] duration next_deadline(duration now) const noexcept override;
 
  private:
   [[nodiscard]] bool may_begin(duration now, const cluster_state& state, const std::string& name,

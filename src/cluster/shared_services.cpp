@@ -133,7 +133,10 @@ std::vector<std::string> shared_services::keys_of(member_id member) const {
   return keys;
 }
 
-void shared_services::clear() {
+void shared_services::member_ended(const member_ending& ending) {
+  if (ending.is_terminating) {
+    return;  // the actors of this node use the services until they stop
+  }
   for (const auto& [member, key] : std::set(known_)) {
     record_changed(member, key, nullptr);
   }

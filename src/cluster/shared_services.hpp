@@ -15,13 +15,13 @@
 
 #include "casty/remote/detail/ref_resolver.hpp"
 #include "casty/runtime/system.hpp"
-#include "cluster/cluster_state.hpp"
+#include "cluster/cluster_service.hpp"
 #include "runtime/routing/remote_services.hpp"
 
 namespace casty::cluster {
 
 /// It outlives the actors of its system.
-class shared_services final : public detail::service_sharing {
+class shared_services final : public cluster_service, public detail::service_sharing {
  public:
   using write_record = std::function<void(std::string key, std::optional<std::string> value)>;
 
@@ -36,13 +36,10 @@ class shared_services final : public detail::service_sharing {
   // On the network's thread.
 
   /// Passes a gossip record of another member on to the receptionist.
-  ///
-  /// @param value  Null: the record was deleted, or has ended with its member.
-  void record_changed(member_id member, const std::string& key, const std::string* value);
+  void record_changed(member_id member, const std::string& key, const std::string* value) override;
   /// The keys of a member's records that the receptionist has.
   [[nodiscard]] std::vector<std::string> keys_of(member_id member) const;
-  /// This node is not a member any more.
-  void clear();
+  void member_ended(const member_ending& ending) override;
 
   // service_sharing
   void share(std::string_view name, const void* protocol,

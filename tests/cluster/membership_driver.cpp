@@ -84,7 +84,7 @@ class lonely_host final : public membership_host {
   void happened(const cluster_event& /*event*/) override {}
   void lease_changed(local_event /*changed*/) override {}
   void lease_extended(duration /*until*/) override {}
-  void move_requested(const shard_move& /*move*/) override {}
+  void service_message_received(const service_message& /*message*/) override {}
   void change_ended(const casty::cluster::change_ended& /*ended*/) override {}
   void record_changed(member_id /*writer*/, const std::string& /*key*/) override {}
   void record_refused(const std::string& /*reason*/) override {}

@@ -9,6 +9,7 @@
 
 #include "casty/testkit/test_system.hpp"
 #include "simulation/transport.hpp"
+#include "support/recording_service_host.hpp"
 
 namespace {
 
@@ -37,14 +38,15 @@ struct node_with_shards {
   }
   void pass(int milliseconds) { world.run_for(casty::duration::milliseconds(milliseconds)); }
   void request_move(std::uint32_t shard) {
-    shards.move_requested({"account", {.shard = shard, .epoch = 1, .owner = 2}});
+    shards.received(move_request{.moves = {{"account", {.shard = shard, .epoch = 1, .owner = 2}}}});
   }
 
   casty::simulation::world world{1};
   casty::simulation::fabric fabric{world};
   casty::simulation::simulated_transport network{fabric, "a:1"};
   casty::testkit::test_system system{1};
-  node_shards shards{system.log(), network, {}, [](std::uint64_t, const change&) {}};
+  support::recording_service_host host;
+  node_shards shards{system.log(), network, {}, host};
   std::shared_ptr<recording_observer> observer = std::make_shared<recording_observer>();
 };
 

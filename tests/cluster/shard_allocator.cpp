@@ -40,7 +40,7 @@ class hosted_types {
   void assign(bool have_leases_ended = true) {
     now_ = now_ + duration::seconds(1);
     for (change& each :
-         allocator_.assign(now_, state_, [&](member_id) { return have_leases_ended; })) {
+         allocator_.decide(now_, state_, [&](member_id) { return have_leases_ended; })) {
       CHECK(apply(leader(), std::move(each)) == change_result::applied);
     }
   }

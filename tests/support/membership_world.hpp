@@ -15,6 +15,7 @@
 #include <variant>
 #include <vector>
 
+#include "cluster/shard_allocator.hpp"
 #include "support/member_process.hpp"
 #include "support/membership_checks.hpp"
 
@@ -124,6 +125,7 @@ class membership_world final : public member_process::surroundings {
                  .log_id = home.log_id,
                  .version = version_},
         .first = {.epoch_base = 1024 * (home.seconds + 1), .timing = options_.timing},
+        .duties = {std::make_shared<cluster::shard_allocator>(nullptr)},
         .stored_cluster_id = is_stored ? home.disk->log->identity.cluster_id : 0,
         .failures = home.failures};
     if (at + options_.witnesses >= size()) {

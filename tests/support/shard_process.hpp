@@ -8,12 +8,14 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
+#include "cluster/attached_services.hpp"
 #include "cluster/node_shards.hpp"
 #include "support/membership_world.hpp"
 #include "support/shard_lanes.hpp"
@@ -33,13 +35,18 @@ class shard_process final : public simulated_shard::parent {
         address_(membership_world::address(machine)),
         lanes_(world, *this, machine, [this](std::size_t lost) { refs_ended(lost); }),
         clock_(*this),
-        table_(casty::logger(nullptr), clock_, {},
-               [this](std::uint64_t token, const cluster::change& wanted) {
-                 propose(duration(), token, wanted);
-                 if (world_.random_fraction() < world_.habits.repeats) {
-                   propose(world_.up_to(duration::seconds(1)), token + repeated, wanted);
-                 }
-               }) {
+        services_({.core = [this] { return core_; },
+                   .has_left = [this] { return has_left_; },
+                   .request_change =
+                       [this](std::uint64_t token, const cluster::change& wanted) {
+                         propose(duration(), token, wanted);
+                         if (world_.random_fraction() < world_.habits.repeats) {
+                           propose(world_.up_to(duration::seconds(1)), token + repeated, wanted);
+                         }
+                       },
+                   .write_record = [](const std::string&, const std::optional<std::string>&) {}}),
+        table_(casty::logger(nullptr), clock_, {}, services_) {
+    services_.attach(table_);
     for (std::uint32_t each = 0; each < world.habits.shards; ++each) {
       shards_.push_back(std::make_unique<simulated_shard>(world, *this, *this, each));
     }
@@ -54,14 +61,15 @@ class shard_process final : public simulated_shard::parent {
   /// Its node has begun another incarnation as a member.
   void member_started(const member_process& member) {
     incarnations_.insert(member.node().incarnation);
+    core_ = &member.core();
   }
   /// In the order of `node_membership`.
   void stepped(const member_process& member, const cluster::membership_output& output) {
     const duration until = member.core().may_act_until();
     const bool is_finite = until != duration() && until != duration::max();
-    table_.set_lease(is_finite ? member.world_time(until) : until);
+    services_.lease_extended(is_finite ? member.world_time(until) : until);
     if (output.has_new_members || output.has_new_state || !output.events.empty()) {
-      table_.update(member.core());
+      services_.state_changed();
     }
     for (const cluster::cluster_event& each : output.events) {
       const auto* const changed = std::get_if<cluster::member_event>(&each);
@@ -70,19 +78,22 @@ class shard_process final : public simulated_shard::parent {
       }
     }
     for (const cluster::local_event each : output.lease_events) {
-      table_.lease_changed(each == cluster::local_event::renewed);
+      services_.lease_changed(each == cluster::local_event::renewed);
     }
     for (const cluster::change_ended& each : output.changes) {
-      table_.change_ended(each);
+      services_.change_ended(each);
     }
-    for (const cluster::shard_move& each : output.moves) {
-      table_.move_requested(each);
+    for (const cluster::service_message& each : output.service_messages) {
+      services_.received(each);
     }
     if (output.ended) {
-      table_.member_ended();
+      core_ = nullptr;
+      services_.member_ended({});
     }
   }
-  void request_move(const cluster::shard_move& move) { table_.move_requested(move); }
+  void request_move(const cluster::shard_move& move) {
+    services_.received(cluster::move_request{.moves = {move}});
+  }
   /// Its node has left the cluster. The actors stop, and the last messages are sent.
   void leave() {
     has_left_ = true;
@@ -91,6 +102,7 @@ class shard_process final : public simulated_shard::parent {
     }
   }
   void kill() {
+    core_ = nullptr;
     has_ended_ = true;
     world_.checks.process_killed(number_);
     for (const auto& [message, ended] : std::exchange(asks_, {})) {
@@ -381,6 +393,8 @@ class shard_process final : public simulated_shard::parent {
   shard_lanes lanes_;
   clock clock_;
   std::vector<std::unique_ptr<simulated_shard>> shards_;
+  const cluster::membership* core_ = nullptr;  // null between two incarnations
+  cluster::attached_services services_;
   cluster::node_shards table_;
   std::unordered_map<message_id, std::function<void()>> asks_;
   std::deque<std::pair<duration, message_id>> deadlines_;  // of asks, also of those that have ended

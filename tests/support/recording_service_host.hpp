@@ -1,0 +1,45 @@
+/// @file
+/// The membership of a node for the test of one service: the test sets the state, and reads the
+/// requests of the service.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cluster/cluster_service.hpp"
+
+namespace support {
+
+class recording_service_host final : public casty::cluster::service_host {
+ public:
+  struct open_change {
+    casty::cluster::change wanted;
+    result_handler on_result;
+  };
+
+  [[nodiscard]] const casty::cluster::cluster_state* state() const override { return agreed; }
+  [[nodiscard]] casty::cluster::member_id self() const override { return member; }
+  [[nodiscard]] bool has_left() const override { return false; }
+  [[nodiscard]] std::uint64_t applied_by_all() const override { return applied; }
+  [[nodiscard]] bool all_can_read(const casty::cluster::change& /*wanted*/) const override {
+    return true;
+  }
+  void propose(const casty::cluster::change& wanted, result_handler on_result) override {
+    proposed.push_back({wanted, std::move(on_result)});
+  }
+  void write_record(const std::string& key, std::optional<std::string> value) override {
+    records[key] = std::move(value);
+  }
+
+  const casty::cluster::cluster_state* agreed = nullptr;
+  casty::cluster::member_id member = 0;
+  std::uint64_t applied = 0;
+  std::vector<open_change> proposed;
+  std::map<std::string, std::optional<std::string>> records;
+};
+
+}  // namespace support
