@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "casty/simulation.hpp"
-#include "cluster/gossip.hpp"
+#include "cluster/membership/gossip.hpp"
 #include "remote/opcodes.hpp"
 #include "simulation/run_state.hpp"
 #include "support/net_node.hpp"

@@ -11,7 +11,7 @@
 #include <string_view>
 
 #include "casty/persistence/journal.hpp"
-#include "cluster/node_journals.hpp"
+#include "cluster/services/node_journals.hpp"
 
 namespace casty::sharding {
 

@@ -8,7 +8,7 @@
 
 #include "casty/actor.hpp"
 #include "casty/persistence/journal.hpp"
-#include "cluster/node_shards.hpp"
+#include "cluster/services/node_shards.hpp"
 
 namespace casty::sharding {
 

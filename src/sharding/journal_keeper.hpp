@@ -9,7 +9,7 @@
 #include <string>
 
 #include "casty/actor.hpp"
-#include "cluster/node_shards.hpp"
+#include "cluster/services/node_shards.hpp"
 #include "persistence/admission.hpp"
 
 namespace casty::sharding {

@@ -11,8 +11,8 @@
 
 #include "casty/core/error.hpp"
 #include "casty/sharding/sharded.hpp"
-#include "cluster/node_shards.hpp"
-#include "cluster/shard_table.hpp"
+#include "cluster/services/node_shards.hpp"
+#include "cluster/state/shard_table.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/system/own_actors.hpp"

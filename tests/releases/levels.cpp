@@ -1,4 +1,4 @@
-#include "cluster/levels.hpp"
+#include "cluster/membership/levels.hpp"
 
 #include <cstdint>
 #include <string>
@@ -9,7 +9,7 @@
 
 #include <doctest/doctest.h>
 
-#include "cluster/membership.hpp"
+#include "cluster/membership/membership.hpp"
 
 namespace {
 

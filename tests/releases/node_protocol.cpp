@@ -9,7 +9,7 @@
 
 #include <doctest/doctest.h>
 
-#include "cluster/membership_messages.hpp"
+#include "cluster/membership/membership_messages.hpp"
 #include "consensus/raft_codec.hpp"
 #include "protocol_samples.hpp"
 #include "support/bytes.hpp"

@@ -13,7 +13,7 @@
 #include "casty/cluster.hpp"
 #include "casty/sharding/detail/shard_messages.hpp"
 #include "casty/sharding/detail/shard_number.hpp"
-#include "cluster/membership_messages.hpp"
+#include "cluster/membership/membership_messages.hpp"
 #include "consensus/checksum.hpp"
 #include "consensus/raft_codec.hpp"
 #include "remote/opcodes.hpp"

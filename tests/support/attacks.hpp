@@ -28,7 +28,7 @@
 #include <unistd.h>
 
 #include "casty/cluster.hpp"
-#include "cluster/socket_platform.hpp"
+#include "cluster/node/socket_platform.hpp"
 #include "net/transport/network_thread.hpp"
 #include "remote/opcodes.hpp"
 #include "support/name_server.hpp"

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/membership.hpp"
+#include "cluster/membership/membership.hpp"
 #include "consensus/raft_driver.hpp"
 #include "support/raft_disk.hpp"
 

@@ -15,7 +15,7 @@
 #include <variant>
 #include <vector>
 
-#include "cluster/shard_allocator.hpp"
+#include "cluster/services/shard_allocator.hpp"
 #include "support/member_process.hpp"
 #include "support/membership_checks.hpp"
 

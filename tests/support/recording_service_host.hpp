@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/cluster_service.hpp"
+#include "cluster/state/cluster_service.hpp"
 
 namespace support {
 

@@ -15,8 +15,8 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/attached_services.hpp"
-#include "cluster/node_shards.hpp"
+#include "cluster/driver/attached_services.hpp"
+#include "cluster/services/node_shards.hpp"
 #include "support/membership_world.hpp"
 #include "support/shard_lanes.hpp"
 #include "support/simulated_shard.hpp"

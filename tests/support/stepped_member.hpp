@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "cluster/membership.hpp"
+#include "cluster/membership/membership.hpp"
 
 namespace support {
 

@@ -17,7 +17,7 @@ class node_client {
   /// @throws  `usage_error` if several nodes run and none was chosen, and `std::runtime_error`.
   node_client(const std::string& address, bool any_member);
 
-  /// Sends a request of `cluster/admin.hpp`.
+  /// Sends a request of `cluster/admin/admin.hpp`.
   ///
   /// @returns  The reply.
   /// @throws   `std::runtime_error` with the reason, if the node refuses or does not reply.

@@ -1,0 +1,440 @@
+#include "cluster/admin/admin.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <set>
+#include <sstream>
+#include <utility>
+
+#include "casty/core/error.hpp"
+#include "cluster/admin/json_text.hpp"
+#include "net/transport/host_and_port.hpp"
+
+namespace casty::cluster {
+
+namespace {
+
+constexpr std::string_view version = "1";
+constexpr std::string_view lost_majority = "lost_majority";
+// Without a leader, a voter counts as missing after this time without a message. Members then send
+// a heartbeat to all others at least every 0.5 s.
+constexpr duration silent_after = duration::seconds(2);
+
+std::vector<std::string> missing_pinned_owners(const shard_type& type) {
+  const std::vector<std::string>& addresses = type.definition.pinned_to;
+  std::set<std::string> missing;
+  for (std::size_t shard = 0; shard < type.rows.size() && !addresses.empty(); ++shard) {
+    if (type.rows[shard].owner == 0) {
+      missing.insert(addresses[shard % addresses.size()]);
+    }
+  }
+  return {missing.begin(), missing.end()};
+}
+
+// The shards of a member, or those without an owner: "0-3,7".
+std::string shard_ranges(const shard_type& type, member_id owner) {
+  std::string ranges;
+  for (std::size_t shard = 0; shard < type.rows.size(); ++shard) {
+    if (type.rows[shard].owner != owner) {
+      continue;
+    }
+    const std::size_t first = shard;
+    while (shard + 1 < type.rows.size() && type.rows[shard + 1].owner == owner) {
+      ++shard;
+    }
+    ranges += (ranges.empty() ? "" : ",") + std::to_string(first);
+    if (shard != first) {
+      ranges += '-' + std::to_string(shard);
+    }
+  }
+  return ranges;
+}
+
+std::vector<std::string> describe_moves(const cluster_state& state,
+                                        const shard_strategies* strategies, const std::string& type,
+                                        const std::map<member_id, std::vector<shard_move>>& moves) {
+  std::vector<std::string> described;
+  for (const auto& [owner, planned] : moves) {
+    for (const shard_move& each : planned) {
+      if (each.type == type) {
+        described.push_back(json_object(
+            {{"shard", std::to_string(each.wanted.shard)},
+             {"from", json_string(state.find(owner)->node.address)},
+             {"to", json_string(state.find(each.wanted.owner)->node.address)},
+             {"reason", json_string(reason_of_moves(state, strategies, type, owner))}}));
+      }
+    }
+  }
+  return described;
+}
+
+std::string_view text_of(member_status status) noexcept {
+  switch (status) {
+    case member_status::joining:
+      return "joining";
+    case member_status::up:
+      return "up";
+    case member_status::leaving:
+      return "leaving";
+  }
+  return "";
+}
+
+std::string listed(const std::vector<std::string>& texts) {
+  std::string result;
+  for (const std::string& each : texts) {
+    result += (result.empty() ? "" : ", ") + each;
+  }
+  return result;
+}
+
+std::string seconds_since(duration now, duration then) {
+  return std::to_string((now - then).count() / duration::seconds(1).count());
+}
+
+struct refusal {
+  std::string reason;
+};
+
+[[noreturn]] void refuse(std::string reason) { throw refusal{std::move(reason)}; }
+
+}  // namespace
+
+void admin::state_changed(duration now) {
+  const membership* const core = driver_.core();
+  if (core == nullptr || core->self() == 0) {
+    return;
+  }
+  const auto& members = core->state()->members();
+  std::erase_if(observations_, [&](const auto& each) { return !members.contains(each.first); });
+  for (const auto& [id, each] : members) {
+    const auto [known, is_new] =
+        observations_.try_emplace(id, observation{each.status, now, each.is_reachable, now});
+    observation& seen = known->second;
+    if (std::exchange(seen.status, each.status) != each.status) {
+      seen.status_since = now;
+    }
+    if (std::exchange(seen.is_reachable, each.is_reachable) != each.is_reachable) {
+      seen.reachable_since = now;
+    }
+  }
+  std::erase_if(heard_at_, [&](const auto& each) { return now - each.second > silent_after; });
+  const auto up = std::ranges::count_if(
+      members, [](const auto& each) { return each.second.status == member_status::up; });
+  has_met_quorum_ = has_met_quorum_ || up >= std::ptrdiff_t{settings_.required_quorum};
+}
+
+void admin::membership_ended() {
+  observations_.clear();
+  heard_at_.clear();
+}
+
+std::string admin::reply(duration now, std::string_view request) {
+  std::istringstream text{std::string(request)};
+  std::vector<std::string> words;
+  for (std::string word; text >> word;) {
+    words.push_back(std::move(word));
+  }
+  std::string error_text;
+  try {
+    if (words.size() < 3 || words[0] != "casty") {
+      refuse("not a request of the program casty");
+    }
+    if (words[1] != version) {
+      refuse("this node understands version " + std::string(version) + " of requests, not " +
+             words[1]);
+    }
+    return execute(now, {words.begin() + 2, words.end()}) + '\n';
+  } catch (const refusal& refused) {
+    error_text = refused.reason;
+  } catch (const error& failed) {
+    error_text = failed.what();
+  }
+  return json_object({{"version", std::string(version)}, {"error", json_string(error_text)}}) +
+         '\n';
+}
+
+std::string admin::execute(duration now, const std::vector<std::string>& words) {
+  if (words[0] == "leave" && words.size() == 1) {
+    leave();
+  } else if (words[0] == "remove" && words.size() == 2) {
+    remove(words[1]);
+  } else if (words[0] == "form" && words.size() > 1) {
+    form({words.begin() + 1, words.end()});
+  } else if (words[0] == "take-over" && words.size() == 1) {
+    take_over(now);
+  } else if (words[0] == "claim" && words.size() == 2) {
+    claim(words[1]);
+  } else if (words[0] != "status" || words.size() != 1) {
+    refuse("unknown request '" + words[0] + "' with " + std::to_string(words.size() - 1) +
+           " arguments");
+  }
+  return status(now);
+}
+
+std::string admin::status(duration now) const {
+  const membership* const core = driver_.core();
+  const bool is_member = core != nullptr && core->self() != 0;
+  const std::uint64_t cluster_id = core == nullptr ? 0 : core->cluster_id();
+  std::string leader = "null";
+  std::vector<std::string> members;
+  if (is_member) {
+    const member* const leading = core->state()->find_log(core->log().leader);
+    if (core->has_leader() && leading != nullptr) {
+      leader = json_string(leading->node.address);
+    }
+    for (const auto& [id, each] : core->state()->members()) {
+      members.push_back(describe(now, each));
+    }
+  }
+  std::vector<std::string> waiting;
+  for (const obstacle& each : obstacles(now)) {
+    waiting.push_back(json_object({{"reason", json_string(each.reason)},
+                                   {"text", json_string(each.text)},
+                                   {"nodes", json_strings(each.nodes)}}));
+  }
+  return json_object(
+      {{"version", std::string(version)},
+       {"node", json_string(settings_.address)},
+       {"cluster", json_string(settings_.cluster)},
+       {"cluster_id", json_string(std::to_string(cluster_id))},
+       {"log_index", std::to_string(core == nullptr ? 0 : core->log().last_index)},
+       {"is_member", json_bool(is_member)},
+       {"may_act", json_bool(is_member && now < core->may_act_until())},
+       {"leader", leader},
+       {"members", json_array(members)},
+       {"shards", json_array(is_member ? describe_shards() : std::vector<std::string>())},
+       {"waiting", json_array(waiting)}});
+}
+
+std::string admin::describe(duration now, const member& described) const {
+  const auto known = observations_.find(described.id);
+  const observation seen = known == observations_.end()
+                               ? observation{.status_since = now, .reachable_since = now}
+                               : known->second;
+  const bool votes = std::ranges::find(driver_.core()->log().voters, described.node.log_id) !=
+                     driver_.core()->log().voters.end();
+  return json_object({{"id", std::to_string(described.id)},
+                      {"address", json_string(described.node.address)},
+                      {"roles", json_strings(described.node.roles)},
+                      {"version", json_string(described.node.version)},
+                      {"status", json_string(text_of(described.status))},
+                      {"status_seconds", seconds_since(now, seen.status_since)},
+                      {"is_reachable", json_bool(described.is_reachable)},
+                      {"is_reachable_seconds", seconds_since(now, seen.reachable_since)},
+                      {"votes", json_bool(votes)}});
+}
+
+// For each type: the shards that the members own, and the moves that the leader requests next.
+std::vector<std::string> admin::describe_shards() const {
+  const cluster_state& state = *driver_.core()->state();
+  const std::map<member_id, std::vector<shard_move>> moves =
+      plan_moves(state, &strategies_);
+  std::vector<std::string> types;
+  for (const auto& [name, type] : state.get().shards) {
+    const auto owned_by = [&](member_id owner) {
+      return std::to_string(std::ranges::count(type.rows, owner, &shard_row::owner));
+    };
+    std::vector<std::string> hosts;
+    bool is_replaced = false;
+    for (const member_id id : type.hosts) {
+      const auto planned = moves.find(id);
+      const auto moving = planned == moves.end()
+                              ? std::ptrdiff_t{0}
+                              : std::ranges::count(planned->second, name, &shard_move::type);
+      const std::string reason =
+          moving == 0 ? "" : reason_of_moves(state, &strategies_, name, id);
+      const journal_record record = journals_.record_of(name, id);
+      is_replaced = is_replaced || !record.successors.empty();
+      std::vector<std::string> journal_ids;
+      for (const std::uint64_t each : record.journal_ids) {
+        journal_ids.push_back(journal_id_text(each));
+      }
+      hosts.push_back(json_object({{"address", json_string(state.find(id)->node.address)},
+                                   {"shards", owned_by(id)},
+                                   {"shard_numbers", json_string(shard_ranges(type, id))},
+                                   {"moving", std::to_string(moving)},
+                                   {"reason", json_string(reason)},
+                                   {"journals", json_strings(journal_ids)}}));
+    }
+    types.push_back(json_object(
+        {{"type", json_string(name)},
+         {"protocol", json_string(type.definition.protocol)},
+         {"num_shards", std::to_string(type.rows.size())},
+         {"without_owner", owned_by(0)},
+         {"without_owner_numbers", json_string(shard_ranges(type, 0))},
+         {"is_replaced", json_bool(is_replaced)},
+         {"hosts", json_array(hosts)},
+         {"moves", json_array(describe_moves(state, &strategies_, name, moves))}}));
+  }
+  return types;
+}
+
+std::vector<admin::obstacle> admin::obstacles(duration now) const {
+  const membership* const core = driver_.core();
+  if (core == nullptr) {
+    return {driver_.has_left()
+                ? obstacle{"left",
+                           "This node has left its cluster. It can join again when its "
+                           "program restarts."}
+                : obstacle{"removed",
+                           "This node was removed from its cluster, and joins again "
+                           "within a minute."}};
+  }
+  std::vector<obstacle> found;
+  if (core->cluster_id() == 0) {
+    if (const std::string problem = seeds_.problem(); !problem.empty()) {
+      found.push_back({"seed_nodes", problem + "."});
+    }
+    if (std::vector<std::string> missing = core->missing_founders(); !missing.empty()) {
+      found.push_back({"missing_founders",
+                       "No cluster forms before all founders run. Missing: " + listed(missing) +
+                           ". If they are gone for good, use casty cluster form.",
+                       std::move(missing)});
+    }
+    if (found.empty()) {
+      found.push_back({"forming", "The founders are about to form the cluster."});
+    }
+  } else if (core->state() != nullptr && !core->has_leader()) {
+    found.push_back(missing_leader(now));
+  } else if (core->self() == 0) {
+    found.push_back({"joining", "This node waits until the leader admits it."});
+  }
+  if (core->self() == 0) {
+    return found;
+  }
+  const auto& members = core->state()->members();
+  if (!has_met_quorum_) {
+    found.push_back({"missing_quorum", "The program starts when " +
+                                           std::to_string(settings_.required_quorum) +
+                                           " members are up (required_quorum)."});
+  }
+  for (const auto& [name, type] : core->state()->get().shards) {
+    const bool has_free = std::ranges::find(type.rows, 0, &shard_row::owner) != type.rows.end();
+    if (has_free && type.hosts.empty()) {
+      found.push_back({"missing_hosts", "No member can own the shards of '" + name +
+                                            "': none with the required role has started them."});
+    } else if (const std::vector<std::string> missing = missing_pinned_owners(type);
+               !missing.empty()) {
+      found.push_back({"missing_hosts",
+                       "Shards of '" + name + "' wait for the members to which they are pinned: " +
+                           listed(missing) + ".",
+                       missing});
+    }
+    if (const std::string problem = journals_.problem_of(name); !problem.empty()) {
+      found.push_back({"journal", "Entities of '" + name + "': " + problem + "."});
+    }
+  }
+  if (now >= core->may_act_until() && members.at(core->self()).status != member_status::leaving) {
+    found.push_back({"lease_lapsed",
+                     "This node has no contact with the leader. Its member lease has lapsed, so it "
+                     "may not act for the cluster."});
+  }
+  return found;
+}
+
+admin::obstacle admin::missing_leader(duration now) const {
+  const membership& core = *driver_.core();
+  const std::vector<std::uint64_t>& voters = core.log().voters;
+  const std::size_t needed = voters.size() / 2 + 1;
+  const std::vector<std::uint64_t> lost = core.lost_voters();
+  std::vector<std::string> missing;
+  std::vector<std::string> named;
+  for (const std::uint64_t voter : voters) {
+    const member* const found = core.state()->find_log(voter);
+    const std::string address = found == nullptr ? "a former member" : found->node.address;
+    const auto heard = heard_at_.find(address);
+    const bool is_lost = std::ranges::find(lost, voter) != lost.end();
+    const bool is_silent = heard == heard_at_.end() || now - heard->second > silent_after;
+    if (is_lost || (address != settings_.address && is_silent)) {
+      missing.push_back(address);
+      named.push_back(address + (is_lost ? " (has lost its log)" : ""));
+    }
+  }
+  if (voters.size() - missing.size() >= needed ||
+      now - core.leader_seen_at() <= core.heartbeats_to_all_delay() + silent_after) {
+    return {"no_leader", "The cluster has no leader. An election should end this within seconds."};
+  }
+  return {lost_majority,
+          "The cluster has no leader: " + std::to_string(needed) + " of " +
+              std::to_string(voters.size()) + " voters must run. Missing: " + listed(named) +
+              ". If they are gone for good, use casty cluster take-over.",
+          missing};
+}
+
+std::string admin::missing_majority(duration now) const {
+  const membership* const core = driver_.core();
+  if (core == nullptr || core->state() == nullptr || !core->lacks_leader()) {
+    return {};
+  }
+  obstacle found = missing_leader(now);
+  return found.reason == lost_majority ? std::move(found.text) : std::string();
+}
+
+void admin::leave() {
+  if (driver_.has_left()) {
+    refuse("this node has left its cluster already");
+  }
+  driver_.leave();
+}
+
+// The leader removes unreachable members without being asked.
+void admin::remove(const std::string& id) {
+  const membership* const core = driver_.core();
+  if (core == nullptr || core->self() == 0) {
+    refuse("this node is not a member of a cluster, so it cannot remove others");
+  }
+  member_id removed = 0;
+  const auto parsed = std::from_chars(id.data(), id.data() + id.size(), removed);
+  if (parsed.ptr != id.data() + id.size() || removed == 0) {
+    refuse("'" + id + "' is not the id of a member");
+  }
+  if (removed == core->self()) {
+    refuse("a node does not remove itself, it leaves");
+  }
+  if (!core->has_leader()) {
+    refuse("the cluster has no leader, and only the leader can remove a member");
+  }
+  driver_.ask_to_leave(removed);
+}
+
+// All missing founders must be named, so that the operator has thought of each.
+void admin::form(std::vector<std::string> excluded) {
+  const membership* const core = driver_.core();
+  if (core == nullptr || core->cluster_id() != 0 || !core->is_founder()) {
+    refuse("only a founder that has no cluster yet can form one");
+  }
+  const std::vector<std::string> missing = core->missing_founders();
+  for (std::string& each : excluded) {
+    const auto found = std::ranges::find_if(
+        missing, [&](const std::string& founder) { return net::is_same_address(founder, each); });
+    if (found == missing.end()) {
+      refuse(each + " is not a missing founder. Missing: " + listed(missing));
+    }
+    each = *found;
+  }
+  for (const std::string& each : missing) {
+    if (std::ranges::find(excluded, each) == excluded.end()) {
+      refuse("the founder " + each + " does not run either. Start it, or exclude it as well");
+    }
+  }
+  driver_.form_without(excluded);
+}
+
+void admin::take_over(duration now) {
+  if (!driver_.can_take_over()) {
+    refuse("only a member of a cluster without a leader can take it over");
+  }
+  if (missing_leader(now).reason != lost_majority) {
+    refuse("most voters may still run, and elect a leader. There is nothing to take over yet");
+  }
+  driver_.take_over();
+}
+
+void admin::claim(const std::string& type) {
+  if (!journals_.overrule_successors(type)) {
+    refuse("no member has found that another cluster uses a journal of '" + type + "'");
+  }
+}
+
+}  // namespace casty::cluster

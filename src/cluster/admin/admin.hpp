@@ -1,0 +1,96 @@
+/// @file
+/// Replies to the program `casty`, with which operators look at a cluster and change it.
+///
+/// A request is one line: `casty 1`, a command, and its arguments. The number is the version. The
+/// reply is one line of JSON, with `version`, and with `error` if the node refuses the request.
+///
+///   status       the members and their shards as this node knows them, and why the cluster waits
+///   leave        this node leaves its cluster
+///   remove ID    another member leaves; the leader removes unreachable members by itself
+///   form HOST:PORT...
+///                the cluster forms without these founders, which do not run
+///   take-over    this node continues the cluster without the lost majority
+///   claim TYPE   the cluster takes the journals of a type back from a later cluster
+///
+/// Requests return at once. Clients repeat `status` until the change has happened.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/driver/membership_driver.hpp"
+#include "cluster/services/node_journals.hpp"
+#include "cluster/services/shard_allocator.hpp"
+
+namespace casty::cluster {
+
+/// @thread  The event loop.
+class admin {
+ public:
+  struct settings {
+    std::string cluster = {};  // its name
+    std::string address = {};  // of this node
+    std::uint32_t required_quorum = 0;
+  };
+
+  /// @param seeds   Outlives this object, like the other references.
+  admin(settings chosen, const seed_names& seeds, membership_driver& driver,
+        node_journals& journals, const shard_strategies& strategies)
+      : settings_(std::move(chosen)),
+        seeds_(seeds),
+        driver_(driver),
+        journals_(journals),
+        strategies_(strategies) {}
+
+  void state_changed(duration now);
+  /// This node is not a member any more.
+  void membership_ended();
+  void message_received(duration now, const std::string& from) { heard_at_[from] = now; }
+
+  /// Names the missing voters, if the cluster cannot elect a leader. Otherwise empty.
+  [[nodiscard]] std::string missing_majority(duration now) const;
+  /// @param request  A line, without its end.
+  [[nodiscard]] std::string reply(duration now, std::string_view request);
+
+ private:
+  // The status of a member, and the time at which this node learned of it. The agreed state
+  // contains no times.
+  struct observation {
+    member_status status = {};
+    duration status_since = {};
+    bool is_reachable = true;
+    duration reachable_since = {};
+  };
+  // A reason for which this node, or its cluster, waits.
+  struct obstacle {
+    std::string_view reason;
+    std::string text;
+    std::vector<std::string> nodes = {};
+  };
+
+  [[nodiscard]] std::string execute(duration now, const std::vector<std::string>& words);
+  [[nodiscard]] std::string status(duration now) const;
+  [[nodiscard]] std::string describe(duration now, const member& described) const;
+  [[nodiscard]] std::vector<std::string> describe_shards() const;
+  [[nodiscard]] std::vector<obstacle> obstacles(duration now) const;
+  [[nodiscard]] obstacle missing_leader(duration now) const;
+  void leave();
+  void remove(const std::string& id);
+  void form(std::vector<std::string> excluded);
+  void take_over(duration now);
+  void claim(const std::string& type);
+
+  const settings settings_;
+  const seed_names& seeds_;
+  membership_driver& driver_;
+  node_journals& journals_;
+  const shard_strategies& strategies_;
+  std::map<member_id, observation> observations_;
+  std::map<std::string, duration> heard_at_;  // by address
+  bool has_met_quorum_ = false;
+};
+
+}  // namespace casty::cluster

@@ -1,0 +1,46 @@
+#include "cluster/admin/json_text.hpp"
+
+#include <algorithm>
+#include <iterator>
+
+#include "runtime/services/printable_text.hpp"
+
+namespace casty::cluster {
+
+// Printable text needs no escapes in JSON, except for quotes and backslashes.
+std::string json_string(std::string_view text) {
+  std::string printable;
+  detail::append_printable(printable, text);
+  std::string result = "\"";
+  for (const char each : printable) {
+    if (each == '"' || each == '\\') {
+      result += '\\';
+    }
+    result += each;
+  }
+  return result + '"';
+}
+
+std::string json_array(const std::vector<std::string>& values) {
+  std::string result = "[";
+  for (const std::string& each : values) {
+    result += (result.size() == 1 ? "" : ",") + each;
+  }
+  return result + ']';
+}
+
+std::string json_strings(const std::vector<std::string>& texts) {
+  std::vector<std::string> values;
+  std::ranges::transform(texts, std::back_inserter(values), json_string);
+  return json_array(values);
+}
+
+std::string json_object(std::initializer_list<std::pair<std::string_view, std::string>> members) {
+  std::string result = "{";
+  for (const auto& [name, value] : members) {
+    result += (result.size() == 1 ? "" : ",") + json_string(name) + ':' + value;
+  }
+  return result + '}';
+}
+
+}  // namespace casty::cluster

@@ -1,0 +1,86 @@
+/// @file
+/// Levels: the newest version of the agreed log that each member can read.
+///
+/// A member ends if the agreed log contains a change that it cannot read. So each member publishes
+/// its level as a gossip record, and a change is proposed only if all members have its level.
+#pragma once
+
+#include <charconv>
+#include <cstdint>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "cluster/membership/gossip.hpp"
+#include "cluster/state/cluster_state.hpp"
+
+namespace casty::cluster {
+
+using protocol_level = std::uint16_t;
+
+/// The level of the first release with a cluster. Its members do not publish a level.
+inline constexpr protocol_level first_level = 4;
+
+/// The level of this release.
+inline constexpr protocol_level current_level = 5;
+
+/// The key of the gossip record. The value begins with the level as a decimal number.
+inline constexpr const char* level_key = "casty\nlevel";
+
+/// The level that introduced each change. A change without an overload does not compile.
+struct change_levels {
+  template <class ChangeWithoutLevel>
+  protocol_level operator()(const ChangeWithoutLevel&) const = delete;
+
+  protocol_level operator()(const admit&) const noexcept { return 4; }
+  protocol_level operator()(const set_up&) const noexcept { return 4; }
+  protocol_level operator()(const leave&) const noexcept { return 4; }
+  protocol_level operator()(const set_reachable&) const noexcept { return 4; }
+  protocol_level operator()(const remove_members&) const noexcept { return 4; }
+  protocol_level operator()(const unused_change&) const noexcept { return 4; }
+  protocol_level operator()(const arrive&) const noexcept { return 4; }
+  protocol_level operator()(const withdraw&) const noexcept { return 4; }
+  protocol_level operator()(const use_shards&) const noexcept { return 4; }
+  protocol_level operator()(const assign_shards&) const noexcept { return 4; }
+  protocol_level operator()(const release_shards&) const noexcept { return 4; }
+  protocol_level operator()(const raise_epochs&) const noexcept { return 5; }
+  protocol_level operator()(const host_first&) const noexcept { return 5; }
+};
+
+[[nodiscard]] inline protocol_level level_of_change(const change& proposed) {
+  return std::visit(change_levels(), proposed);
+}
+
+/// Returns `first_level` until a valid record of the member has arrived.
+[[nodiscard]] inline protocol_level level_of_member(const gossip& records, member_id id) {
+  protocol_level published = first_level;
+  if (const std::string* const value = records.find(id, level_key); value != nullptr) {
+    std::from_chars(value->data(), value->data() + value->size(), published);
+  }
+  return published < first_level ? first_level : published;
+}
+
+/// The addresses of the members that lack a level, the oldest first. Empty if all members have it.
+/// Members count while they join, leave or are unreachable, because they may still read the log.
+[[nodiscard]] inline std::vector<std::string> members_below(protocol_level needed,
+                                                            const cluster_state& state,
+                                                            const gossip& records) {
+  std::vector<std::string> addresses;
+  if (needed <= first_level) {
+    return addresses;
+  }
+  for (const auto& [id, each] : state.members()) {
+    if (level_of_member(records, id) < needed) {
+      addresses.push_back(each.node.address);
+    }
+  }
+  return addresses;
+}
+
+/// A change is not proposed, because these members lack its level.
+struct missing_level {
+  protocol_level needed = first_level;
+  std::vector<std::string> addresses = {};
+};
+
+}  // namespace casty::cluster

@@ -1,0 +1,361 @@
+#include "cluster/node/node_membership.hpp"
+
+#include <filesystem>
+#include <functional>
+#include <utility>
+#include <variant>
+
+#include "casty/runtime/events.hpp"
+#include "cluster/state/described_member.hpp"
+#include "consensus/sqlite_storage.hpp"
+#include "net/transport/blocking_thread.hpp"
+
+namespace casty::cluster {
+
+namespace {
+
+constexpr duration maintenance_interval = duration::seconds(10);
+constexpr duration lookup_interval = duration::seconds(1);
+constexpr duration unused_max = duration::seconds(30);  // then a connection is closed
+
+membership_driver_settings with_duties(membership_driver_settings settings,
+                                       const shard_strategies& strategies) {
+  settings.duties = {std::make_shared<shard_allocator>(&strategies)};
+  return settings;
+}
+
+}  // namespace
+
+// Writes the agreed log to the disk.
+class node_membership::log_thread final : public consensus::disk_thread {
+ public:
+  explicit log_thread(node_membership& owner) : owner_(owner), thread_(owner.transport_) {}
+
+  void run(std::function<void()> work, std::function<void()> done) override {
+    thread_.run(std::move(work), [this, done = std::move(done)] {
+      done();
+      owner_.driver_.log_written();
+    });
+  }
+
+ private:
+  node_membership& owner_;
+  net::blocking_thread thread_;
+};
+
+node_membership::node_membership(actor_system& system, remote::node& node,
+                                 net::transport& transport, membership_driver_settings settings,
+                                 seed_names seeds, std::string data_dir,
+                                 consensus::log_volume* volume)
+    : system_(system),
+      node_(node),
+      transport_(transport),
+      data_dir_(std::move(data_dir)),
+      volume_(volume),
+      address_(settings.address),
+      own_timing_(settings.first.timing),
+      events_(system),
+      services_(
+          {.core = [this] { return driver_.core(); },
+           .has_left = [this] { return driver_.has_left(); },
+           .request_change = std::bind_front(&membership_driver::request_change, &driver_),
+           .write_record = std::bind_front(&membership_driver::write_record, &driver_)}),
+      barriers_(system.log(), transport, services_),
+      shards_(system.log(), transport, settings.roles, services_),
+      seeds_(std::move(seeds)),
+      admin_({.cluster = std::string(system.name()),
+              .address = settings.address,
+              .required_quorum = settings.first.required_quorum},
+             seeds_, driver_, shards_.journals(), shards_.strategies()),
+      driver_(with_duties(std::move(settings), shards_.strategies()), *this) {}
+
+bool node_membership::start() {
+  if (is_terminating_) {
+    return false;
+  }
+  receptionist_.emplace(
+      system_, node_, address_,
+      [this](const std::string& key, const std::optional<std::string>& value) {
+        transport_.post([this, key, value] { services_.write_record(key, value); });
+      });
+  services_.attach(*receptionist_);
+  services_.attach(shards_);
+  services_.attach(barriers_);
+  if (const std::string problem = seeds_.loopback_problem(true); !problem.empty()) {
+    system_.log().warning("no cluster can form yet", {{"reason", problem}});
+  }
+  node_.set_receiver(*this);
+  shards_.journals().on_mismatch(
+      [this](const journal_mismatch& event) { system_.event_stream().publish(event); });
+  driver_.set_founders(seeds_.founders());
+  driver_.start();
+  run_maintenance();
+  if (!seeds_.names().empty()) {
+    look_up_seeds(0);
+  }
+  return true;
+}
+
+node_membership::~node_membership() = default;
+
+std::unique_ptr<consensus::raft_storage> node_membership::open_storage() {
+  if (data_dir_.empty()) {
+    return std::make_unique<consensus::memory_storage>();
+  }
+  if (volume_ != nullptr) {
+    return volume_->open([this] { driver_.log_written(); });
+  }
+  std::error_code failed;
+  std::filesystem::create_directories(data_dir_, failed);
+  if (failed) {
+    throw error(errc::unavailable, "data_dir '" + data_dir_ + "': " + failed.message());
+  }
+  if (log_thread_ == nullptr) {
+    log_thread_ = std::make_unique<log_thread>(*this);
+  }
+  const std::string file = (std::filesystem::path(data_dir_) / "cluster.db").string();
+  return std::make_unique<consensus::sqlite_storage>(
+      file, *log_thread_, [log = system_.log(), file](std::string_view damage) {
+        log.error("the stored cluster state is damaged and is deleted; check the disk",
+                  {{"file", file}, {"reason", damage}});
+      });
+}
+
+std::vector<cluster_member> node_membership::members() const {
+  const std::lock_guard lock(mutex_);
+  return members_;
+}
+
+std::vector<std::string> node_membership::missing_founders() const {
+  return driver_.core() == nullptr ? std::vector<std::string>()
+                                   : driver_.core()->missing_founders();
+}
+
+void node_membership::set_members(std::vector<cluster_member> members) {
+  const std::lock_guard lock(mutex_);
+  members_ = std::move(members);
+}
+
+// Looks up one name after the other, and then all again.
+void node_membership::look_up_seeds(std::size_t done) {
+  if (done < seeds_.names().size() && driver_.is_forming()) {
+    const std::string& name = seeds_.names()[done];
+    seed_lookup_ = transport_.resolve(
+        name, [this, &name, done](const std::vector<std::string>& found, std::string_view reason) {
+          seeds_.resolved(name, found, reason);
+          look_up_seeds(done + 1);
+        });
+    return;
+  }
+  if (seeds_.is_complete()) {
+    driver_.set_founders(seeds_.founders());
+  }
+  seed_lookup_ = transport_.after(lookup_interval, [this] { look_up_seeds(0); });
+}
+
+// Logs the reason why no cluster forms, and closes unused connections.
+void node_membership::run_maintenance() {
+  const duration now = transport_.now();
+  if (maintenance_timer_ != nullptr && driver_.is_forming()) {
+    if (const std::string problem = seeds_.problem(); !problem.empty()) {
+      system_.log().warning("no cluster can form yet", {{"reason", problem}});
+    }
+    for (const std::string& each : missing_founders()) {
+      system_.log().warning("no cluster can form without this founder", {{"address", each}});
+    }
+  }
+  if (const std::string problem = admin_.missing_majority(this->now()); !problem.empty()) {
+    system_.log().warning("this node waits for the majority of its cluster", {{"reason", problem}});
+  }
+  std::erase_if(sent_at_, [&](const auto& each) {
+    const bool is_unused = now - each.second > unused_max;
+    if (is_unused) {
+      node_.end_best_effort(each.first);
+    }
+    return is_unused;
+  });
+  maintenance_timer_ = transport_.after(maintenance_interval, [this] { run_maintenance(); });
+}
+
+void node_membership::send(const std::string& address, consensus::message_lane lane,
+                           byte_view message) {
+  if (address == address_) {
+    return;  // to an earlier incarnation of this node
+  }
+  const bool is_bulk = lane == consensus::message_lane::bulk;
+  try {
+    node_.send_best_effort(address, is_bulk ? net::lane::bulk : net::lane::control, message);
+    sent_at_[address] = transport_.now();
+  } catch (const error& failed) {  // an invalid address, perhaps from the list of another founder
+    system_.log().warning("a message about the cluster cannot be sent",
+                          {{"address", address}, {"reason", failed.what()}});
+  }
+}
+
+void node_membership::state_changed() {
+  std::vector<cluster_member> members;
+  if (const cluster_state* const state = services_.state(); state != nullptr) {
+    if (members_.empty()) {  // only this thread changes them
+      check_timing(state->get().timing);
+    }
+    for (const auto& [id, each] : state->members()) {
+      members.push_back(describe(each));
+    }
+  }
+  set_members(std::move(members));
+  admin_.state_changed(now());
+  services_.state_changed();
+}
+
+void node_membership::check_timing(const cluster_timing& agreed) {
+  if (agreed == own_timing_) {
+    return;
+  }
+  const auto in_ms = [](std::chrono::milliseconds time) { return std::int64_t{time.count()}; };
+  system_.log().warning(
+      "this node uses the profile, heartbeat and failure_detector with which its cluster has "
+      "formed, not its own; they change when a new cluster forms",
+      {{"profile", agreed.member_lease == fast_timing().member_lease ? "fast" : "default"},
+       {"interval_seconds", std::chrono::duration<double>(agreed.heartbeat).count()},
+       {"threshold", agreed.phi_threshold},
+       {"max_sample_size", std::uint64_t{agreed.samples_max}},
+       {"min_std_deviation_ms", in_ms(agreed.deviation_min)},
+       {"acceptable_heartbeat_pause_ms", in_ms(agreed.acceptable_pause)},
+       {"first_heartbeat_estimate_ms", in_ms(agreed.first_interval)}});
+}
+
+void node_membership::happened(const cluster_event& event) {
+  const auto* const changed = std::get_if<member_event>(&event);
+  if (changed == nullptr) {
+    return;
+  }
+  const cluster_member subject = describe(changed->subject);
+  if (changed->kind == member_event_kind::removed) {
+    node_.node_left(subject.address);
+  }
+  // A member that leaves gracefully sends `goodbye` when its actors have stopped.
+  if (changed->kind == member_event_kind::removed &&
+      changed->subject.status != member_status::leaving) {
+    node_.node_removed(subject.address,
+                       changed->subject.node.incarnation / incarnations_per_process);
+  }
+  if (changed->kind == member_event_kind::up) {
+    node_.node_joined(subject.address);
+  }
+  events_.publish(*changed);
+}
+
+// The task runs between two steps of the driver, when all events of the state are published.
+std::uint64_t node_membership::subscribe(detail::member_subscriber subscriber,
+                                         const detail::actor_handle& actor) {
+  const member_events::subscription added = events_.subscribe(std::move(subscriber), actor);
+  transport_.post([this, token = added.token] {
+    const membership* const core = driver_.core();
+    events_.begin(token, core == nullptr ? std::vector<cluster_event>() : core->state_as_events());
+  });
+  return added.number;
+}
+
+void node_membership::lease_changed(local_event changed) {
+  services_.lease_changed(changed == local_event::renewed);
+  if (changed == local_event::lapsed) {
+    system_.log().warning("this node has no contact with the leader of its cluster");
+    system_.event_stream().publish(lease_lapsed{});
+  } else {
+    system_.event_stream().publish(lease_renewed{});
+  }
+}
+
+void node_membership::record_refused(const std::string& reason) {
+  system_.log().warning("other members do not learn the latest services of this node",
+                        {{"reason", reason}});
+}
+
+void node_membership::level_missing(const missing_level& missing) {
+  std::string addresses;
+  for (const std::string& each : missing.addresses) {
+    addresses += (addresses.empty() ? "" : ", ") + each;
+  }
+  system_.log().warning("a feature waits until these members run a later release of casty",
+                        {{"members", addresses}, {"level", std::uint64_t{missing.needed}}});
+}
+
+// A link between members may be broken for a long time. Then the refs of the receptionist must be
+// replaced.
+void node_membership::refs_ended(const std::string& address) {
+  const membership* const core = driver_.core();
+  const member* const found =
+      core == nullptr || core->state() == nullptr ? nullptr : core->state()->find_address(address);
+  if (found != nullptr) {
+    for (const std::string& key : receptionist_->keys_of(found->id)) {
+      record_changed(found->id, key);
+    }
+  }
+}
+
+void node_membership::ended(const ending& reason) {
+  const bool was_member = !members().empty();
+  set_members({});
+  services_.member_ended(
+      {.has_given_up = reason.reason == end_reason::gave_up, .is_terminating = is_terminating_});
+  admin_.membership_ended();
+  std::string text;
+  switch (reason.reason) {
+    case end_reason::left:
+      return;
+    case end_reason::removed:
+      text = "the other members could not reach this node";
+      break;
+    case end_reason::gave_up:
+      text = "the cluster can no longer elect a leader, or has found an older cluster";
+      break;
+    case end_reason::corrupt:
+      text = "the agreed log cannot be used: " + reason.detail;
+      break;
+    case end_reason::changed:
+      text = "an operator continues the cluster on this node";
+      break;
+  }
+  if (was_member) {
+    system_.log().warning("this node was removed from its cluster", {{"reason", text}});
+    events_.publish_removal(text);
+  } else if (reason.reason == end_reason::corrupt) {
+    system_.log().warning("this node cannot join its cluster", {{"reason", text}});
+  }
+}
+
+void node_membership::founder_met(const std::string& advertised) {
+  if (driver_.is_forming() && seeds_.node_met(advertised)) {
+    driver_.set_founders(seeds_.founders());
+  }
+}
+
+// Later, because the connection that was refused is among the callers.
+void node_membership::respelled(const std::string& called, const std::string& advertised) {
+  transport_.post([this, called, advertised] {
+    if (driver_.is_forming()) {
+      founder_met(advertised);
+      node_.end_best_effort(called);
+    }
+  });
+}
+
+void node_membership::received(const net::node_identity& from, byte_view message) {
+  founder_met(from.address);
+  admin_.message_received(now(), from.address);
+  driver_.receive(from.address, message);
+}
+
+void node_membership::connection_refused(const std::string& address) {
+  driver_.connection_refused(address);
+  const membership* const core = driver_.core();
+  if (core != nullptr && core->seeks_founders()) {
+    for (const node_description& founder : core->state()->get().founders) {
+      if (founder.address == address) {
+        node_.end_best_effort(address);  // the next message connects at once
+      }
+    }
+  }
+}
+
+}  // namespace casty::cluster

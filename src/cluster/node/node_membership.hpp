@@ -1,0 +1,141 @@
+/// @file
+/// Makes a node a member of a cluster: connects its membership with its network, its log and its
+/// event stream.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "casty/cluster/members.hpp"
+#include "casty/runtime/system.hpp"
+#include "cluster/admin/admin.hpp"
+#include "cluster/driver/attached_services.hpp"
+#include "cluster/driver/membership_driver.hpp"
+#include "cluster/driver/seed_names.hpp"
+#include "cluster/node/member_events.hpp"
+#include "cluster/services/node_barriers.hpp"
+#include "cluster/services/node_shards.hpp"
+#include "cluster/services/shared_services.hpp"
+#include "consensus/log_volume.hpp"
+#include "remote/node.hpp"
+
+namespace casty::cluster {
+
+/// Without `data_dir`, the agreed log is in memory.
+///
+/// @thread  The network's, except where noted. It is made and ended while that thread does not run.
+class node_membership final : private membership_host, private remote::cluster_messages {
+ public:
+  node_membership(actor_system& system, remote::node& node, net::transport& transport,
+                  membership_driver_settings settings, seed_names seeds, std::string data_dir,
+                  consensus::log_volume* volume);
+  node_membership(const node_membership&) = delete;
+  node_membership& operator=(const node_membership&) = delete;
+  ~node_membership();
+
+  /// Forms or joins a cluster. Before this call, the node only does remoting.
+  ///
+  /// @returns  False if the node terminates already.
+  /// @throws   `casty::error` with unavailable, from `data_dir`.
+  bool start();
+
+  /// See `clustered_actor_system::subscribe_members`.
+  /// @thread  Any.
+  [[nodiscard]] std::uint64_t subscribe(detail::member_subscriber subscriber,
+                                        const detail::actor_handle& actor);
+  /// By the order of their ids; none while this node is not a member.
+  /// @thread  Any.
+  [[nodiscard]] std::vector<cluster_member> members() const;
+  /// Founders for which this node waits.
+  [[nodiscard]] std::vector<std::string> missing_founders() const;
+  /// The names in `seed_nodes`. They matter while this node has no cluster.
+  [[nodiscard]] const seed_names& seeds() const noexcept { return seeds_; }
+  [[nodiscard]] bool is_forming() const noexcept { return driver_.is_forming(); }
+
+  /// @thread  Any.
+  void arrive(const std::string& barrier, const node_barriers::caller& arriving) {
+    barriers_.arrive(barrier, arriving);
+  }
+  /// @thread  Any.
+  [[nodiscard]] node_shards& shards() noexcept { return shards_; }
+  /// Replies to a request of the program `casty`.
+  [[nodiscard]] std::string reply(std::string_view request) { return admin_.reply(now(), request); }
+
+  /// This node terminates.
+  void leave() {
+    is_terminating_ = true;
+    driver_.leave();
+  }
+  [[nodiscard]] bool has_left() const noexcept { return driver_.has_left(); }
+
+ private:
+  class log_thread;
+
+  // membership_host
+  [[nodiscard]] duration now() const override { return transport_.boot_time(); }
+  [[nodiscard]] std::unique_ptr<net::operation> after(duration span,
+                                                      std::function<void()> then) override {
+    return transport_.after(span, std::move(then));
+  }
+  [[nodiscard]] std::uint64_t random() override { return transport_.random(); }
+  void send(const std::string& address, consensus::message_lane lane, byte_view message) override;
+  [[nodiscard]] std::unique_ptr<consensus::raft_storage> open_storage() override;
+  void state_changed() override;
+  void happened(const cluster_event& event) override;
+  void lease_changed(local_event changed) override;
+  void lease_extended(duration until) override { services_.lease_extended(until); }
+  void service_message_received(const service_message& message) override {
+    services_.received(message);
+  }
+  void change_ended(const cluster::change_ended& ended) override { services_.change_ended(ended); }
+  void record_changed(member_id writer, const std::string& key) override {
+    services_.record_changed(writer, key);
+  }
+  void record_refused(const std::string& reason) override;
+  void level_missing(const missing_level& missing) override;
+  void ended(const ending& reason) override;
+  // cluster_messages
+  void received(const net::node_identity& from, byte_view message) override;
+  void connection_refused(const std::string& address) override;
+  void refs_ended(const std::string& address) override;
+  void respelled(const std::string& called, const std::string& advertised) override;
+
+  void set_members(std::vector<cluster_member> members);
+  void check_timing(const cluster_timing& agreed);
+  void founder_met(const std::string& advertised);
+  void run_maintenance();
+  void look_up_seeds(std::size_t done);
+
+  actor_system& system_;
+  remote::node& node_;
+  net::transport& transport_;
+  std::string data_dir_;
+  consensus::log_volume* volume_;  // if not null, it replaces the file in `data_dir_`
+  std::string address_;
+  cluster_timing own_timing_;
+  bool is_terminating_ = false;
+  std::map<std::string, duration> sent_at_;  // the last message to each address
+  std::unique_ptr<net::operation> maintenance_timer_;
+  std::unique_ptr<net::operation> seed_lookup_;
+
+  mutable std::mutex mutex_;
+  std::vector<cluster_member> members_;
+
+  std::unique_ptr<log_thread> log_thread_;
+  member_events events_;
+  attached_services services_;
+  std::optional<shared_services> receptionist_;  // from `start` on
+  node_barriers barriers_;
+  node_shards shards_;
+  seed_names seeds_;
+  admin admin_;
+  membership_driver driver_;
+};
+
+}  // namespace casty::cluster

@@ -1,0 +1,102 @@
+#include "cluster/node/socket_platform.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <future>
+#include <utility>
+
+#include <sys/resource.h>
+
+#include "net/transport/local_server.hpp"
+
+namespace casty::cluster {
+
+namespace {
+
+constexpr duration poll_again_after = duration::milliseconds(2);
+constexpr duration poll_pause_max = duration::milliseconds(20);
+
+std::string address_text(const std::string& host, std::uint16_t port) {
+  const bool is_six = host.find(':') != std::string::npos;
+  return (is_six ? "[" + host + "]" : host) + ":" + std::to_string(port);
+}
+
+// For port 0, only the bound socket knows the port.
+std::string bind(net::tcp_transport& network, const cluster_options& options) {
+  network.bind(address_text(options.host, options.port));
+  return network.listens_at();
+}
+
+std::unique_ptr<net::tls_transport> tls_over(net::tcp_transport& below, const logger& log,
+                                             const cluster_options& options) {
+  if (!options.tls) {
+    return nullptr;
+  }
+  const net::tls_options files{options.tls->ca, options.tls->certificate, options.tls->key,
+                               options.tls->crl};
+  const net::tls_hooks hooks{
+      .report =
+          [log](std::string_view reason) {
+            log.error("new certificates cannot be used, the old ones stay", {{"reason", reason}});
+          },
+      .warn = [log](std::string_view event) { log.warning("certificates", {{"event", event}}); }};
+  return std::make_unique<net::tls_transport>(below, files, hooks);
+}
+
+}  // namespace
+
+// Several threads may terminate a node at once.
+struct socket_platform::waiting_thread {
+  const std::function<bool()>& done;
+  duration until;
+  std::promise<void> ended = {};
+  std::unique_ptr<net::operation> next_poll = {};
+  duration pause = poll_again_after;
+};
+
+socket_platform::socket_platform(const logger& log, const cluster_options& options,
+                                 net::name_lookup look_up)
+    : tcp_(options.address_map, {.look_up = std::move(look_up),
+                                 .report =
+                                     [log](std::string_view reason) {
+                                       log.error("connections cannot be accepted",
+                                                 {{"reason", reason}});
+                                     }}),
+      listens_at_(bind(tcp_, options)),
+      tls_(tls_over(tcp_, log, options)) {}
+
+net::transport& socket_platform::transport() noexcept {
+  return tls_ != nullptr ? static_cast<net::transport&>(*tls_) : tcp_;
+}
+
+std::uint64_t socket_platform::incarnation() const noexcept { return net::new_incarnation(); }
+
+std::size_t socket_platform::descriptors_max() const noexcept {
+  rlimit limit = {};
+  return ::getrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur : SIZE_MAX;
+}
+
+std::unique_ptr<net::operation> socket_platform::serve_locally(
+    const std::string& name, std::function<std::string(std::string_view request)> reply) {
+  return std::make_unique<net::local_server>(tcp_.loop(), name, std::move(reply));
+}
+
+void socket_platform::wait_until(const std::function<bool()>& done, duration timeout) {
+  waiting_thread waiting{done, tcp_.now() + timeout};
+  tcp_.post([&] { poll(waiting); });
+  waiting.ended.get_future().wait();
+}
+
+void socket_platform::poll(waiting_thread& waiting) {
+  if (waiting.done() || tcp_.now() >= waiting.until) {
+    waiting.next_poll.reset();
+    waiting.ended.set_value();
+    return;
+  }
+  // Many nodes on one machine would otherwise spend their time on these polls.
+  const duration pause =
+      std::exchange(waiting.pause, std::min(waiting.pause + poll_again_after, poll_pause_max));
+  waiting.next_poll = tcp_.after(pause, [this, &waiting] { poll(waiting); });
+}
+
+}  // namespace casty::cluster

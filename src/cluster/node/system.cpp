@@ -1,0 +1,464 @@
+#include "casty/cluster/system.hpp"
+
+#include <algorithm>
+#include <atomic>
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <new>
+#include <optional>
+#include <utility>
+
+#include <boost/asio/ip/address.hpp>
+
+#include "casty/config/settings.hpp"
+#include "cluster/node/configured_timing.hpp"
+#include "cluster/node/node_membership.hpp"
+#include "cluster/node/socket_platform.hpp"
+#include "cluster/services/protocols.hpp"
+#include "net/transport/host_and_port.hpp"
+#include "remote/node.hpp"
+#include "remote/node_platform.hpp"
+#include "runtime/messaging/ask_errors.hpp"
+#include "runtime/state/worker.hpp"
+#include "runtime/system/engine.hpp"
+
+namespace casty {
+
+namespace {
+
+struct protocol_table {
+  std::mutex mutex;
+  std::map<const void*, const wire::protocol_descriptor*> by_key;
+};
+
+// Files describe their protocols before `main`, in any order. Nodes may outlive static objects.
+protocol_table& protocols() {
+  static auto* const table = new protocol_table;
+  return *table;
+}
+
+// One hostile host must leave file descriptors for other peers, and for the program.
+net::endpoint_options endpoint_options_for(std::size_t descriptors) {
+  net::endpoint_options options = remote::node_settings().endpoint;
+  options.connections_a_host_max = std::min(options.connections_a_host_max, descriptors / 4);
+  options.pending_handshakes_max = std::min(options.pending_handshakes_max, descriptors / 4);
+  options.attempts_max = std::min(options.attempts_max, descriptors / 32 + 1);
+  return options;
+}
+
+}  // namespace
+
+const wire::protocol_descriptor* detail::description_of(const void* protocol) {
+  protocol_table& table = protocols();
+  const std::lock_guard lock(table.mutex);
+  const auto found = table.by_key.find(protocol);
+  return found == table.by_key.end() ? nullptr : found->second;
+}
+
+cluster::known_protocol cluster::find_protocol(std::string_view name) {
+  protocol_table& table = protocols();
+  const std::lock_guard lock(table.mutex);
+  const auto found = std::ranges::find_if(
+      table.by_key, [&](const auto& each) { return each.second->name == name; });
+  return found == table.by_key.end() ? known_protocol()
+                                     : known_protocol{found->first, found->second};
+}
+
+void detail::describe_protocol(const void* protocol, const wire::protocol_descriptor& descriptor) {
+  protocol_table& table = protocols();
+  const std::lock_guard lock(table.mutex);
+  table.by_key.insert_or_assign(protocol, &descriptor);
+}
+
+namespace {
+
+constexpr duration flush_timeout_max = duration::seconds(1);
+// A recorded handshake allows to check guesses. With 128 random bits, nobody finds the secret.
+constexpr std::size_t secret_bytes_min = 16;
+constexpr duration leave_timeout = duration::seconds(11);   // the core gives up after 10 s
+constexpr duration reply_timeout = duration::seconds(5);    // the default of an ask
+constexpr duration lookups_timeout = duration::seconds(5);  // a name server has 4 s
+
+// The advertised address. It has the host as configured, because the IP address may change, and
+// certificates seldom contain it.
+std::string known_as(const cluster_options& options, const std::string& listens_at) {
+  if (!options.advertise.empty()) {
+    return options.advertise;
+  }
+  boost::system::error_code is_no_ip;
+  (void)boost::asio::ip::make_address(options.host, is_no_ip);
+  return !is_no_ip ? listens_at : options.host + listens_at.substr(listens_at.rfind(':'));
+}
+
+bool is_member(const cluster_options& options) {
+  return !options.seed_nodes.empty() || !options.roles.empty() || options.required_quorum != 0 ||
+         !options.data_dir.empty();
+}
+
+// Throws if `config` has a section [cluster] that these options ignore.
+void check_config(const cluster_options& options) {
+  if (options.config.get() == nullptr) {
+    return;
+  }
+  const cluster_settings& given = options.config.get()->cluster;
+  const cluster_options defaults;
+  const bool has_own = options.host != defaults.host || options.port != defaults.port ||
+                       !options.advertise.empty() || !options.secret.empty() || options.tls ||
+                       is_member(options);
+  if (!has_own && given != cluster_defaults(given.profile)) {
+    throw error(errc::bad_argument,
+                "these options ignore [cluster] of their configuration; begin with "
+                "cluster_options_of(config)");
+  }
+}
+
+void check(const cluster_options& options) {
+  if (options.name.empty()) {
+    throw error(errc::bad_argument, "a cluster without a name");
+  }
+  if (options.advertise.empty() && (options.host == "0.0.0.0" || options.host == "::")) {
+    throw error(errc::bad_argument, options.host +
+                                        " is every address of the machine: advertise the one by "
+                                        "which others know the node");
+  }
+  if (!net::is_loopback(options.host) && options.secret.empty() && !options.tls &&
+      !options.insecure) {
+    throw error(errc::bad_argument, options.host +
+                                        " can be reached by others: give the node a secret or "
+                                        "certificates, or set insecure");
+  }
+  if (!net::is_loopback(options.host) && !options.secret.empty() &&
+      options.secret.size() < secret_bytes_min) {
+    throw error(errc::bad_argument, "the secret has " + std::to_string(options.secret.size()) +
+                                        " bytes; " + options.host +
+                                        " can be reached by others, so it needs at least " +
+                                        std::to_string(secret_bytes_min) + " random ones");
+  }
+  if (options.secret.empty() && !options.previous_secret.empty()) {
+    throw error(errc::bad_argument, "previous_secret has no effect without secret");
+  }
+  std::ranges::for_each(options.seed_nodes,
+                        [](const std::string& each) { (void)net::parts_of(each); });
+  check_config(options);
+}
+
+system_options system_options_of(const cluster_options& options) {
+  return {.name = options.name,
+          .workers = options.workers,
+          .log = options.log,
+          .log_to = options.log_to,
+          .config = options.config};
+}
+
+// Epochs of shards must grow from one cluster to the next. So the base is computed from the
+// incarnation of the node, which is the wall clock in microseconds since 1970. The base counts
+// seconds since 2020.
+std::uint64_t epoch_base(std::uint64_t incarnation) {
+  constexpr std::uint64_t year_2020 = 1'577'836'800;
+  constexpr std::uint64_t epochs_per_second = 1024;
+  const std::uint64_t seconds = incarnation / 1'000'000;
+  return seconds > year_2020 ? (seconds - year_2020) * epochs_per_second : 0;
+}
+
+cluster::configured_timing timing_in(const cluster_options& options) {
+  const configuration* const config = options.config.get();
+  return cluster::timing_of(config == nullptr ? cluster_settings() : config->cluster,
+                            options.profile);
+}
+
+cluster::membership_driver_settings membership_of(const cluster_options& options,
+                                                  const cluster::configured_timing& configured,
+                                                  const net::node_identity& self) {
+  return {.address = self.address,
+          .process_incarnation = self.incarnation,
+          .roles = options.roles,
+          .version = options.version,
+          .first = {.epoch_base = epoch_base(self.incarnation),
+                    .timing = configured.timing,
+                    .required_quorum = options.required_quorum},
+          .gossip = configured.gossip,
+          .is_local = net::is_loopback(net::parts_of(self.address).host)};
+}
+
+}  // namespace
+
+cluster_options cluster_options_of(const shared_configuration& from) {
+  if (from.get() == nullptr) {
+    return {};
+  }
+  const configuration& config = *from.get();
+  const cluster_settings& section = config.cluster;
+  cluster_options made;
+  made.name = config.system.name;
+  made.host = section.host;
+  made.port = static_cast<std::uint16_t>(section.port);
+  made.advertise = section.advertise.value_or("");
+  made.secret = section.secret.value_or("");
+  made.previous_secret = section.previous_secret.value_or("");
+  if (section.tls.ca && section.tls.certificate && section.tls.key) {
+    made.tls = tls_files{*section.tls.ca, *section.tls.certificate, *section.tls.key,
+                         section.tls.crl.value_or("")};
+  }
+  made.insecure = section.insecure;
+  made.address_map = section.address_map;
+  made.unreachable_timeout =
+      duration::nanoseconds(static_cast<std::int64_t>(section.unreachable_timeout_seconds * 1e9));
+  made.seed_nodes = section.seed_nodes;
+  made.roles = section.roles;
+  made.version = section.version.value_or("");
+  made.required_quorum = section.required_quorum;
+  made.start_timeout =
+      duration::nanoseconds(static_cast<std::int64_t>(section.start_timeout_seconds * 1e9));
+  made.data_dir = section.data_dir.value_or("");
+  made.profile = section.profile;
+  made.config = from;
+  return made;
+}
+
+struct clustered_actor_system::parts {
+  parts(actor_system& system, const cluster_options& options,
+        std::unique_ptr<remote::node_platform> node_side)
+      : platform(std::move(node_side)),
+        address(known_as(options, platform->listens_at())),
+        incarnation(platform->incarnation()),
+        configured(timing_in(options)),
+        node(system, platform->transport(),
+             {.credentials =
+                  {{address, incarnation}, options.name, options.secret, options.previous_secret},
+              .endpoint = endpoint_options_for(platform->descriptors_max()),
+              .unreachable_timeout = options.unreachable_timeout}) {
+    node.facade = ::new (facade) clustered_actor_system(detail::services_of(system), this);
+    node.listen(platform->listens_at());
+    membership.emplace(system, node, platform->transport(),
+                       membership_of(options, configured, {address, incarnation}),
+                       cluster::seed_names(address, options.seed_nodes, options.required_quorum),
+                       options.data_dir, platform->log_volume());
+    if (is_member(options)) {
+      has_cluster = true;
+      start_membership();
+    }
+    node.leave_cluster = [this] { leave_cluster(); };
+    platform->start();
+  }
+
+  void start_membership() {
+    if (!membership->start()) {
+      return;
+    }
+    for (const cluster::corrected_key& each : configured.corrections) {
+      node.facade->log().warning("a key of the configuration gets another value",
+                                 {{"key", each.key},
+                                  {"configured", each.configured},
+                                  {"used", each.used},
+                                  {"reason", each.reason}});
+    }
+    serve_operators(*node.facade);
+  }
+
+  // A node that has only done remoting becomes a cluster of one.
+  cluster::node_membership& started_membership() {
+    if (!has_cluster.exchange(true)) {
+      platform->transport().post([this] { start_membership(); });
+    }
+    return *membership;
+  }
+
+  // Throws if a name in `seed_nodes` has several addresses, and `required_quorum` is missing.
+  static void check_seed_names(clustered_actor_system& node, const cluster_options& options) {
+    const std::optional<cluster::node_membership>& membership = node.parts_->membership;
+    if (options.required_quorum != 0 || membership->seeds().names().empty()) {
+      return;
+    }
+    std::string missing;
+    node.parts_->platform->wait_until(
+        [&] {
+          missing = membership->seeds().missing_quorum();
+          return !membership->is_forming() || membership->seeds().is_complete();
+        },
+        lookups_timeout);
+    if (!missing.empty()) {
+      node.end();
+      throw error(errc::bad_argument, missing);
+    }
+  }
+
+  void leave_cluster() {
+    platform->transport().post([this] { membership->leave(); });
+    if (!has_cluster) {
+      return;
+    }
+    platform->wait_until([this] { return membership->has_left(); }, leave_timeout);
+    if (membership->shards().is_used()) {  // this node forwards the replies to some asks
+      platform->wait_until([this] { return node.owed() == 0; }, reply_timeout);
+    }
+  }
+
+  // For the program `casty`.
+  void serve_operators(actor_system& system) {
+    try {
+      operators = platform->serve_locally(
+          address, [this](std::string_view request) { return membership->reply(request); });
+    } catch (const error& failed) {
+      system.log().warning("the program casty cannot reach this node", {{"reason", failed.what()}});
+    }
+  }
+
+  std::unique_ptr<remote::node_platform> platform;
+  std::string address;
+  std::uint64_t incarnation;
+  cluster::configured_timing configured;
+  remote::node node;
+  std::atomic<bool> has_cluster = false;  // the membership has started, or is about to
+  std::optional<cluster::node_membership> membership;
+  std::unique_ptr<net::operation> operators;
+  // The system as its actors see it. It outlives the user's object if a thread is left behind.
+  alignas(clustered_actor_system) unsigned char facade[sizeof(clustered_actor_system)];
+};
+
+clustered_actor_system::clustered_actor_system(const cluster_options& options)
+    : actor_system(system_options_of(options)) {
+  check(options);
+  parts_ = std::make_unique<parts>(*this, options,
+                                   std::make_unique<cluster::socket_platform>(log(), options));
+  parts::check_seed_names(*this, options);
+  if (options.required_quorum != 0) {
+    wait_for_members(options);
+  }
+}
+
+clustered_actor_system::clustered_actor_system(const cluster_options& options,
+                                               const platform& platform,
+                                               std::unique_ptr<remote::node_platform> network)
+    : actor_system(system_options_of(options), platform),
+      parts_(std::make_unique<parts>(*this, options, std::move(network))) {
+  parts::check_seed_names(*this, options);
+}
+
+clustered_actor_system::clustered_actor_system(detail::system_services* inside,
+                                               parts* known) noexcept
+    : actor_system(inside), parts_(known) {}
+
+// A constructor that throws has no destructor, so the node ends here.
+void clustered_actor_system::wait_for_members(const cluster_options& options) {
+  const auto is_up = [](const cluster_member& each) { return each.status == member_status::up; };
+  const auto has_quorum = [&] {
+    const std::vector<cluster_member> present = members();
+    return std::ranges::count_if(present, is_up) >=
+           static_cast<std::ptrdiff_t>(options.required_quorum);
+  };
+  bool is_complete = false;
+  std::string missing;
+  const auto note_obstacles = [&] {
+    for (const std::string& each : parts_->membership->missing_founders()) {
+      missing += (missing.empty() ? "; not reached: " : ", ") + each;
+    }
+    const std::string problem = parts_->membership->seeds().problem();
+    if (parts_->membership->is_forming() && !problem.empty()) {
+      missing += "; " + problem;
+    }
+  };
+  parts_->platform->wait_until([&] { return is_complete = has_quorum(); }, options.start_timeout);
+  if (!is_complete) {
+    parts_->platform->wait_until(
+        [&] {  // on the network's thread
+          missing.clear();
+          note_obstacles();
+          return true;
+        },
+        duration::seconds(1));
+    const std::size_t present = members().size();
+    end();
+    throw error(errc::unavailable, std::to_string(present) + " of required_quorum = " +
+                                       std::to_string(options.required_quorum) +
+                                       " members are up after start_timeout" + missing);
+  }
+}
+
+std::vector<cluster_member> clustered_actor_system::members() const {
+  return parts_->membership->members();
+}
+
+std::uint64_t clustered_actor_system::add_member_subscriber(detail::member_subscriber subscriber,
+                                                            const detail::actor_handle& actor) {
+  return parts_->membership->subscribe(std::move(subscriber), actor);
+}
+
+template <>
+inline constexpr std::string_view detail::request_name<barrier_passed> = "barrier";
+template <>
+inline constexpr detail::reply_operations
+    detail::reply_operations_of<barrier_passed, barrier_passed> = [] {
+      reply_operations operations = reply_operations_of<barrier_passed>;
+      operations.request = request_name<barrier_passed>;
+      operations.bytes += lookup_target_bytes;
+      operations.chain = detail::chain_of(operations.bytes);
+      return operations;
+    }();
+
+future<barrier_passed> clustered_actor_system::barrier(std::string_view name, std::uint32_t parties,
+                                                       duration timeout) {
+  if (parties == 0 || name.size() > cluster::cluster_state::name_bytes_max) {
+    throw error(errc::bad_argument,
+                parties == 0 ? "a barrier needs at least one party"
+                             : "the name of a barrier has " + std::to_string(name.size()) +
+                                   " bytes; the limit is " +
+                                   std::to_string(cluster::cluster_state::name_bytes_max));
+  }
+  detail::ask_state* const ask = detail::open_ask_for<barrier_passed, barrier_passed>(inside());
+  auto passed = detail::ask_access::make<future<barrier_passed>>(ask);
+  detail::describe_request(
+      ask, " '" + std::string(name) + "' for " + std::to_string(parties) + " parties");
+  const duration now = parts_->platform->transport().now();
+  parts_->started_membership().arrive(std::string(name),
+                                      {.asker = detail::reply_access::make<barrier_passed>(ask),
+                                       .ask = ask,
+                                       .parties = parties,
+                                       .deadline = now + timeout});
+  return std::move(passed).within(duration::max());
+}
+
+// Ends the actors first, because they use the node. Then waits until their messages are sent, but
+// only for a limited time, because peers may not accept them.
+bool clustered_actor_system::terminate_and_flush() {
+  const bool have_ended = terminate();
+  parts_->platform->wait_until([this] { return parts_->node.is_idle(); }, flush_timeout_max);
+  return have_ended;
+}
+
+clustered_actor_system::~clustered_actor_system() { end(); }
+
+void clustered_actor_system::end() {
+  const detail::non_worker_scope scope;  // the caller may be an actor of another system
+  const bool have_ended = terminate_and_flush();
+  parts_->platform->stop();
+  if (!have_ended) {
+    (void)parts_.release();  // some actors still run, and may send messages
+  }
+}
+
+detail::shard_directory& detail::shards_of(clustered_actor_system& node) {
+  return node.parts_->started_membership().shards();
+}
+
+// For refs in messages. Another node must not make this one a cluster.
+detail::shard_directory& detail::shards_of(system_services* system) {
+  return system->node.load(std::memory_order_acquire)->facade->parts_->membership->shards();
+}
+
+const std::string& clustered_actor_system::address() const noexcept { return parts_->address; }
+
+detail::remote_node& clustered_actor_system::remote() noexcept { return parts_->node; }
+
+clustered_actor_system& node_of(actor_system& system) {
+  const detail::node_link* const node =
+      detail::services_of(system)->node.load(std::memory_order_acquire);
+  if (node == nullptr || node->facade == nullptr) {
+    throw error(errc::bad_argument, "the system '" + std::string(system.name()) +
+                                        "' is not a node: make a casty::clustered_actor_system");
+  }
+  return *node->facade;
+}
+
+}  // namespace casty

@@ -1,0 +1,260 @@
+#include "cluster/services/node_journals.hpp"
+
+#include <algorithm>
+#include <string_view>
+
+#include "casty/core/error.hpp"
+#include "casty/wire/codec.hpp"
+#include "cluster/membership/levels.hpp"
+
+namespace casty::cluster {
+
+namespace {
+
+constexpr std::string_view journal_key_prefix = "journal\n";  // the type follows
+constexpr const char* given_up_key = "casty\ngiven up";
+constexpr std::size_t given_up_max = 16;
+// A member counts as an earlier release if its level has not arrived after this time.
+constexpr duration levels_timeout = duration::seconds(2);
+
+template <class Value>
+std::string record_text(const Value& value) {
+  wire::byte_buffer buffer;
+  wire::encode(buffer, value);
+  return {reinterpret_cast<const char*>(buffer.view().data()), buffer.view().size()};
+}
+
+// A later release may add fields, so further bytes are ignored.
+template <class Value>
+Value record_value(const std::string* text) {
+  if (text == nullptr) {
+    return {};
+  }
+  try {
+    Value value;
+    wire::input_archive archive;
+    archive.begin({reinterpret_cast<const std::byte*>(text->data()), text->size()},
+                  wire::missing_fields::defaulted);
+    archive(value);
+    return value;
+  } catch (const error&) {
+    return {};
+  }
+}
+
+bool has_number(const std::vector<std::uint64_t>& numbers, std::uint64_t number) noexcept {
+  return std::ranges::find(numbers, number) != numbers.end();
+}
+
+}  // namespace
+
+std::string journal_id_text(std::uint64_t id) {
+  std::string text;
+  for (int shift = 60; shift >= 32; shift -= 4) {
+    text += "0123456789abcdef"[(id >> shift) & 15U];
+  }
+  return text;
+}
+
+void node_journals::update(const cluster_state& agreed, member_id self) {
+  const cluster_state::content& state = agreed.get();
+  const std::lock_guard lock(mutex_);
+  self_ = {.member = self,
+           .cluster_id = state.cluster_id,
+           .origin = cluster_id_of(state.founders),
+           .take_overs = state.take_overs,
+           .newest_epoch = state.epoch_base + state.index};
+  std::erase_if(addresses_, [&](const auto& each) { return !state.members.contains(each.first); });
+  for (const auto& [id, each] : state.members) {
+    addresses_.try_emplace(id, each.node.address);
+  }
+  for (const auto& [name, type] : state.shards) {
+    types_[name].is_user = has_number(type.users, self);
+    types_[name].hosts = type.hosts;
+  }
+  update_levels();
+}
+
+void node_journals::update_levels() {
+  if (host_.all_can_read(raise_epochs{})) {
+    lacks_levels_since_.reset();
+  } else if (!lacks_levels_since_) {
+    lacks_levels_since_ = transport_.boot_time();
+  }
+}
+
+bool node_journals::record_changed(member_id writer, const std::string& key,
+                                   const std::string* value) {
+  std::unique_lock lock(mutex_);
+  if (key == level_key) {
+    update_levels();
+  } else if (key == given_up_key && value == nullptr) {
+    given_up_.erase(writer);
+  } else if (key == given_up_key) {
+    given_up_[writer] = record_value<std::vector<std::uint64_t>>(value);
+  } else if (!key.starts_with(journal_key_prefix)) {
+    return false;
+  } else if (const std::string type = key.substr(journal_key_prefix.size()); value == nullptr) {
+    types_[type].others.erase(writer);
+    types_[type].mismatches.erase(writer);
+  } else {
+    types_[type].others[writer] = record_value<journal_record>(value);
+    lock.unlock();
+    report_mismatches(type);
+  }
+  return true;
+}
+
+void node_journals::member_ended(const member_ending& ending) {
+  if (ending.has_given_up && self_.cluster_id != 0) {
+    cluster_given_up(self_.cluster_id);
+  }
+  const std::lock_guard lock(mutex_);
+  self_ = {};
+  lacks_levels_since_.reset();
+  addresses_.clear();
+  std::erase_if(given_up_, [](const auto& each) { return each.first != 0; });
+  for (auto& [name, type] : types_) {
+    type = {.own = std::move(type.own)};
+  }
+}
+
+void node_journals::cluster_given_up(std::uint64_t cluster_id) {
+  std::unique_lock lock(mutex_);
+  std::vector<std::uint64_t>& own = given_up_[0];
+  own.push_back(cluster_id);
+  if (own.size() > given_up_max) {
+    own.erase(own.begin());
+  }
+  lock.unlock();
+  host_.write_record(given_up_key, record_text(own));
+}
+
+void node_journals::publish(const std::string& type, journal_record record) {
+  std::unique_lock lock(mutex_);
+  journal_record& own = types_[type].own;
+  if (record.overruled.empty() && record.cluster_id == own.cluster_id) {
+    record.overruled = own.overruled;
+  }
+  own = std::move(record);
+  lock.unlock();
+  host_.write_record(std::string(journal_key_prefix) + type, record_text(own));
+  report_mismatches(type);
+}
+
+bool node_journals::overrule_successors(const std::string& type) {
+  journal_record record = record_of(type, self_.member);
+  record.cluster_id = self_.cluster_id;
+  record.overruled.clear();
+  for (const auto& [member, each] : records_of(type)) {
+    for (const std::uint64_t key : each->successors) {
+      if (!has_number(record.overruled, key)) {
+        record.overruled.push_back(key);
+      }
+    }
+  }
+  if (record.overruled.empty()) {
+    return false;
+  }
+  publish(type, std::move(record));
+  return true;
+}
+
+void node_journals::report_mismatches(const std::string& type) {
+  const std::vector<std::uint64_t> own = record_of(type, self_.member).journal_ids;
+  std::vector<std::string> addresses;
+  for (const auto& [member, each] : records_of(type)) {
+    const std::vector<std::uint64_t>& ids = each->journal_ids;
+    if (!own.empty() && !ids.empty() && std::ranges::find_first_of(own, ids) == own.end() &&
+        addresses_.contains(member) && types_.at(type).mismatches.insert(member).second) {
+      addresses.push_back(addresses_.at(member));
+    }
+  }
+  for (const std::string& address : addresses) {
+    log_.error(
+        "another member keeps these entities in another journal, so they lose their state when "
+        "they move; give all nodes the same journal",
+        {{"type", type}, {"address", address}});
+    on_mismatch_({type, address});
+  }
+}
+
+std::vector<std::pair<member_id, const journal_record*>> node_journals::records_of(
+    const std::string& type) const {
+  std::vector<std::pair<member_id, const journal_record*>> records;
+  if (const auto found = types_.find(type); found != types_.end() && self_.member != 0) {
+    records.emplace_back(self_.member, &found->second.own);
+    for (const auto& [member, each] : found->second.others) {
+      records.emplace_back(member, &each);
+    }
+  }
+  std::erase_if(records,
+                [&](const auto& each) { return each.second->cluster_id != self_.cluster_id; });
+  return records;
+}
+
+claimant node_journals::self() const {
+  const std::lock_guard lock(mutex_);
+  claimant current = self_;
+  if (!lacks_levels_since_) {
+    current.levels = member_levels::sufficient;
+  } else if (transport_.recent_boot_time() - *lacks_levels_since_ >= levels_timeout) {
+    current.levels = member_levels::too_low;
+  }
+  return current;
+}
+
+type_hosts node_journals::hosts_of(const std::string& type) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = types_.find(type);
+  if (found == types_.end()) {
+    return {};
+  }
+  const std::vector<member_id>& hosts = found->second.hosts;
+  type_hosts result{.is_user = found->second.is_user,
+                    .is_host = has_number(hosts, self_.member),
+                    .has_hosts = !hosts.empty()};
+  for (const auto& [member, each] : records_of(type)) {
+    if (member == self_.member || !has_number(hosts, member)) {
+      continue;
+    }
+    result.has_checked_host = result.has_checked_host || each->is_checked;
+    if (result.journal_id == 0 && each->checked_id != 0) {
+      result.address = addresses_.at(member);
+      result.journal_id = each->checked_id;
+    }
+  }
+  return result;
+}
+
+bool node_journals::may_replace(const std::string& type, std::uint64_t cluster_id,
+                                std::uint64_t claim_key) const {
+  const std::lock_guard lock(mutex_);
+  return std::ranges::any_of(
+             given_up_, [&](const auto& each) { return has_number(each.second, cluster_id); }) ||
+         std::ranges::any_of(records_of(type), [&](const auto& each) {
+           return has_number(each.second->overruled, claim_key);
+         });
+}
+
+journal_record node_journals::record_of(const std::string& type, member_id member) const {
+  const std::lock_guard lock(mutex_);
+  for (const auto& [writer, each] : records_of(type)) {
+    if (writer == member) {
+      return *each;
+    }
+  }
+  return {};
+}
+
+std::string node_journals::problem_of(const std::string& type) const {
+  const std::lock_guard lock(mutex_);
+  for (const auto& [member, each] : records_of(type)) {
+    if (!each->problem.empty() && addresses_.contains(member)) {
+      return "on " + addresses_.at(member) + ", " + each->problem;
+    }
+  }
+  return {};
+}
+
+}  // namespace casty::cluster

@@ -1,0 +1,121 @@
+/// @file
+/// The facts that the members share about the journals of their entities, as gossip records: which
+/// journals they use, and which earlier clusters may not use them any more.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "casty/cluster/members.hpp"
+#include "casty/runtime/log.hpp"
+#include "cluster/state/cluster_service.hpp"
+#include "net/transport/transport.hpp"
+
+namespace casty::cluster {
+
+/// The record of one member about one type. Further fields may be added at the end.
+struct journal_record {
+  std::uint64_t cluster_id = 0;
+  bool is_checked = false;       // the member has `sharding_options::journal`
+  std::uint64_t checked_id = 0;  // of that journal; 0: not known yet
+  std::vector<std::uint64_t> journal_ids = {};
+  std::vector<std::uint64_t> successors = {};  // keys of the claims that have replaced this cluster
+  std::vector<std::uint64_t> overruled = {};   // those of them that an operator has overruled
+  std::string problem = {};                    // for the errors of asks
+
+  friend bool operator==(const journal_record&, const journal_record&) = default;
+};
+
+/// The id of a journal, as logs and the program `casty` print it.
+[[nodiscard]] std::string journal_id_text(std::uint64_t id);
+
+/// Whether all members can read the changes that claims need.
+enum class member_levels : std::uint8_t { sufficient, unknown, too_low };
+
+/// This node as the holder of claims. All numbers are 0 while it is not a member.
+struct claimant {
+  member_id member = 0;
+  std::uint64_t cluster_id = 0;
+  std::uint64_t origin = 0;  // see `cluster_id_of`
+  std::uint64_t take_overs = 0;
+  std::uint64_t newest_epoch = 0;
+  member_levels levels = member_levels::unknown;
+};
+
+/// The members that host a type, as this node knows them.
+struct type_hosts {
+  bool is_user = false;  // this node
+  bool is_host = false;
+  bool has_hosts = false;
+  bool has_checked_host = false;
+  std::string address = {};      // of the oldest other host that has published a `checked_id`
+  std::uint64_t journal_id = 0;  // that id
+};
+
+/// @thread  The network's, except where noted.
+class node_journals {
+ public:
+  using mismatch_handler = std::function<void(const journal_mismatch& event)>;
+
+  node_journals(logger log, net::transport& transport, service_host& host)
+      : log_(std::move(log)), transport_(transport), host_(host) {}
+
+  void on_mismatch(mismatch_handler handler) { on_mismatch_ = std::move(handler); }
+  void update(const cluster_state& agreed, member_id self);
+  /// @returns  False for a record of another feature.
+  bool record_changed(member_id writer, const std::string& key, const std::string* value);
+  void member_ended(const member_ending& ending);
+  void publish(const std::string& type, journal_record record);
+  /// The decision of an operator. False if no member has found another cluster in a journal.
+  [[nodiscard]] bool overrule_successors(const std::string& type);
+
+  // From any thread.
+
+  [[nodiscard]] claimant self() const;
+  [[nodiscard]] type_hosts hosts_of(const std::string& type) const;
+  /// Whether this cluster may take a journal back from the cluster that has this claim.
+  [[nodiscard]] bool may_replace(const std::string& type, std::uint64_t cluster_id,
+                                 std::uint64_t claim_key) const;
+  /// Empty if the member has published none.
+  [[nodiscard]] journal_record record_of(const std::string& type, member_id member) const;
+  /// The problem of one of the members, with its address. Empty if none has one.
+  [[nodiscard]] std::string problem_of(const std::string& type) const;
+
+ private:
+  struct known_type {
+    bool is_user = false;
+    std::vector<member_id> hosts = {};
+    journal_record own = {};
+    std::map<member_id, journal_record> others = {};
+    std::set<member_id> mismatches = {};  // that were reported
+  };
+
+  void update_levels();
+  /// This node has left its cluster for another one, so the claims of that cluster do not count.
+  void cluster_given_up(std::uint64_t cluster_id);
+  void report_mismatches(const std::string& type);
+  /// The records of this cluster, the own one first. The caller holds the lock.
+  [[nodiscard]] std::vector<std::pair<member_id, const journal_record*>> records_of(
+      const std::string& type) const;
+
+  logger log_;
+  net::transport& transport_;
+  service_host& host_;
+  mismatch_handler on_mismatch_ = [](const journal_mismatch&) {};
+
+  mutable std::mutex mutex_;  // only the network's thread changes the members below
+  claimant self_;
+  std::optional<duration> lacks_levels_since_;
+  std::map<member_id, std::string> addresses_;
+  std::map<std::string, known_type> types_;
+  std::map<member_id, std::vector<std::uint64_t>> given_up_;  // ids of clusters; 0: by this node
+};
+
+}  // namespace casty::cluster

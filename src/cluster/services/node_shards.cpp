@@ -1,0 +1,370 @@
+#include "cluster/services/node_shards.hpp"
+
+#include <algorithm>
+#include <exception>
+#include <optional>
+#include <variant>
+
+#include "casty/core/error.hpp"
+
+namespace casty::cluster {
+
+namespace {
+
+// Batches of moves. tests/sharding/sharded_many.cpp measures their effect.
+constexpr std::size_t batch_size_min = 2;
+constexpr std::size_t batches_max = 10;  // a leaving member has little time
+constexpr duration batch_timeout = duration::milliseconds(100);
+// Nodes that start together spawn a type within this time.
+constexpr duration obstacle_warning_delay = duration::seconds(5);
+
+shard_definition definition_of(const casty::detail::shard_type_options& type) {
+  return {.num_shards = type.num_shards, .protocol = type.protocol, .pinned_to = type.pinned_to};
+}
+
+std::string text_of(const shard_definition& definition) {
+  std::string text = std::to_string(definition.num_shards) + " shards of " + definition.protocol;
+  const char* separator = " pinned to ";
+  for (const std::string& address : definition.pinned_to) {
+    text += std::exchange(separator, ", ") + address;
+  }
+  return text;
+}
+
+// A strategy that fails has no effect. Its first failure is logged.
+shard_strategy checked_strategy(const logger& log, const casty::detail::shard_type_options& type) {
+  return [=, has_failed = false](const std::vector<cluster_member>& members,
+                                 const std::vector<std::uint64_t>& owners) mutable {
+    std::string reason;
+    try {
+      std::vector<std::uint64_t> wanted = type.strategy(members, owners);
+      if (wanted.size() == owners.size()) {
+        return wanted;
+      }
+      reason = "it returns " + std::to_string(wanted.size()) + " owners for " +
+               std::to_string(owners.size()) + " shards";
+    } catch (const std::exception& failed) {
+      reason = failed.what();
+    } catch (...) {
+      reason = "it throws an unknown exception";
+    }
+    if (!std::exchange(has_failed, true)) {
+      log.error("the shard strategy of a type fails, and is ignored",
+                {{"type", type.name}, {"reason", reason}});
+    }
+    return std::vector<std::uint64_t>(owners.size());
+  };
+}
+
+}  // namespace
+
+void node_shards::open(const casty::detail::shard_type_options& type,
+                       std::shared_ptr<casty::detail::shard_observer> observer) {
+  const shard_definition wanted = definition_of(type);
+  {
+    const std::lock_guard lock(mutex_);
+    const auto known = definitions_.find(type.name);
+    if (known != definitions_.end() && known->second != wanted) {
+      throw error(errc::bad_argument, "other members use '" + type.name + "' for " +
+                                          text_of(known->second) + ", not for " + text_of(wanted));
+    }
+    observers_[type.name] = observer;
+  }
+  if (!type.pinned_to.empty()) {
+    log_.warning(
+        "pinned shards have no failover: while a node is down, its entities are unavailable",
+        {{"type", type.name}});
+  }
+  transport_.post([this, type, observer = std::move(observer)] {
+    open_type& opened = types_[type.name];
+    opened = {.options = type, .observer = observer};
+    if (type.strategy) {
+      strategies_[type.name] = checked_strategy(log_, type);
+    }
+    if (self_ != 0) {
+      begin(type.name, opened);
+    }
+    if (has_lapsed_) {
+      observer->lease_changed(false);
+    }
+    report_obstacles();
+  });
+}
+
+std::shared_ptr<casty::detail::shard_observer> node_shards::find(std::string_view type) {
+  const std::lock_guard lock(mutex_);
+  const auto found = observers_.find(type);
+  return found == observers_.end() ? nullptr : found->second;
+}
+
+bool node_shards::is_member(std::uint64_t member) {
+  const std::lock_guard lock(mutex_);
+  return std::ranges::binary_search(*members_, member);
+}
+
+// Proposes that this member uses the type. The observer gets its rows with the next change.
+void node_shards::begin(const std::string& name, open_type& type) {
+  type.seen = 0;
+  type.rows.assign(type.options.num_shards, {});
+  type.observer->self_changed(self_);
+  type.observer->members_changed(members_);
+  propose_use(name, type);
+}
+
+bool node_shards::can_host(const std::string& role) const {
+  const auto has_role = [&](const std::string& wanted) {
+    return std::ranges::find(roles_, wanted) != roles_.end();
+  };
+  return !has_role("witness") && (role.empty() || has_role(role));
+}
+
+void node_shards::host(const std::string& type, bool if_first) {
+  transport_.post([=, this] {
+    const use_shards used{type, definition_of(types_.at(type).options), true};
+    propose_for_journal(type, if_first ? change(host_first{type}) : change(used));
+  });
+}
+
+void node_shards::raise_epochs(const std::string& type, std::uint64_t floor) {
+  transport_.post([=, this] {
+    const auto is_below = [&](const shard_row& row) { return row.owner != 0 && row.epoch < floor; };
+    if (std::ranges::any_of(types_.at(type).rows, is_below)) {
+      propose_for_journal(type, cluster::raise_epochs{type, floor});
+    }
+  });
+}
+
+void node_shards::propose_for_journal(const std::string& name, const change& wanted) {
+  if (open_type& type = types_.at(name); !type.has_journal_change && self_ != 0) {
+    type.has_journal_change = true;
+    host_.propose(wanted, [&type](change_result /*result*/) { type.has_journal_change = false; });
+  }
+}
+
+void node_shards::publish(const std::string& type, journal_record record) {
+  transport_.post([this, type, record = std::move(record)] {
+    journals_.publish(type, record);
+    report_obstacles();
+  });
+}
+
+void node_shards::record_changed(member_id writer, const std::string& key,
+                                 const std::string* value) {
+  if (journals_.record_changed(writer, key, value)) {
+    report_obstacles();
+  }
+}
+
+void node_shards::find_table_obstacle(const cluster_state& state, const std::string& name,
+                                      open_type& type) {
+  const auto found = state.get().shards.find(name);
+  const shard_definition own = definition_of(type.options);
+  std::string obstacle;
+  if (found == state.get().shards.end()) {
+    obstacle = "the cluster has not agreed on the type yet";
+  } else if (found->second.definition != own) {
+    obstacle = "other members use the type for " + text_of(found->second.definition) +
+               ", and this node for " + text_of(own);
+  } else if (found->second.hosts.empty()) {
+    obstacle = type.options.role.empty()
+                   ? "no member hosts the type"
+                   : "no member with the role '" + type.options.role + "' hosts the type";
+  }
+  if (obstacle == type.table_obstacle) {
+    return;
+  }
+  type.table_obstacle = obstacle;
+  type.warning = obstacle.empty() ? nullptr : transport_.after(obstacle_warning_delay, [=, this] {
+    log_.warning("messages to entities wait", {{"type", name}, {"reason", obstacle}});
+  });
+}
+
+void node_shards::report_obstacles() {
+  for (auto& [name, type] : types_) {
+    const std::string obstacle = self_ == 0    ? "this node is not a member of a cluster"
+                                 : has_lapsed_ ? "this node has no contact with the leader"
+                                 : type.table_obstacle.empty() ? journals_.problem_of(name)
+                                                               : type.table_obstacle;
+    if (std::exchange(type.obstacle, obstacle) != obstacle) {
+      type.observer->obstacle_changed(obstacle);
+    }
+  }
+}
+
+void node_shards::propose_use(const std::string& name, const open_type& type) {
+  const bool is_host = can_host(type.options.role) && !type.options.checks_journal;
+  const use_shards used{name, definition_of(type.options), is_host};
+  host_.propose(used, [this, name](change_result result) {
+    if (result == change_result::type_differs || result == change_result::too_large) {
+      open_type& refused = types_.at(name);
+      refused.refused = last_change_;
+      log_.error(
+          "this node cannot use a type of entities yet, because other members define it "
+          "differently, or the cluster has too many shards",
+          {{"type", name}, {"here", text_of(definition_of(refused.options))}});
+    }
+  });
+}
+
+void node_shards::release(const std::string& type, std::uint32_t shard, std::uint64_t epoch,
+                          std::uint64_t to) {
+  transport_.post([=, this] {
+    const release_shards released{type, {{.shard = shard, .epoch = epoch, .owner = to}}};
+    host_.propose(released, [=, this](change_result result) {
+      if (result != change_result::applied && types_.contains(type)) {
+        types_.at(type).observer->release_refused(shard, epoch);
+      }
+    });
+    if (closing_.erase({type, shard}) != 0 && closing_.empty()) {
+      begin_batch();
+    }
+  });
+}
+
+void node_shards::state_changed(const cluster_state& state, member_id self) {
+  journals_.update(state, self);
+  const casty::detail::member_list former_members = members_;
+  {
+    const std::lock_guard lock(mutex_);
+    if (std::vector<member_id> current = state.member_ids(); current != *members_) {
+      members_ = std::make_shared<const std::vector<member_id>>(std::move(current));
+    }
+    definitions_.clear();
+    for (const auto& [name, type] : state.get().shards) {
+      if (!type.users.empty()) {
+        definitions_[name] = type.definition;
+      }
+    }
+  }
+  if (self_ != self) {
+    self_ = self;
+    has_lapsed_ = false;
+    for (auto& [name, type] : types_) {
+      begin(name, type);
+    }
+  } else if (members_ != former_members) {
+    report_members(*former_members);
+  }
+  std::erase_if(waiting_moves_, [&](const auto& each) {
+    const member* const receiver = state.find(each.second.owner);
+    return receiver == nullptr || receiver->status != member_status::up;
+  });
+  last_change_ = state.get().index;
+  for (auto& [name, type] : types_) {
+    update(state, name, type);
+    find_table_obstacle(state, name, type);
+  }
+  report_obstacles();
+}
+
+// Called before new owners are reported. Otherwise a shard could give old messages of a removed
+// member to its entities, after messages of the member's next incarnation.
+void node_shards::report_members(const std::vector<member_id>& former_members) {
+  for (const auto& [name, type] : types_) {
+    type.observer->members_changed(members_);
+  }
+  for (const member_id each : former_members) {
+    if (std::ranges::binary_search(*members_, each)) {
+      continue;
+    }
+    for (const auto& [name, type] : types_) {
+      type.observer->member_removed(each);
+    }
+  }
+}
+
+void node_shards::update(const cluster_state& state, const std::string& name, open_type& type) {
+  const auto found = state.get().shards.find(name);
+  if (found == state.get().shards.end()) {
+    return;
+  }
+  if (type.refused != 0 && found->second.changed_at > type.refused &&
+      (may_redefine(found->second, definition_of(type.options)) ||
+       found->second.definition == definition_of(type.options))) {
+    type.refused = 0;
+    propose_use(name, type);
+  }
+  if (found->second.changed_at <= type.seen ||
+      found->second.definition != definition_of(type.options)) {
+    return;
+  }
+  type.seen = found->second.changed_at;
+  for (std::uint32_t shard = 0; shard < type.rows.size(); ++shard) {
+    const shard_row& row = found->second.rows[shard];
+    if (row != type.rows[shard]) {
+      const member* const owner = state.find(row.owner);
+      type.observer->owner_changed(shard, {.epoch = row.epoch,
+                                           .member = row.owner,
+                                           .address = owner == nullptr ? "" : owner->node.address});
+      type.rows[shard] = row;
+    }
+  }
+}
+
+void node_shards::lease_changed(bool is_valid) {
+  has_lapsed_ = !is_valid;
+  for (const auto& [name, type] : types_) {
+    type.observer->lease_changed(is_valid);
+  }
+  report_obstacles();
+}
+
+void node_shards::received(const service_message& message) {
+  if (const auto* const request = std::get_if<move_request>(&message)) {
+    for (const shard_move& each : request->moves) {
+      move_requested(each);
+    }
+  }
+}
+
+// The request is from another node, so the shard may not exist.
+void node_shards::move_requested(const shard_move& move) {
+  const auto found = types_.find(move.type);
+  if (found != types_.end() && move.wanted.shard < found->second.options.num_shards) {
+    waiting_moves_[{move.type, move.wanted.shard}] = move.wanted;
+    if (next_batch_ == nullptr) {
+      next_batch_ = transport_.after(duration(), [this] { begin_batch(); });
+    }
+  }
+}
+
+// Shards that close together are all unavailable until the workers have stopped all their entities.
+// So they close in batches. The leader repeats requests, so each batch continues behind the last
+// one: shards that are slow to close do not block the others.
+void node_shards::begin_batch() {
+  closing_.clear();
+  if (waiting_moves_.empty()) {
+    next_batch_.reset();
+    batch_size_ = 0;
+    return;
+  }
+  batch_size_ = std::max(
+      {batch_size_, batch_size_min, (waiting_moves_.size() + batches_max - 1) / batches_max});
+  while (closing_.size() < batch_size_ && !waiting_moves_.empty()) {
+    const auto next = waiting_moves_.upper_bound(last_closed_);
+    const auto move =
+        waiting_moves_.extract(next == waiting_moves_.end() ? waiting_moves_.begin() : next);
+    last_closed_ = move.key();
+    closing_.insert(last_closed_);
+    const owner_change& wanted = move.mapped();
+    types_.at(last_closed_.first)
+        .observer->move_requested(wanted.shard, wanted.epoch, wanted.owner);
+  }
+  next_batch_ = transport_.after(batch_timeout, [this] { begin_batch(); });
+}
+
+void node_shards::member_ended(const member_ending& ending) {
+  waiting_moves_.clear();
+  journals_.member_ended(ending);
+  if (std::exchange(self_, 0) != 0) {
+    for (auto& [name, type] : types_) {
+      type.has_journal_change = false;
+      type.table_obstacle.clear();
+      type.warning.reset();
+      type.observer->self_changed(0);
+    }
+  }
+  report_obstacles();
+}
+
+}  // namespace casty::cluster

@@ -1,0 +1,126 @@
+/// @file
+/// Connects the shard actors of this node with the shard table of the cluster.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "casty/cluster/detail/shard_directory.hpp"
+#include "casty/runtime/log.hpp"
+#include "cluster/services/node_journals.hpp"
+#include "cluster/services/shard_allocator.hpp"
+#include "cluster/state/cluster_service.hpp"
+#include "net/transport/transport.hpp"
+
+namespace casty::cluster {
+
+/// @thread  The network's, except for the functions of `shard_directory`.
+class node_shards final : public casty::detail::shard_directory, public cluster_service {
+ public:
+  node_shards(logger log, net::transport& transport, std::vector<std::string> roles,
+              service_host& host)
+      : log_(std::move(log)),
+        transport_(transport),
+        roles_(std::move(roles)),
+        host_(host),
+        journals_(log_, transport, host) {}
+
+  // shard_directory
+  void open(const casty::detail::shard_type_options& type,
+            std::shared_ptr<casty::detail::shard_observer> observer) override;
+  [[nodiscard]] std::shared_ptr<casty::detail::shard_observer> find(std::string_view type) override;
+  void release(const std::string& type, std::uint32_t shard, std::uint64_t epoch,
+               std::uint64_t to) override;
+  [[nodiscard]] bool is_member(std::uint64_t member) override;
+  [[nodiscard]] bool has_lease() const noexcept override {
+    return transport_.recent_boot_time().count() < acts_until_.load(std::memory_order_acquire);
+  }
+
+  // For the claims of journals, from any thread. A call has no effect while the change of an
+  // earlier one is open.
+
+  /// @param if_first  Only if the type has no host.
+  void host(const std::string& type, bool if_first);
+  void raise_epochs(const std::string& type, std::uint64_t floor);
+  void publish(const std::string& type, journal_record record);
+  [[nodiscard]] bool can_host(const std::string& role) const;
+  [[nodiscard]] node_journals& journals() noexcept { return journals_; }
+
+  [[nodiscard]] const shard_strategies& strategies() const noexcept { return strategies_; }
+  /// @thread  Any.
+  [[nodiscard]] bool is_used() {
+    const std::lock_guard lock(mutex_);
+    return !observers_.empty();
+  }
+
+  // cluster_service
+  void state_changed(const cluster_state& state, member_id self) override;
+  void lease_extended(duration until) override {
+    acts_until_.store(until.count(), std::memory_order_release);
+  }
+  void lease_changed(bool is_valid) override;
+  void record_changed(member_id writer, const std::string& key, const std::string* value) override;
+  void received(const service_message& message) override;
+  void member_ended(const member_ending& ending) override;
+
+ private:
+  struct open_type {
+    casty::detail::shard_type_options options = {};
+    std::shared_ptr<casty::detail::shard_observer> observer = {};
+    std::uint64_t seen = 0;  // the index of the last change that the observer knows
+    std::uint64_t refused =
+        0;  // of the change after which the use of the type was refused; 0: never
+    std::vector<shard_row> rows = {};
+    bool has_journal_change = false;  // a `host` or `raise_epochs` is open
+    std::string table_obstacle = {};  // the part of `obstacle` that follows from the shard table
+    std::string obstacle = {};
+    std::unique_ptr<net::operation> warning = {};  // logs `table_obstacle` if it lasts
+  };
+
+  void begin(const std::string& name, open_type& type);
+  void move_requested(const shard_move& move);
+  void begin_batch();
+  void propose_use(const std::string& name, const open_type& type);
+  void propose_for_journal(const std::string& name, const change& wanted);
+  void find_table_obstacle(const cluster_state& state, const std::string& name, open_type& type);
+  void report_obstacles();
+  void report_members(const std::vector<member_id>& former_members);
+  void update(const cluster_state& state, const std::string& name, open_type& type);
+
+  logger log_;
+  net::transport& transport_;
+  std::vector<std::string> roles_;
+  service_host& host_;
+  std::atomic<std::int64_t> acts_until_ = 0;
+  node_journals journals_;
+
+  member_id self_ = 0;
+  bool has_lapsed_ = false;  // the member lease; stays set after a removal, until the next join
+  std::map<std::string, open_type> types_;
+  shard_strategies strategies_;
+  std::uint64_t last_change_ = 0;  // the index of the newest command
+
+  using shard_key = std::pair<std::string, std::uint32_t>;  // the type and the number
+  std::map<shard_key, owner_change> waiting_moves_;
+  std::set<shard_key> closing_;  // the current batch, without the shards released since
+  shard_key last_closed_;
+  std::size_t batch_size_ = 0;
+  std::unique_ptr<net::operation> next_batch_;
+
+  std::mutex mutex_;
+  std::map<std::string, shard_definition> definitions_;  // of types that members use
+  casty::detail::member_list members_ = std::make_shared<const std::vector<member_id>>();
+  std::map<std::string, std::shared_ptr<casty::detail::shard_observer>, std::less<>> observers_;
+};
+
+}  // namespace casty::cluster
