@@ -13,12 +13,18 @@
 #include "casty/cluster.hpp"
 #include "casty/sharding/detail/shard_messages.hpp"
 #include "casty/sharding/detail/shard_number.hpp"
-#include "cluster/membership/membership_messages.hpp"
 #include "consensus/checksum.hpp"
 #include "consensus/raft_codec.hpp"
 #include "remote/opcodes.hpp"
 #include "support/bytes.hpp"
 #include "support/recorded_node.hpp"
+
+// record.py compiles this file with the sources of a release.
+#if __has_include("cluster/membership_messages.hpp")
+#include "cluster/membership_messages.hpp"
+#else
+#include "cluster/membership/membership_messages.hpp"
+#endif
 
 namespace releases {
 

@@ -32,6 +32,8 @@ LAYERS["observe"] = ["runtime", *LAYERS["runtime"]]
 
 # The folders of src/runtime, from top to bottom. Each may include the ones after it.
 RUNTIME = ["routing", "system", "scheduler", "actor", "messaging", "services", "state", "memory"]
+# The same for src/cluster.
+CLUSTER = ["node", "admin", "services", "driver", "membership", "state"]
 
 LINES_MAX = {"include": 400, "src": 600, "tests": 600, "examples": 600, "bench": 600}
 FUNCTION_LINES_MAX = 70
@@ -150,17 +152,18 @@ def wrong_arrows(tree):
             yield f"{name}: '{parts[0]}' is not a layer"
 
 
-def wrong_runtime_arrows(tree):
-    """The folders of the runtime include only what stands below them."""
-    for name in tree.under("src/runtime/"):
-        folder = name.split("/")[2]
-        if folder not in RUNTIME:
-            yield f"{name}: '{folder}' is not a folder of the runtime"
-            continue
-        for included in INCLUDE.findall(tree.texts[name]):
-            parts = included.split("/")
-            if parts[0] == "runtime" and RUNTIME.index(parts[1]) < RUNTIME.index(folder):
-                yield f"{name}: includes '{included}', which stands above it"
+def wrong_folder_arrows(tree):
+    """The folders of the runtime and of the cluster include only what stands below them."""
+    for layer, folders in (("runtime", RUNTIME), ("cluster", CLUSTER)):
+        for name in tree.under(f"src/{layer}/"):
+            folder = name.split("/")[2]
+            if folder not in folders:
+                yield f"{name}: '{folder}' is not a folder of the {layer}"
+                continue
+            for included in INCLUDE.findall(tree.texts[name]):
+                parts = included.split("/")
+                if parts[0] == layer and parts[1] in folders[: folders.index(folder)]:
+                    yield f"{name}: includes '{included}', which stands above it"
 
 
 def long_modules(tree):
@@ -202,6 +205,7 @@ def function_bodies(code):
     for position, character in enumerate(code):
         if character == "{":
             head = re.sub(r"\btemplate\s*<[^{;]*?>\s*(?=[\w\[:])", "", code[head_start:position])
+            head = re.sub(r"^#.*", "", head, flags=re.MULTILINE)
             is_type = re.match(
                 r"\s*(?:inline\s+)?(?:namespace|class|struct|union|enum|extern|concept)\b", head
             )
@@ -446,7 +450,7 @@ def dead_links(tree):
 
 CHECKS = [
     wrong_arrows,
-    wrong_runtime_arrows,
+    wrong_folder_arrows,
     long_modules,
     vague_names,
     long_files,

@@ -66,6 +66,13 @@ BAD = [
         "which stands above it",
     ),
     ("an unknown folder", "src/runtime/misc/x.cpp", "int x;\n", "is not a folder of the runtime"),
+    (
+        "an upward include within the cluster",
+        "src/cluster/membership/gossip.cpp",
+        '#include "cluster/services/node_shards.hpp"\n',
+        "which stands above it",
+    ),
+    ("a file beside the folders", "src/cluster/x.cpp", "int x;\n", "not a folder of the cluster"),
     ("a long module", "src/runtime/system/system.hpp", "#pragma once\n" * 600, "at most 600"),
     ("a vague name", "src/core/ref.cpp", "const int& of = 1;\n", "'of' does not say"),
     ("an unknown layer", "src/misc/x.cpp", "int x;\n", "'misc' is not a layer"),
