@@ -202,6 +202,7 @@ unit_tests = {
     'sharding/shard_peers.cpp',
     'sharding/shard_requests_faults.cpp',
     'sharding/shard_scenarios.cpp',
+    'sharding/sharded_batches.cpp',
     'sharding/sharded_event_sourced.cpp',
     'sharding/sharded_failures.cpp',
     'sharding/sharded_hand_off.cpp',
@@ -275,6 +276,7 @@ unit_tests = {
   'persistence': [
     'persistence/effect.cpp',
     'persistence/event_sourcing.cpp',
+    'persistence/event_sourcing_batches.cpp',
     'persistence/event_sourcing_older.cpp',
     'persistence/event_sourcing_replies.cpp',
     'persistence/event_sourcing_snapshots.cpp',

@@ -1,6 +1,6 @@
-// Measures the cost of an event that is durable in SQLite, with one entity and with a hundred
-// concurrent ones. For comparison, measures SQLite without casty, with one and with a hundred
-// events per transaction.
+// Measures the cost of an event that is durable in SQLite, with one entity, with a hundred
+// concurrent ones, and with one that writes a hundred commands together. For comparison, measures
+// SQLite without casty, with one and with a hundred events per transaction.
 #include <sqlite3.h>
 
 #include "support/entity.hpp"
@@ -25,6 +25,14 @@ void hundred_entities(benchmark::State& state) {
                  [&](std::int64_t count) { return bench::persist_all(journal, 100, count); });
 }
 BENCHMARK(hundred_entities)->Apply(bench::nanoseconds);
+
+void batching_entity(benchmark::State& state) {
+  const support::folder folder;
+  const auto journal = casty::sqlite_journal(folder.file("journal.sqlite"));
+  bench::measure(state, 100, events_max,
+                 [&](std::int64_t count) { return bench::persist_all(journal, 1, count, 100); });
+}
+BENCHMARK(batching_entity)->Apply(bench::nanoseconds);
 
 // The same rows, written by SQLite alone.
 class bare_table {

@@ -23,7 +23,8 @@ struct Fill {
 };
 struct Counter : casty::protocol<Add, Get, Fill> {};
 
-[[nodiscard]] inline casty::behavior<Counter> counter(std::string id, casty::journal journal) {
+[[nodiscard]] inline casty::behavior<Counter> counter(std::string id, casty::journal journal,
+                                                      std::uint32_t commands_per_write = 1) {
   return casty::behaviors::event_sourced(casty::event_sourcing{
       .entity_id = std::move(id),
       .journal = std::move(journal),
@@ -39,18 +40,20 @@ struct Counter : casty::protocol<Add, Get, Fill> {};
             return casty::effect<Added>(
                 std::vector<casty::any_event<Added>>(static_cast<std::size_t>(m.events), Added{1}));
           }),
+      .commands_per_write = commands_per_write,
   });
 }
 
 /// Persists `count` events in total, with the given number of entities. Returns the time from the
 /// first command to the last reply, measured by a thread outside of actors.
 [[nodiscard]] inline cost persist_all(const casty::journal& journal, std::int64_t entities,
-                                      std::int64_t count) {
+                                      std::int64_t count, std::uint32_t commands_per_write = 1) {
   casty::actor_system system(one_worker());
   std::vector<casty::actor_ref<Counter>> counters;
   std::vector<std::int64_t> sums_before;
   for (std::int64_t each = 0; each < entities; ++each) {
-    counters.push_back(system.spawn(counter("entity " + std::to_string(each), journal)));
+    counters.push_back(
+        system.spawn(counter("entity " + std::to_string(each), journal, commands_per_write)));
     sums_before.push_back(system.ask<Get>(counters.back()).get());
   }
   const meter measurement;

@@ -124,6 +124,8 @@ def bytes_and_journals():
                over="bare/a_transaction:1", unit="x")
     yield Goal(KEPT, "SQLite, 100 entities, relative to SQLite alone", "hundred_entities", 1.25,
                over="bare/a_transaction:100", unit="x")
+    yield Goal(KEPT, "SQLite, one entity with 100 commands per write, relative to SQLite alone",
+               "batching_entity", over="bare/a_transaction:100", unit="x")
     yield Goal(KEPT, "SQLite alone, one event per transaction", "bare/a_transaction:1", scale=1e-3,
                unit="us")
     yield Goal(KEPT, "PostgreSQL, one entity, relative to libpq alone", "postgres_one_entity",

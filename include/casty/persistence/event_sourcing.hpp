@@ -104,13 +104,17 @@ struct event_sourcing {
   OnEvent on_event;
   OnCommand on_command;
   snapshot_policy snapshots = {};
+  /// The most commands whose events are persisted together, at least 1. Above 1, the actor handles
+  /// the commands in its mailbox before it writes, and all their replies wait for that write. A
+  /// handler may then see events that are never stored, and its other messages do not wait.
+  std::uint32_t commands_per_write = 1;
 };
 
 namespace behaviors {
 
 /// An actor whose state is the result of its events, applied to the initial state. It replays the
 /// events when it starts or restarts, before its first command. It handles one command at a time,
-/// and persists the events of a command together.
+/// and persists the events of a command together. See `commands_per_write` for a busy actor.
 ///
 /// - Replies to a command are sent after its events are durable. Other messages that the handler
 ///   sends are sent immediately.
@@ -123,7 +127,7 @@ namespace behaviors {
 ///
 /// @tparam State  Must be copyable, and serializable if snapshots are used.
 /// @throws        `casty::error` with bad_argument if snapshots are enabled for a state that is not
-///                serializable.
+///                serializable, or if `commands_per_write` is 0.
 template <class State, class OnEvent, class OnCommand>
 [[nodiscard]] auto event_sourced(event_sourcing<State, OnEvent, OnCommand> parts) {
   using commands = typename OnCommand::protocol;
@@ -152,6 +156,9 @@ template <class State, class OnEvent, class OnCommand>
   } else {
     if constexpr (!wire::serializable<State>) {
       detail::refuse_snapshots(parts.entity_id, parts.snapshots.events);
+    }
+    if (parts.commands_per_write == 0) {
+      detail::refuse_empty_batches(parts.entity_id);
     }
     return behaviors::setup<commands>([parts = std::move(parts)](actor_context<commands>& ctx) {
       return detail::make_entity<commands, events>(parts, ctx);

@@ -7,6 +7,7 @@
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/persistence/event_sourcing.hpp"
 #include "persistence/admission.hpp"
+#include "persistence/detail/command_batch.hpp"
 
 namespace casty::detail {
 
@@ -19,6 +20,12 @@ constexpr duration outage_pause = duration::milliseconds(50);
 logger log_of(cell* actor) { return actor_context<protocol<recovery>>(actor).log(); }
 
 }  // namespace
+
+void refuse_empty_batches(std::string_view entity) {
+  throw error(errc::bad_argument,
+              "'" + std::string(entity) +
+                  "': commands_per_write is 0; use 1 for one write per command, or more");
+}
 
 entity_base::entity_base(cell* self) : self_(self), token_(fencing_token_of(self)) {}
 entity_base::entity_base(entity_base&&) noexcept = default;
@@ -197,13 +204,18 @@ bool entity_base::settle(const request_scope& request, const void* message) {
   return requests_.settle(request, message, *token_, floors_);
 }
 
+stored_value entity_base::record_request(const request_scope& request, ask_state* asked,
+                                         const deferred_replies& replies) {
+  const bool has_reply = replies.holds(asked);
+  return requests_.add(request.id(),
+                       has_reply ? request.operations().reply_in(asked) : request_records::reply());
+}
+
 pending<journal_status> entity_base::begin_write(std::vector<stored_value>& events,
                                                  const request_scope& request, ask_state* asked,
                                                  deferred_replies& replies) {
   if (request.has_id()) {
-    const bool has_reply = replies.holds(asked);
-    events.push_back(requests_.add(
-        request.id(), has_reply ? request.operations().reply_in(asked) : request_records::reply()));
+    events.push_back(record_request(request, asked, replies));
   }
   replies.stop_deferring();  // on this thread, the journal may also send replies to other actors
   return persist(events);
@@ -217,6 +229,27 @@ void entity_base::end_write(result<journal_status>&& reply, deferred_replies& re
   sequence_ += records_in_flight_;
   is_current_ = true;
 }
+
+void entity_base::use_batches(std::uint32_t commands_max, std::uint16_t end_tag) {
+  batch_ = std::make_unique<command_batch>(self_, commands_max, end_tag);
+}
+
+bool entity_base::has_open_batch() const noexcept { return batch_->is_open(); }
+
+task<void> entity_base::add_to_batch(plain_command command) { return batch_->add(*this, command); }
+
+behavior_base entity_base::take_next() noexcept {
+  return has_batches() ? batch_->take_next() : behavior_base(outcome::same);
+}
+
+task<void> entity_base::write_batch() { return batch_->write(*this); }
+
+void entity_base::write_batch_before(envelope* command) {
+  const request_scope request(is_sharded() ? self_ : nullptr);
+  batch_->write_before(command);
+}
+
+void entity_base::write_last_batch() noexcept { batch_->write_last(*this); }
 
 // Recovery does not read records of requests before the snapshot, so they are stored again.
 task<void> entity_base::save_snapshot() {

@@ -28,6 +28,12 @@ namespace {
          (!rare->stash.empty() || rare->piped != nullptr || !rare->deferred_replies.empty());
 }
 
+[[nodiscard]] bool has_only_message(const cell* actor, system_message kind) noexcept {
+  const envelope* const first = actor->mail.first();
+  return first != nullptr && first->next == first && first->kind == envelope_kind::system &&
+         first->tag == tag_of(kind);
+}
+
 // An actor and its descendants, as far as they are on one worker.
 struct local_family {
   explicit local_family(cell* root) : actors{root} {
@@ -170,6 +176,10 @@ void worker::begin_idle_stop(cell* actor, envelope* request) {
 
 void worker::stop_if_idle(cell* actor) noexcept {
   envelope* const request = std::exchange(actor->rare->idle_stop, nullptr);
+  if (has_only_message(actor, system_message::reminder)) {
+    enqueue(actor, request);  // the reminder completes the messages before the request
+    return;
+  }
   if (actor->rare->children == 0 || has_own_work(actor)) {
     end_idle_stop(*this, actor, request, !has_own_work(actor));
     return;
@@ -190,10 +200,8 @@ void worker::stop_if_idle(cell* actor) noexcept {
 }
 
 void worker::stop_in_back_off(cell* actor) noexcept {
-  const envelope* const first = actor->mail.first();
-  if ((actor->flags & restarting) != 0 && actor->rare->children == 0 && first != nullptr &&
-      first->next == first && first->kind == envelope_kind::system &&
-      first->tag == tag_of(system_message::stop_when_idle)) {
+  if ((actor->flags & restarting) != 0 && actor->rare->children == 0 &&
+      has_only_message(actor, system_message::stop_when_idle)) {
     ++handled;
     end_idle_stop(*this, actor, actor->mail.pop(), true);
   }

@@ -4,6 +4,7 @@
 
 #include "core/assert.hpp"
 #include "runtime/actor/death_watch.hpp"
+#include "runtime/actor/reminder.hpp"
 #include "runtime/actor/timers.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/bounded_mailbox.hpp"
@@ -289,6 +290,9 @@ envelope* worker::unwrap(cell* actor, envelope* queued) {
   } else if (queued->kind == envelope_kind::system &&
              queued->tag == tag_of(system_message::identified_request)) {
     message = unwrap_identified(actor, queued);
+  } else if (queued->kind == envelope_kind::system &&
+             queued->tag == tag_of(system_message::reminder)) {
+    message = unwrap_reminder(queued);
   } else {
     message = unwrap_piped_reply(actor, queued);
   }

@@ -43,6 +43,7 @@ enum class system_message : std::uint16_t {
   timer,                 // a timer of an actor has expired: see timers.cpp
   stop_when_idle,        // stops an actor behind the messages in its mailbox
   identified_request,    // a message with an id: see identified_request.hpp
+  reminder,              // a message of a behavior to itself: see reminder.hpp
   set_timer,             // starts a timer of the system
   cancel_timer,
   terminate,  // stops all actors of the worker

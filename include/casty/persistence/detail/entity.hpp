@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <new>
 #include <type_traits>
 #include <utility>
 #include <variant>
@@ -28,7 +29,7 @@ template <class Messages>
 struct recoverable_protocol;
 template <class... Messages>
 struct recoverable_protocol<meta::type_list<Messages...>> {
-  using type = protocol<Messages..., recovery>;
+  using type = protocol<Messages..., recovery, end_of_batch>;
 };
 
 template <class Commands, class Events, class Parts>
@@ -40,6 +41,7 @@ class entity final : public entity_base {
       served_by<Commands, command_tag, typename decltype(Parts::on_command)::types>;
   using event_plan = served_by<Events, event_tag, typename decltype(Parts::on_event)::types>;
   using effect_type = effect<Events, Commands>;
+  using plain_handler = effect_type (*)(entity&, void*);
 
  public:
   using inner = typename recoverable_protocol<messages_of<Commands>>::type;
@@ -49,6 +51,16 @@ class entity final : public entity_base {
     if (is_sharded()) {
       detail::begin_remembering(self);
     }
+    if (parts.commands_per_write > 1) {
+      use_batches(parts.commands_per_write, tag_in_protocol<end_of_batch>);
+    }
+  }
+  entity(entity&&) = default;
+  entity& operator=(entity&&) = default;
+  ~entity() override {
+    if (has_batches()) {
+      write_last_batch();
+    }
   }
 
   // All plain handlers share one coroutine, because each coroutine takes long to compile.
@@ -56,12 +68,33 @@ class entity final : public entity_base {
   [[nodiscard]] task<behavior<inner>> handle(Message& message) {
     using called = decltype(call(message));
     using made = std::conditional_t<is_task<called>, called, effect_type>;
-    return run<made>(&message, [](entity& self, void* command) {
+    made (*const handler)(entity&, void*) = [](entity& self, void* command) {
       return made(self.call(*static_cast<Message*>(command)));
-    });
+    };
+    if (has_batches()) [[unlikely]] {
+      if constexpr (!is_task<called>) {
+        return run_in_batch(&message, handler);
+      } else if (has_open_batch()) {
+        write_batch_before(detail::seal_with<Message>(
+            detail::self_of(self()), tag_in_protocol<Message>,
+            [&message](void* storage) { ::new (storage) Message(std::move(message)); }));
+        return task_access::without_frame<behavior<inner>>();
+      }
+    }
+    return run<made>(&message, handler);
+  }
+
+  // The one coroutine for all work that is compiled in the library.
+  [[nodiscard]] task<behavior<inner>> conclude(task<void> started) {
+    co_await started;
+    co_return behavior_access::retype<inner>(take_next());
   }
 
  private:
+  template <class Message>
+  static constexpr auto tag_in_protocol =
+      static_cast<std::uint16_t>(meta::index_of<messages_of<inner>, Message>);
+
   template <class Made>
   [[nodiscard]] task<behavior<inner>> run(void* command, Made (*handler)(entity&, void*)) {
     const request_scope request(is_sharded() ? self() : nullptr);
@@ -93,11 +126,20 @@ class entity final : public entity_base {
       auto saving = save_snapshot();
       co_await saving;
     }
-    behavior<inner> next = behavior_access::retype<inner>(std::move(made).next());
-    if (is_sharded() && next.operations() != nullptr) {
+    behavior_base next = std::move(made).next();
+    if (next.operations() == nullptr) {
+      co_return next.as_outcome();
+    }
+    if (is_sharded()) {
       detail::end_remembering(self());  // the actor is not event-sourced any more
     }
-    co_return next;
+    co_return behavior_access::retype<inner>(std::move(next));
+  }
+
+  // Not inlined: the path without batches needs fewer registers.
+  [[nodiscard, gnu::noinline]] task<behavior<inner>> run_in_batch(void* command,
+                                                                  plain_handler handler) {
+    return conclude(add_to_batch({command, reinterpret_cast<void (*)()>(handler)}));
   }
 
   template <class Message>
@@ -110,7 +152,8 @@ class entity final : public entity_base {
 
   // Until the new events are durable, the state is not current. If persisting fails, the entity
   // recovers from the journal before its next command.
-  [[nodiscard]] std::vector<stored_value> apply_all(std::vector<any_event<Events>>& events) {
+  [[nodiscard, gnu::always_inline]] std::vector<stored_value> apply_all(
+      std::vector<any_event<Events>>& events) {
     std::vector<stored_value> records;
     records.reserve(events.size());
     for (const any_event<Events>& each : events) {
@@ -154,6 +197,12 @@ class entity final : public entity_base {
   [[nodiscard]] entity_settings settings() const noexcept override {
     return {parts_->entity_id, parts_->journal, parts_->snapshots};
   }
+  [[nodiscard]] behavior_base decide(plain_command command,
+                                     std::vector<stored_value>& records) override {
+    effect_type made = reinterpret_cast<plain_handler>(command.handler)(*this, command.message);
+    records = apply_all(made.events());
+    return std::move(made).next();
+  }
   void reset_state() override { state_ = parts_->initial_state; }
   [[nodiscard]] bool replay(const stored_value& event, std::uint64_t sequence) override {
     return replay_any(event, sequence, messages_of<Events>{});
@@ -183,9 +232,14 @@ template <class Entity>
 struct serve_recovery {
   task<behavior<typename Entity::inner>> operator()(actor_context<typename Entity::inner>&,
                                                     Entity& self, recovery) const {
-    auto recovering = self.recover();
-    co_await recovering;
-    co_return outcome::same;
+    return self.conclude(self.recover());
+  }
+};
+template <class Entity>
+struct serve_end_of_batch {
+  task<behavior<typename Entity::inner>> operator()(actor_context<typename Entity::inner>&,
+                                                    Entity& self, end_of_batch) const {
+    return self.conclude(self.write_batch());
   }
 };
 
@@ -193,7 +247,8 @@ template <class Entity, class... Messages>
 [[nodiscard]] behavior<typename Entity::inner> serve_entity(Entity made,
                                                             meta::type_list<Messages...>) {
   return behaviors::with_state<typename Entity::inner>(
-      std::move(made), serve_command<Entity, Messages>{}..., serve_recovery<Entity>{});
+      std::move(made), serve_command<Entity, Messages>{}..., serve_recovery<Entity>{},
+      serve_end_of_batch<Entity>{});
 }
 
 // Puts the recovery message at the front of the mailbox.

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "casty/core/behavior.hpp"
 #include "casty/core/detail/deferred_replies.hpp"
 #include "casty/core/task.hpp"
 #include "casty/persistence/detail/journal_client.hpp"
@@ -21,6 +22,20 @@ namespace casty {
 struct snapshot_policy;
 
 namespace detail {
+
+class command_batch;
+
+/// An entity sends this message to itself, to write its batch of commands.
+struct end_of_batch {};
+
+/// A command whose handler is not a coroutine, without its types.
+struct plain_command {
+  void* message;
+  void (*handler)();  // `entity_base::decide` restores its type
+};
+
+/// @throws  `casty::error` with bad_argument.
+[[noreturn]] void refuse_empty_batches(std::string_view entity);
 
 /// The parts of an `event_sourcing` that do not depend on the types of its entity.
 struct entity_settings {
@@ -55,12 +70,14 @@ class entity_base {
   /// Restores the state from the newest snapshot and all events after it. An entity of a shard
   /// waits while the journal is unavailable.
   [[nodiscard]] task<void> recover();
+  /// Writes the open batch, if there is one. Only for an entity that `has_batches`.
+  [[nodiscard]] task<void> write_batch();
 
  protected:
   explicit entity_base(cell* self);
   entity_base(entity_base&& other) noexcept;
   entity_base& operator=(entity_base&& other) noexcept;
-  ~entity_base();
+  virtual ~entity_base();
 
   [[nodiscard]] virtual entity_settings settings() const noexcept = 0;
   virtual void reset_state() = 0;
@@ -69,6 +86,11 @@ class entity_base {
   /// Null if the state is not serializable. Then the entity has no snapshots.
   [[nodiscard]] virtual const state_codec* codec() const noexcept = 0;
   [[nodiscard]] virtual void* state() noexcept = 0;
+  /// Calls the handler, and applies its events. Returns the next behavior.
+  ///
+  /// @param records  Receives the encoded events.
+  [[nodiscard]] virtual behavior_base decide(plain_command command,
+                                             std::vector<stored_value>& records) = 0;
 
   [[nodiscard]] cell* self() const noexcept { return self_; }
   [[nodiscard]] bool is_sharded() const noexcept { return token_ != nullptr; }
@@ -93,7 +115,22 @@ class entity_base {
   /// If saving fails, the entity continues: all its events are in the journal.
   [[nodiscard]] task<void> save_snapshot();
 
+  // With `commands_per_write` above 1: see command_batch.hpp.
+  void use_batches(std::uint32_t commands_max, std::uint16_t end_tag);
+  [[nodiscard]] bool has_batches() const noexcept { return batch_ != nullptr; }
+  [[nodiscard]] bool has_open_batch() const noexcept;
+  [[nodiscard]] task<void> add_to_batch(plain_command command);
+  /// The behavior that the command of `add_to_batch` has returned; otherwise `same`.
+  [[nodiscard]] behavior_base take_next() noexcept;
+  /// Puts the current command back into the mailbox, behind the write of the open batch.
+  void write_batch_before(envelope* command);
+  void write_last_batch() noexcept;
+
  private:
+  friend command_batch;
+
+  [[nodiscard]] stored_value record_request(const request_scope& request, ask_state* asked,
+                                            const deferred_replies& replies);
   template <class Reply>
   [[nodiscard]] Reply settled(result<Reply>&& reply, std::string_view activity) const;
   [[nodiscard]] pending<journal_status> persist(std::vector<stored_value>& records);
@@ -109,6 +146,7 @@ class entity_base {
   cell* self_;
   std::shared_ptr<const fencing_token> token_;  // null: not an entity of a shard
   request_records requests_;
+  std::unique_ptr<command_batch> batch_;  // null: each command has its own write
   std::uint64_t admitted_epoch_ = 0;
   epoch_floors floors_;
   std::uint64_t sequence_ = 0;
