@@ -130,6 +130,7 @@ void visit_keys(auto& v, maybe_const<cluster_settings> auto& settings) {
   v.value("required_quorum", settings.required_quorum, limits{0, 10'000});
   v.value("start_timeout_seconds", settings.start_timeout_seconds, some_span);
   v.value("data_dir", settings.data_dir, limits{});
+  v.value("zone", settings.zone, limits{});
   v.value("profile", settings.profile, limits{});
   v.section("tls", settings.tls);
   v.section("gossip", settings.gossip);

@@ -226,6 +226,7 @@ workers = 1
 port = 0
 advertise = "localhost:1"
 secret = "sesame"
+zone = "rack-7"
 unreachable_timeout_seconds = 2.5
 address_map = { "10.0.0.2:25520" = "localhost:2" }
 [cluster.tls]
@@ -236,6 +237,7 @@ key = "b.key"
   casty::cluster_options made = casty::cluster_options_of(from);
   CHECK(made.name == "bank");
   CHECK(made.secret == "sesame");
+  CHECK(made.zone == "rack-7");
   CHECK(made.tls->certificate == "b.pem");
   CHECK(made.unreachable_timeout == duration::milliseconds(2500));
   CHECK(made.address_map.at("10.0.0.2:25520") == "localhost:2");
@@ -283,6 +285,10 @@ TEST_CASE("cluster/system: options that would have no effect are refused") {
   CHECK_THROWS_WITH_AS(casty::clustered_actor_system{ignores},
                        "casty: bad_argument: these options ignore [cluster] of their "
                        "configuration; begin with cluster_options_of(config)",
+                       casty::error);
+  const casty::cluster_options long_zone{.name = "bank", .zone = std::string(257, 'z')};
+  CHECK_THROWS_WITH_AS(casty::clustered_actor_system{long_zone},
+                       "casty: bad_argument: zone has 257 bytes; choose a name of at most 256",
                        casty::error);
   const casty::cluster_options no_address{.name = "bank", .seed_nodes = {"127.0.0.1"}};
   CHECK_THROWS_WITH_AS(casty::clustered_actor_system{no_address},

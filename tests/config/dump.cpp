@@ -34,6 +34,7 @@ TEST_CASE("config/dump: all kinds of names keep their order and characters") {
   made.cluster.seed_nodes = {"[::1]:1", "b:65535"};
   made.cluster.profile = casty::cluster_profile::fast;
   made.cluster.data_dir = "/var/lib/casty";
+  made.cluster.zone = "rack-7";
   made.cluster.address_map = {{"10.0.0.2:25520", "b:1"}, {"[::1]:1", "c:2"}};
   for (const char* name : {"z", "a", "sensor-\\d+", "it's \"quoted\"", "dot.ted", "ü+"}) {
     casty::named_actor_settings entry{name};

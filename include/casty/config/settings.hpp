@@ -144,6 +144,7 @@ struct cluster_settings {
   gossip_settings gossip = {};
   heartbeat_settings heartbeat = {};
   failure_detector_settings failure_detector = {};
+  std::optional<std::string> zone = {};  ///< for the placement of copies; without it, the host
 
   friend bool operator==(const cluster_settings&, const cluster_settings&) = default;
 };

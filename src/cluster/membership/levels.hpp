@@ -22,7 +22,7 @@ using protocol_level = std::uint16_t;
 inline constexpr protocol_level first_level = 4;
 
 /// The level of this release.
-inline constexpr protocol_level current_level = 5;
+inline constexpr protocol_level current_level = 6;
 
 /// The key of the gossip record. The value begins with the level as a decimal number.
 inline constexpr const char* level_key = "casty\nlevel";
@@ -45,19 +45,34 @@ struct change_levels {
   protocol_level operator()(const release_shards&) const noexcept { return 4; }
   protocol_level operator()(const raise_epochs&) const noexcept { return 5; }
   protocol_level operator()(const host_first&) const noexcept { return 5; }
+  protocol_level operator()(const open_store&) const noexcept { return 6; }
+  protocol_level operator()(const close_store&) const noexcept { return 6; }
+  protocol_level operator()(const drain_store&) const noexcept { return 6; }
+  protocol_level operator()(const set_in_sync&) const noexcept { return 6; }
+  protocol_level operator()(const recover_shards&) const noexcept { return 6; }
 };
 
 [[nodiscard]] inline protocol_level level_of_change(const change& proposed) {
   return std::visit(change_levels(), proposed);
 }
 
-/// Returns `first_level` until a valid record of the member has arrived.
-[[nodiscard]] inline protocol_level level_of_member(const gossip& records, member_id id) {
+/// The level that a node needs to read a snapshot of the state.
+[[nodiscard]] inline protocol_level level_of_state(const cluster_state& state) noexcept {
+  return state.get().copies.empty() ? first_level : change_levels()(open_store{});
+}
+
+/// Returns `first_level` for a missing or invalid record.
+[[nodiscard]] inline protocol_level level_in_record(const std::string* value) {
   protocol_level published = first_level;
-  if (const std::string* const value = records.find(id, level_key); value != nullptr) {
+  if (value != nullptr) {
     std::from_chars(value->data(), value->data() + value->size(), published);
   }
   return published < first_level ? first_level : published;
+}
+
+/// Returns `first_level` until a valid record of the member has arrived.
+[[nodiscard]] inline protocol_level level_of_member(const gossip& records, member_id id) {
+  return level_in_record(records.find(id, level_key));
 }
 
 /// The addresses of the members that lack a level, the oldest first. Empty if all members have it.
@@ -81,6 +96,7 @@ struct change_levels {
 struct missing_level {
   protocol_level needed = first_level;
   std::vector<std::string> addresses = {};
+  bool is_admission = false;  // these nodes are not admitted, because they cannot read the state
 };
 
 }  // namespace casty::cluster

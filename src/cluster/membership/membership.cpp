@@ -149,6 +149,9 @@ void membership::handle(const membership_message& event) {
     return;
   }
   handle(incarnation_met{event.from});
+  if (exchange_level(event)) {
+    return;
+  }
   const member* const sender = find(event.from);
   // A removed member may not know the member that notifies it. But then it has lost its leader.
   const bool is_early_notice =
@@ -214,7 +217,9 @@ void membership::handle(const committed& event) {
   const command agreed = decode_command(event.command);
   command_result result = agreed_state().apply(event.index, agreed);
   // An earlier release that joins later cannot read a newer change, but the state after it.
-  const auto is_newer = [](const change& each) { return level_of_change(each) > first_level; };
+  const auto is_newer = [this](const change& each) {
+    return level_of_change(each) > level_of_state(*state_);
+  };
   unsaved_commands_ += std::ranges::any_of(agreed.changes, is_newer) ? commands_a_snapshot : 1;
   unsaved_bytes_ += event.command.size();
   if (state_->find(event.index) != nullptr || std::ranges::any_of(result.events, is_departure)) {

@@ -226,6 +226,13 @@ class membership {
   [[nodiscard]] std::vector<cluster_event> state_as_events() const;
 
  private:
+  // A node that the leader has asked for its level.
+  struct applicant {
+    std::uint64_t incarnation = 0;
+    protocol_level level = first_level;
+    unsigned refusals = 0;
+  };
+
   // The agreed log, see membership.cpp.
   void handle(const tick& event);
   void handle(const membership_message& event);
@@ -272,6 +279,9 @@ class membership {
   void receive(const node_incarnation& from, const join_request& received);
   void receive(const node_incarnation& from, const join_check& received);
   void receive(const node_incarnation& from, const join_reply& received);
+  [[nodiscard]] bool exchange_level(const membership_message& event);
+  [[nodiscard]] bool may_admit(const node_incarnation& node);
+  [[nodiscard]] applicant& applicant_of(const node_incarnation& node);
   [[nodiscard]] heartbeat make_heartbeat() const;
   [[nodiscard]] introduction introduce() const;
 
@@ -357,6 +367,7 @@ class membership {
   std::uint64_t decision_ = 0;  // the request that is open
   std::vector<std::uint64_t> duty_requests_;         // the open request of each duty; 0: none
   std::map<std::string, std::uint64_t> admissions_;  // open requests, by address
+  std::map<std::string, applicant> applicants_;      // by address
 };
 
 }  // namespace casty::cluster

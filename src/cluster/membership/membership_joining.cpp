@@ -18,6 +18,9 @@ constexpr duration quick_form_time = duration::milliseconds(200);
 constexpr duration founder_interval = duration::milliseconds(250);
 constexpr duration seek_interval = duration::milliseconds(10);  // see `seeks_founders`
 constexpr duration forget_interval = duration::seconds(60);
+constexpr std::size_t applicants_max = 1000;
+// The record with the level of a node may be lost, so the first refusals are not reported.
+constexpr unsigned reported_refusal = 3;
 
 // The same numbers as in `next_voter_change`.
 std::size_t first_voters(std::size_t founders) noexcept {
@@ -284,6 +287,9 @@ void membership::receive(const node_incarnation& from, const join_request& recei
   if (acts()) {
     // The check opens a connection. So a node can only name its own address, unless it is a member.
     if (from == received.node || find(from) != nullptr) {
+      if (level_of_state(*state_) > first_level) {
+        send(received.node.address, gossip_versions{}, received.node.incarnation);
+      }
       send(received.node.address, join_check{cluster_id_}, received.node.incarnation);
     }
   } else if (from == received.node) {  // forwarded once
@@ -302,9 +308,53 @@ void membership::receive(const node_incarnation& from, const join_check& receive
 void membership::receive(const node_incarnation& from, const join_reply& received) {
   const std::string& address = received.node.address;
   if (acts() && received.cluster_id == cluster_id_ && from == identity(received.node) &&
-      !admissions_.contains(address) && find(from) == nullptr) {
+      !admissions_.contains(address) && find(from) == nullptr && may_admit(from)) {
     admissions_[address] = commands_.add({admit{received.node}}, log_.term);
   }
+}
+
+// If the state needs a level, the leader asks a node for its level before it admits the node. Both
+// use messages of gossip, which earlier releases ignore outside the membership. The record has the
+// writer 0. Returns false for all other messages.
+bool membership::exchange_level(const membership_message& event) {
+  const auto* const asked = std::get_if<gossip_versions>(&event.content);
+  if (asked != nullptr && asked->versions.empty() && self_ == 0) {
+    const gossip_record own{.value = std::to_string(settings_.level)};
+    send(event.from.address, gossip_records{.records = {{level_key, own}}}, event.from.incarnation);
+    return true;
+  }
+  const auto* const told = std::get_if<gossip_records>(&event.content);
+  if (told == nullptr || told->writer != 0) {
+    return false;
+  }
+  const auto record = told->records.find(level_key);
+  if (acts() && record != told->records.end() && record->second.value) {
+    applicant_of(event.from).level = level_in_record(&*record->second.value);
+  }
+  return true;
+}
+
+bool membership::may_admit(const node_incarnation& node) {
+  const protocol_level needed = level_of_state(*state_);
+  if (needed == first_level || node == identity(settings_.self)) {
+    return true;
+  }
+  applicant& known = applicant_of(node);
+  if (known.level < needed && ++known.refusals == reported_refusal) {
+    output_.missing_levels.push_back({needed, {node.address}, true});
+  }
+  return known.level >= needed;
+}
+
+membership::applicant& membership::applicant_of(const node_incarnation& node) {
+  if (applicants_.size() >= applicants_max && !applicants_.contains(node.address)) {
+    applicants_.clear();
+  }
+  applicant& known = applicants_[node.address];
+  if (known.incarnation != node.incarnation) {
+    known = {.incarnation = node.incarnation};
+  }
+  return known;
 }
 
 }  // namespace casty::cluster

@@ -97,6 +97,7 @@ void membership::lead() {
     }
     duty_requests_.assign(settings_.duties.size(), 0);
     admissions_.clear();
+    applicants_.clear();
     lead_at_ = now_;
     if (lease_) {
       lease_->renew_at_once();

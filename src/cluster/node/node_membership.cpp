@@ -46,7 +46,7 @@ class node_membership::log_thread final : public consensus::disk_thread {
 node_membership::node_membership(actor_system& system, remote::node& node,
                                  net::transport& transport, membership_driver_settings settings,
                                  seed_names seeds, std::string data_dir,
-                                 consensus::log_volume* volume)
+                                 consensus::log_volume* volume, std::string zone)
     : system_(system),
       node_(node),
       transport_(transport),
@@ -61,7 +61,10 @@ node_membership::node_membership(actor_system& system, remote::node& node,
            .request_change = std::bind_front(&membership_driver::request_change, &driver_),
            .write_record = std::bind_front(&membership_driver::write_record, &driver_)}),
       barriers_(system.log(), transport, services_),
-      shards_(system.log(), transport, settings.roles, services_),
+      copies_(system.log(), transport, services_, std::move(zone)),
+      losses_(system.log(), transport, services_,
+              [this](const shard_lost& event) { system_.event_stream().publish(event); }),
+      shards_(system.log(), transport, settings.roles, services_, copies_),
       seeds_(std::move(seeds)),
       admin_({.cluster = std::string(system.name()),
               .address = settings.address,
@@ -79,6 +82,8 @@ bool node_membership::start() {
         transport_.post([this, key, value] { services_.write_record(key, value); });
       });
   services_.attach(*receptionist_);
+  services_.attach(copies_);
+  services_.attach(losses_);
   services_.attach(shards_);
   services_.attach(barriers_);
   if (const std::string problem = seeds_.loopback_problem(true); !problem.empty()) {
@@ -275,6 +280,13 @@ void node_membership::level_missing(const missing_level& missing) {
   std::string addresses;
   for (const std::string& each : missing.addresses) {
     addresses += (addresses.empty() ? "" : ", ") + each;
+  }
+  if (missing.is_admission) {
+    system_.log().warning(
+        "a node is not admitted, because its release of casty cannot read the state of a cluster "
+        "with replicated types; update the node",
+        {{"address", addresses}, {"level", std::uint64_t{missing.needed}}});
+    return;
   }
   system_.log().warning("a feature waits until these members run a later release of casty",
                         {{"members", addresses}, {"level", std::uint64_t{missing.needed}}});

@@ -19,7 +19,9 @@
 #include "cluster/driver/membership_driver.hpp"
 #include "cluster/driver/seed_names.hpp"
 #include "cluster/node/member_events.hpp"
+#include "cluster/services/loss_watch.hpp"
 #include "cluster/services/node_barriers.hpp"
+#include "cluster/services/node_copies.hpp"
 #include "cluster/services/node_shards.hpp"
 #include "cluster/services/shared_services.hpp"
 #include "consensus/log_volume.hpp"
@@ -34,7 +36,7 @@ class node_membership final : private membership_host, private remote::cluster_m
  public:
   node_membership(actor_system& system, remote::node& node, net::transport& transport,
                   membership_driver_settings settings, seed_names seeds, std::string data_dir,
-                  consensus::log_volume* volume);
+                  consensus::log_volume* volume, std::string zone);
   node_membership(const node_membership&) = delete;
   node_membership& operator=(const node_membership&) = delete;
   ~node_membership();
@@ -132,6 +134,8 @@ class node_membership final : private membership_host, private remote::cluster_m
   attached_services services_;
   std::optional<shared_services> receptionist_;  // from `start` on
   node_barriers barriers_;
+  node_copies copies_;
+  loss_watch losses_;
   node_shards shards_;
   seed_names seeds_;
   admin admin_;

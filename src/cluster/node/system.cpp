@@ -139,6 +139,11 @@ void check(const cluster_options& options) {
   if (options.secret.empty() && !options.previous_secret.empty()) {
     throw error(errc::bad_argument, "previous_secret has no effect without secret");
   }
+  if (options.zone.size() > cluster::zone_bytes_max) {
+    throw error(errc::bad_argument, "zone has " + std::to_string(options.zone.size()) +
+                                        " bytes; choose a name of at most " +
+                                        std::to_string(cluster::zone_bytes_max));
+  }
   std::ranges::for_each(options.seed_nodes,
                         [](const std::string& each) { (void)net::parts_of(each); });
   check_config(options);
@@ -214,6 +219,7 @@ cluster_options cluster_options_of(const shared_configuration& from) {
   made.data_dir = section.data_dir.value_or("");
   made.profile = section.profile;
   made.config = from;
+  made.zone = section.zone.value_or("");
   return made;
 }
 
@@ -234,7 +240,8 @@ struct clustered_actor_system::parts {
     membership.emplace(system, node, platform->transport(),
                        membership_of(options, configured, {address, incarnation}),
                        cluster::seed_names(address, options.seed_nodes, options.required_quorum),
-                       options.data_dir, platform->log_volume());
+                       options.data_dir, platform->log_volume(),
+                       options.zone.empty() ? net::parts_of(address).host : options.zone);
     if (is_member(options)) {
       has_cluster = true;
       start_membership();

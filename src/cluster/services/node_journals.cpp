@@ -3,9 +3,8 @@
 #include <algorithm>
 #include <string_view>
 
-#include "casty/core/error.hpp"
-#include "casty/wire/codec.hpp"
 #include "cluster/membership/levels.hpp"
+#include "cluster/services/record_text.hpp"
 
 namespace casty::cluster {
 
@@ -16,31 +15,6 @@ constexpr const char* given_up_key = "casty\ngiven up";
 constexpr std::size_t given_up_max = 16;
 // A member counts as an earlier release if its level has not arrived after this time.
 constexpr duration levels_timeout = duration::seconds(2);
-
-template <class Value>
-std::string record_text(const Value& value) {
-  wire::byte_buffer buffer;
-  wire::encode(buffer, value);
-  return {reinterpret_cast<const char*>(buffer.view().data()), buffer.view().size()};
-}
-
-// A later release may add fields, so further bytes are ignored.
-template <class Value>
-Value record_value(const std::string* text) {
-  if (text == nullptr) {
-    return {};
-  }
-  try {
-    Value value;
-    wire::input_archive archive;
-    archive.begin({reinterpret_cast<const std::byte*>(text->data()), text->size()},
-                  wire::missing_fields::defaulted);
-    archive(value);
-    return value;
-  } catch (const error&) {
-    return {};
-  }
-}
 
 bool has_number(const std::vector<std::uint64_t>& numbers, std::uint64_t number) noexcept {
   return std::ranges::find(numbers, number) != numbers.end();

@@ -106,17 +106,13 @@ bool node_shards::is_member(std::uint64_t member) {
 void node_shards::begin(const std::string& name, open_type& type) {
   type.seen = 0;
   type.rows.assign(type.options.num_shards, {});
+  type.is_tentative.assign(type.options.num_shards, false);
   type.observer->self_changed(self_);
   type.observer->members_changed(members_);
   propose_use(name, type);
 }
 
-bool node_shards::can_host(const std::string& role) const {
-  const auto has_role = [&](const std::string& wanted) {
-    return std::ranges::find(roles_, wanted) != roles_.end();
-  };
-  return !has_role("witness") && (role.empty() || has_role(role));
-}
+bool node_shards::can_host(const std::string& role) const { return roles_can_host(roles_, role); }
 
 void node_shards::host(const std::string& type, bool if_first) {
   transport_.post([=, this] {
@@ -162,6 +158,9 @@ void node_shards::find_table_obstacle(const cluster_state& state, const std::str
   std::string obstacle;
   if (found == state.get().shards.end()) {
     obstacle = "the cluster has not agreed on the type yet";
+  } else if (!keeps_copies(state.get().copies, {name, own})) {
+    obstacle = "the cluster has copies of " + text_of(found->second.definition) +
+               ", and this node uses the type for " + text_of(own);
   } else if (found->second.definition != own) {
     obstacle = "other members use the type for " + text_of(found->second.definition) +
                ", and this node for " + text_of(own);
@@ -181,10 +180,12 @@ void node_shards::find_table_obstacle(const cluster_state& state, const std::str
 
 void node_shards::report_obstacles() {
   for (auto& [name, type] : types_) {
-    const std::string obstacle = self_ == 0    ? "this node is not a member of a cluster"
-                                 : has_lapsed_ ? "this node has no contact with the leader"
-                                 : type.table_obstacle.empty() ? journals_.problem_of(name)
-                                                               : type.table_obstacle;
+    std::string obstacle = self_ == 0    ? "this node is not a member of a cluster"
+                           : has_lapsed_ ? "this node has no contact with the leader"
+                                         : copies_.obstacle_of(name);
+    if (obstacle.empty()) {
+      obstacle = type.table_obstacle.empty() ? journals_.problem_of(name) : type.table_obstacle;
+    }
     if (std::exchange(type.obstacle, obstacle) != obstacle) {
       type.observer->obstacle_changed(obstacle);
     }
@@ -192,7 +193,8 @@ void node_shards::report_obstacles() {
 }
 
 void node_shards::propose_use(const std::string& name, const open_type& type) {
-  const bool is_host = can_host(type.options.role) && !type.options.checks_journal;
+  const bool is_host =
+      can_host(type.options.role) && !type.options.checks_journal && !type.options.is_replicated;
   const use_shards used{name, definition_of(type.options), is_host};
   host_.propose(used, [this, name](change_result result) {
     if (result == change_result::type_differs || result == change_result::too_large) {
@@ -284,18 +286,24 @@ void node_shards::update(const cluster_state& state, const std::string& name, op
     type.refused = 0;
     propose_use(name, type);
   }
-  if (found->second.changed_at <= type.seen ||
-      found->second.definition != definition_of(type.options)) {
+  const replicated_type* const copies = find_copies(state.get().copies, name);
+  const std::uint64_t changed_at =
+      std::max(found->second.changed_at, copies == nullptr ? 0 : copies->changed_at);
+  if (changed_at <= type.seen || found->second.definition != definition_of(type.options)) {
     return;
   }
-  type.seen = found->second.changed_at;
+  type.seen = changed_at;
   for (std::uint32_t shard = 0; shard < type.rows.size(); ++shard) {
     const shard_row& row = found->second.rows[shard];
-    if (row != type.rows[shard]) {
+    const bool is_tentative =
+        copies == nullptr ? type.options.is_replicated : copies->rows[shard].in_sync.empty();
+    if (row != type.rows[shard] || (row.epoch != 0 && is_tentative != type.is_tentative[shard])) {
       const member* const owner = state.find(row.owner);
       type.observer->owner_changed(shard, {.epoch = row.epoch,
                                            .member = row.owner,
-                                           .address = owner == nullptr ? "" : owner->node.address});
+                                           .address = owner == nullptr ? "" : owner->node.address,
+                                           .is_tentative = is_tentative});
+      type.is_tentative[shard] = is_tentative;
       type.rows[shard] = row;
     }
   }

@@ -17,6 +17,7 @@
 
 #include "casty/cluster/detail/shard_directory.hpp"
 #include "casty/runtime/log.hpp"
+#include "cluster/services/node_copies.hpp"
 #include "cluster/services/node_journals.hpp"
 #include "cluster/services/shard_allocator.hpp"
 #include "cluster/state/cluster_service.hpp"
@@ -28,12 +29,15 @@ namespace casty::cluster {
 class node_shards final : public casty::detail::shard_directory, public cluster_service {
  public:
   node_shards(logger log, net::transport& transport, std::vector<std::string> roles,
-              service_host& host)
+              service_host& host, node_copies& copies)
       : log_(std::move(log)),
         transport_(transport),
         roles_(std::move(roles)),
         host_(host),
-        journals_(log_, transport, host) {}
+        copies_(copies),
+        journals_(log_, transport, host) {
+    copies_.on_obstacle([this] { report_obstacles(); });
+  }
 
   // shard_directory
   void open(const casty::detail::shard_type_options& type,
@@ -55,6 +59,8 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   void publish(const std::string& type, journal_record record);
   [[nodiscard]] bool can_host(const std::string& role) const;
   [[nodiscard]] node_journals& journals() noexcept { return journals_; }
+  /// @thread  Any.
+  [[nodiscard]] copy_directory& copies() noexcept { return copies_; }
 
   [[nodiscard]] const shard_strategies& strategies() const noexcept { return strategies_; }
   /// @thread  Any.
@@ -81,6 +87,7 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
     std::uint64_t refused =
         0;  // of the change after which the use of the type was refused; 0: never
     std::vector<shard_row> rows = {};
+    std::vector<bool> is_tentative = {};
     bool has_journal_change = false;  // a `host` or `raise_epochs` is open
     std::string table_obstacle = {};  // the part of `obstacle` that follows from the shard table
     std::string obstacle = {};
@@ -101,6 +108,7 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   net::transport& transport_;
   std::vector<std::string> roles_;
   service_host& host_;
+  node_copies& copies_;
   std::atomic<std::int64_t> acts_until_ = 0;
   node_journals journals_;
 

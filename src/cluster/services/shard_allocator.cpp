@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 
+#include "cluster/services/copy_owners.hpp"
 #include "cluster/state/described_member.hpp"
 #include "net/transport/host_and_port.hpp"
 
@@ -125,6 +126,9 @@ class plan {
   plan(const cluster_state& state, const shard_strategies* strategies)
       : state_(state), total_(count_all(state)) {
     for (const auto& [name, type] : state.get().shards) {
+      if (state.get().copies.contains(name)) {
+        continue;
+      }
       const std::vector<member_id> receivers = receivers_of(state, type);
       planned_type planned{name, type, receivers,
                            wanted_owners(strategies, name, state, type, receivers),
@@ -244,11 +248,20 @@ class plan {
   std::map<member_id, std::vector<shard_move>> moves_;
 };
 
+std::map<member_id, std::vector<shard_move>> with_replicated_moves(
+    const cluster_state& state, move_scope scope,
+    std::map<member_id, std::vector<shard_move>> moves = {}) {
+  for (const auto& [name, type] : state.get().copies) {
+    plan_replicated_moves(state, name, scope, moves);
+  }
+  return moves;
+}
+
 }  // namespace
 
 std::map<member_id, std::vector<shard_move>> plan_moves(const cluster_state& state,
                                                         const shard_strategies* strategies) {
-  return plan(state, strategies).make();
+  return with_replicated_moves(state, move_scope::all, plan(state, strategies).make());
 }
 
 std::string reason_of_moves(const cluster_state& state, const shard_strategies* strategies,
@@ -256,12 +269,19 @@ std::string reason_of_moves(const cluster_state& state, const shard_strategies* 
   if (state.find(owner)->status == member_status::leaving) {
     return "leaving";
   }
+  if (const replicated_type* const copies = find_copies(state.get().copies, type)) {
+    const store_row* const store = store_of(*copies, owner);
+    return store == nullptr ? "no store" : store->is_draining ? "draining" : "rebalancing";
+  }
   return strategies != nullptr && strategies->contains(type) ? "strategy" : "rebalancing";
 }
 
 bool can_hand_off_shards(const cluster_state& state, member_id leaving) {
   return std::ranges::any_of(state.get().shards, [&](const auto& each) {
     const shard_type& type = each.second;
+    if (state.get().copies.contains(each.first)) {
+      return is_needed_by_copies(state, each.first, leaving);
+    }
     return std::ranges::find(type.rows, leaving, &shard_row::owner) != type.rows.end() &&
            type.definition.pinned_to.empty() && !receivers_of(state, type).empty();
   });
@@ -276,8 +296,10 @@ bool shard_allocator::may_begin(duration now, const cluster_state& state, const 
   const duration seen_at = new_types_.try_emplace(name, now).first->second;
   const auto up = std::ranges::count_if(
       state.members(), [](const auto& each) { return each.second.status == member_status::up; });
+  // A user of a replicated type becomes a host later, with its store.
+  const std::size_t ready = (state.get().copies.contains(name) ? type.hosts : type.users).size();
   return static_cast<std::size_t>(up) >= state.get().required_quorum &&
-         (now - seen_at >= new_type_delay_max || type.users.size() >= static_cast<std::size_t>(up));
+         (now - seen_at >= new_type_delay_max || ready >= static_cast<std::size_t>(up));
 }
 
 duration shard_allocator::next_deadline(duration now) const noexcept {
@@ -299,6 +321,13 @@ std::vector<change> shard_allocator::decide(duration now, const cluster_state& s
     if (receivers.empty() ||
         std::ranges::find(type.rows, 0, &shard_row::owner) == type.rows.end() ||
         !may_begin(now, state, name, type)) {
+      continue;
+    }
+    if (state.get().copies.contains(name)) {
+      if (assign_shards assigned{name, assign_replicated(state, name, has_lease_ended)};
+          !assigned.changes.empty()) {
+        changes.emplace_back(std::move(assigned));
+      }
       continue;
     }
     const std::vector<member_id> wanted = wanted_owners(strategies_, name, state, type, receivers);
@@ -345,12 +374,25 @@ std::vector<leader_duty::addressed_message> shard_allocator::take_messages(
   const bool is_leaving = std::ranges::any_of(state.members(), [](const auto& each) {
     return each.second.status == member_status::leaving;
   });
-  if (now < request_at_ || (now - changed_at_ < calm_min && !is_leaving)) {
+  if (now < request_at_) {
     return {};
   }
-  request_at_ = now + request_interval;
+  const bool is_calm = now - changed_at_ >= calm_min || is_leaving;
+  std::map<member_id, std::vector<shard_move>> planned;
+  if (is_calm) {
+    planned = plan(state, strategies_).make();
+  }
+  // The ranks of all stores for all shards are expensive, and depend only on the state.
+  if (settled_at_ != state.get().index) {
+    planned = with_replicated_moves(state, is_calm ? move_scope::all : move_scope::urgent,
+                                    std::move(planned));
+    settled_at_ = is_calm && planned.empty() ? state.get().index : 0;
+  }
+  if (is_calm || !planned.empty()) {
+    request_at_ = now + request_interval;
+  }
   std::vector<addressed_message> messages;
-  for (auto& [owner, moves] : plan_moves(state, strategies_)) {
+  for (auto& [owner, moves] : planned) {
     messages.push_back({owner, move_request{.moves = std::move(moves)}});
   }
   return messages;

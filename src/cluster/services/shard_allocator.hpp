@@ -3,6 +3,7 @@
 /// members with the fewest, and plans moves until all members have the same number.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <string>
 #include <vector>
@@ -17,7 +18,8 @@ using shard_strategies = std::map<std::string, shard_strategy>;
 
 /// Moves that would make the numbers of shards even: first for each type, then in total. A pure
 /// function of the state, so a new leader continues where the last one has stopped. While members
-/// of several versions are up, shards leave only members that leave.
+/// of several versions are up, shards leave only members that leave. For replicated types, see
+/// copy_owners.hpp.
 ///
 /// @param strategies  By type. Null: none.
 /// @returns           For each owner, at most 16 moves, or 1,000 if it leaves.
@@ -29,7 +31,8 @@ using shard_strategies = std::map<std::string, shard_strategy>;
                                           const shard_strategies* strategies,
                                           const std::string& type, member_id owner);
 
-/// Whether a leaving member owns shards that another member can take.
+/// Whether a leaving member owns shards that another member can take, or has copies that must be
+/// replaced first.
 [[nodiscard]] bool can_hand_off_shards(const cluster_state& state, member_id leaving);
 
 class shard_allocator final : public leader_duty {
@@ -49,7 +52,7 @@ class shard_allocator final : public leader_duty {
   [[nodiscard]] std::vector<change> decide(duration now, const cluster_state& state,
                                            const lease_check& has_lease_ended) override;
   /// The moves to request now. They are requested again until they are done. There are none until
-  /// the same members have hosted the same types for a second.
+  /// the same members have hosted the same types for a second, except from owners without a store.
   [[nodiscard]] std::vector<addressed_message> take_messages(duration now,
                                                              const cluster_state& state) override;
   /// The time at which a new type stops waiting for more members.
@@ -64,6 +67,7 @@ class shard_allocator final : public leader_duty {
   std::vector<member_id> hosts_;               // of all types, one after the other
   duration changed_at_ = {};                   // hosts_
   duration request_at_ = {};
+  std::uint64_t settled_at_ = 0;  // the index of a state in which no replicated shard must move
 };
 
 }  // namespace casty::cluster

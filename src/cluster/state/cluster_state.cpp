@@ -81,6 +81,7 @@ struct cluster_state::application {
       take_from_barrier(id, waiting);
     }
     remove_member(state.shards, state.index, id);
+    remove_member(state.copies, state.index, id);
     publish(member_event_kind::removed, removed.mapped());
     return true;
   }
@@ -186,17 +187,32 @@ struct cluster_state::application {
     if (used.type.size() > name_bytes_max || used.definition.protocol.size() > name_bytes_max) {
       return change_result::too_large;
     }
+    if (!keeps_copies(state.copies, used)) {
+      return change_result::type_differs;
+    }
     return cluster::apply(state.shards, state.index, proposer, used) ? change_result::applied
                                                                      : change_result::type_differs;
   }
 
-  change_result apply(const assign_shards& assigned) {
+  // Skips new owners that may lack events of a replicated shard. `kept` is not skipped.
+  void skip_outsiders(const std::string& type, std::vector<owner_change>& changes,
+                      member_id kept) const {
+    if (const replicated_type* const copies = find_copies(state.copies, type)) {
+      std::erase_if(changes, [&](const owner_change& each) {
+        return each.owner != kept && !may_own(*copies, each.shard, each.owner);
+      });
+    }
+  }
+
+  change_result apply(assign_shards assigned) {
+    skip_outsiders(assigned.type, assigned.changes, 0);
     return cluster::apply(state.shards, state.index, new_epoch(), assigned)
                ? change_result::applied
                : change_result::unchanged;
   }
 
-  change_result apply(const release_shards& released) {
+  change_result apply(release_shards released) {
+    skip_outsiders(released.type, released.changes, proposer);
     return cluster::apply(state.shards, state.index, new_epoch(), proposer, released)
                ? change_result::applied
                : change_result::unchanged;
@@ -217,6 +233,24 @@ struct cluster_state::application {
     return cluster::apply(state.shards, state.index, proposer, first) ? change_result::applied
                                                                       : change_result::unchanged;
   }
+
+  template <class... Arguments>
+  change_result apply_to_copies(const Arguments&... arguments) {
+    const copy_command current{state.copies, state.shards, state.index, new_epoch(), proposer};
+    return cluster::apply(current, arguments...) ? change_result::applied
+                                                 : change_result::unchanged;
+  }
+
+  // An earlier change of the command may have removed the proposer.
+  change_result apply(const open_store& opened) {
+    const auto found = state.members.find(proposer);
+    return found == state.members.end() ? change_result::unchanged
+                                        : apply_to_copies(found->second.node.address, opened);
+  }
+  change_result apply(const close_store& closed) { return apply_to_copies(closed); }
+  change_result apply(const drain_store& drained) { return apply_to_copies(drained); }
+  change_result apply(const set_in_sync& wanted) { return apply_to_copies(wanted); }
+  change_result apply(const recover_shards& recovered) { return apply_to_copies(recovered); }
 };
 
 cluster_state::cluster_state(const first_state& first) {
@@ -237,7 +271,8 @@ cluster_state::cluster_state(byte_view snapshot) : content_(decode_stored<conten
            is_within_limits(each.second.node);
   });
   if (!is_consistent || content_.members.size() > members_max || !is_valid(content_.timing) ||
-      !cluster::is_consistent(content_.shards)) {
+      !cluster::is_consistent(content_.shards) ||
+      !cluster::is_consistent(content_.copies, content_.shards)) {
     throw error(errc::corrupt, "the snapshot of the cluster state contains impossible values");
   }
 }
@@ -250,7 +285,16 @@ void cluster_state::take_over(std::uint64_t cluster_id) noexcept {
   ++content_.take_overs;
 }
 
-std::vector<std::byte> cluster_state::snapshot() const { return to_bytes(content_); }
+// Earlier releases refuse a struct with more fields. The first byte counts the fields, and the last
+// one is the size of an empty copy table.
+std::vector<std::byte> cluster_state::snapshot() const {
+  std::vector<std::byte> bytes = to_bytes(content_);
+  if (content_.copies.empty()) {
+    bytes.front() = static_cast<std::byte>(std::to_integer<unsigned>(bytes.front()) - 1);
+    bytes.pop_back();
+  }
+  return bytes;
+}
 
 command_result cluster_state::apply(std::uint64_t index, const command& agreed) {
   content_.index = index;

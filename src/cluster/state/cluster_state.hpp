@@ -14,6 +14,7 @@
 
 #include "casty/wire/bytes.hpp"
 #include "cluster/state/cluster_timing.hpp"
+#include "cluster/state/copy_table.hpp"
 #include "cluster/state/member_id.hpp"
 #include "cluster/state/shard_table.hpp"
 #include "consensus/request_window.hpp"
@@ -90,7 +91,8 @@ struct withdraw {
 
 using change =
     std::variant<admit, set_up, leave, set_reachable, remove_members, unused_change, arrive,
-                 withdraw, use_shards, assign_shards, release_shards, raise_epochs, host_first>;
+                 withdraw, use_shards, assign_shards, release_shards, raise_epochs, host_first,
+                 open_store, close_store, drain_store, set_in_sync, recover_shards>;
 
 struct command {
   member_id proposer = 0;
@@ -181,6 +183,7 @@ class cluster_state {
     std::map<std::string, barrier> barriers = {};
     std::uint32_t take_overs = 0;  // see `take_over`
     shard_table shards = {};
+    copy_table copies = {};  // not in a snapshot while it is empty
 
     friend bool operator==(const content&, const content&) = default;
   };

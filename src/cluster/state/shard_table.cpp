@@ -60,6 +60,13 @@ bool may_redefine(const shard_type& type, const shard_definition& wanted) noexce
   return type.users.empty();
 }
 
+bool roles_can_host(const std::vector<std::string>& roles, const std::string& role) {
+  const auto has_role = [&](const std::string& wanted) {
+    return std::ranges::find(roles, wanted) != roles.end();
+  };
+  return !has_role("witness") && (role.empty() || has_role(role));
+}
+
 bool apply(shard_table& table, std::uint64_t index, member_id proposer, const use_shards& used) {
   const auto found = table.find(used.type);
   const bool is_new = found == table.end();

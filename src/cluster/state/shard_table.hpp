@@ -47,6 +47,9 @@ struct shard_type {
 /// ever had an owner must stay with its journal file.
 [[nodiscard]] bool may_redefine(const shard_type& type, const shard_definition& wanted) noexcept;
 
+/// Whether a member with these roles can own the shards of a type that needs `role`; empty: any.
+[[nodiscard]] bool roles_can_host(const std::vector<std::string>& roles, const std::string& role);
+
 using shard_table = std::map<std::string, shard_type>;
 
 inline constexpr std::size_t shards_of_a_type_max = 4096;

@@ -46,7 +46,8 @@ struct node_with_shards {
   casty::simulation::simulated_transport network{fabric, "a:1"};
   casty::testkit::test_system system{1};
   support::recording_service_host host;
-  node_shards shards{system.log(), network, {}, host};
+  node_copies copies{system.log(), network, host, "zone"};
+  node_shards shards{system.log(), network, {}, host, copies};
   std::shared_ptr<recording_observer> observer = std::make_shared<recording_observer>();
 };
 

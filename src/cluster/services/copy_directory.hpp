@@ -1,0 +1,103 @@
+/// @file
+/// The interface between the replicator of a type and the cluster: the agreed stores and in-sync
+/// sets, and changes of them.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "casty/core/duration.hpp"
+#include "cluster/state/copy_table.hpp"
+
+namespace casty::cluster {
+
+struct shard_copies {
+  std::uint64_t epoch = 0;  // as in the shard table
+  member_id owner = 0;
+  copy_row copies = {};
+
+  friend bool operator==(const shard_copies&, const shard_copies&) = default;
+};
+
+/// The part of the cluster state that is about one replicated type.
+struct copy_view {
+  std::uint64_t cluster_id = 0;
+  member_id self = 0;  // 0: this node is not a member, and the other fields are empty
+  /// `epoch_base` + the index of the last change of the stores or sets.
+  std::uint64_t version = 0;
+  replication_rules rules = {};
+  /// A replica that is behind the primary for this time leaves the in-sync set.
+  duration lag_max = {};
+  std::vector<store_row> stores = {};
+  std::vector<member_id> leaving = {};
+  std::map<member_id, std::string> users = {};  // of the type, with their addresses
+  /// Members that are up and could host the type, but have no open store: those that use the type,
+  /// and those that do not.
+  std::uint32_t users_without_store = 0;
+  std::uint32_t others_without_store = 0;
+  /// Empty while the cluster has no stores of the type, or defines it differently.
+  std::vector<shard_copies> shards = {};
+  /// The log index at which the view was made. Another index alone causes no new view.
+  std::uint64_t index = 0;
+
+  friend bool operator==(const copy_view&, const copy_view&) = default;
+};
+
+/// @thread  The network's.
+class copy_observer {
+ public:
+  virtual ~copy_observer() = default;
+  virtual void view_changed(std::shared_ptr<const copy_view> view) = 0;
+  /// Comes after the view that shows the effect. Never comes if this member ends first.
+  virtual void proposal_ended(std::uint64_t token) = 0;
+  /// An operator requests a backup of this node's store. `done` takes the reason of a failure, or
+  /// an empty text, from any thread.
+  virtual void backup(const std::string& path, std::function<void(std::string)> done) = 0;
+};
+
+/// The state of a shard on its owner, for operators.
+struct shard_report {
+  std::uint32_t shard = 0;
+  std::string waits_for = {};  // empty: the shard serves
+  bool needs_recover = false;  // only the return of a store, or `recover`, ends the wait
+  std::map<store_id, std::uint64_t> lag = {};  // indexes that copies lack, if they catch up
+
+  friend bool operator==(const shard_report&, const shard_report&) = default;
+};
+struct copy_report {
+  std::string store_problem = {};         // why this node's store is closed
+  std::vector<shard_report> shards = {};  // only those that wait, or have a copy that lags
+
+  friend bool operator==(const copy_report&, const copy_report&) = default;
+};
+
+struct own_store {
+  store_id id = 0;
+  bool is_durable = false;
+  replication_rules rules = {};
+};
+
+/// @thread  Any.
+class copy_directory {
+ public:
+  /// This node uses a replicated type from now on. Comes after `shard_directory::open`.
+  virtual void open(const std::string& type, const std::string& role,
+                    std::shared_ptr<copy_observer> observer) = 0;
+  /// The store stays open until `close_store`, also when this node becomes a member again.
+  virtual void open_store(const std::string& type, const own_store& store) = 0;
+  virtual void close_store(const std::string& type) = 0;
+  virtual void propose(const std::string& type, std::uint64_t token,
+                       std::vector<in_sync_change> changes) = 0;
+  virtual void report(const std::string& type, copy_report current) = 0;
+  /// The last view that the observer has received; null if there is none.
+  [[nodiscard]] virtual std::shared_ptr<const copy_view> view_of(const std::string& type) = 0;
+
+ protected:
+  ~copy_directory() = default;
+};
+
+}  // namespace casty::cluster

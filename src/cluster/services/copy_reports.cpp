@@ -1,0 +1,229 @@
+#include "cluster/services/copy_reports.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <iterator>
+#include <optional>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "cluster/services/record_text.hpp"
+#include "cluster/state/shard_ranges.hpp"
+
+namespace casty::cluster {
+
+namespace {
+
+constexpr std::string_view copies_key_prefix = "copies\n";  // the type follows
+// All records of a member together have at most 256 KiB.
+constexpr std::size_t details_max = 12;
+constexpr std::size_t reason_bytes_max = 400;
+constexpr std::size_t lags_max = 6;
+// Texts go into errors and logs.
+constexpr std::size_t named_ranges_bytes_max = 100;
+constexpr std::size_t named_addresses_max = 10;
+
+void set_shard_bit(std::vector<std::uint8_t>& bits, std::uint32_t shard) {
+  bits.resize(std::max<std::size_t>(bits.size(), shard / 8 + 1));
+  bits[shard / 8] = static_cast<std::uint8_t>(bits[shard / 8] | (1U << (shard % 8)));
+}
+
+bool has_shard_bit(const std::vector<std::uint8_t>& bits, std::uint32_t shard) noexcept {
+  return shard / 8 < bits.size() && (bits[shard / 8] & (1U << (shard % 8))) != 0;
+}
+
+std::string shortened(const std::string& text, std::size_t bytes_max) {
+  return text.size() <= bytes_max ? text : text.substr(0, bytes_max) + "...";
+}
+
+copy_reports::record bounded_record(const copy_report& report) {
+  copy_reports::record made{.store_problem = shortened(report.store_problem, reason_bytes_max)};
+  std::vector<const shard_report*> shards;
+  for (const shard_report& each : report.shards) {
+    if (each.shard >= shards_of_a_type_max) {
+      continue;
+    }
+    if (!each.waits_for.empty() || each.needs_recover) {
+      set_shard_bit(made.waiting, each.shard);
+    }
+    if (each.needs_recover) {
+      set_shard_bit(made.needs_recover, each.shard);
+    }
+    shards.push_back(&each);
+  }
+  std::ranges::stable_sort(shards, {}, [](const shard_report* each) {
+    return std::pair(!each->needs_recover, each->waits_for.empty());
+  });
+  shards.resize(std::min(shards.size(), details_max));
+  for (const shard_report* const each : shards) {
+    shard_report& detail = made.details.emplace_back(*each);
+    detail.waits_for = shortened(detail.waits_for, reason_bytes_max);
+    while (detail.lag.size() > lags_max) {
+      detail.lag.erase(std::prev(detail.lag.end()));
+    }
+  }
+  return made;
+}
+
+shard_report report_in(const copy_reports::record& published, std::uint32_t shard) {
+  const auto detail = std::ranges::find(published.details, shard, &shard_report::shard);
+  if (detail != published.details.end()) {
+    return *detail;
+  }
+  return {.shard = shard,
+          .waits_for = has_shard_bit(published.waiting, shard)
+                           ? "its owner reports the reasons of its first shards only"
+                           : "",
+          .needs_recover = has_shard_bit(published.needs_recover, shard)};
+}
+
+std::string addresses_of_sets(const replicated_type& type,
+                              const std::vector<std::uint32_t>& shards) {
+  std::set<std::string_view> addresses;
+  for (const std::uint32_t shard : shards) {
+    for (const store_id id : type.rows[shard].in_sync) {
+      addresses.insert(find_store(type, id)->address);
+    }
+  }
+  std::string text;
+  std::size_t named = 0;
+  for (const std::string_view each : addresses) {
+    if (++named > named_addresses_max) {
+      return text + ", ...";
+    }
+    text.append(text.empty() ? "" : ", ").append(each);
+  }
+  return text;
+}
+
+}  // namespace
+
+std::string absent_stores_text(const std::string& name, const replicated_type& type) {
+  const std::vector<std::uint32_t> shards = shards_without_store(type);
+  if (shards.empty()) {
+    return {};
+  }
+  return "all in-sync copies of " + std::string(shards.size() == 1 ? "shard " : "the shards ") +
+         shortened(ranges_text(shards), named_ranges_bytes_max) + " are absent, on " +
+         addresses_of_sets(type, shards) +
+         "; start these nodes with their journals, or accept the loss with casty cluster recover " +
+         name;
+}
+
+void copy_reports::publish(const std::string& type, const copy_report& report) {
+  record made = bounded_record(report);
+  const bool is_empty = made == record();
+  const cluster_state* const state = host_.state();
+  const replicated_type* const copies =
+      state == nullptr ? nullptr : find_copies(state->get().copies, type);
+  if (copies != nullptr && !is_empty) {
+    for (const copy_row& row : copies->rows) {
+      made.lost_at = std::max(made.lost_at, row.lost_at);
+    }
+  }
+  if (std::exchange(own_[type], made) != made) {
+    host_.write_record(std::string(copies_key_prefix) + type,
+                       is_empty ? std::nullopt : std::optional(record_text(made)));
+  }
+}
+
+bool copy_reports::record_changed(member_id writer, const std::string& key,
+                                  const std::string* value) {
+  if (!key.starts_with(copies_key_prefix)) {
+    return false;
+  }
+  const std::string type = key.substr(copies_key_prefix.size());
+  if (value != nullptr) {
+    others_[type][writer] = record_value<record>(value);
+  } else if (others_[type].erase(writer); others_[type].empty()) {
+    others_.erase(type);
+  }
+  return true;
+}
+
+// The next incarnation owns no shards, but has the same store.
+void copy_reports::member_ended() {
+  others_.clear();
+  for (const auto& [type, published] : own_) {
+    publish(type, {.store_problem = published.store_problem});
+  }
+}
+
+const copy_reports::record* copy_reports::find(const std::string& type, member_id writer) const {
+  if (writer == host_.self()) {
+    const auto found = own_.find(type);
+    return found == own_.end() ? nullptr : &found->second;
+  }
+  const auto records = others_.find(type);
+  if (records == others_.end()) {
+    return nullptr;
+  }
+  const auto found = records->second.find(writer);
+  return found == records->second.end() ? nullptr : &found->second;
+}
+
+// A report from before the recovery of a shard must not lead to a second recovery.
+std::vector<shard_report> copy_reports::shards_of(const std::string& type) const {
+  const cluster_state::content& state = host_.state()->get();
+  const replicated_type* const copies = find_copies(state.copies, type);
+  if (copies == nullptr) {
+    return {};
+  }
+  const std::vector<shard_row>& owners = state.shards.at(type).rows;
+  const std::vector<std::uint32_t> absent = shards_without_store(*copies);
+  std::vector<shard_report> reports;
+  for (std::uint32_t shard = 0; shard < owners.size(); ++shard) {
+    const record* const published = find(type, owners[shard].owner);
+    if (std::ranges::binary_search(absent, shard)) {
+      reports.push_back(
+          {.shard = shard,
+           .waits_for = "its in-sync copies are absent, on " + addresses_of_sets(*copies, {shard}),
+           .needs_recover = true});
+    } else if (published != nullptr && published->lost_at >= copies->rows[shard].lost_at) {
+      if (shard_report report = report_in(*published, shard); report != shard_report{shard}) {
+        reports.push_back(std::move(report));
+      }
+    }
+  }
+  return reports;
+}
+
+std::map<std::string, std::string> copy_reports::store_problems(const std::string& type) const {
+  std::map<std::string, std::string> problems;
+  for (const auto& [id, each] : host_.state()->members()) {
+    if (const record* const published = find(type, id);
+        published != nullptr && !published->store_problem.empty()) {
+      problems[each.node.address] = published->store_problem;
+    }
+  }
+  return problems;
+}
+
+std::string copy_reports::obstacle_of(const std::string& type) const {
+  const replicated_type* const copies = find_copies(host_.state()->get().copies, type);
+  std::string text = copies == nullptr ? "" : absent_stores_text(type, *copies);
+  if (text.empty()) {
+    const std::vector<shard_report> reports = shards_of(type);
+    auto first = std::ranges::find(reports, true, &shard_report::needs_recover);
+    if (first == reports.end()) {
+      first =
+          std::ranges::find_if(reports, [](const auto& each) { return !each.waits_for.empty(); });
+    }
+    if (first != reports.end()) {
+      text = "shard " + std::to_string(first->shard) + " waits: " + first->waits_for;
+    }
+  }
+  if (const std::map<std::string, std::string> problems = store_problems(type); !problems.empty()) {
+    const auto& [address, problem] = *problems.begin();
+    return "the store on " + address + " is closed: " + problem + (text.empty() ? "" : "; ") + text;
+  }
+  if (text.empty() && copies != nullptr && copies->stores.empty()) {
+    return "the type is replicated, but no member has a store; to continue without replication, "
+           "use casty cluster recover " +
+           type;
+  }
+  return text;
+}
+
+}  // namespace casty::cluster

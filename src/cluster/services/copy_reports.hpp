@@ -1,0 +1,61 @@
+/// @file
+/// The reports of the replicators of all members, as gossip records, and the reasons for which
+/// replicated shards wait.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "cluster/services/copy_directory.hpp"
+#include "cluster/state/cluster_service.hpp"
+
+namespace casty::cluster {
+
+/// Names shards whose in-sync stores are all absent, their addresses, and the remedy. Empty if the
+/// type has none.
+[[nodiscard]] std::string absent_stores_text(const std::string& name, const replicated_type& type);
+
+/// @thread  The network's.
+class copy_reports {
+ public:
+  explicit copy_reports(service_host& host) noexcept : host_(host) {}
+
+  /// Publishes the report of this node. The record has at most 8 KiB: it lists all shards that
+  /// wait, but has the details of only some.
+  void publish(const std::string& type, const copy_report& report);
+  /// @returns  False for a record of another feature.
+  bool record_changed(member_id writer, const std::string& key, const std::string* value);
+  void member_ended();
+
+  // For a member.
+
+  /// The reports of the current owners, in the order of the shards. Shards whose in-sync stores are
+  /// all absent wait, too.
+  [[nodiscard]] std::vector<shard_report> shards_of(const std::string& type) const;
+  /// The reasons why members have closed their stores, by address.
+  [[nodiscard]] std::map<std::string, std::string> store_problems(const std::string& type) const;
+  /// The most important reason why shards of the type wait. Empty if none is known.
+  [[nodiscard]] std::string obstacle_of(const std::string& type) const;
+
+  /// The value of a gossip record.
+  struct record {
+    std::uint64_t lost_at = 0;  // the last recovery of the type that the writer has seen
+    std::string store_problem = {};
+    std::vector<std::uint8_t> waiting = {};        // a bit for each shard
+    std::vector<std::uint8_t> needs_recover = {};  // likewise
+    std::vector<shard_report> details = {};
+
+    friend bool operator==(const record&, const record&) = default;
+  };
+
+ private:
+  [[nodiscard]] const record* find(const std::string& type, member_id writer) const;
+
+  service_host& host_;
+  std::map<std::string, record> own_;
+  std::map<std::string, std::map<member_id, record>> others_;
+};
+
+}  // namespace casty::cluster

@@ -1,0 +1,77 @@
+#include "cluster/services/loss_watch.hpp"
+
+#include <algorithm>
+#include <vector>
+
+#include "cluster/services/copy_reports.hpp"
+#include "cluster/state/shard_ranges.hpp"
+
+namespace casty::cluster {
+
+namespace {
+
+// Nodes that restart together open their stores within this time.
+constexpr duration first_absence_delay = duration::seconds(5);
+constexpr duration absence_interval = duration::seconds(60);
+
+}  // namespace
+
+// The id of a member is the index of its admission.
+void loss_watch::state_changed(const cluster_state& state, member_id self) {
+  const bool is_first = seen_ == 0;
+  seen_ = std::max(seen_, self);
+  for (const auto& [name, type] : state.get().copies) {
+    if (type.changed_at <= seen_ && !is_first) {
+      continue;
+    }
+    report_losses(name, type);
+    if (timer_ == nullptr && !shards_without_store(type).empty()) {
+      timer_ = transport_.after(first_absence_delay, [this] { log_absent_stores(); });
+    }
+  }
+  seen_ = state.get().index;
+}
+
+void loss_watch::member_ended(const member_ending& /*ending*/) {
+  seen_ = 0;
+  timer_.reset();
+}
+
+void loss_watch::report_losses(const std::string& name, const replicated_type& type) {
+  std::vector<std::uint32_t> lost;
+  for (std::uint32_t shard = 0; shard < type.rows.size(); ++shard) {
+    if (type.rows[shard].lost_at > seen_) {
+      lost.push_back(shard);
+    }
+  }
+  if (!lost.empty()) {
+    log_.error(
+        "shards have lost their in-sync copies, and continue with the newest copy that is left; "
+        "acknowledged events may be missing",
+        {{"type", name}, {"shards", ranges_text(lost)}});
+  }
+  for (const std::uint32_t shard : lost) {
+    publish_({name, shard});
+  }
+}
+
+// All members keep the timer, because each may be the leader next time.
+void loss_watch::log_absent_stores() {
+  timer_.reset();
+  const cluster_state* const state = host_.state();
+  if (state == nullptr) {
+    return;
+  }
+  for (const auto& [name, type] : state->get().copies) {
+    const std::string reason = absent_stores_text(name, type);
+    if (reason.empty()) {
+      continue;
+    }
+    if (state->get().leader == host_.self()) {
+      log_.warning("replicated shards wait for their stores", {{"type", name}, {"reason", reason}});
+    }
+    timer_ = transport_.after(absence_interval, [this] { log_absent_stores(); });
+  }
+}
+
+}  // namespace casty::cluster

@@ -1,0 +1,72 @@
+#include "cluster/state/copy_placement.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <tuple>
+
+namespace casty::cluster {
+
+namespace {
+
+// The last step of SplitMix64.
+std::uint64_t mix_bits(std::uint64_t bits) noexcept {
+  bits = (bits ^ (bits >> 30U)) * 0xBF58476D1CE4E5B9U;
+  bits = (bits ^ (bits >> 27U)) * 0x94D049BB133111EBU;
+  return bits ^ (bits >> 31U);
+}
+
+// FNV-1a over the name, mixed with the number.
+std::uint64_t hash_of_shard(std::string_view type, std::uint32_t shard) noexcept {
+  std::uint64_t hash = 0xCBF29CE484222325U;
+  for (const char each : type) {
+    hash = (hash ^ static_cast<unsigned char>(each)) * 0x100000001B3U;
+  }
+  return mix_bits(hash + shard);
+}
+
+struct ranked_store {
+  std::size_t place_in_zone = 0;
+  std::uint64_t hash = 0;
+  const store_row* row = nullptr;
+};
+
+}  // namespace
+
+std::vector<store_row> eligible_stores(const cluster_state& state, const replicated_type& type) {
+  std::vector<store_row> eligible;
+  for (const store_row& each : type.stores) {
+    const member* const host = state.find(each.member);
+    if (host != nullptr && host->status != member_status::leaving && !each.is_draining) {
+      eligible.push_back(each);
+    }
+  }
+  return eligible;
+}
+
+// `mix_bits` is a permutation, so two stores never have the same hash.
+std::vector<store_id> rank_stores(std::span<const store_row> stores, std::string_view type,
+                                  std::uint32_t shard) {
+  const std::uint64_t salt = hash_of_shard(type, shard);
+  std::vector<ranked_store> ranked;
+  ranked.reserve(stores.size());
+  for (const store_row& each : stores) {
+    ranked.push_back({.hash = mix_bits(each.id ^ salt), .row = &each});
+  }
+  std::ranges::sort(ranked, {},
+                    [](const ranked_store& each) { return std::tie(each.row->zone, each.hash); });
+  for (std::size_t at = 1; at < ranked.size(); ++at) {
+    if (ranked[at].row->zone == ranked[at - 1].row->zone) {
+      ranked[at].place_in_zone = ranked[at - 1].place_in_zone + 1;
+    }
+  }
+  std::ranges::sort(
+      ranked, {}, [](const ranked_store& each) { return std::tie(each.place_in_zone, each.hash); });
+  std::vector<store_id> ids;
+  ids.reserve(ranked.size());
+  for (const ranked_store& each : ranked) {
+    ids.push_back(each.row->id);
+  }
+  return ids;
+}
+
+}  // namespace casty::cluster
