@@ -84,11 +84,23 @@ void visit_keys(auto& v, maybe_const<supervision_settings> auto& settings) {
   v.value("backoff_reset_seconds", settings.backoff_reset_seconds, span);
 }
 
+void visit_keys(auto& v, maybe_const<sharding_settings> auto& settings) {
+  v.value("num_shards", settings.num_shards, limits{1, 4096});
+}
+
+void visit_keys(auto& v, maybe_const<replication_settings> auto& settings) {
+  v.value("replicas", settings.replicas, limits{0, 15});
+  v.value("min_acks", settings.min_acks, limits{0, 15});
+  v.value("ack_timeout_seconds", settings.ack_timeout_seconds, limits{0.001, 55});
+}
+
 void visit_keys(auto& v, maybe_const<actor_settings> auto& settings) {
   v.value("dispatcher", settings.dispatcher, limits{});
   v.value("threads", settings.threads, limits{1, 1024});
   v.section("mailbox", settings.mailbox);
   v.section("supervision", settings.supervision);
+  v.section("sharding", settings.sharding);
+  v.section("replication", settings.replication);
 }
 
 void visit_keys(auto& v, maybe_const<gossip_settings> auto& settings) {

@@ -68,6 +68,10 @@ actor_settings inherit(actor_settings settings, const actor_settings& below) {
   take(settings.supervision.backoff_reset_seconds, below.supervision.backoff_reset_seconds);
   take(settings.dispatcher, below.dispatcher);
   take(settings.threads, below.threads);
+  take(settings.sharding.num_shards, below.sharding.num_shards);
+  take(settings.replication.replicas, below.replication.replicas);
+  take(settings.replication.min_acks, below.replication.min_acks);
+  take(settings.replication.ack_timeout_seconds, below.replication.ack_timeout_seconds);
   return settings;
 }
 

@@ -22,8 +22,7 @@ constexpr old_key old_keys[] = {
     {"cluster", "unreachable_seconds", "its new name is 'unreachable_timeout_seconds'"},
     {"heartbeat", "availability_check_interval",
      "remove it: 'interval_seconds' and [cluster.failure_detector] are sufficient"},
-    {"", "sharding", "pass its options to behaviors::sharded"},
-    {"", "replication", "replication is not available yet"},
+    {"replication", "ack_timeout", "its name is 'ack_timeout_seconds'"},
 };
 
 // Levenshtein 1966: the number of letters to add, drop or change.

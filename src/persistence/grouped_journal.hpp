@@ -289,7 +289,8 @@ class grouped_journal final : public event_journal {
       done.tell(
           {errc::bad_argument, "shard '" + writer.group +
                                    "' can move to a node that cannot read this journal file; set "
-                                   "sharding_options::pinned_to, or use a journal in PostgreSQL"});
+                                   "sharding_options::pinned_to, or use a journal in PostgreSQL, "
+                                   "or set sharding_options::journal and replication"});
     } else {
       event_journal::admit(writer, std::move(done));
     }

@@ -345,6 +345,7 @@ void shard::owner_changed(const shard_owner& owner) {
   if (owner.member != 0) {
     peers_.set_address(owner.member, owner.address);
   }
+  is_tentative_ = owner.is_tentative;
   if (owner.epoch == epoch_) {
     owner_ = owner.member;  // it was removed; messages wait for the next one
     return;
@@ -495,6 +496,10 @@ void shard::lease_changed(bool is_valid) {
     abandon_entities();
     continue_closing();
   }
+  resume();
+}
+
+void shard::resume() {
   start_listed();
   deliver_kept();
 }
@@ -565,7 +570,7 @@ void shard::woken(shard_timer timer) {
       }
       break;
     case shard_timer::requests:
-      requests_.tick(epoch_);
+      requests_.tick(epoch_of_numbers());
       break;
     case shard_timer::failed_starts:
       retry_failed();

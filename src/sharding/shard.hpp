@@ -91,6 +91,8 @@ class shard {
   /// @param self  0: this node is not a member.
   void self_changed(std::uint64_t self);
   void lease_changed(bool is_valid);
+  /// The host may have become able to serve for another reason than the member lease.
+  void resume();
   void owner_changed(const shard_owner& owner);
   void members_changed(member_list members);
   void member_removed(std::uint64_t member);
@@ -113,11 +115,12 @@ class shard {
   void woken(shard_timer timer);
   /// Sends a request to an entity until it has a reply.
   void repeat(std::unique_ptr<repeated_request> request) {
-    requests_.start(std::move(request), epoch_);
+    requests_.start(std::move(request), epoch_of_numbers());
   }
   void attempt_ended(std::uint64_t number, errc failure) {
-    requests_.ended(number, failure, epoch_);
+    requests_.ended(number, failure, epoch_of_numbers());
   }
+  [[nodiscard]] std::uint64_t epoch() const noexcept { return epoch_; }
   /// For the entities that are started now.
   [[nodiscard]] const std::shared_ptr<shard_token>& token() const noexcept { return token_; }
 
@@ -130,6 +133,10 @@ class shard {
   [[nodiscard]] bool is_owner() const noexcept { return owner_ != 0 && owner_ == self_; }
   [[nodiscard]] bool is_open() const noexcept {
     return is_owner() && !hand_off_.is_closing() && kept_.empty();
+  }
+  /// 0 while the numbers of new requests could be below those that the entities have stored.
+  [[nodiscard]] std::uint64_t epoch_of_numbers() const noexcept {
+    return is_tentative_ ? 0 : epoch_;
   }
   [[nodiscard]] bool should_fail(const shard_header& header) const noexcept {
     return lease_ == lease_state::cut_off && is_plain_ask(header);
@@ -187,6 +194,7 @@ class shard {
   std::uint64_t newest_member_ = 0;  // it may have been removed
   std::uint64_t owner_ = 0;
   std::uint64_t epoch_ = 0;
+  bool is_tentative_ = false;                      // see `shard_owner`
   std::map<std::uint64_t, std::uint64_t> owners_;  // by epoch; 0: has been removed
   bool has_sent_ = false;                          // to the current owner
   std::uint64_t flushing_ = 0;                     // the number of the open flush; 0: none

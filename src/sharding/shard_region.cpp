@@ -127,17 +127,44 @@ actor_handle seen_by_other_nodes(actor_handle shard_actor, const shard_protocol&
   return shard_actor;
 }
 
+// The configuration applies while the option has its default.
+std::uint32_t num_shards_of(const shared_configuration& config, std::string_view name,
+                            std::uint32_t in_code) {
+  if (config.get() == nullptr || in_code != sharding_options().num_shards) {
+    return in_code;
+  }
+  return settings_for(*config.get(), name).sharding.num_shards.value_or(in_code);
+}
+
+replication::shard_hooks hooks_for(const shard_actors& shards) {
+  return {.became_ready =
+              [shards](std::uint32_t number) {
+                sharding::tell((*shards)[number], event_for(&shard::resume));
+              },
+          .hand_off =
+              [shards](std::uint32_t number, std::uint64_t epoch, std::uint64_t to) {
+                sharding::tell((*shards)[number], event_for(&shard::move_requested, epoch, to));
+              }};
+}
+
 shard_actors open_region(clustered_actor_system& node, shard_type_options options, shard_type type,
                          const sharding::entity_options::requested& entities,
-                         const std::optional<journal>& store = {}) {
+                         const std::optional<journal>& store,
+                         const replication_options& replication) {
   check_shard_type(options);
+  if (const std::optional<replication::chosen_options> chosen =
+          replication::choose_options(services_of(node)->config, options, replication, store)) {
+    options.is_replicated = true;
+    type.replicated = std::make_shared<replication::replicated_type>(node, options, *chosen, store);
+  }
   type.name = options.name;
   type.may_move = options.pinned_to.empty();
   type.entities = std::make_shared<const sharding::entity_options>(services_of(node)->config,
                                                                    options.name, entities);
   auto& directory = static_cast<cluster::node_shards&>(shards_of(node));
   type.directory = &directory;
-  options.checks_journal = store && type.may_move && directory.can_host(options.role);
+  options.checks_journal =
+      store && type.may_move && !options.is_replicated && directory.can_host(options.role);
   type.gate = sharding::spawn_gate(node, {options.name, &directory, type.may_move,
                                           options.checks_journal ? store : std::nullopt});
   const auto shards = std::make_shared<std::vector<actor_handle>>();
@@ -151,13 +178,22 @@ shard_actors open_region(clustered_actor_system& node, shard_type_options option
       publish_actor(services_of(node), seen_by_other_nodes(shards->back(), shared->protocol),
                     shared->protocol.traffic_key);
     }
+    if (options.is_replicated) {
+      shared->replicated->spawn(node, hooks_for(shards));
+    }
     shared->directory->open(options, std::make_shared<shard_region>(options, *shared));
   } catch (...) {
+    if (options.is_replicated) {
+      shared->replicated->stop();
+    }
     request_stop(shared->gate);
     for (const actor_handle& each : *shards) {
       request_stop(each);
     }
     throw;
+  }
+  if (options.is_replicated) {
+    shared->replicated->connect();
   }
   return shards;
 }
@@ -167,32 +203,34 @@ shard_actors open_region(clustered_actor_system& node, shard_type_options option
 shard_actors open_shards(clustered_actor_system& node, std::string_view name,
                          const shard_protocol& protocol, const entity_factory& make_entity,
                          const sharding_options& options) {
-  return open_region(node,
-                     {.name = std::string(name),
-                      .num_shards = options.num_shards,
-                      .protocol = std::string(protocol.name),
-                      .role = options.role,
-                      .strategy = options.strategy,
-                      .pinned_to = options.pinned_to},
-                     {.protocol = protocol,
-                      .make_entity = make_entity,
-                      .passivate_after = options.remember_in ? duration() : options.passivate_after,
-                      .remember_in = options.remember_in},
-                     {{options.mailbox, options.dispatcher}, options.supervision, options.threads},
-                     options.journal);
+  return open_region(
+      node,
+      {.name = std::string(name),
+       .num_shards = num_shards_of(services_of(node)->config, name, options.num_shards),
+       .protocol = std::string(protocol.name),
+       .role = options.role,
+       .strategy = options.strategy,
+       .pinned_to = options.pinned_to},
+      {.protocol = protocol,
+       .make_entity = make_entity,
+       .passivate_after = options.remember_in ? duration() : options.passivate_after,
+       .remember_in = options.remember_in},
+      {{options.mailbox, options.dispatcher}, options.supervision, options.threads},
+      options.journal, options.replication);
 }
 
 actor_handle open_singleton(clustered_actor_system& node, std::string_view name,
                             const shard_protocol& protocol, const entity_factory& make_entity,
-                            const std::string& role, const spawn_options& options) {
+                            const sharding_options& options) {
   const shard_actors shards =
       open_region(node,
                   {.name = std::string(name),
                    .num_shards = 1,
                    .protocol = std::string(protocol.name),
-                   .role = role},
+                   .role = options.role},
                   {.protocol = protocol, .make_entity = make_entity, .is_singleton = true},
-                  {.spawn = options, .threads = 1});
+                  {.spawn = {options.mailbox, options.dispatcher}, .threads = 1}, options.journal,
+                  options.replication);
   return shards->front();
 }
 

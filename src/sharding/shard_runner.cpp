@@ -58,18 +58,29 @@ detail::behavior_base with_token(const std::shared_ptr<shard_token>& token,
 
 class host_of_entities final : public detail::entity_host {
  public:
-  host_of_entities(const detail::shard_directory& directory, const actor_handle& shard_actor)
-      : directory_(&directory), shard_actor_(shard_actor) {}
+  host_of_entities(const shard_type& type, std::uint32_t number, const fencing_token& token)
+      : directory_(type.directory),
+        shard_actor_((*type.shards)[number]),
+        replicated_(type.replicated) {
+    if (replicated_ != nullptr) {
+      stream_ = replicated_->journal_of(number, token);
+    }
+  }
 
   [[nodiscard]] bool has_lease() const noexcept override { return directory_->has_lease(); }
   void entity_stops(const actor_handle& entity, detail::entity_end reason,
                     unsigned failed_starts) const override {
     tell(shard_actor_, event_for(&shard::entity_stops, entity, reason, failed_starts));
   }
+  [[nodiscard]] const journal* replacement_of(const journal& own) const override {
+    return stream_ && replicated_->replaces(own) ? &*stream_ : nullptr;
+  }
 
  private:
   const detail::shard_directory* directory_;
   actor_handle shard_actor_;
+  std::shared_ptr<const replication::replicated_type> replicated_;
+  std::optional<journal> stream_;
 };
 
 }  // namespace
@@ -95,6 +106,7 @@ shard_runner::shard_runner(const context& ctx, std::shared_ptr<const shard_type>
     : ctx_(ctx),
       type_(std::move(type)),
       directory_(*type_->directory),
+      ready_epoch_(type_->replicated ? &type_->replicated->ready_epoch(number) : nullptr),
       number_(number),
       shard_(
           *this, std::string(ctx.system().name()) + '/' + shard_actor_name(type_->name, number),
@@ -105,7 +117,7 @@ shard_runner::shard_runner(const context& ctx, std::shared_ptr<const shard_type>
 }
 
 void shard_runner::prepare(shard_token& token) {
-  token.host = std::make_shared<host_of_entities>(directory_, self());
+  token.host = std::make_shared<host_of_entities>(*type_, number_, token);
   token.gate = type_->gate;
 }
 
@@ -268,7 +280,11 @@ void shard_runner::send(const actor_handle& peer, const shard_flushed& flushed) 
 }
 
 void shard_runner::release(std::uint64_t epoch, std::uint64_t to) {
-  directory_.release(type_->name, number_, epoch, to);
+  if (type_->replicated != nullptr) {
+    type_->replicated->release(number_, epoch, to);
+  } else {
+    directory_.release(type_->name, number_, epoch, to);
+  }
 }
 
 void shard_runner::wake_after(shard_timer timer, duration delay) {

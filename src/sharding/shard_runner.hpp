@@ -3,6 +3,7 @@
 /// entities of any protocol.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -15,6 +16,7 @@
 #include "casty/cluster/detail/shard_directory.hpp"
 #include "casty/persistence/journal.hpp"
 #include "casty/sharding/detail/shard_region.hpp"
+#include "replication/replicated_type.hpp"
 #include "sharding/entity_list.hpp"
 #include "sharding/entity_options.hpp"
 #include "sharding/shard.hpp"
@@ -36,6 +38,7 @@ struct shard_type {
   detail::shard_directory* directory = nullptr;
   std::shared_ptr<const entity_options> entities = {};
   actor_handle gate = {};
+  std::shared_ptr<replication::replicated_type> replicated = {};  // null: it has no replicas
 };
 
 [[nodiscard]] std::string shard_actor_name(const std::string& type, std::uint32_t number);
@@ -55,6 +58,7 @@ class shard_runner final : public shard_host {
   ~shard_runner() = default;
 
   [[nodiscard]] shard& logic() noexcept { return shard_; }
+  [[nodiscard]] const shard_type& type() const noexcept { return *type_; }
 
   // shard_host
   [[nodiscard]] actor_handle start_entity(const std::string& id, std::uint64_t run,
@@ -72,7 +76,12 @@ class shard_runner final : public shard_host {
   void send(const actor_handle& peer, const shard_flush& flush) override;
   void send(const actor_handle& peer, const shard_flushed& flushed) override;
   void release(std::uint64_t epoch, std::uint64_t to) override;
-  [[nodiscard]] bool has_lease() const noexcept override { return directory_.has_lease(); }
+  /// A replicated shard also needs its stream, so messages wait during a promotion.
+  [[nodiscard]] bool has_lease() const noexcept override {
+    return directory_.has_lease() &&
+           (ready_epoch_ == nullptr ||
+            ready_epoch_->load(std::memory_order_acquire) == shard_.epoch());
+  }
   void wake_after(shard_timer timer, duration delay) override;
   [[nodiscard]] actor_handle self() const noexcept override;
   [[nodiscard]] const std::string& address() const override;
@@ -90,6 +99,7 @@ class shard_runner final : public shard_host {
   context ctx_;
   std::shared_ptr<const shard_type> type_;
   detail::shard_directory& directory_;  // of `type_`; saves a load for each message
+  const std::atomic<std::uint64_t>* ready_epoch_;  // of the stream; null: not replicated
   std::uint32_t number_;
   shard shard_;
   std::optional<actor_ref<entity_list>> list_;

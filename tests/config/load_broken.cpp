@@ -145,10 +145,8 @@ constexpr Broken outdated[] = {
     {"[cluster.heartbeat]\navailability_check_interval = 2.0\n", 2, 1,
      "unknown key 'availability_check_interval' in [cluster.heartbeat]; remove it: "
      "'interval_seconds' and [cluster.failure_detector] are sufficient"},
-    {"[defaults.sharding]\nnum_shards = 100\n", 1, 11,
-     "unknown key 'sharding' in [defaults]; pass its options to behaviors::sharded"},
-    {"[actors.orders]\nreplication = { replicas = 2 }\n", 2, 1,
-     "unknown key 'replication' in [actors.orders]; replication is not available yet"},
+    {"[defaults.replication]\nack_timeout = 5.0\n", 2, 1,
+     "unknown key 'ack_timeout' in [defaults.replication]; its name is 'ack_timeout_seconds'"},
 };
 
 void check_errors(std::span<const Broken> files) {

@@ -76,6 +76,8 @@ TEST_CASE("config/settings: every key of an entry and of the defaults is found")
   const std::string_view keys = R"(
 dispatcher = "blocking"
 mailbox = { capacity = 1, overflow = "backpressure" }
+sharding = { num_shards = 10 }
+replication = { replicas = 3, min_acks = 2, ack_timeout_seconds = 11 }
 [NAME.supervision]
 strategy = "resume"
 max_restarts = 4
@@ -87,7 +89,10 @@ backoff_reset_seconds = 9
 )";
   const actor_settings wanted{{1, casty::overflow::backpressure},
                               {casty::directive::resume, 4, 5.0, 6.0, 7.0, 0.8, 9.0},
-                              casty::dispatcher::blocking};
+                              casty::dispatcher::blocking,
+                              {},
+                              {10},
+                              {3, 2, 11.0}};
   for (const std::string_view name : {"defaults", "actors.it"}) {
     std::string text = "[" + std::string(name) + "]" + std::string(keys);
     text.replace(text.find("NAME"), 4, name);

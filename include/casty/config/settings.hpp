@@ -59,12 +59,30 @@ struct supervision_settings {
   friend bool operator==(const supervision_settings&, const supervision_settings&) = default;
 };
 
+/// `sharding`, for a type of entities.
+struct sharding_settings {
+  std::optional<std::uint32_t> num_shards = {};  ///< applies unless the code sets another than 100
+
+  friend bool operator==(const sharding_settings&, const sharding_settings&) = default;
+};
+
+/// `replication`, for a type of entities or a singleton. See `replication_options`.
+struct replication_settings {
+  std::optional<std::uint32_t> replicas = {};      ///< 0
+  std::optional<std::uint32_t> min_acks = {};      ///< not set: all replicas that are in sync
+  std::optional<double> ack_timeout_seconds = {};  ///< 5
+
+  friend bool operator==(const replication_settings&, const replication_settings&) = default;
+};
+
 /// `[defaults]`, `[actors.NAME]`, and the result of `settings_for`.
 struct actor_settings {
   mailbox_settings mailbox = {};
   supervision_settings supervision = {};
   std::optional<casty::dispatcher> dispatcher = {};  ///< shared or blocking; shared
   std::optional<std::uint32_t> threads = {};  ///< of a type of blocking entities, per node; 16
+  sharding_settings sharding = {};
+  replication_settings replication = {};
 
   friend bool operator==(const actor_settings&, const actor_settings&) = default;
 };

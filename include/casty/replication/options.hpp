@@ -10,8 +10,8 @@
 namespace casty {
 
 /// Missing values come from `[actors.TYPE.replication]` in the configuration, and then from
-/// `[defaults.replication]`. If nodes differ, the values of the node that has spawned the type last
-/// apply.
+/// `[defaults.replication]`. If nodes differ, `replicas` and `min_acks` are those of the node that
+/// has joined the type last.
 struct replication_options {
   /// Copies besides the primary, up to 15; by default 0. A cluster with too few nodes has fewer.
   std::optional<std::uint32_t> replicas = {};
@@ -21,7 +21,7 @@ struct replication_options {
   /// - 1 or more: the same, but with fewer in-sync replicas, messages wait and asks fail.
   /// - 0: a reply waits only for the primary's copy. A failover may lose the newest events.
   std::optional<std::uint32_t> min_acks = {};
-  /// A write that has waited for this time fails, and may still take effect. By default 5 s.
+  /// A write that has waited for this time fails, and may still take effect. Up to 55 s; 5 s.
   std::optional<duration> ack_timeout = {};
 };
 

@@ -15,6 +15,7 @@
 
 #include "casty/actor.hpp"
 #include "casty/cluster/system.hpp"
+#include "casty/persistence/journal.hpp"
 #include "casty/sharding/detail/shard_messages.hpp"
 #include "casty/sharding/detail/shard_number.hpp"
 #include "casty/sharding/detail/typed_request.hpp"
@@ -50,6 +51,9 @@ void passivate_entity(const actor_handle& entity, const void* protocol);
 
 /// The shard actors of a type on this node, by number.
 using shard_actors = std::shared_ptr<const std::vector<actor_handle>>;
+
+/// @throws  `casty::error` with bad_argument if there is no such shard.
+[[nodiscard]] journal events_of_shard(const shard_actors& shards, std::uint32_t shard);
 
 // Returns the message that `build` constructs in the given storage.
 template <class Message, class Build>
@@ -256,6 +260,18 @@ class sharded_ref {
     requires accepts<Protocol, Message>
   void tell(shard_envelope<Message> envelope) const {
     (*this)[std::move(envelope.id)].tell(std::move(envelope.message));
+  }
+
+  [[nodiscard]] std::uint32_t num_shards() const noexcept {
+    return static_cast<std::uint32_t>(shards_->size());
+  }
+  /// The events of one shard of a replicated type, for `behaviors::project`. The journal can only
+  /// `read`; it asks the shard's primary, and waits for up to 50 s while there is none. Positions
+  /// stay valid after a failover. Without replicas, `read` fails with bad_argument.
+  ///
+  /// @throws  `casty::error` with bad_argument if `shard` is not below `num_shards()`.
+  [[nodiscard]] journal events_of(std::uint32_t shard) const {
+    return detail::events_of_shard(shards_, shard);
   }
 
  private:

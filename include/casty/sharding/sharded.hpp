@@ -24,7 +24,7 @@ namespace casty {
 
 /// Options of a type of entities. All nodes must use the same `num_shards`, `role`, `strategy` and
 /// `pinned_to`, and the same journals. `[actors.TYPE]` in the configuration provides `mailbox`,
-/// `supervision`, `dispatcher` and `threads` if they are not set here.
+/// `supervision`, `dispatcher`, `threads`, `num_shards` and `replication` if they are not set here.
 struct sharding_options {
   /// Entities are grouped into shards, which move between members as a whole. From 1 to 4,096.
   std::uint32_t num_shards = 100;
@@ -75,6 +75,8 @@ struct singleton_behavior {
   std::function<behavior<Protocol>()> make_actor;
   std::string role;
   spawn_options options = {};
+  std::optional<casty::journal> journal = {};
+  replication_options replication = {};
 };
 
 // diagnostic
@@ -142,6 +144,17 @@ template <class Factory>
   return singleton_behavior<detail::protocol_made_by<Factory>>{std::move(factory), std::move(role),
                                                                options};
 }
+/// Describes an event-sourced singleton whose events are kept on several nodes.
+///
+/// @param journal  Of the actor. It keeps this node's copy: see `sharding_options::journal`.
+template <class Factory>
+  requires detail::makes_behavior<Factory>
+[[nodiscard]] auto singleton(Factory factory, casty::journal journal,
+                             const replication_options& replication, std::string role = {},
+                             spawn_options options = {}) {
+  return singleton_behavior<detail::protocol_made_by<Factory>>{
+      std::move(factory), std::move(role), options, std::move(journal), replication};
+}
 
 }  // namespace behaviors
 
@@ -169,8 +182,13 @@ actor_ref<Protocol> clustered_actor_system::spawn(singleton_behavior<Protocol> s
         [make = std::move(single.make_actor)](const std::string&, const detail::shard_actors&) {
           return make();
         });
-    const detail::actor_handle shard = detail::open_singleton(
-        *this, name, detail::shard_protocol_of<Protocol>(), factory, single.role, single.options);
+    const detail::actor_handle shard =
+        detail::open_singleton(*this, name, detail::shard_protocol_of<Protocol>(), factory,
+                               {.role = single.role,
+                                .mailbox = single.options.mailbox,
+                                .dispatcher = single.options.dispatcher,
+                                .journal = single.journal,
+                                .replication = single.replication});
     register_protocol(detail::protocol_tag<Protocol>{});
     return detail::ref_access::make<Protocol>(
         detail::spawn_forwarder(*this, name,

@@ -40,10 +40,16 @@ Reply entity_base::settled(result<Reply>&& reply, std::string_view activity) con
     if (token_ == nullptr || failed.code() != errc::unavailable) {
       throw;
     }
-    ref_access::make<admission_request>(token_->gate)
-        .tell(admission_request{settings().journal, token_, 0, failed.what(), ignored});
+    if (stream_ == nullptr) {
+      ref_access::make<admission_request>(token_->gate)
+          .tell(admission_request{settings().journal, token_, 0, failed.what(), ignored});
+    }
     throw journal_outage(failed);
   }
+}
+
+const journal& entity_base::store() const noexcept {
+  return stream_ != nullptr ? *stream_ : settings().journal;
 }
 
 journal_writer entity_base::writer() const {
@@ -57,8 +63,7 @@ bool entity_base::has_admitted_epoch() const noexcept {
 
 pending<event_page> entity_base::load(std::uint64_t previous, std::size_t count_max) const {
   return request_journal<event_page>(self_, [&](reply_to<event_page> done) {
-    const entity_settings entity = settings();
-    entity.journal->load(entity.id, previous, count_max, std::move(done));
+    store()->load(settings().id, previous, count_max, std::move(done));
   });
 }
 
@@ -69,8 +74,8 @@ pending<journal_status> entity_base::persist(std::vector<stored_value>& records)
     if (token_ == nullptr) {
       entity.journal->persist(entity.id, sequence_, std::move(records), std::move(done));
     } else {
-      entity.journal->persist_as(writer(), entity.id, sequence_, std::move(records),
-                                 std::move(done));
+      const journal& target = stream_ != nullptr ? *stream_ : entity.journal;
+      target->persist_as(writer(), entity.id, sequence_, std::move(records), std::move(done));
     }
   });
 }
@@ -81,7 +86,9 @@ task<void> entity_base::recover() {
   for (unsigned own_outages = 0; !is_current_;) {
     try {
       if (token_ != nullptr) {
-        auto becoming = become_writer(own_outages);
+        stream_ =
+            token_->host == nullptr ? nullptr : token_->host->replacement_of(settings().journal);
+        auto becoming = stream_ != nullptr ? join_stream(own_outages) : become_writer(own_outages);
         co_await becoming;
       }
       auto replaying = replay_journal();
@@ -127,13 +134,26 @@ task<void> entity_base::become_writer(unsigned& own_outages) {
   }
 }
 
+// A stream needs no claim. It replies when all earlier writes of the shard are decided.
+task<void> entity_base::join_stream(unsigned& own_outages) {
+  const journal_writer current = writer();
+  if (std::exchange(admitted_epoch_, current.epoch) != current.epoch) {
+    own_outages = 0;
+  }
+  auto asking = request_journal<journal_status>(
+      self_, [&](reply_to<journal_status> done) { (*stream_)->admit(current, std::move(done)); });
+  auto waiting = std::move(asking).within(duration::max()).outcome();
+  result<journal_status> reply = co_await waiting;
+  (void)settled(std::move(reply), "becoming the writer");
+}
+
 task<void> entity_base::replay_journal() {
   reset_state();
   requests_.clear();
   sequence_ = 0;
   if (codec() != nullptr) {
     auto loading = ask_journal<snapshot_result>(self_, [this](reply_to<snapshot_result> done) {
-      settings().journal->load_snapshot(settings().id, std::move(done));
+      store()->load_snapshot(settings().id, std::move(done));
     });
     result<snapshot_result> reply = co_await loading;
     const snapshot_result found = settled(std::move(reply), "loading a snapshot");
@@ -268,8 +288,8 @@ task<void> entity_base::save_snapshot() {
   }
   auto saving = ask_journal<journal_status>(self_, [this, sequence](reply_to<journal_status> done) {
     const entity_settings entity = settings();
-    entity.journal->save_snapshot(entity.id, {sequence, codec()->save(state())},
-                                  std::max(entity.snapshots.keep, 1U), std::move(done));
+    store()->save_snapshot(entity.id, {sequence, codec()->save(state())},
+                           std::max(entity.snapshots.keep, 1U), std::move(done));
   });
   const result<journal_status> reply = co_await saving;
   after_snapshot(reply, sequence);
@@ -291,7 +311,7 @@ void entity_base::after_snapshot(const result<journal_status>& reply, std::uint6
     snapshots_.erase(snapshots_.begin());
   }
   if (entity.snapshots.deletes_events && snapshots_.size() == keep) {
-    entity.journal->delete_to(entity.id, snapshots_.front(), ignored);
+    store()->delete_to(entity.id, snapshots_.front(), ignored);
   }
 }
 

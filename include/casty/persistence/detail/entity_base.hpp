@@ -135,9 +135,11 @@ class entity_base {
   [[nodiscard]] Reply settled(result<Reply>&& reply, std::string_view activity) const;
   [[nodiscard]] pending<journal_status> persist(std::vector<stored_value>& records);
   [[nodiscard]] pending<event_page> load(std::uint64_t previous, std::size_t count_max) const;
+  [[nodiscard]] const casty::journal& store() const noexcept;
   [[nodiscard]] journal_writer writer() const;
   [[nodiscard]] bool has_admitted_epoch() const noexcept;
   [[nodiscard]] task<void> become_writer(unsigned& own_outages);
+  [[nodiscard]] task<void> join_stream(unsigned& own_outages);
   [[nodiscard]] task<void> replay_journal();
   [[nodiscard]] bool replay_page(const event_page& page);
   [[nodiscard]] task<void> restore(const stored_snapshot& snapshot);
@@ -145,6 +147,7 @@ class entity_base {
 
   cell* self_;
   std::shared_ptr<const fencing_token> token_;  // null: not an entity of a shard
+  const casty::journal* stream_ = nullptr;      // of a replicated shard; replaces the journal
   request_records requests_;
   std::unique_ptr<command_batch> batch_;  // null: each command has its own write
   std::uint64_t admitted_epoch_ = 0;

@@ -33,7 +33,7 @@ using entity_factory =
 [[nodiscard]] actor_handle open_singleton(clustered_actor_system& node, std::string_view name,
                                           const shard_protocol& protocol,
                                           const entity_factory& make_entity,
-                                          const std::string& role, const spawn_options& options);
+                                          const sharding_options& options);
 /// Spawns the actor behind the ref of the singleton with this name.
 [[nodiscard]] actor_handle spawn_forwarder(clustered_actor_system& node, std::string_view name,
                                            behavior_base&& forwarder);

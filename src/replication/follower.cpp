@@ -1,0 +1,145 @@
+#include "replication/follower.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace casty::replication {
+
+namespace {
+
+// For all shards of a peer together. Awaited copies delay writes, so each has a limit of its own.
+constexpr std::size_t pages_max = 4;
+// A copy on a slow disk may need longer for its reply than the primary waits at first.
+constexpr unsigned doublings_max = 4;
+
+}  // namespace
+
+void follower::set_required(bool is_required) noexcept {
+  // A copy that has left the set must not delay writes again before it has caught up.
+  if (std::exchange(is_required_, is_required) && !is_required) {
+    interrupt();
+  }
+}
+
+void follower::interrupt() noexcept {
+  if (step_ != step::diverged) {
+    step_ = step::interrupted;
+  }
+  is_joining_ = false;
+  is_reading_ = false;
+  acknowledged_ = 0;
+  page_ends_.clear();
+  return_pages(pages_);
+}
+
+void follower::begin(std::uint64_t round, const copy_state& primary) {
+  round_ = round;
+  step_ = step::beginning;
+  round_ticks_ = 0;
+  sent_confirmed_ = primary.confirmed;
+  context_->out.notes.push_back(
+      {member_, {stream_.shard, stream_.epoch, round_, begin_round{primary}}});
+}
+
+void follower::receive(const appended& ack, std::uint64_t primary_end) {
+  if (step_ == step::beginning && ack.end <= primary_end) {
+    step_ = step::copying;
+    sent_ = ack.end;
+  } else if ((step_ == step::copying || step_ == step::streaming) && ack.end > acknowledged_ &&
+             ack.end <= sent_) {
+    doublings_ = 0;
+  } else {
+    return;
+  }
+  acknowledged_ = ack.end;
+  silent_ticks_ = 0;
+  round_ticks_ = 0;
+  for (; !page_ends_.empty() && page_ends_.front() <= ack.end; page_ends_.pop_front()) {
+    return_pages(1);
+  }
+}
+
+void follower::return_pages(std::size_t count) noexcept {
+  if (count == 0) {
+    return;
+  }
+  pages_ -= count;
+  const auto of_peer = context_->pages_in_flight.find(member_);
+  of_peer->second -= count;
+  if (of_peer->second == 0) {
+    context_->pages_in_flight.erase(of_peer);
+  }
+  context_->has_free_pages = true;
+}
+
+void follower::request_page() {
+  if (is_reading_ || pages_ == pages_max) {
+    return;
+  }
+  std::size_t& of_peer = context_->pages_in_flight[member_];
+  if (of_peer >= pages_max && !is_awaited()) {
+    context_->waiting_for_pages.insert(stream_.shard);
+    return;
+  }
+  ++of_peer;
+  ++pages_;
+  is_reading_ = true;
+  context_->out.pages.push_back({stream_, round_, sent_});
+}
+
+// The stream may grow as fast as the copy gets it. So the primary waits after the last page.
+void follower::take_page(streams::stream_page&& page, stream_position confirmed) {
+  if (!std::exchange(is_reading_, false)) {
+    return;
+  }
+  is_joining_ = is_joining_ || page.is_last;
+  if (page.end <= sent_) {
+    return_pages(1);
+    return;
+  }
+  page_ends_.push_back(page.end);
+  send_records(std::move(page.records), page.end, confirmed);
+}
+
+void follower::send(const stream_tail& tail, stream_position confirmed, bool with_confirmation) {
+  if (step_ == step::copying && !is_reading_ && sent_ >= tail.previous()) {
+    step_ = step::streaming;
+    is_joining_ = true;
+  }
+  if (step_ == step::copying) {
+    request_page();
+  } else if (step_ == step::streaming &&
+             (sent_ < tail.end() || (with_confirmation && sent_confirmed_ != confirmed))) {
+    send_records(tail.records_above(sent_), tail.end(), confirmed);
+  }
+}
+
+void follower::send_records(std::vector<streams::record_ptr> records, std::uint64_t end,
+                            stream_position confirmed) {
+  append_records append{std::exchange(sent_, end), end, confirmed, std::move(records)};
+  sent_confirmed_ = confirmed;
+  context_->out.notes.push_back(
+      {member_, {stream_.shard, stream_.epoch, round_, std::move(append)}});
+}
+
+void follower::tick(std::uint64_t durable) noexcept {
+  const bool has_replied = step_ == step::copying || step_ == step::streaming;
+  if (!is_awaited() || (has_replied && acknowledged_ >= lag_mark_)) {
+    lag_mark_ = durable;
+    lag_ticks_ = 0;
+  } else {
+    ++lag_ticks_;
+  }
+  if (is_lagging() && !is_required_) {
+    interrupt();
+  }
+  if (step_ == step::beginning || (has_replied && acknowledged_ < sent_)) {
+    ++silent_ticks_;
+    if (++round_ticks_ > (lag_ticks_max() / 2 + 1) << doublings_) {
+      doublings_ = std::min(doublings_ + 1, doublings_max);
+      interrupt();
+    }
+  }
+}
+
+}  // namespace casty::replication

@@ -1,0 +1,68 @@
+/// @file
+/// The copy of one stream in this node's store, and the rules by which it follows a primary.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "replication/stream_context.hpp"
+
+namespace casty::replication {
+
+/// Its state includes the changes that the store has not made yet. If one of them fails, the store
+/// is closed, and the copy is read again.
+class local_copy {
+ public:
+  local_copy(stream_context& context, std::uint32_t shard) noexcept
+      : context_(&context), shard_(shard) {}
+
+  [[nodiscard]] const copy_state& state() const noexcept { return state_; }
+  /// False while the copy may be from an older file: since the store was opened, it has not reached
+  /// the epoch of a primary.
+  [[nodiscard]] bool is_verified() const noexcept { return is_verified_; }
+  /// The greatest epoch from which the copy has taken a note. It refuses lower ones.
+  [[nodiscard]] std::uint64_t promise() const noexcept { return promise_; }
+
+  /// The store was opened.
+  void reset(copy_state stored);
+  /// Epochs of the earlier cluster say nothing about those of the new one.
+  void forget_promise() noexcept;
+
+  /// False for a note of a former owner.
+  [[nodiscard]] bool accepts(const note& received) const;
+  /// Takes an accepted note of the owner.
+  void receive(member_id owner, note&& received);
+  /// Offers a copy that nobody uses to the owner.
+  void offer();
+
+  // On the primary.
+
+  /// Returns the first record of the epoch, which the caller passes to `store`.
+  [[nodiscard]] streams::record_ptr begin_epoch(std::uint64_t epoch);
+  void confirm(stream_position position) noexcept { state_.confirmed = position; }
+  /// Appends the records up to `end`, and writes the confirmed position.
+  void store(std::vector<streams::record_ptr> records, std::uint64_t end);
+
+ private:
+  void begin(member_id owner, const copy_state& primary);
+  void append(member_id owner, append_records&& received);
+  /// Keeps a file's confirmed records that the primary lacks, and then returns false.
+  [[nodiscard]] bool erase_for(const copy_state& primary);
+  void cut(streams::change_kind kind, std::uint64_t end);
+  [[nodiscard]] outbox::addressed_note reply(member_id owner, note_body body) const {
+    return {owner, {shard_, promise_, round_, std::move(body)}};
+  }
+
+  stream_context* context_;
+  std::uint32_t shard_;
+  copy_state state_;
+  stream_position stored_confirmed_;  // after the changes in the outbox
+  bool is_verified_ = false;
+
+  std::uint64_t promise_ = 0;
+  std::uint64_t round_ = 0;  // the newest one of that epoch
+  bool is_in_step_ = false;  // in that round
+  bool has_diverged_ = false;
+};
+
+}  // namespace casty::replication

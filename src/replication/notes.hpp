@@ -1,0 +1,94 @@
+/// @file
+/// Notes: the messages between the replicators of a type, each about one shard. All notes that a
+/// replicator has for a peer travel in one actor message.
+#pragma once
+
+#include <cstdint>
+#include <variant>
+#include <vector>
+
+#include "casty/persistence/journal.hpp"
+#include "casty/wire/bytes.hpp"
+#include "persistence/streams/record_codec.hpp"
+#include "replication/history.hpp"
+
+namespace casty::replication {
+
+// From the owner of a shard to a copy.
+
+/// Fences the copy, which replies with a `state_report`.
+struct state_request {};
+/// Begins a round: the copy removes the records that the primary lacks, and replies with `appended`
+/// or `diverged`.
+struct begin_round {
+  copy_state primary = {};
+};
+/// The fields are those of a `stream_change`.
+struct append_records {
+  std::uint64_t previous = 0;
+  std::uint64_t end = 0;
+  stream_position confirmed = {};
+  std::vector<streams::record_ptr> records = {};
+};
+struct erase_copy {
+  copy_state primary = {};
+};
+
+// From a copy to the owner.
+
+struct state_report {
+  copy_state copy = {};
+  streams::store_list list = {};  // as earlier clusters have left it
+};
+/// The copy is durable up to `end`.
+struct appended {
+  std::uint64_t end = 0;
+};
+/// The copy has missed a note, and needs a new round.
+struct out_of_step {};
+/// The copy has confirmed records that the primary lacks, and keeps them.
+struct diverged {};
+/// The copy is not in the in-sync set. The primary may reply with `erase_copy`.
+struct copy_offer {};
+
+// Between a projection's node and the owner.
+
+struct events_request {
+  std::uint64_t previous = 0;
+  std::uint64_t count_max = 0;
+};
+struct events_reply {
+  event_stream_page page = {};
+};
+
+/// The position of an alternative is its number between nodes.
+using note_body =
+    std::variant<state_request, begin_round, append_records, erase_copy, state_report, appended,
+                 out_of_step, diverged, copy_offer, events_request, events_reply>;
+
+struct note {
+  std::uint32_t shard = 0;
+  std::uint64_t epoch = 0;  // of the owner
+  /// Numbers the attempts of a primary to bring a copy into step. Notes of earlier rounds are
+  /// ignored. For events, it is the number of the request.
+  std::uint64_t round = 0;
+  note_body body = {};
+};
+
+/// Collects the notes of one message.
+class note_writer {
+ public:
+  void append(const note& added);
+  [[nodiscard]] std::size_t size() const noexcept { return bytes_.size(); }
+  /// Returns the bytes, and begins the next message.
+  [[nodiscard]] std::vector<std::byte> take();
+
+ private:
+  wire::byte_buffer bytes_;
+  streams::record_encoder records_;
+};
+
+/// @throws  `casty::error` with corrupt.
+[[nodiscard]] std::vector<note> read_notes(byte_view bytes);
+
+}  // namespace casty::replication

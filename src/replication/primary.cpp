@@ -1,0 +1,304 @@
+#include "replication/primary.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+namespace casty::replication {
+
+namespace {
+
+// The first set of a shard waits for this time until the wanted stores have their copies.
+constexpr duration first_set_timeout = duration::seconds(1);
+
+}  // namespace
+
+primary::primary(stream_context& context, local_copy& own, shard_epoch stream)
+    : context_(&context),
+      own_(&own),
+      stream_(stream),
+      began_at_(context.tick),
+      tail_(own.begin_epoch(stream.epoch)),
+      first_index_(tail_.end()),
+      writes_(context, stream, tail_) {
+  store_tail();
+  review();
+}
+
+primary::~primary() { context_->host->set_ready(stream_.shard, 0); }
+
+bool primary::has_caught_up(const follower& copy) const noexcept {
+  return copy.is_streaming() &&
+         copy.acknowledged() >= std::max(first_index_, own_->state().confirmed.index);
+}
+
+set_facts primary::facts() {
+  if (std::exchange(ranks_version_, context_->choice.version()) != context_->choice.version()) {
+    ranks_ = context_->choice.ranks_for(context_->type, stream_.shard);
+  }
+  std::erase_if(diverged_, [this](const auto& each) {
+    return context_->member_of(each.first) != each.second;
+  });
+  set_facts found{.self = context_->store,
+                  .copies_wanted = std::size_t{context_->view->rules.replicas} + 1,
+                  .copies_min = context_->copies_min(),
+                  .ranks = ranks_,
+                  .in_sync = context_->in_sync(stream_.shard),
+                  .current = {context_->store}};
+  for (const auto& [store, member] : diverged_) {
+    std::erase(found.ranks.eligible, store);
+    std::erase(found.ranks.expected, store);
+  }
+  for (const store_id each : found.in_sync) {
+    const auto copy = followers_.find(each);
+    if (context_->member_of(each) == 0) {
+      found.absent.push_back(each);
+    } else if (each != context_->store && !diverged_.contains(each) &&
+               (copy == followers_.end() || !copy->second.is_lagging())) {
+      found.current.push_back(each);
+    }
+  }
+  for (const auto& [store, copy] : followers_) {
+    if (copy.is_silent()) {
+      found.silent.push_back(store);
+    } else if (!has(found.in_sync, store) && has_caught_up(copy)) {
+      found.current.push_back(store);
+    }
+  }
+  return found;
+}
+
+void primary::review() {
+  std::erase_if(followers_, [this](const auto& each) {
+    return context_->member_of(each.first) != each.second.member();
+  });
+  update_required();
+  const set_facts found = facts();
+  const set_plan plan = plan_set(found);
+  if (should_propose(plan)) {
+    propose(plan.in_sync);
+  }
+  has_all_copies_ = !proposal_ && plan.has_all_targets &&
+                    found.current.size() == found.in_sync.size() &&
+                    found.in_sync.size() >= found.copies_wanted;
+  update_followers(plan.targets);
+  confirm();
+  update_readiness();
+  context_->host->schedule(stream_.shard);
+}
+
+bool primary::should_propose(const set_plan& plan) const {
+  const std::vector<store_id>& in_sync = context_->in_sync(stream_.shard);
+  return !proposal_ && plan.in_sync != in_sync &&
+         (!in_sync.empty() || plan.has_all_targets ||
+          context_->tick > began_at_ + ticks_in(first_set_timeout));
+}
+
+// The proposal follows a write, because the store list must be durable before it.
+void primary::propose(const std::vector<store_id>& stores) {
+  cluster::in_sync_change change{.shard = stream_.shard,
+                                 .epoch = stream_.epoch,
+                                 .version = context_->view->shards[stream_.shard].copies.version};
+  for (const store_id each : stores) {
+    change.stores.push_back({each, context_->member_of(each)});
+  }
+  context_->out.when_written.proposals.push_back(std::move(change));
+  proposal_ = stores;
+}
+
+void primary::proposal_ended() {
+  proposal_.reset();
+  review();
+}
+
+bool primary::is_required(store_id store) const {
+  return has(context_->in_sync(stream_.shard), store) || (proposal_ && has(*proposal_, store));
+}
+
+void primary::update_required() {
+  for (auto& [store, copy] : followers_) {
+    copy.set_required(is_required(store));
+  }
+}
+
+void primary::update_followers(const std::vector<store_id>& targets) {
+  std::erase_if(followers_, [&](const auto& each) {
+    return !is_required(each.first) && !has(targets, each.first);
+  });
+  std::vector<store_id> stores = context_->in_sync(stream_.shard);
+  can_confirm_ = !stores.empty();
+  stores.insert(stores.end(), targets.begin(), targets.end());
+  if (proposal_) {
+    stores.insert(stores.end(), proposal_->begin(), proposal_->end());
+  }
+  for (const store_id each : stores) {
+    const member_id member = context_->member_of(each);
+    can_confirm_ = can_confirm_ && member != 0;
+    if (member != 0 && each != context_->store) {
+      followers_.try_emplace(each, *context_, stream_, member);
+    }
+  }
+  update_required();
+}
+
+void primary::confirm() {
+  std::uint64_t reached = can_confirm_ ? durable_ : 0;
+  for (const auto& [store, copy] : followers_) {
+    reached = copy.is_awaited() ? std::min(reached, copy.acknowledged()) : reached;
+  }
+  if (reached < first_index_ || reached <= tail_.previous()) {
+    return;
+  }
+  own_->confirm({stream_.epoch, reached});
+  tail_.remove_to(reached);
+  const std::uint64_t former_end = tail_.end();
+  writes_.confirmed(reached);
+  if (!is_ready_ || tail_.end() != former_end) {
+    update_readiness();
+    context_->host->schedule(stream_.shard);
+  }
+}
+
+void primary::update_readiness() {
+  const bool is_ready =
+      is_established() && context_->in_sync(stream_.shard).size() >= context_->copies_min();
+  if (std::exchange(is_ready_, is_ready) != is_ready) {
+    context_->host->set_ready(stream_.shard, is_ready ? stream_.epoch : 0);
+  }
+}
+
+void primary::written(std::uint64_t end) {
+  durable_ = end;
+  writes_.durable(end);
+  confirm();
+}
+
+void primary::receive(store_id from, const note& received) {
+  if (std::holds_alternative<copy_offer>(received.body)) {
+    reply_to_offer(from);
+    return;
+  }
+  const auto found = followers_.find(from);
+  if (found == followers_.end() || found->second.round() != received.round) {
+    return;
+  }
+  follower& copy = found->second;
+  if (const auto* const ack = std::get_if<appended>(&received.body)) {
+    copy.receive(*ack, tail_.end());
+    confirm();
+    if (!proposal_ && !is_required(from) && has_caught_up(copy)) {
+      review();
+    } else if (!copy.is_streaming()) {
+      context_->host->schedule(stream_.shard);
+    }
+  } else if (const auto* const refusal = std::get_if<diverged>(&received.body)) {
+    copy.receive(*refusal);
+    diverged_[from] = copy.member();
+    review();
+  } else if (std::holds_alternative<out_of_step>(received.body)) {
+    copy.interrupt();
+    context_->host->schedule(stream_.shard);
+  }
+}
+
+void primary::reply_to_offer(store_id from) {
+  const bool are_all_current = std::ranges::all_of(
+      followers_, [this](const auto& each) { return has_caught_up(each.second); });
+  if (is_ready_ && has_all_copies_ && are_all_current && !followers_.contains(from)) {
+    context_->out.notes.push_back(
+        {context_->member_of(from),
+         {stream_.shard, stream_.epoch, ++last_round_, erase_copy{own_->state()}}});
+  }
+}
+
+void primary::peer_lost(member_id member) {
+  for (auto& [store, copy] : followers_) {
+    if (copy.member() == member) {
+      copy.interrupt();
+      context_->host->schedule(stream_.shard);
+    }
+  }
+}
+
+void primary::take_page(std::uint64_t round, streams::stream_page&& page) {
+  const auto found = std::ranges::find_if(
+      followers_, [round](const auto& each) { return each.second.round() == round; });
+  if (found != followers_.end()) {
+    found->second.take_page(std::move(page), own_->state().confirmed);
+    context_->host->schedule(stream_.shard);
+  }
+}
+
+void primary::store_tail() {
+  context_->out.when_written.marks.push_back({stream_, tail_.end()});
+  own_->store(tail_.records_above(own_->state().end), tail_.end());
+}
+
+void primary::flush() {
+  if (own_->state().end != tail_.end()) {
+    store_tail();
+  } else if (stores_confirmation_) {
+    own_->store({}, tail_.end());
+  }
+  for (auto& [store, copy] : followers_) {
+    if (copy.needs_round()) {
+      copy.begin(++last_round_, own_->state());
+    }
+    copy.send(tail_, own_->state().confirmed, sends_confirmation_);
+  }
+  stores_confirmation_ = false;
+  sends_confirmation_ = false;
+}
+
+void primary::tick() {
+  bool is_steady = is_ready_ && ranks_version_ == context_->choice.version();
+  for (auto& [store, copy] : followers_) {
+    copy.tick(durable_);
+    is_steady = is_steady && is_required(store) && copy.is_streaming() && !copy.is_lagging();
+  }
+  writes_.tick([this] {
+    const std::string known = obstacle();
+    return known.empty() ? "a store is slow" : known;
+  });
+  // A copy that has recovered between two ticks changes the plan, too.
+  if (!std::exchange(was_steady_, is_steady) || !is_steady) {
+    review();
+  }
+  stores_confirmation_ = true;
+  sends_confirmation_ = true;
+  context_->host->schedule(stream_.shard);
+}
+
+std::string primary::obstacle() const {
+  const std::vector<store_id>& in_sync = context_->in_sync(stream_.shard);
+  std::vector<store_id> late;
+  for (const store_id each : in_sync) {
+    const auto copy = followers_.find(each);
+    if (each != context_->store && (copy == followers_.end() || copy->second.is_lagging())) {
+      late.push_back(each);
+    }
+  }
+  const std::size_t serving = std::max<std::size_t>(in_sync.size() - late.size(), 1);
+  if (serving >= context_->copies_min()) {
+    return late.empty() ? "" : "the primary waits for " + context_->names_of(late);
+  }
+  return "min_acks is " + std::to_string(context_->copies_min() - 1) + ", but the shard has " +
+         std::to_string(serving - 1) + " replicas in sync; " +
+         (late.empty() ? "further nodes must host the type"
+                       : "it lacks " + context_->names_of(late));
+}
+
+cluster::shard_report primary::report() const {
+  cluster::shard_report current{.shard = stream_.shard, .waits_for = obstacle()};
+  if (current.waits_for.empty() && !is_ready_) {
+    current.waits_for = "the primary begins its epoch";
+  }
+  for (const auto& [store, copy] : followers_) {
+    if (!copy.is_streaming() || copy.is_lagging()) {
+      current.lag[store] = tail_.end() - copy.acknowledged();
+    }
+  }
+  return current;
+}
+
+}  // namespace casty::replication

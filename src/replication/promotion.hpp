@@ -1,0 +1,71 @@
+/// @file
+/// Decides whether the owner of a shard may begin its epoch with its own copy.
+///
+/// A copy in the in-sync set has all confirmed records, unless its file was replaced by an older
+/// one. So an owner that has just opened its store first compares its copy with the others. Without
+/// a set, it compares with all stores that may have records.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "replication/local_copy.hpp"
+#include "replication/stream_context.hpp"
+
+namespace casty::replication {
+
+struct promotion_step {
+  enum class action : std::uint8_t { wait, begin, hand_off, raise_epochs };
+
+  action next = action::wait;
+  std::uint64_t value = 0;  // the member with the better copy, or the floor of the epochs
+  std::string reason = {};  // of the wait
+  bool needs_recover = false;
+};
+
+/// Belongs to one epoch.
+class promotion {
+ public:
+  promotion(stream_context& context, const local_copy& own, shard_epoch stream) noexcept
+      : context_(&context), own_(&own), stream_(stream), began_at_(context.tick) {}
+
+  void receive(store_id from, state_report report);
+  /// Requests the missing states. Call it after each report, each change of the view, and each
+  /// tick.
+  [[nodiscard]] promotion_step decide();
+
+ private:
+  struct peer {
+    member_id member = 0;
+    std::uint64_t asked_at = 0;  // a tick
+    bool has_reported = false;
+    state_report report = {};
+  };
+  struct candidate {
+    member_id member = 0;
+    const copy_state* copy = nullptr;  // null: none
+  };
+
+  /// Returns the stores that are present and have not reported.
+  [[nodiscard]] std::vector<store_id> ask(const std::vector<store_id>& stores);
+  [[nodiscard]] promotion_step decide_in_set(const std::vector<store_id>& in_sync);
+  [[nodiscard]] promotion_step decide_without_set();
+  [[nodiscard]] promotion_step continue_with(const candidate& best) const;
+  /// The own copy is the first.
+  [[nodiscard]] std::vector<candidate> candidates() const;
+  [[nodiscard]] streams::store_list newest_list() const;
+  [[nodiscard]] bool waits_for_new_stores(const streams::store_list& list) const noexcept;
+  [[nodiscard]] bool has_waited(duration span) const noexcept {
+    return context_->tick > began_at_ + ticks_in(span);
+  }
+
+  stream_context* context_;
+  const local_copy* own_;
+  shard_epoch stream_;
+  std::uint64_t began_at_;
+  std::map<store_id, peer> peers_;
+};
+
+}  // namespace casty::replication

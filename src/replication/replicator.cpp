@@ -1,0 +1,364 @@
+#include "replication/replicator.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <variant>
+
+#include "casty/persistence/detail/journal_client.hpp"
+#include "runtime/services/system_services.hpp"
+
+namespace casty::replication {
+
+namespace {
+
+constexpr duration reopen_delay = duration::seconds(10);
+// Notes wait for a view that has their sender. Otherwise they would wait for their repetition.
+constexpr duration early_timeout = duration::seconds(2);
+constexpr std::size_t early_notes_max = 65'536;
+
+detail::cell* cell_of(const replicator_context& ctx) noexcept {
+  return detail::ref_access::get(ctx.self()).actor;
+}
+
+store_id new_store_id(const replicator_context& ctx) noexcept {
+  return detail::system_of(cell_of(ctx))->platform.random->next() | 1U;
+}
+
+}  // namespace
+
+replicator::replicator(const replicator_context& ctx, replicator_settings settings)
+    : ctx_(ctx),
+      settings_(std::move(settings)),
+      context_{this, ctx.log(), settings_.type, settings_.options.ack_timeout,
+               settings_.is_durable},
+      store_(std::move(settings_.store), ctx.self(),
+             [this](const journal_status& status) { store_failed(status); }),
+      peers_(ctx, context_),
+      list_(context_),
+      reader_(context_),
+      reporter_(context_, settings_.shards->copies()),
+      is_scheduled_(settings_.ready->size()) {
+  for (std::uint32_t shard = 0; shard < settings_.ready->size(); ++shard) {
+    streams_.emplace_back(context_, shard);
+  }
+  ctx_.timers().every("tick", call_of([](replicator& self) { self.tick(); }), tick_interval);
+}
+
+behavior<replicator_messages> replicator::behavior_of(replicator_settings settings) {
+  // The store must close with the actor, so the behavior gives it away.
+  const auto given = std::make_shared<replicator_settings>(std::move(settings));
+  return behaviors::setup<replicator_messages>([given](replicator_context& ctx) {
+    const auto self = std::make_shared<replicator>(ctx, std::move(*given));
+    const auto handled = [self] {
+      self->flush_later();
+      return behaviors::same;
+    };
+    const auto from_store = [self, handled]<class Reply>(Reply* /*type*/) {
+      return [self, handled](Reply&& reply) {
+        self->store_.receive(reply);
+        return handled();
+      };
+    };
+    return behaviors::receive<replicator_messages>(
+        [self, handled](const peer_message& message) {
+          self->receive(message);
+          return handled();
+        },
+        [self, handled](write_request&& request) {
+          self->streams_[request.stream.shard].write(std::move(request));
+          return handled();
+        },
+        [self, handled](flush_due /*due*/) {
+          self->is_flush_due_ = false;
+          self->flush();
+          return handled();
+        },
+        [self, handled](const replicator_call& message) {
+          message.call(*self);
+          return handled();
+        },
+        from_store(static_cast<journal_status*>(nullptr)),
+        from_store(static_cast<streams::store_description*>(nullptr)),
+        from_store(static_cast<streams::stream_page*>(nullptr)),
+        from_store(static_cast<event_page*>(nullptr)),
+        from_store(static_cast<snapshot_result*>(nullptr)),
+        from_store(static_cast<entity_page*>(nullptr)),
+        from_store(static_cast<event_stream_page*>(nullptr)));
+  });
+}
+
+void replicator::open_store() {
+  if (store_.has_store()) {
+    store_->describe(new_store_id(ctx_), store_.expect<streams::store_description>(
+                                             [this](auto& reply) { store_opened(reply); }));
+  }
+}
+
+void replicator::store_opened(streams::store_description& description) {
+  if (description.status.failed()) {
+    return;
+  }
+  if (!std::exchange(store_problem_, {}).empty()) {
+    context_.log.info("the store of a replicated type works again", {{"type", context_.type}});
+  }
+  context_.store = description.id;
+  list_.reset(std::move(description.list));
+  for (std::uint32_t shard = 0; shard < streams_.size(); ++shard) {
+    streams_[shard].copy().reset(std::move(description.copies[shard]));
+  }
+  settings_.shards->copies().open_store(
+      context_.type, {description.id, context_.is_durable, settings_.options.rules});
+  review();
+}
+
+// The primaries end before the cluster may give their shards to other members.
+void replicator::store_failed(const journal_status& status) {
+  const bool is_damaged = status.failure == errc::corrupt;
+  if (std::exchange(store_problem_, status.detail) != status.detail) {
+    context_.log.error(
+        is_damaged ? "the store of a replicated type is damaged, and stays closed; move its "
+                     "file away and restart the node, which then gets new copies"
+                   : "the store of a replicated type has failed, and is closed for 10 s",
+        {{"type", context_.type}, {"reason", status.detail}});
+  }
+  reopen_at_ = is_damaged ? 0 : context_.tick + ticks_in(reopen_delay);
+  if (std::exchange(context_.store, 0) != 0) {
+    review();
+    context_.out.write = {};
+    context_.out.when_written = {};
+    context_.out.pages.clear();
+    context_.out.lookups.clear();
+    settings_.shards->copies().close_store(context_.type);
+  }
+}
+
+void replicator::backup(const std::string& path, const std::function<void(std::string)>& done) {
+  if (context_.store == 0) {
+    done(store_.has_store() ? "the store is closed: " + store_problem_
+                            : "this node keeps no copies of the type");
+    return;
+  }
+  auto copying = detail::request_journal<journal_status>(cell_of(ctx_), [&](auto copied) {
+    store_->backup(path, new_store_id(ctx_), std::move(copied));
+  });
+  ctx_.pipe_to_self(std::move(copying).within(duration::max()),
+                    [done](const result<journal_status>& status) {
+                      done(status ? status->detail : std::string(to_string(status.error())));
+                      return call_of([](replicator& /*self*/) {});
+                    });
+}
+
+void replicator::view_changed(std::shared_ptr<const cluster::copy_view> view) {
+  const bool is_other_member = view->self != context_.view->self;
+  const bool is_other_cluster =
+      view->self != 0 && std::exchange(cluster_id_, view->cluster_id) != view->cluster_id;
+  context_.view = std::move(view);
+  for (shard_stream& each : streams_) {
+    if (is_other_member) {
+      each.end_ownership();
+    }
+    if (is_other_cluster) {
+      each.copy().forget_promise();
+    }
+  }
+  if (is_other_member) {
+    proposals_.clear();
+  }
+  peers_.review();
+  review();
+}
+
+void replicator::review() {
+  context_.choice.update(*context_.view, context_.tick);
+  list_.review();
+  for (shard_stream& each : streams_) {
+    each.review();
+  }
+  for (incoming_note& each : std::exchange(early_, {})) {
+    receive(std::move(each));
+  }
+}
+
+void replicator::proposal_ended(std::uint64_t token) {
+  const auto ended = proposals_.extract(token);
+  for (const shard_epoch& each : ended.empty() ? std::vector<shard_epoch>() : ended.mapped()) {
+    if (primary* const current = streams_[each.shard].primary_in(each.epoch)) {
+      current->proposal_ended();
+    }
+  }
+}
+
+void replicator::peer_lost(member_id member, std::uint64_t lookup) {
+  if (peers_.lost(member, lookup)) {
+    for (shard_stream& each : streams_) {
+      each.peer_lost(member);
+    }
+  }
+}
+
+void replicator::receive(const peer_message& message) {
+  if (message.cluster_id != context_.view->cluster_id || message.to != context_.view->self) {
+    return;
+  }
+  std::vector<note> notes;
+  try {
+    notes = read_notes(message.notes);
+  } catch (const error& unreadable) {
+    context_.log.warning("a message of another replicator cannot be read",
+                         {{"type", context_.type}, {"reason", unreadable.what()}});
+  }
+  for (note& each : notes) {
+    if (each.shard < streams_.size()) {
+      receive({message.from, message.store, std::move(each)});
+    }
+  }
+}
+
+// A copy takes no note of a store that its view lacks. So its store list has that store first.
+void replicator::receive(incoming_note&& incoming) {
+  note& content = incoming.content;
+  if (auto* const reply = std::get_if<events_reply>(&content.body)) {
+    reader_.receive(content.round, std::move(reply->page));
+  } else if (std::holds_alternative<events_request>(content.body)) {
+    serve_events(incoming.member, content);
+  } else if (context_.is_open() && context_.member_of(incoming.store) == incoming.member) {
+    streams_[content.shard].receive(incoming.member, incoming.store, std::move(content));
+  } else if (context_.store != 0 && early_.size() < early_notes_max) {
+    early_.push_back(std::move(incoming));
+  }
+}
+
+void replicator::tick() {
+  ++context_.tick;
+  if (context_.tick == reopen_at_) {
+    open_store();
+  }
+  if (context_.tick % ticks_in(early_timeout) == 0) {
+    early_.clear();
+  }
+  if (context_.tick % ticks_in(wait_reporter::interval) == 0) {
+    context_.choice.update(*context_.view, context_.tick);
+    report();
+  }
+  for (shard_stream& each : streams_) {
+    each.tick();
+  }
+  reader_.tick();
+  flush();
+}
+
+void replicator::report() {
+  cluster::copy_report current{.store_problem = store_problem_};
+  for (const shard_stream& each : streams_) {
+    if (std::optional<cluster::shard_report> of_shard = each.report()) {
+      current.shards.push_back(std::move(*of_shard));
+    }
+  }
+  reporter_.update(std::move(current));
+}
+
+void replicator::set_ready(std::uint32_t shard, std::uint64_t epoch) {
+  (*settings_.ready)[shard].store(epoch, std::memory_order_release);
+  if (epoch != 0) {
+    settings_.hooks.became_ready(shard);
+  }
+}
+
+void replicator::hand_off(shard_epoch stream, member_id to) {
+  settings_.hooks.hand_off(stream.shard, stream.epoch, to);
+}
+
+void replicator::release(shard_epoch stream, member_id to) {
+  settings_.shards->release(context_.type, stream.shard, stream.epoch, to);
+}
+
+void replicator::raise_epochs(std::uint64_t floor) {
+  settings_.shards->raise_epochs(context_.type, floor);
+}
+
+void replicator::schedule(std::uint32_t shard) {
+  if (!is_scheduled_[shard]) {
+    is_scheduled_[shard] = true;
+    scheduled_.push_back(shard);
+  }
+}
+
+void replicator::flush_later() {
+  if (std::exchange(context_.has_free_pages, false)) {
+    for (const std::uint32_t shard : std::exchange(context_.waiting_for_pages, {})) {
+      schedule(shard);
+    }
+  }
+  if (!is_flush_due_ && (!scheduled_.empty() || !reads_.empty() || !context_.out.empty())) {
+    is_flush_due_ = true;
+    ctx_.self().tell(flush_due{});
+  }
+}
+
+// The peers get the records first, so that their writes overlap with this node's.
+void replicator::flush() {
+  // NOLINTNEXTLINE(modernize-loop-convert): a stream may schedule itself again
+  for (std::size_t at = 0; at < scheduled_.size(); ++at) {
+    is_scheduled_[scheduled_[at]] = false;
+    streams_[scheduled_[at]].flush();
+  }
+  scheduled_.clear();
+  send(context_.out.notes);
+  write();
+  read_for_primaries();
+  for (const std::function<void()>& read : std::exchange(reads_, {})) {
+    read();
+  }
+}
+
+void replicator::write() {
+  if (!context_.out.has_write()) {
+    return;
+  }
+  auto then = [this, sequel = std::exchange(context_.out.when_written, {})](
+                  const journal_status& status) mutable {
+    if (!status.failed()) {
+      written(sequel);
+    }
+  };
+  store_->write(std::exchange(context_.out.write, {}),
+                store_.expect<journal_status>(std::move(then)));
+}
+
+void replicator::written(outbox::sequel& sequel) {
+  send(sequel.notes);
+  for (const auto& [stream, end] : sequel.marks) {
+    if (primary* const current = streams_[stream.shard].primary_in(stream.epoch)) {
+      current->written(end);
+    }
+  }
+  std::erase_if(sequel.proposals, [this](const cluster::in_sync_change& each) {
+    return streams_[each.shard].primary_in(each.epoch) == nullptr;
+  });
+  if (!sequel.proposals.empty()) {
+    std::vector<shard_epoch>& proposed = proposals_[++last_token_];
+    for (const cluster::in_sync_change& each : sequel.proposals) {
+      proposed.push_back({each.shard, each.epoch});
+    }
+    settings_.shards->copies().propose(context_.type, last_token_, std::move(sequel.proposals));
+  }
+}
+
+// Only the reads of projections go from a node to itself.
+void replicator::send(std::vector<outbox::addressed_note>& notes) {
+  const member_id self = context_.view->self;
+  const auto is_own = [self](const outbox::addressed_note& each) { return each.to == self; };
+  std::vector<outbox::addressed_note> own;
+  if (std::ranges::any_of(notes, is_own)) {
+    std::ranges::move(std::ranges::stable_partition(notes, std::not_fn(is_own)),
+                      std::back_inserter(own));
+    notes.resize(notes.size() - own.size());
+  }
+  peers_.send(notes);
+  notes.clear();
+  for (outbox::addressed_note& each : own) {
+    receive({self, 0, std::move(each.content)});
+  }
+}
+
+}  // namespace casty::replication

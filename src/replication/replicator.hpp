@@ -1,0 +1,133 @@
+/// @file
+/// The replicator: the actor that runs the streams of one type on one node. It carries out the
+/// outbox of their rules, with one write to the store and one message to each peer for all shards.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cluster/services/node_shards.hpp"
+#include "replication/event_reader.hpp"
+#include "replication/list_keeper.hpp"
+#include "replication/peer_links.hpp"
+#include "replication/replicated_type.hpp"
+#include "replication/replicator_messages.hpp"
+#include "replication/shard_stream.hpp"
+#include "replication/store_link.hpp"
+#include "replication/wait_reporter.hpp"
+
+namespace casty::replication {
+
+struct replicator_settings {
+  std::string type;
+  cluster::node_shards* shards;
+  chosen_options options;
+  std::shared_ptr<streams::stream_store> store;  // null: this node does not host the type
+  bool is_durable;
+  std::shared_ptr<ready_epochs> ready;
+  shard_hooks hooks;
+};
+
+/// @thread  The one of its actor.
+class replicator final : stream_host {
+ public:
+  replicator(const replicator_context& ctx, replicator_settings settings);
+  replicator(const replicator&) = delete;
+  replicator& operator=(const replicator&) = delete;
+  replicator(replicator&&) = delete;
+  replicator& operator=(replicator&&) = delete;
+  ~replicator() = default;
+
+  [[nodiscard]] static behavior<replicator_messages> behavior_of(replicator_settings settings);
+
+  // From the node.
+
+  void open_store();
+  void view_changed(std::shared_ptr<const cluster::copy_view> view);
+  void proposal_ended(std::uint64_t token);
+  void backup(const std::string& path, const std::function<void(std::string)>& done);
+  void release_shard(shard_epoch stream, member_id to) {
+    streams_[stream.shard].release(stream.epoch, to);
+  }
+  [[nodiscard]] peer_links& peers() noexcept { return peers_; }
+  void peer_lost(member_id member, std::uint64_t lookup);
+
+  // From entities and projections. Defined in replicator_reads.cpp.
+
+  void load(shard_epoch stream, const std::string& entity, events_request range,
+            const reply_to<event_page>& done);
+  void load_snapshot(shard_epoch stream, const std::string& entity,
+                     const reply_to<snapshot_result>& done);
+  void list_entities(shard_epoch stream, const std::string& previous, std::size_t count_max,
+                     const reply_to<entity_page>& done);
+  void read_events(std::uint32_t shard, events_request range,
+                   const reply_to<event_stream_page>& done) {
+    reader_.read(shard, range, done);
+  }
+
+ private:
+  struct incoming_note {
+    member_id member;
+    store_id store;
+    note content;
+  };
+
+  // stream_host
+  void set_ready(std::uint32_t shard, std::uint64_t epoch) override;
+  void hand_off(shard_epoch stream, member_id to) override;
+  void release(shard_epoch stream, member_id to) override;
+  void raise_epochs(std::uint64_t floor) override;
+  void schedule(std::uint32_t shard) override;
+
+  void store_opened(streams::store_description& description);
+  void store_failed(const journal_status& status);
+  void review();
+  void receive(const peer_message& message);
+  void receive(incoming_note&& incoming);
+  void tick();
+  void report();
+
+  /// Call it at the end of each handler.
+  void flush_later();
+  void flush();
+  void write();
+  void written(outbox::sequel& sequel);
+  void send(std::vector<outbox::addressed_note>& notes);
+
+  /// Runs `read` after the write that shows all confirmed records. False if this node is not the
+  /// primary.
+  [[nodiscard]] bool read_later(std::uint32_t shard, std::function<void()> read);
+  void read_for_primaries();
+  void serve_events(member_id member, const note& request);
+
+  replicator_context ctx_;
+  replicator_settings settings_;
+  stream_context context_;
+  store_link store_;
+  peer_links peers_;
+  list_keeper list_;
+  event_reader reader_;
+  wait_reporter reporter_;
+
+  std::string store_problem_;
+  std::uint64_t reopen_at_ = 0;       // a tick; 0: never
+  std::uint64_t cluster_id_ = 0;      // of the promises
+  std::vector<incoming_note> early_;  // of members or stores that the view lacks
+  std::map<std::uint64_t, std::vector<shard_epoch>> proposals_;  // by token
+  std::uint64_t last_token_ = 0;
+
+  bool is_flush_due_ = false;
+  std::vector<std::uint32_t> scheduled_;
+  std::vector<bool> is_scheduled_;
+  std::vector<std::function<void()>> reads_;
+  std::deque<shard_stream> streams_;  // last: its destructors use the other fields
+};
+
+}  // namespace casty::replication

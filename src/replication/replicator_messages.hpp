@@ -1,0 +1,65 @@
+/// @file
+/// The messages of a replicator: from its peers, from entities, from its store and from its node.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "casty/actor.hpp"
+#include "casty/core/detail/shared_function.hpp"
+#include "casty/wire/schema.hpp"
+#include "persistence/streams/stream_store.hpp"
+#include "replication/write_queue.hpp"
+
+namespace casty::replication {
+
+class replicator;
+
+/// Notes for the replicator of another member.
+struct peer_message {
+  std::uint64_t cluster_id = 0;
+  member_id from = 0;
+  member_id to = 0;
+  store_id store = 0;  // of the sender; 0: it has none that is open
+  std::vector<std::byte> notes = {};
+};
+struct peer_traffic : protocol<peer_message> {};
+
+/// The replicator sends it to itself. So the messages in its mailbox share a write.
+struct flush_due {};
+/// A call that the replicator makes in its turn.
+struct replicator_call {
+  detail::shared_function<void(replicator&)> call;
+};
+
+struct replicator_messages
+    : protocol<peer_message, write_request, flush_due, replicator_call, journal_status,
+               streams::store_description, streams::stream_page, event_page, snapshot_result,
+               entity_page, event_stream_page> {};
+using replicator_ref = actor_ref<replicator_messages>;
+using replicator_context = actor_context<replicator_messages>;
+
+template <class Call>
+[[nodiscard]] replicator_call call_of(Call call) {
+  return {detail::shared_function<void(replicator&)>(std::move(call))};
+}
+
+/// The same on all nodes.
+[[nodiscard]] inline std::string replicator_name(const std::string& type) {
+  return "_replicator:" + type;
+}
+
+}  // namespace casty::replication
+
+template <>
+struct casty::schema<casty::replication::peer_message> {
+  static constexpr std::string_view name = "casty.replication_notes";
+};
+template <>
+struct casty::schema<casty::replication::peer_traffic> {
+  static constexpr std::string_view name = "casty.replicator";
+};

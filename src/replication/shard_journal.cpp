@@ -1,0 +1,110 @@
+#include "replication/shard_journal.hpp"
+
+#include <atomic>
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "persistence/numbers.hpp"
+#include "replication/replicator.hpp"
+
+namespace casty::replication {
+
+namespace {
+
+using streams::record_kind;
+using streams::stream_record;
+
+class journal_of_shard final : public event_journal {
+ public:
+  journal_of_shard(const replicator_ref& to, std::uint32_t shard,
+                   const detail::fencing_token& token) noexcept
+      : replicator_(to), shard_(shard), token_(&token) {}
+
+  void persist(std::string_view entity, std::uint64_t previous, std::vector<stored_value> events,
+               reply_to<journal_status> done) override {
+    persist_as({{}, current().epoch}, entity, previous, std::move(events), std::move(done));
+  }
+  void admit(const journal_writer& writer, reply_to<journal_status> done) override {
+    replicator_.tell(write_request{{shard_, writer.epoch}, nullptr, std::move(done)});
+  }
+  void persist_as(const journal_writer& writer, std::string_view entity, std::uint64_t previous,
+                  std::vector<stored_value> events, reply_to<journal_status> done) override {
+    write(writer.epoch,
+          {.number = previous, .entity = std::string(entity), .values = std::move(events)},
+          std::move(done));
+  }
+  void save_snapshot(std::string_view entity, stored_snapshot snapshot, std::uint32_t keep,
+                     reply_to<journal_status> done) override {
+    if (snapshot.sequence > detail::number_max) {
+      done.tell(detail::no_such_snapshot(snapshot.sequence));
+      return;
+    }
+    stream_record record{record_kind::snapshot, 0, snapshot.sequence, keep, std::string(entity)};
+    record.values.push_back(std::move(snapshot.state));
+    write(current().epoch, std::move(record), std::move(done));
+  }
+  void delete_to(std::string_view entity, std::uint64_t sequence,
+                 reply_to<journal_status> done) override {
+    write(current().epoch,
+          {.kind = record_kind::deletion, .number = sequence, .entity = std::string(entity)},
+          std::move(done));
+  }
+
+  void load(std::string_view entity, std::uint64_t previous, std::size_t count_max,
+            reply_to<event_page> done) override {
+    replicator_.tell(call_of([=, stream = current(), name = std::string(entity)](replicator& self) {
+      self.load(stream, name, {previous, count_max}, done);
+    }));
+  }
+  void load_snapshot(std::string_view entity, reply_to<snapshot_result> done) override {
+    replicator_.tell(call_of([=, stream = current(), name = std::string(entity)](replicator& self) {
+      self.load_snapshot(stream, name, done);
+    }));
+  }
+  void entities(std::string_view previous, std::size_t count_max,
+                reply_to<entity_page> done) override {
+    replicator_.tell(
+        call_of([=, stream = current(), name = std::string(previous)](replicator& self) {
+          self.list_entities(stream, name, count_max, done);
+        }));
+  }
+  void read(std::uint64_t previous, std::size_t count_max,
+            reply_to<event_stream_page> done) override {
+    replicator_.tell(call_of([=, shard = shard_](replicator& self) {
+      self.read_events(shard, {previous, count_max}, done);
+    }));
+  }
+
+ private:
+  [[nodiscard]] shard_epoch current() const noexcept {
+    return {shard_, token_->epoch.load(std::memory_order_relaxed)};
+  }
+
+  void write(std::uint64_t epoch, stream_record&& record, reply_to<journal_status>&& done) const {
+    if (const std::size_t bytes = streams::bytes_of(record); bytes > streams::record_bytes_max) {
+      done.tell({errc::too_large, "the write has " + std::to_string(bytes) +
+                                      " bytes; the limit of a replicated journal is " +
+                                      std::to_string(streams::record_bytes_max)});
+      return;
+    }
+    replicator_.tell(write_request{
+        {shard_, epoch}, std::make_shared<stream_record>(std::move(record)), std::move(done)});
+  }
+
+  replicator_ref replicator_;
+  std::uint32_t shard_;
+  const detail::fencing_token* token_;
+};
+
+}  // namespace
+
+journal shard_journal(const replicator_ref& to, std::uint32_t shard,
+                      const detail::fencing_token& token) {
+  return std::make_shared<journal_of_shard>(to, shard, token);
+}
+
+}  // namespace casty::replication

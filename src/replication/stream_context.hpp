@@ -1,0 +1,155 @@
+/// @file
+/// The data that the streams of one type share on one node, and the outbox through which their
+/// rules act. The rules have no I/O: the replicator empties the outbox, for all shards at once.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "casty/core/duration.hpp"
+#include "casty/runtime/log.hpp"
+#include "cluster/services/copy_directory.hpp"
+#include "persistence/streams/stream_store.hpp"
+#include "replication/notes.hpp"
+#include "replication/store_choice.hpp"
+
+namespace casty::replication {
+
+using cluster::member_id;
+
+/// The rules measure time in ticks. So a process that was paused does not blame its peers.
+inline constexpr duration tick_interval = duration::milliseconds(100);
+
+/// Rounds up.
+[[nodiscard]] constexpr std::uint64_t ticks_in(duration span) noexcept {
+  const std::int64_t whole = span.count() / tick_interval.count();
+  return static_cast<std::uint64_t>(whole) + (span.count() % tick_interval.count() == 0 ? 0 : 1);
+}
+
+[[nodiscard]] inline bool has(const std::vector<std::uint64_t>& ids, std::uint64_t id) noexcept {
+  return std::ranges::find(ids, id) != ids.end();
+}
+
+/// One epoch of a shard. Results for an epoch that has ended are ignored.
+struct shard_epoch {
+  std::uint32_t shard = 0;
+  std::uint64_t epoch = 0;
+};
+
+struct outbox {
+  struct addressed_note {
+    member_id to = 0;
+    note content = {};
+  };
+  /// The primary's own copy ends here after the write.
+  struct write_mark {
+    shard_epoch stream = {};
+    std::uint64_t end = 0;
+  };
+  struct page_read {
+    shard_epoch stream = {};
+    std::uint64_t round = 0;
+    std::uint64_t previous = 0;
+  };
+  /// Reads the last sequence number of an entity.
+  struct entity_lookup {
+    shard_epoch stream = {};
+    std::string entity = {};
+  };
+  /// The steps that follow the write of `changes`, and so all earlier writes.
+  struct sequel {
+    std::vector<addressed_note> notes = {};
+    std::vector<write_mark> marks = {};
+    std::vector<cluster::in_sync_change> proposals = {};
+  };
+
+  std::vector<addressed_note> notes = {};
+  streams::store_write write = {};
+  sequel when_written = {};
+  std::vector<page_read> pages = {};
+  std::vector<entity_lookup> lookups = {};
+
+  [[nodiscard]] bool has_write() const noexcept {
+    return !write.changes.empty() || write.list || !when_written.notes.empty() ||
+           !when_written.marks.empty() || !when_written.proposals.empty();
+  }
+  [[nodiscard]] bool empty() const noexcept {
+    return notes.empty() && !has_write() && pages.empty() && lookups.empty();
+  }
+};
+
+/// The effects that need no batch.
+class stream_host {
+ public:
+  /// @param epoch  In which entities may use the stream; 0: they may not.
+  virtual void set_ready(std::uint32_t shard, std::uint64_t epoch) = 0;
+  /// Closes the shard, which then calls `replicated_type::release`.
+  virtual void hand_off(shard_epoch stream, member_id to) = 0;
+  virtual void release(shard_epoch stream, member_id to) = 0;
+  virtual void raise_epochs(std::uint64_t floor) = 0;
+  /// The stream gets a call of `flush` before the outbox is emptied.
+  virtual void schedule(std::uint32_t shard) = 0;
+
+ protected:
+  ~stream_host() = default;
+};
+
+struct stream_context {
+  stream_host* host;
+  logger log;
+  std::string type;
+  duration ack_timeout;
+  bool is_durable = false;
+
+  store_id store = 0;  // of this node; 0 while it is closed
+  std::shared_ptr<const cluster::copy_view> view = std::make_shared<const cluster::copy_view>();
+  store_choice choice = {};
+  streams::store_list inherited_list = {};  // of the store, when this node entered the cluster
+  std::uint64_t tick = 1;
+  outbox out = {};
+
+  std::map<member_id, std::size_t> pages_in_flight = {};  // to copies that catch up
+  std::set<std::uint32_t> waiting_for_pages = {};         // shards
+  bool has_free_pages = false;                            // since these shards were scheduled
+  bool has_logged_divergence = false;
+
+  /// Null if the cluster does not know the store.
+  [[nodiscard]] const cluster::store_row* find(store_id id) const noexcept {
+    const auto found = std::ranges::find(view->stores, id, &cluster::store_row::id);
+    return found == view->stores.end() ? nullptr : &*found;
+  }
+  /// 0 if the store is absent.
+  [[nodiscard]] member_id member_of(store_id id) const noexcept {
+    const cluster::store_row* const row = find(id);
+    return row == nullptr ? 0 : row->member;
+  }
+  /// Whether the cluster has this node's store, which is open.
+  [[nodiscard]] bool is_open() const noexcept {
+    return view->self != 0 && member_of(store) == view->self && !view->shards.empty();
+  }
+  [[nodiscard]] const std::vector<store_id>& in_sync(std::uint32_t shard) const {
+    return view->shards[shard].copies.in_sync;
+  }
+  /// The smallest in-sync set with which a stream serves.
+  [[nodiscard]] std::size_t copies_min() const noexcept {
+    return std::size_t{view->rules.min_acks.value_or(0)} + 1;
+  }
+  /// The addresses of stores, for people.
+  [[nodiscard]] std::string names_of(const std::vector<store_id>& stores) const {
+    std::string names;
+    for (const store_id each : stores) {
+      const cluster::store_row* const row = find(each);
+      names += names.empty() ? "" : ", ";
+      names += row == nullptr ? "store " + std::to_string(each) : row->address;
+    }
+    return names;
+  }
+};
+
+}  // namespace casty::replication
