@@ -153,6 +153,8 @@ pkg.generate(core_lib, description: 'Actors whose protocols the compiler checks'
 if libcrypto.found() and libssl.found()
   cluster_sources = [
     'cluster/admin/admin.cpp',
+    'cluster/admin/copy_admin.cpp',
+    'cluster/admin/copy_status.cpp',
     'cluster/admin/json_text.cpp',
     'cluster/driver/attached_services.cpp',
     'cluster/driver/membership_driver.cpp',

@@ -165,6 +165,7 @@ unit_tests = {
   ],
   'membership': [
     'cluster/admin/admin.cpp',
+    'cluster/admin/copy_admin.cpp',
     'cluster/broadcast.cpp',
     'cluster/driver/attached_services.cpp',
     'cluster/driver/membership_driver.cpp',
@@ -561,6 +562,25 @@ test(
   'casty_cli',
   python,
   args: [files('cluster/casty_cli.py'), casty_tool, admin_node],
+  suite: 'cluster',
+  timeout: 300,
+)
+
+test(
+  'copies_cli',
+  python,
+  args: [
+    files('cluster/copies_cli.py'),
+    casty_tool,
+    executable(
+      'copy_admin_node',
+      'cluster/admin/copy_admin_node.cpp',
+      cpp_args: casty_warnings,
+      include_directories: [private, include_directories('.')],
+      dependencies: casty_cluster_dep,
+      override_options: unoptimized,
+    ),
+  ],
   suite: 'cluster',
   timeout: 300,
 )

@@ -18,12 +18,15 @@ user of the node.
 
   members           the members, and why the cluster waits if it does
   leader            the member that leads
-  shards            the shards that the members own, and planned moves
+  shards            the shards that the members own, planned moves, and copies
   leave             the node leaves its cluster in order
   remove HOST:PORT  another member leaves the cluster
   form              the cluster forms without founders that do not run
   take-over         the node continues the cluster after the loss of the majority
   claim TYPE        the cluster takes a journal back from a cluster that came later
+  recover TYPE      replicated shards continue without their absent copies
+  drain             the copies of the node move to other nodes
+  backup TYPE PATH  the node writes its copies of a replicated type to a file
 
   --node HOST:PORT  the node to ask, if several of this user run on this machine
   --json            print JSON
@@ -73,8 +76,14 @@ its reason:
   leaving       the owner leaves the cluster
   rebalancing   other members have fewer shards
   strategy      the strategy of the type chooses another member
+  draining      the store of the owner is drained
+  no store      the owner has no open store of a replicated type
 
 A third table has the ids of the journals. The members of a type must have the same ones.
+
+For replicated types, further tables show the stores, the stores that are IN SYNC for each
+shard, the LAG of copies that catch up, and the shards that wait. A shard is RECOVERABLE if
+only the return of a store, or `casty cluster recover`, ends its wait.
 
 example:
   casty cluster shards
@@ -133,6 +142,42 @@ If the other cluster still runs, its entities stop working.
 example:
   casty cluster claim accounts
 )"},
+    description{"recover", command::recover, true,
+                R"(usage: casty cluster recover TYPE [SHARD...] [--yes] [--node HOST:PORT] [--json]
+
+Shards of a replicated type that wait for absent stores continue with the newest copy that
+is present, or empty. Events that only the absent stores have are lost. Without SHARD, this
+applies to all such shards. A SHARD is a number, or a list such as 0-3,7.
+
+If no member has a store of the type, the type is not replicated any more afterwards.
+
+Make sure that the absent stores are gone for good: their return loses nothing.
+
+example:
+  casty cluster recover accounts 17
+)"},
+    description{"drain", command::drain, true,
+                R"(usage: casty cluster drain [--cancel] [--yes] [--node HOST:PORT] [--json]
+
+Other nodes take over the copies and shards of all replicated types from the node. The
+command prints the progress, and returns when the node can stop without a loss of copies.
+It has no time limit, and the drain continues if the command is interrupted.
+
+The node gets no copies until it restarts, or until `casty cluster drain --cancel`.
+
+example:
+  casty cluster drain --node 10.0.0.3:25520
+)"},
+    description{"backup", command::backup, false,
+                R"(usage: casty cluster backup TYPE PATH [--node HOST:PORT] [--json]
+
+The node writes its store of a replicated type to a new file, while it continues to work. The
+command returns when the file is complete. The file contains the shards of which this node
+has a copy, so a backup of the cluster needs the command on each node.
+
+example:
+  casty cluster backup accounts /backups/accounts-1.db
+)"},
 };
 
 const description& find_command(const std::string& name) {
@@ -159,6 +204,33 @@ std::optional<std::string> take_option(std::vector<std::string>& words, std::str
   std::string value = *(found + 1);
   words.erase(found, found + 2);
   return value;
+}
+
+std::string take_operand(std::vector<std::string>& words, const std::string& missing) {
+  if (words.empty() || words.front().empty() || words.front().starts_with("-")) {
+    throw usage_error(missing);
+  }
+  std::string value = words.front();
+  words.erase(words.begin());
+  return value;
+}
+
+void take_copy_arguments(std::vector<std::string>& words, arguments& result) {
+  if (result.asked == command::recover) {
+    result.type = take_operand(words, "recover needs the name of a replicated type");
+    while (!words.empty() && !words.front().starts_with("-")) {
+      result.shards.push_back(take_operand(words, "a SHARD is empty"));
+      if (result.shards.back().find_first_not_of("0123456789,-") != std::string::npos) {
+        throw usage_error("'" + result.shards.back() +
+                          "' is not a shard; use a number, or a list such as 0-3,7");
+      }
+    }
+  } else if (result.asked == command::drain) {
+    result.is_cancelled = take_flag(words, "--cancel");
+  } else if (result.asked == command::backup) {
+    result.type = take_operand(words, "backup needs the name of a replicated type, and a path");
+    result.path = take_operand(words, "backup needs the path of a new file");
+  }
 }
 
 void print(const char* text) {
@@ -219,6 +291,7 @@ std::optional<arguments> parse(const std::vector<std::string>& words) {
     result.type = rest.front();
     rest.erase(rest.begin());
   }
+  take_copy_arguments(rest, result);
   if (!rest.empty()) {
     throw usage_error("unexpected argument '" + rest.front() + "'; see casty cluster " +
                       std::string(chosen.name) + " --help");

@@ -14,14 +14,29 @@ struct usage_error : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-enum class command { members, leader, shards, leave, remove, form, take_over, claim };
+enum class command {
+  members,
+  leader,
+  shards,
+  leave,
+  remove,
+  form,
+  take_over,
+  claim,
+  recover,
+  drain,
+  backup,
+};
 
 struct arguments {
   command asked = command::members;
   std::string node = {};                   // HOST:PORT; empty: the only one
   std::string address = {};                // of `remove`
   std::vector<std::string> excluded = {};  // --without
-  std::string type = {};                   // of `claim`
+  std::string type = {};                   // of `claim`, `recover` and `backup`
+  std::vector<std::string> shards = {};    // of `recover`
+  std::string path = {};                   // of `backup`
+  bool is_cancelled = false;               // --cancel
   bool is_json = false;
   bool is_confirmed = false;  // --yes
 };

@@ -3,11 +3,13 @@
 #include <cstdint>
 #include <cstdio>
 #include <exception>
+#include <filesystem>
 #include <functional>
 #include <iostream>
 #include <stdexcept>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include <unistd.h>
@@ -16,7 +18,9 @@
 #include <boost/json/value_to.hpp>
 
 #include "arguments.hpp"
+#include "copy_report.hpp"
 #include "net/transport/host_and_port.hpp"
+#include "net/transport/local_server.hpp"
 #include "node_client.hpp"
 #include "report.hpp"
 
@@ -160,6 +164,112 @@ int claim(const arguments& asked, const tool::node_client& node) {
                      }));
 }
 
+// One word of a request.
+std::string escaped(const std::string& text) {
+  std::string word;
+  for (const char each : text) {
+    const auto byte = static_cast<unsigned char>(each);
+    if (byte <= ' ' || byte == '%') {
+      word += {'%', "0123456789abcdef"[byte >> 4U], "0123456789abcdef"[byte & 15U]};
+    } else {
+      word += each;
+    }
+  }
+  return word;
+}
+
+// A node closes the connection if a request is too long.
+bool fits(const std::string& request) {
+  return request.size() + sizeof("casty 1 ") <= casty::net::local_server::request_bytes_max;
+}
+
+// The node recovers the shards that the operator has confirmed, even if more wait by then.
+int recover(const arguments& asked, const tool::node_client& node) {
+  std::string named = "recover " + escaped(asked.type);
+  for (const std::string& each : asked.shards) {
+    named += ' ' + each;
+  }
+  if (!fits("plan-" + named)) {
+    throw tool::usage_error("the list of shards is too long; recover them in several steps");
+  }
+  const json::object plan = node.send("plan-" + named);
+  confirm(asked, json::value_to<std::string>(plan.at("consequences")));
+  const std::string confirmed = "recover " + escaped(asked.type) + ' ' +
+                                json::value_to<std::string>(plan.at("shard_numbers"));
+  const auto last_loss = [&](const json::object& status) {
+    const json::object* const copies = tool::find_copies(status, asked.type);
+    return copies == nullptr ? json::value() : copies->at("lost_at");
+  };
+  const json::value before = last_loss(node.status());
+  return show_shards(asked, change(node, fits(confirmed) ? confirmed : named,
+                                   [&](const json::object& status) {
+                                     return is_member(status) && last_loss(status) != before;
+                                   }));
+}
+
+int cancel_drain(const arguments& asked, const tool::node_client& node) {
+  confirm(asked, json::value_to<std::string>(node.status().at("node")) + " gets copies again.");
+  return show_shards(asked, change(node, "cancel-drain", [](const json::object& status) {
+                       return tool::own_stores_in(status).draining == 0;
+                     }));
+}
+
+int drain(const arguments& asked, const tool::node_client& node) {
+  json::object status = node.status();
+  const tool::own_stores before = tool::own_stores_in(status);
+  confirm(asked, "Other nodes take over the copies of " +
+                     json::value_to<std::string>(status.at("node")) + "." + before.fewer_copies);
+  status = change(node, "drain", [](const json::object& current) {
+    const tool::own_stores own = tool::own_stores_in(current);
+    return own.draining == own.count;
+  });
+  for (std::string shown;; status = node.status()) {
+    const tool::own_stores own = tool::own_stores_in(status);
+    if (own.count < before.count || own.count == 0 || own.draining != own.count) {
+      throw std::runtime_error(
+          "the drain was cancelled, or the node has closed a store or lost its cluster; see casty "
+          "cluster shards");
+    }
+    if (own.copies == 0 && own.shards == 0) {
+      return show_shards(asked, status);
+    }
+    const std::string progress = "Copies left: " + std::to_string(own.copies) +
+                                 (own.obstacle.empty() ? "" : "; " + own.obstacle) + ".\n";
+    if (std::exchange(shown, progress) != progress) {
+      std::cerr << progress;
+    }
+    std::this_thread::sleep_for(poll_interval);
+  }
+}
+
+int backup(const arguments& asked, const tool::node_client& node) {
+  const std::string path = std::filesystem::absolute(asked.path).string();
+  if (std::filesystem::exists(std::filesystem::symlink_status(path))) {
+    throw std::runtime_error(path + " exists already; choose the path of a new file");
+  }
+  const std::string request = "backup " + escaped(asked.type) + ' ' + escaped(path);
+  if (!fits(request)) {
+    throw tool::usage_error("the path is too long");
+  }
+  json::value number;
+  for (json::object status = node.send(request);; status = node.status()) {
+    const json::object* const last = tool::find_backup(status, asked.type);
+    if (last == nullptr || (!number.is_null() && number != last->at("number"))) {
+      throw std::runtime_error("the node has restarted, or has begun another backup; " + path +
+                               " may be incomplete");
+    }
+    number = last->at("number");
+    if (const auto failure = json::value_to<std::string>(last->at("failure")); !failure.empty()) {
+      throw std::runtime_error("the backup has failed: " + failure);
+    }
+    if (last->at("has_ended").as_bool()) {
+      print((asked.is_json ? json::serialize(*last) : path) + "\n");
+      return exit_done;
+    }
+    std::this_thread::sleep_for(poll_interval);
+  }
+}
+
 int execute(const arguments& asked) {
   const bool only_shows = asked.asked == tool::command::members ||
                           asked.asked == tool::command::leader ||
@@ -182,6 +292,12 @@ int execute(const arguments& asked) {
       return take_over(asked, node);
     case tool::command::claim:
       return claim(asked, node);
+    case tool::command::recover:
+      return recover(asked, node);
+    case tool::command::drain:
+      return asked.is_cancelled ? cancel_drain(asked, node) : drain(asked, node);
+    case tool::command::backup:
+      return backup(asked, node);
   }
   return exit_usage;
 }

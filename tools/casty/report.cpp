@@ -1,7 +1,6 @@
 #include "report.hpp"
 
 #include <algorithm>
-#include <cstddef>
 #include <cstdint>
 #include <utility>
 #include <vector>
@@ -10,15 +9,15 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value_to.hpp>
 
+#include "copy_report.hpp"
 #include "net/transport/host_and_port.hpp"
+#include "table.hpp"
 
 namespace tool {
 
 namespace {
 
 namespace json = boost::json;
-
-using row = std::vector<std::string>;
 
 std::string text(const json::object& from, const char* name) {
   return json::value_to<std::string>(from.at(name));
@@ -56,26 +55,6 @@ row member_row(const json::object& member, const std::string& leader) {
           reachable,
           member.at("votes").as_bool() ? "yes" : "no",
           address == leader ? "yes" : "no"};
-}
-
-// Columns are as wide as their longest text.
-std::string table(const std::vector<row>& rows) {
-  std::vector<std::size_t> widths(rows.front().size());
-  for (const row& each : rows) {
-    for (std::size_t column = 0; column < each.size(); ++column) {
-      widths[column] = std::max(widths[column], each[column].size());
-    }
-  }
-  std::string result;
-  for (const row& each : rows) {
-    std::string line;
-    for (std::size_t column = 0; column < each.size(); ++column) {
-      line += each[column] + std::string(widths[column] - each[column].size() + 2, ' ');
-    }
-    line.erase(line.find_last_not_of(' ') + 1);
-    result += line + '\n';
-  }
-  return result;
 }
 
 std::string title(const json::object& status) {
@@ -187,7 +166,8 @@ std::string shards_text(const json::object& status) {
   const std::string waiting = waiting_text(status);
   return title(status) + '\n' +
          (rows.size() > 1 ? table(rows) : "No member has started a type of entities.\n") +
-         moves_text(status) + journals_text(status) + (waiting.empty() ? "" : '\n' + waiting);
+         moves_text(status) + journals_text(status) + copies_text(status) +
+         (waiting.empty() ? "" : '\n' + waiting);
 }
 
 }  // namespace tool

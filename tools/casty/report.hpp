@@ -18,7 +18,8 @@ namespace tool {
 
 /// A table of the members, and why the cluster waits.
 [[nodiscard]] std::string members_text(const boost::json::object& status);
-/// A table of the types of entities with the shards of each member, and a table of planned moves.
+/// A table of the types of entities with the shards of each member, and tables of planned moves,
+/// journals and copies.
 [[nodiscard]] std::string shards_text(const boost::json::object& status);
 /// Why the cluster waits; empty if it does not.
 [[nodiscard]] std::string waiting_text(const boost::json::object& status);

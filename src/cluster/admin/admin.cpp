@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <charconv>
 #include <set>
+#include <span>
 #include <sstream>
 #include <utility>
 
 #include "casty/core/error.hpp"
 #include "cluster/admin/json_text.hpp"
+#include "cluster/admin/refusal.hpp"
+#include "cluster/state/shard_ranges.hpp"
 #include "net/transport/host_and_port.hpp"
 
 namespace casty::cluster {
@@ -33,21 +36,13 @@ std::vector<std::string> missing_pinned_owners(const shard_type& type) {
 
 // The shards of a member, or those without an owner: "0-3,7".
 std::string shard_ranges(const shard_type& type, member_id owner) {
-  std::string ranges;
-  for (std::size_t shard = 0; shard < type.rows.size(); ++shard) {
-    if (type.rows[shard].owner != owner) {
-      continue;
-    }
-    const std::size_t first = shard;
-    while (shard + 1 < type.rows.size() && type.rows[shard + 1].owner == owner) {
-      ++shard;
-    }
-    ranges += (ranges.empty() ? "" : ",") + std::to_string(first);
-    if (shard != first) {
-      ranges += '-' + std::to_string(shard);
+  std::vector<std::uint32_t> owned;
+  for (std::uint32_t shard = 0; shard < type.rows.size(); ++shard) {
+    if (type.rows[shard].owner == owner) {
+      owned.push_back(shard);
     }
   }
-  return ranges;
+  return ranges_text(owned);
 }
 
 std::vector<std::string> describe_moves(const cluster_state& state,
@@ -91,12 +86,6 @@ std::string listed(const std::vector<std::string>& texts) {
 std::string seconds_since(duration now, duration then) {
   return std::to_string((now - then).count() / duration::seconds(1).count());
 }
-
-struct refusal {
-  std::string reason;
-};
-
-[[noreturn]] void refuse(std::string reason) { throw refusal{std::move(reason)}; }
 
 }  // namespace
 
@@ -145,7 +134,7 @@ std::string admin::reply(duration now, std::string_view request) {
              words[1]);
     }
     return execute(now, {words.begin() + 2, words.end()}) + '\n';
-  } catch (const refusal& refused) {
+  } catch (const request_refusal& refused) {
     error_text = refused.reason;
   } catch (const error& failed) {
     error_text = failed.what();
@@ -165,6 +154,20 @@ std::string admin::execute(duration now, const std::vector<std::string>& words) 
     take_over(now);
   } else if (words[0] == "claim" && words.size() == 2) {
     claim(words[1]);
+  } else if (words[0] == "plan-recover" && words.size() > 1) {
+    require_leader();
+    const copy_admin::recovery planned = copies_.plan_recovery(std::span(words).subspan(1));
+    return json_object({{"version", std::string(version)},
+                        {"shard_numbers", json_string(planned.shard_numbers)},
+                        {"consequences", json_string(planned.consequences)}});
+  } else if (words[0] == "recover" && words.size() > 1) {
+    require_leader();
+    copies_.recover(std::span(words).subspan(1));
+  } else if ((words[0] == "drain" || words[0] == "cancel-drain") && words.size() == 1) {
+    require_leader();
+    copies_.drain(words[0] == "drain");
+  } else if (words[0] == "backup" && words.size() == 3) {
+    copies_.backup(words[1], words[2]);
   } else if (words[0] != "status" || words.size() != 1) {
     refuse("unknown request '" + words[0] + "' with " + std::to_string(words.size() - 1) +
            " arguments");
@@ -204,6 +207,7 @@ std::string admin::status(duration now) const {
        {"leader", leader},
        {"members", json_array(members)},
        {"shards", json_array(is_member ? describe_shards() : std::vector<std::string>())},
+       {"backups", copies_.describe_backups()},
        {"waiting", json_array(waiting)}});
 }
 
@@ -265,6 +269,7 @@ std::vector<std::string> admin::describe_shards() const {
          {"without_owner_numbers", json_string(shard_ranges(type, 0))},
          {"is_replaced", json_bool(is_replaced)},
          {"hosts", json_array(hosts)},
+         {"copies", copies_.describe(name)},
          {"moves", json_array(describe_moves(state, &strategies_, name, moves))}}));
   }
   return types;
@@ -324,6 +329,9 @@ std::vector<admin::obstacle> admin::obstacles(duration now) const {
     if (const std::string problem = journals_.problem_of(name); !problem.empty()) {
       found.push_back({"journal", "Entities of '" + name + "': " + problem + "."});
     }
+    if (const std::string problem = copies_.obstacle_of(name); !problem.empty()) {
+      found.push_back({"copies", "Entities of '" + name + "': " + problem + "."});
+    }
   }
   if (now >= core->may_act_until() && members.at(core->self()).status != member_status::leaving) {
     found.push_back({"lease_lapsed",
@@ -369,6 +377,13 @@ std::string admin::missing_majority(duration now) const {
   }
   obstacle found = missing_leader(now);
   return found.reason == lost_majority ? std::move(found.text) : std::string();
+}
+
+void admin::require_leader() const {
+  const membership* const core = driver_.core();
+  if (core == nullptr || core->self() == 0 || !core->has_leader()) {
+    refuse("this node is not a member of a cluster with a leader; see casty cluster members");
+  }
 }
 
 void admin::leave() {

@@ -11,6 +11,14 @@
 ///                the cluster forms without these founders, which do not run
 ///   take-over    this node continues the cluster without the lost majority
 ///   claim TYPE   the cluster takes the journals of a type back from a later cluster
+///   recover TYPE [SHARDS...]
+///                replicated shards continue without their absent stores
+///   plan-recover TYPE [SHARDS...]
+///                changes nothing; the reply has `shard_numbers` and `consequences` of `recover`
+///   drain, cancel-drain
+///                other stores replace the copies of this node
+///   backup TYPE PATH
+///                this node copies its store; `backups` in the status has the result
 ///
 /// Requests return at once. Clients repeat `status` until the change has happened.
 #pragma once
@@ -21,6 +29,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/admin/copy_admin.hpp"
 #include "cluster/driver/membership_driver.hpp"
 #include "cluster/services/node_journals.hpp"
 #include "cluster/services/shard_allocator.hpp"
@@ -38,12 +47,13 @@ class admin {
 
   /// @param seeds   Outlives this object, like the other references.
   admin(settings chosen, const seed_names& seeds, membership_driver& driver,
-        node_journals& journals, const shard_strategies& strategies)
+        node_journals& journals, const shard_strategies& strategies, copy_admin copies)
       : settings_(std::move(chosen)),
         seeds_(seeds),
         driver_(driver),
         journals_(journals),
-        strategies_(strategies) {}
+        strategies_(strategies),
+        copies_(std::move(copies)) {}
 
   void state_changed(duration now);
   /// This node is not a member any more.
@@ -77,6 +87,7 @@ class admin {
   [[nodiscard]] std::vector<std::string> describe_shards() const;
   [[nodiscard]] std::vector<obstacle> obstacles(duration now) const;
   [[nodiscard]] obstacle missing_leader(duration now) const;
+  void require_leader() const;
   void leave();
   void remove(const std::string& id);
   void form(std::vector<std::string> excluded);
@@ -88,6 +99,7 @@ class admin {
   membership_driver& driver_;
   node_journals& journals_;
   const shard_strategies& strategies_;
+  copy_admin copies_;
   std::map<member_id, observation> observations_;
   std::map<std::string, duration> heard_at_;  // by address
   bool has_met_quorum_ = false;

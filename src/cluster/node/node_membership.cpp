@@ -69,7 +69,8 @@ node_membership::node_membership(actor_system& system, remote::node& node,
       admin_({.cluster = std::string(system.name()),
               .address = settings.address,
               .required_quorum = settings.first.required_quorum},
-             seeds_, driver_, shards_.journals(), shards_.strategies()),
+             seeds_, driver_, shards_.journals(), shards_.strategies(),
+             copy_admin(services_, copies_)),
       driver_(with_duties(std::move(settings), shards_.strategies()), *this) {}
 
 bool node_membership::start() {

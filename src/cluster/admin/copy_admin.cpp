@@ -1,0 +1,229 @@
+#include "cluster/admin/copy_admin.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <cstddef>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string_view>
+#include <system_error>
+#include <utility>
+
+#include "cluster/admin/copy_status.hpp"
+#include "cluster/admin/json_text.hpp"
+#include "cluster/admin/refusal.hpp"
+#include "cluster/state/shard_ranges.hpp"
+
+namespace casty::cluster {
+
+namespace {
+
+std::optional<std::uint32_t> whole_number(std::string_view text, int base = 10) {
+  std::uint32_t number = 0;
+  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), number, base);
+  const bool is_whole = parsed.ec == std::errc() && parsed.ptr == text.data() + text.size();
+  return is_whole ? std::optional(number) : std::nullopt;
+}
+
+std::string unescaped(std::string_view word) {
+  std::string text;
+  for (std::size_t at = 0; at < word.size(); ++at) {
+    if (word[at] != '%') {
+      text += word[at];
+      continue;
+    }
+    const std::uint32_t byte = whole_number(word.substr(at + 1, 2), 16).value_or(0);
+    if (byte == 0 || at + 2 >= word.size()) {
+      refuse("'" + std::string(word) + "' has an invalid escape; write %25 for a percent sign");
+    }
+    text += static_cast<char>(byte);
+    at += 2;
+  }
+  return text;
+}
+
+void add_named_shards(std::string_view word, std::size_t num_shards,
+                      std::set<std::uint32_t>& shards) {
+  for (std::size_t from = 0; from <= word.size();) {
+    const std::string_view range = word.substr(from, word.find(',', from) - from);
+    from += range.size() + 1;
+    const std::size_t dash = range.find('-');
+    const std::optional<std::uint32_t> first = whole_number(range.substr(0, dash));
+    const std::optional<std::uint32_t> last =
+        dash == std::string_view::npos ? first : whole_number(range.substr(dash + 1));
+    if (!first || !last || *first > *last || *last >= num_shards) {
+      refuse("'" + std::string(range) + "' is not a shard or a range of shards from 0 to " +
+             std::to_string(num_shards - 1));
+    }
+    for (std::uint32_t shard = *first; shard <= *last; ++shard) {
+      shards.insert(shard);
+    }
+  }
+}
+
+std::string consequences_of(const std::string& name, const replicated_type& type,
+                            const std::vector<std::uint32_t>& shards, bool ends_replication) {
+  std::set<std::string> addresses;
+  for (const std::uint32_t shard : shards) {
+    for (const store_id id : type.rows[shard].in_sync) {
+      if (const store_row* const store = find_store(type, id); store->member == 0) {
+        addresses.insert(store->address);
+      }
+    }
+  }
+  std::string absent;
+  for (const std::string& each : addresses) {
+    absent += (absent.empty() ? " (" : ", ") + each;
+  }
+  const std::string loss =
+      "Events that only absent stores" + absent + (absent.empty() ? "" : ")") + " have are lost.";
+  if (ends_replication) {
+    return "No member has a store of '" + name + "', so the type is not replicated any more. " +
+           loss;
+  }
+  return "These shards of '" + name +
+         "' continue with the newest copy that is present, or empty: " + ranges_text(shards) +
+         ". " + loss;
+}
+
+}  // namespace
+
+struct copy_admin::backup_outcome {
+  [[nodiscard]] std::optional<std::string> get() {
+    const std::lock_guard lock(mutex);
+    return failure;
+  }
+
+  std::mutex mutex;
+  std::optional<std::string> failure;  // none: not ended; empty: the backup is complete
+};
+
+// Ends a backup also if the replicator stops before it has a result.
+class copy_admin::backup_promise {
+ public:
+  explicit backup_promise(std::shared_ptr<backup_outcome> outcome) : outcome_(std::move(outcome)) {}
+  backup_promise(const backup_promise&) = delete;
+  backup_promise& operator=(const backup_promise&) = delete;
+  ~backup_promise() { end("the store was closed before the backup was complete"); }
+
+  void end(std::string failure) {
+    const std::lock_guard lock(outcome_->mutex);
+    if (!outcome_->failure) {
+      outcome_->failure = std::move(failure);
+    }
+  }
+
+ private:
+  std::shared_ptr<backup_outcome> outcome_;
+};
+
+copy_admin::recovery copy_admin::plan_recovery(std::span<const std::string> words) const {
+  const std::string name = unescaped(words.front());
+  const replicated_type* const type = find_copies(host_.state()->get().copies, name);
+  if (type == nullptr) {
+    refuse("'" + name + "' is not a replicated type; casty cluster shards lists the types");
+  }
+  std::vector<std::uint32_t> waiting;
+  for (const shard_report& each : copies_.reports().shards_of(name)) {
+    if (each.needs_recover) {
+      waiting.push_back(each.shard);
+    }
+  }
+  std::set<std::uint32_t> named;
+  for (const std::string& word : words.subspan(1)) {
+    add_named_shards(word, type->rows.size(), named);
+  }
+  for (const std::uint32_t shard : named) {
+    if (!std::ranges::binary_search(waiting, shard)) {
+      refuse("shard " + std::to_string(shard) + " of '" + name +
+             "' does not wait for absent stores, so it needs no recovery");
+    }
+  }
+  const std::vector<std::uint32_t> shards =
+      named.empty() ? waiting : std::vector(named.begin(), named.end());
+  const bool ends_replication =
+      shards.size() == waiting.size() &&
+      std::ranges::all_of(type->stores, [](const store_row& each) { return each.member == 0; });
+  if (shards.empty() && !ends_replication) {
+    refuse("no shard of '" + name + "' waits for absent stores, so none needs a recovery");
+  }
+  recovery planned{.wanted = {.type = name},
+                   .shard_numbers = ranges_text(shards),
+                   .consequences = consequences_of(name, *type, shards, ends_replication)};
+  for (const std::uint32_t shard : shards) {
+    planned.wanted.shards.push_back({shard, type->rows[shard].version});
+  }
+  return planned;
+}
+
+void copy_admin::recover(std::span<const std::string> words) {
+  host_.propose(plan_recovery(words).wanted, [](change_result /*result*/) {});
+}
+
+// The changes are proposed last, because a proposal may change the state at once.
+void copy_admin::drain(bool is_draining) {
+  const cluster_state& state = *host_.state();
+  std::vector<drain_store> changes;
+  for (const auto& [name, type] : state.get().copies) {
+    const store_row* const own = store_of(type, host_.self());
+    if (own == nullptr) {
+      continue;
+    }
+    if (const std::string reason = drain_obstacle(state, name, own->id);
+        is_draining && !reason.empty()) {
+      refuse(reason);
+    }
+    changes.push_back({name, own->id, is_draining});
+  }
+  if (changes.empty()) {
+    refuse("this node has no open store of a replicated type");
+  }
+  for (const drain_store& each : changes) {
+    host_.propose(each, [](change_result /*result*/) {});
+  }
+}
+
+void copy_admin::backup(const std::string& type_word, const std::string& path_word) {
+  const std::string type = unescaped(type_word);
+  const std::string path = unescaped(path_word);
+  copy_observer* const replicator = copies_.keeper_of_store(type);
+  if (replicator == nullptr) {
+    refuse("this node has no open store of '" + type + "'; casty cluster shards lists the stores");
+  }
+  if (!path.starts_with('/')) {
+    refuse("'" + path + "' is not an absolute path");
+  }
+  started_backup& last = backups_[type];
+  if (last.outcome != nullptr && !last.outcome->get()) {
+    refuse("the backup of '" + type + "' to " + last.path + " has not ended yet");
+  }
+  last = {last.number + 1, path, std::make_shared<backup_outcome>()};
+  replicator->backup(path, [promise = std::make_shared<backup_promise>(last.outcome)](
+                               std::string failure) { promise->end(std::move(failure)); });
+}
+
+std::string copy_admin::describe_backups() const {
+  std::vector<std::string> described;
+  described.reserve(backups_.size());
+  for (const auto& [type, each] : backups_) {
+    const std::optional<std::string> failure = each.outcome->get();
+    described.push_back(json_object({{"type", json_string(type)},
+                                     {"number", std::to_string(each.number)},
+                                     {"path", json_string(each.path)},
+                                     {"has_ended", json_bool(failure.has_value())},
+                                     {"failure", json_string(failure.value_or(""))}}));
+  }
+  return json_array(described);
+}
+
+std::string copy_admin::describe(const std::string& type) const {
+  return describe_copies(*host_.state(), type, copies_.reports());
+}
+
+std::string copy_admin::obstacle_of(const std::string& type) const {
+  const std::string own = copies_.obstacle_of(type);
+  return own.empty() ? copies_.reports().obstacle_of(type) : own;
+}
+
+}  // namespace casty::cluster

@@ -1,0 +1,60 @@
+/// @file
+/// Carries out the requests of operators about replicated types: `recover`, `drain` and `backup`.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "cluster/services/node_copies.hpp"
+#include "cluster/state/cluster_service.hpp"
+
+namespace casty::cluster {
+
+/// In the words of a request, `%20` stands for a space, and likewise for any other byte. The
+/// functions refuse with `request_refusal`. All but `backup` and `describe_backups` need a member.
+///
+/// @thread  The event loop.
+class copy_admin {
+ public:
+  struct recovery {
+    recover_shards wanted = {};
+    std::string shard_numbers = {};
+    std::string consequences = {};  // for the operator
+  };
+
+  copy_admin(service_host& host, node_copies& copies) noexcept : host_(host), copies_(copies) {}
+
+  /// @param words  The type, and numbers of shards such as `0-3,7`. Without numbers: all shards
+  ///               that need a recovery.
+  [[nodiscard]] recovery plan_recovery(std::span<const std::string> words) const;
+  void recover(std::span<const std::string> words);
+  /// Marks all stores of this node, or none.
+  void drain(bool is_draining);
+  void backup(const std::string& type_word, const std::string& path_word);
+
+  /// The last backup of each type, in JSON.
+  [[nodiscard]] std::string describe_backups() const;
+  /// In JSON, see `describe_copies`.
+  [[nodiscard]] std::string describe(const std::string& type) const;
+  /// Also for a type that this node does not use.
+  [[nodiscard]] std::string obstacle_of(const std::string& type) const;
+
+ private:
+  struct backup_outcome;
+  class backup_promise;
+  struct started_backup {
+    std::uint64_t number = 0;
+    std::string path = {};
+    std::shared_ptr<backup_outcome> outcome = {};
+  };
+
+  service_host& host_;
+  node_copies& copies_;
+  std::map<std::string, started_backup> backups_;
+};
+
+}  // namespace casty::cluster

@@ -1,0 +1,145 @@
+#include "cluster/admin/copy_status.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "cluster/admin/json_text.hpp"
+#include "cluster/state/copy_placement.hpp"
+#include "cluster/state/shard_ranges.hpp"
+
+namespace casty::cluster {
+
+namespace {
+
+// A string, because many readers of JSON round large numbers.
+std::string json_store_id(store_id id) {
+  std::string text;
+  for (int shift = 60; shift >= 0; shift -= 4) {
+    text += "0123456789abcdef"[(id >> shift) & 15U];
+  }
+  return json_string(text);
+}
+
+std::string describe_stores(const cluster_state& state, const std::string& name) {
+  const replicated_type& type = state.get().copies.at(name);
+  std::map<store_id, std::size_t> copies;
+  for (const copy_row& row : type.rows) {
+    for (const store_id id : row.in_sync) {
+      ++copies[id];
+    }
+  }
+  std::vector<store_row> stores = type.stores;
+  std::ranges::stable_sort(stores, {}, &store_row::address);
+  std::vector<std::string> described;
+  described.reserve(stores.size());
+  for (const store_row& each : stores) {
+    const std::vector<shard_row>& owners = state.get().shards.at(name).rows;
+    const auto owned =
+        each.member == 0 ? 0 : std::ranges::count(owners, each.member, &shard_row::owner);
+    const std::string obstacle = each.is_draining ? drain_obstacle(state, name, each.id) : "";
+    described.push_back(json_object({{"id", json_store_id(each.id)},
+                                     {"address", json_string(each.address)},
+                                     {"zone", json_string(each.zone)},
+                                     {"is_present", json_bool(each.member != 0)},
+                                     {"is_durable", json_bool(each.is_durable)},
+                                     {"is_draining", json_bool(each.is_draining)},
+                                     {"copies", std::to_string(copies[each.id])},
+                                     {"shards", std::to_string(owned)},
+                                     {"drain_obstacle", json_string(obstacle)}}));
+  }
+  return json_array(described);
+}
+
+// Shards with the same set are listed together.
+std::string describe_sets(const replicated_type& type) {
+  std::map<std::vector<store_id>, std::vector<std::uint32_t>> shards;
+  for (std::uint32_t shard = 0; shard < type.rows.size(); ++shard) {
+    shards[type.rows[shard].in_sync].push_back(shard);
+  }
+  std::vector<std::string> described;
+  described.reserve(shards.size());
+  for (const auto& [set, numbers] : shards) {
+    std::vector<std::string> ids;
+    ids.reserve(set.size());
+    for (const store_id id : set) {
+      ids.push_back(json_store_id(id));
+    }
+    described.push_back(json_object(
+        {{"stores", json_array(ids)}, {"shard_numbers", json_string(ranges_text(numbers))}}));
+  }
+  return json_array(described);
+}
+
+std::string describe_lags(const replicated_type& type, const std::vector<shard_report>& reports) {
+  std::vector<std::string> described;
+  for (const shard_report& each : reports) {
+    for (const auto& [id, lag] : each.lag) {
+      if (find_store(type, id) != nullptr) {
+        described.push_back(json_object({{"shard", std::to_string(each.shard)},
+                                         {"store", json_store_id(id)},
+                                         {"lag", std::to_string(lag)}}));
+      }
+    }
+  }
+  return json_array(described);
+}
+
+// Shards with the same reason are listed together.
+std::string describe_waiting(const std::vector<shard_report>& reports) {
+  std::map<std::pair<std::string, bool>, std::vector<std::uint32_t>> shards;
+  for (const shard_report& each : reports) {
+    if (!each.waits_for.empty() || each.needs_recover) {
+      shards[{each.waits_for, each.needs_recover}].push_back(each.shard);
+    }
+  }
+  std::vector<std::string> described;
+  described.reserve(shards.size());
+  for (const auto& [reason, numbers] : shards) {
+    described.push_back(json_object({{"shard_numbers", json_string(ranges_text(numbers))},
+                                     {"reason", json_string(reason.first)},
+                                     {"needs_recover", json_bool(reason.second)}}));
+  }
+  return json_array(described);
+}
+
+}  // namespace
+
+std::string describe_copies(const cluster_state& state, const std::string& type,
+                            const copy_reports& reports) {
+  const replicated_type* const copies = find_copies(state.get().copies, type);
+  if (copies == nullptr) {
+    return "null";
+  }
+  std::uint64_t lost_at = 0;
+  for (const copy_row& row : copies->rows) {
+    lost_at = std::max(lost_at, row.lost_at);
+  }
+  const replication_rules& rules = copies->rules;
+  const std::vector<shard_report> shards = reports.shards_of(type);
+  return json_object({{"replicas", std::to_string(rules.replicas)},
+                      {"min_acks", rules.min_acks ? std::to_string(*rules.min_acks) : "null"},
+                      {"lost_at", std::to_string(lost_at)},
+                      {"stores", describe_stores(state, type)},
+                      {"sets", describe_sets(*copies)},
+                      {"lags", describe_lags(*copies, shards)},
+                      {"waiting", describe_waiting(shards)}});
+}
+
+std::string drain_obstacle(const cluster_state& state, const std::string& type, store_id drained) {
+  const replicated_type& copies = state.get().copies.at(type);
+  std::vector<store_row> others = eligible_stores(state, copies);
+  std::erase_if(others, [&](const store_row& each) { return each.id == drained; });
+  const std::size_t needed = std::size_t{copies.rules.min_acks.value_or(0)} + 1;
+  if (others.size() >= needed) {
+    return {};
+  }
+  return "too few other nodes can keep the copies of '" + type +
+         "': " + std::to_string(others.size()) + " of " + std::to_string(needed) +
+         (needed > 1 ? " (min_acks + 1)" : "") + "; start another node";
+}
+
+}  // namespace casty::cluster

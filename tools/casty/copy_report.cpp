@@ -1,0 +1,155 @@
+#include "copy_report.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include <boost/json/array.hpp>
+#include <boost/json/serialize.hpp>
+#include <boost/json/value_to.hpp>
+
+#include "table.hpp"
+
+namespace tool {
+
+namespace {
+
+namespace json = boost::json;
+
+std::string text_at(const json::value& from, const char* name) {
+  return json::value_to<std::string>(from.at(name));
+}
+
+std::uint64_t number_at(const json::value& from, const char* name) {
+  return json::value_to<std::uint64_t>(from.at(name));
+}
+
+// Nodes of earlier releases do not report copies.
+const json::object* copies_in(const json::value& type) {
+  const json::value* const copies = type.as_object().if_contains("copies");
+  return copies == nullptr ? nullptr : copies->if_object();
+}
+
+std::string store_name(const json::object& copies, const json::value& id) {
+  for (const json::value& each : copies.at("stores").as_array()) {
+    if (each.at("id") == id) {
+      return text_at(each, "address") + (each.at("is_present").as_bool() ? "" : " (absent)");
+    }
+  }
+  return json::value_to<std::string>(id);
+}
+
+row store_row(const json::object& /*copies*/, const json::value& store) {
+  const std::string presence = store.at("is_present").as_bool() ? "present" : "absent";
+  return {text_at(store, "id"),
+          text_at(store, "address"),
+          text_at(store, "zone"),
+          store.at("is_durable").as_bool() ? "file" : "memory",
+          presence + (store.at("is_draining").as_bool() ? ", draining" : ""),
+          json::serialize(store.at("copies"))};
+}
+
+row set_row(const json::object& copies, const json::value& set) {
+  std::vector<std::string> names;
+  for (const json::value& id : set.at("stores").as_array()) {
+    names.push_back(store_name(copies, id));
+  }
+  std::ranges::sort(names);
+  std::string listed;
+  for (const std::string& each : names) {
+    listed += (listed.empty() ? "" : ", ") + each;
+  }
+  return {listed.empty() ? "not known yet" : listed, text_at(set, "shard_numbers")};
+}
+
+row lag_row(const json::object& copies, const json::value& lag) {
+  return {json::serialize(lag.at("shard")), store_name(copies, lag.at("store")),
+          json::serialize(lag.at("lag"))};
+}
+
+row waiting_row(const json::object& /*copies*/, const json::value& waiting) {
+  return {text_at(waiting, "shard_numbers"), waiting.at("needs_recover").as_bool() ? "yes" : "no",
+          text_at(waiting, "reason")};
+}
+
+// A row for each element of a list in the copies of each type. Empty if there is none.
+std::string list_text(const json::object& status, const char* list, row heading,
+                      row (*row_of)(const json::object& copies, const json::value& element)) {
+  heading.insert(heading.begin(), "TYPE");
+  std::vector<row> rows{std::move(heading)};
+  for (const json::value& type : status.at("shards").as_array()) {
+    const json::object* const copies = copies_in(type);
+    if (copies == nullptr) {
+      continue;
+    }
+    std::string name = text_at(type, "type");
+    for (const json::value& each : copies->at(list).as_array()) {
+      rows.push_back(row_of(*copies, each));
+      rows.back().insert(rows.back().begin(), std::exchange(name, ""));
+    }
+  }
+  return rows.size() > 1 ? '\n' + table(rows) : "";
+}
+
+}  // namespace
+
+std::string copies_text(const json::object& status) {
+  return list_text(status, "stores", {"STORE", "ADDRESS", "ZONE", "KIND", "STATUS", "COPIES"},
+                   store_row) +
+         list_text(status, "sets", {"IN SYNC", "NUMBERS"}, set_row) +
+         list_text(status, "lags", {"SHARD", "CATCHES UP", "LAG"}, lag_row) +
+         list_text(status, "waiting", {"WAITING", "RECOVERABLE", "REASON"}, waiting_row);
+}
+
+const json::object* find_copies(const json::object& status, const std::string& type) {
+  for (const json::value& each : status.at("shards").as_array()) {
+    if (text_at(each, "type") == type) {
+      return copies_in(each);
+    }
+  }
+  return nullptr;
+}
+
+own_stores own_stores_in(const json::object& status) {
+  own_stores own;
+  for (const json::value& type : status.at("shards").as_array()) {
+    const json::object* const copies = copies_in(type);
+    if (copies == nullptr) {
+      continue;
+    }
+    const std::uint64_t earlier = own.count;
+    std::uint64_t others = 0;
+    for (const json::value& store : copies->at("stores").as_array()) {
+      const bool is_draining = store.at("is_draining").as_bool();
+      if (!store.at("is_present").as_bool()) {
+        continue;
+      }
+      if (store.at("address") != status.at("node")) {
+        others += is_draining ? 0 : 1;
+        continue;
+      }
+      ++own.count;
+      own.draining += is_draining ? 1 : 0;
+      own.copies += number_at(store, "copies");
+      own.shards += number_at(store, "shards");
+      own.obstacle = own.obstacle.empty() ? text_at(store, "drain_obstacle") : own.obstacle;
+    }
+    const auto wanted = json::value_to<std::uint64_t>(copies->at("replicas")) + 1;
+    if (own.count != earlier && others < wanted) {
+      own.fewer_copies += " The other nodes can keep only " + std::to_string(others) + " of the " +
+                          std::to_string(wanted) + " copies of '" + text_at(type, "type") + "'.";
+    }
+  }
+  return own;
+}
+
+const json::object* find_backup(const json::object& status, const std::string& type) {
+  for (const json::value& each : status.at("backups").as_array()) {
+    if (text_at(each, "type") == type) {
+      return &each.as_object();
+    }
+  }
+  return nullptr;
+}
+
+}  // namespace tool
