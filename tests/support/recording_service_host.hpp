@@ -26,7 +26,7 @@ class recording_service_host final : public casty::cluster::service_host {
   [[nodiscard]] bool has_left() const override { return false; }
   [[nodiscard]] std::uint64_t applied_by_all() const override { return applied; }
   [[nodiscard]] bool all_can_read(const casty::cluster::change& /*wanted*/) const override {
-    return true;
+    return has_levels;
   }
   void propose(const casty::cluster::change& wanted, result_handler on_result) override {
     proposed.push_back({wanted, std::move(on_result)});
@@ -38,6 +38,7 @@ class recording_service_host final : public casty::cluster::service_host {
   const casty::cluster::cluster_state* agreed = nullptr;
   casty::cluster::member_id member = 0;
   std::uint64_t applied = 0;
+  bool has_levels = true;
   std::vector<open_change> proposed;
   std::map<std::string, std::optional<std::string>> records;
 };

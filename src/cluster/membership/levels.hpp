@@ -77,11 +77,12 @@ struct change_levels {
 
 /// The addresses of the members that lack a level, the oldest first. Empty if all members have it.
 /// Members count while they join, leave or are unreachable, because they may still read the log.
+/// All members have the level of the state, because the leader admits no other nodes.
 [[nodiscard]] inline std::vector<std::string> members_below(protocol_level needed,
                                                             const cluster_state& state,
                                                             const gossip& records) {
   std::vector<std::string> addresses;
-  if (needed <= first_level) {
+  if (needed <= level_of_state(state)) {
     return addresses;
   }
   for (const auto& [id, each] : state.members()) {

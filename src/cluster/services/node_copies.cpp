@@ -8,6 +8,9 @@ namespace casty::cluster {
 
 namespace {
 
+// The levels of the members of a new cluster arrive within this time.
+constexpr duration level_arrival_time = duration::seconds(5);
+
 bool uses_type(const cluster_state& state, const std::string& type, member_id id) {
   const auto found = state.get().shards.find(type);
   return found != state.get().shards.end() && std::ranges::binary_search(found->second.users, id);
@@ -151,6 +154,9 @@ void node_copies::state_changed(const cluster_state& /*state*/, member_id /*self
 
 void node_copies::record_changed(member_id writer, const std::string& key,
                                  const std::string* value) {
+  if (key == level_key) {
+    update_stores();
+  }
   if (reports_.record_changed(writer, key, value) || key == level_key) {
     obstacles_.clear();
     on_obstacle_();
@@ -159,6 +165,8 @@ void node_copies::record_changed(member_id writer, const std::string& key,
 
 void node_copies::member_ended(const member_ending& /*ending*/) {
   reports_.member_ended();
+  levels_timer_.reset();
+  has_awaited_levels_ = false;
   obstacles_.clear();
   for (auto& [name, type] : types_) {
     type.has_open_change = false;
@@ -250,9 +258,29 @@ void node_copies::update_store(const std::string& name, open_type& type) {
     log_.error("this node cannot use its store, so it keeps no copies of these entities",
                {{"type", name}, {"reason", reason}});
   }
-  if (refusal == store_refusal::none) {
+  if (refusal == store_refusal::none && !awaits_levels()) {
     propose_for_store(name, type, wanted);
   }
+}
+
+void node_copies::update_stores() {
+  for (auto& [name, type] : types_) {
+    update_store(name, type);
+  }
+}
+
+// A proposal waits for the levels, too, but warns at once about members of an earlier release.
+bool node_copies::awaits_levels() {
+  if (has_awaited_levels_ || host_.all_can_read(cluster::open_store{})) {
+    return false;
+  }
+  if (levels_timer_ == nullptr) {
+    levels_timer_ = transport_.after(level_arrival_time, [this] {
+      has_awaited_levels_ = true;
+      update_stores();
+    });
+  }
+  return true;
 }
 
 void node_copies::propose_for_store(const std::string& name, open_type& type,

@@ -78,6 +78,8 @@ class node_copies final : public copy_directory, public cluster_service {
   [[nodiscard]] type_version version_of(const std::string& type) const;
   void update_view(const std::string& name, open_type& type);
   void update_store(const std::string& name, open_type& type);
+  void update_stores();
+  [[nodiscard]] bool awaits_levels();
   void propose_for_store(const std::string& name, open_type& type, const change& wanted);
 
   logger log_;
@@ -88,6 +90,8 @@ class node_copies final : public copy_directory, public cluster_service {
   std::function<void()> on_obstacle_ = [] {};
   std::map<std::string, open_type> types_;
   std::map<std::string, known_obstacle> obstacles_;
+  std::unique_ptr<net::operation> levels_timer_;
+  bool has_awaited_levels_ = false;
 
   std::mutex mutex_;
   std::map<std::string, std::shared_ptr<const copy_view>> views_;  // for `view_of`

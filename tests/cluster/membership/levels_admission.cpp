@@ -88,6 +88,13 @@ TEST_CASE("cluster/membership/levels: with a replicated type, this release is ad
   CHECK(leader.has_admitted);
 }
 
+TEST_CASE("cluster/membership/levels: with a replicated type, its changes wait for no record") {
+  Leader leader;
+  CHECK(leader.step(change_requested{1, close_store{"accounts"}}).proposals.empty());
+
+  CHECK(leader.replicate().proposals.size() == 1);
+}
+
 TEST_CASE("cluster/membership/levels: a snapshot hides newer changes when replication ends") {
   Leader leader;
   CHECK(!leader.replicate().saved.has_value());

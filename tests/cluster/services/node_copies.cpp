@@ -3,11 +3,17 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <memory>
 #include <string>
 
 #include <doctest/doctest.h>
 
+#include "cluster/membership/levels.hpp"
+#include "simulation/transport.hpp"
+#include "support/copied_state.hpp"
 #include "support/fake_replicas.hpp"
+#include "support/recording_service_host.hpp"
 
 namespace {
 
@@ -18,6 +24,12 @@ using support::has_part;
 using support::on_fake_replicas;
 using support::three_founders;
 namespace simulation = casty::simulation;
+
+struct SilentObserver final : copy_observer {
+  void view_changed(std::shared_ptr<const copy_view> /*view*/) override {}
+  void proposal_ended(std::uint64_t /*token*/) override {}
+  void backup(const std::string& /*path*/, std::function<void(std::string)> /*done*/) override {}
+};
 
 std::ptrdiff_t owned_by(const copy_view& view, member_id member) {
   return std::ranges::count(view.shards, member, &shard_copies::owner);
@@ -41,6 +53,44 @@ TEST_CASE("cluster/services/node_copies: all nodes get the stores and sets, befo
       CHECK(run.nodes[node]->obstacle.empty());
     }
   });
+}
+
+TEST_CASE("cluster/services/node_copies: members of one release start and join without a warning") {
+  support::recorded_log log;
+  on_fake_replicas(log.with(three_founders(1, 5)), [&](simulation::cluster& c, fake_replicas& run) {
+    c[4].stop();
+    c[4].start();
+    c.run_for(duration::seconds(10));
+
+    CHECK(run.view(0).stores.size() == 5);
+    CHECK(log.count("release") == 0);
+  });
+}
+
+TEST_CASE(
+    "cluster/services/node_copies: a store waits for the levels, and later lets the log warn") {
+  simulation::world world{1};
+  simulation::fabric fabric{world};
+  simulation::simulated_transport network{fabric, "node1:1"};
+  const support::copied_state cluster(2);
+  support::recording_service_host host;
+  host.agreed = &cluster.state();
+  host.member = 1;
+  host.has_levels = false;
+  node_copies copies(casty::logger(nullptr), network, host, "zone");
+  copies.open("accounts", "", std::make_shared<SilentObserver>());
+  copies.open_store("accounts", {.id = 101});
+  world.run_for(duration::seconds(1));
+  CHECK(host.proposed.empty());
+  CHECK(has_part(copies.obstacle_of("accounts"), "waits until all members run a release"));
+
+  SUBCASE("the levels arrive") {
+    host.has_levels = true;
+    copies.record_changed(2, level_key, nullptr);
+  }
+  SUBCASE("they do not") { world.run_for(duration::seconds(5)); }
+
+  CHECK(host.proposed.size() == 1);
 }
 
 TEST_CASE("cluster/services/node_copies: the zone and the profile of a node reach the view") {
