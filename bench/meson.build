@@ -28,6 +28,7 @@ bench_programs = [
   'micro/short_lives.cpp',
   'micro/spawn.cpp',
   'micro/stop.cpp',
+  'micro/stream_store.cpp',
   'micro/terminated.cpp',
   'micro/watched_stops.cpp',
   'savina/bank_transaction.cpp',

@@ -235,7 +235,7 @@ unit_tests = {
     'consensus/sqlite_storage.cpp',
     'consensus/sqlite_storage_crash.cpp',
     'consensus/voter_changes.cpp',
-    'consensus/write_ahead_log.cpp',
+    'consensus/sqlite_storage_write_ahead_log.cpp',
   ],
   'simulation': [
     'simulation/cluster.cpp',
@@ -276,6 +276,11 @@ unit_tests = {
   'journal': [
     'persistence/grouped_journal.cpp',
     'persistence/memory_journal.cpp',
+    'persistence/sqlite/file_backup.cpp',
+    'persistence/sqlite/file_journal.cpp',
+    'persistence/sqlite/stream_file.cpp',
+    'persistence/sqlite/stream_rows.cpp',
+    'persistence/sqlite/stream_tables.cpp',
     'persistence/sqlite_journal.cpp',
     'persistence/sqlite_journal_crash.cpp',
     'persistence/sqlite_journal_golden.cpp',
@@ -714,6 +719,7 @@ if cpp.get_id() == 'clang' and get_option('b_sanitize').contains('address') and 
   slow_inputs = ['-max_len=512', '-len_control=0', '-detect_leaks=0']
   foreach program, arguments : {
     'wire/codec_fuzz.cpp': [],
+    'persistence/sqlite/stream_rows_fuzz.cpp': [],
     'testkit/faulty_disk_fuzz.cpp': [],
     'consensus/raft_codec_fuzz.cpp': [],
     'consensus/raft_core_fuzz.cpp': ['-max_total_time=30'],

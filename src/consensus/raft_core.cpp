@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "consensus/checksum.hpp"
+#include "persistence/checksum.hpp"
 
 namespace casty::consensus {
 
@@ -423,7 +423,7 @@ void raft_core::reply_to(const raft_message& message, install_request& request) 
   if (incoming_.bytes.size() < request.size) {
     send(message.from,
          install_reply{request.index, incoming_.bytes.size(), false, request.sent_at});
-  } else if (checksum(incoming_.bytes) != request.checksum) {
+  } else if (casty::detail::checksum(incoming_.bytes) != request.checksum) {
     incoming_ = {};
     send(message.from, install_reply{request.index, 0, false, request.sent_at});
   } else {

@@ -3,9 +3,9 @@
 #include <functional>
 #include <utility>
 
-#include "consensus/checksum.hpp"
 #include "consensus/raft_core.hpp"
 #include "consensus/voter_changes.hpp"
+#include "persistence/checksum.hpp"
 
 namespace casty::consensus {
 
@@ -153,7 +153,8 @@ void raft_core::send_snapshot(log_id id, peer& to) {
   if (to.mode != peer_mode::installing) {
     to.mode = peer_mode::installing;
     to.sending = log_.saved();
-    to.sending_checksum = to.sending.state == nullptr ? checksum({}) : checksum(*to.sending.state);
+    to.sending_checksum = to.sending.state == nullptr ? casty::detail::checksum({})
+                                                      : casty::detail::checksum(*to.sending.state);
     to.offset = 0;
   }
   const snapshot& sent = to.sending;

@@ -8,10 +8,10 @@
 #include <utility>
 
 #include "casty/wire/bytes.hpp"
-#include "consensus/checksum.hpp"
 #include "consensus/raft_codec.hpp"
-#include "consensus/write_ahead_log.hpp"
+#include "persistence/checksum.hpp"
 #include "persistence/sqlite/database.hpp"
+#include "persistence/write_ahead_log.hpp"
 
 namespace casty::consensus {
 
@@ -31,7 +31,8 @@ constexpr std::int64_t snapshot_row = 2;
 
 // The seed reveals a row under the wrong key.
 std::int64_t checksum_of(std::int64_t id, byte_view content) noexcept {
-  return static_cast<std::int64_t>(checksum(content, static_cast<std::uint64_t>(id)));
+  return static_cast<std::int64_t>(
+      casty::detail::checksum(content, static_cast<std::uint64_t>(id)));
 }
 
 }  // namespace
@@ -40,7 +41,7 @@ std::int64_t checksum_of(std::int64_t id, byte_view content) noexcept {
 class sqlite_storage::log_file {
  public:
   explicit log_file(const std::string& path)
-      : is_damaged_(is_write_ahead_log_damaged(path)), database_(path, nullptr) {
+      : is_damaged_(casty::detail::is_write_ahead_log_damaged(path)), database_(path, nullptr) {
     database_.execute("PRAGMA locking_mode = EXCLUSIVE");
     const std::int64_t owner = database_.number("PRAGMA application_id");
     is_empty_ = database_.number("SELECT count(*) FROM sqlite_schema") == 0;

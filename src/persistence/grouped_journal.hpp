@@ -84,6 +84,10 @@ struct read_request {
 ///                  journal refuses all later operations.
 ///                - `is_down()` is true while the server cannot be reached. Then a journal that is
 ///                  being destroyed makes no further attempts.
+///                - `reply(request, reply, done)` takes over the reply, after the commit.
+///                - `work_in_background()` is called between transactions, while
+///                  `has_background_work(is_ending)`. If it throws, the journal refuses all later
+///                  operations. Such a journal calls `give_up_background_work(status)` instead.
 template <class Store>
 class group_writer {
  public:
@@ -115,22 +119,18 @@ class group_writer {
   }
 
   void write() {
-    for (batch taken = take(); !taken.empty(); taken = take()) {
-      const auto failed = commit_all(taken);
-      if (failed && (taken.size() == 1 || !is_undone_)) {
-        for (const auto& each : taken) {
-          each->refuse(*failed);
-        }
-      } else if (failed) {
-        // One operation makes the others fail. To find it, each is run alone.
-        for (const auto& each : taken) {
-          if (const auto alone = commit_all({&each, 1})) {
-            each->refuse(*alone);
-          }
-        }
+    for (bool is_busy = work_in_background();; is_busy = work_in_background()) {
+      const batch taken = take(!is_busy);
+      if (!taken.empty()) {
+        run_group(taken);
+      } else if (!is_busy) {
+        return;
       }
     }
   }
+
+  /// For the functions of the store that any thread may call.
+  [[nodiscard]] const Store& store() const noexcept { return store_; }
 
  private:
   class operation {
@@ -145,7 +145,7 @@ class group_writer {
     virtual void send(Store& store) = 0;
     virtual void run(Store& store) = 0;
     // Called after the transaction.
-    virtual void reply() = 0;
+    virtual void reply(Store& store) = 0;
     virtual void refuse(const journal_status& status) = 0;
   };
 
@@ -166,7 +166,13 @@ class group_writer {
       }
     }
     void run(Store& store) override { reply_ = store.run(request_); }
-    void reply() override { done_.tell(std::move(reply_)); }
+    void reply(Store& store) override {
+      if constexpr (requires { store.reply(request_, reply_, done_); }) {
+        store.reply(request_, std::move(reply_), std::move(done_));
+      } else {
+        done_.tell(std::move(reply_));
+      }
+    }
     void refuse(const journal_status& status) override { done_.tell(refusal<Reply>(status)); }
 
    private:
@@ -176,9 +182,42 @@ class group_writer {
   };
   using batch = std::vector<std::unique_ptr<operation>>;
 
-  [[nodiscard]] batch take() {
+  void run_group(const batch& taken) {
+    const auto failed = commit_all(taken);
+    if (failed && (taken.size() == 1 || !is_undone_)) {
+      for (const auto& each : taken) {
+        each->refuse(*failed);
+      }
+    } else if (failed) {
+      // One operation makes the others fail. To find it, each is run alone.
+      for (const auto& each : taken) {
+        if (const auto alone = commit_all({&each, 1})) {
+          each->refuse(*alone);
+        }
+      }
+    }
+  }
+
+  // Makes one step. False if there was nothing to do.
+  [[nodiscard]] bool work_in_background() {
+    if constexpr (requires { store_.work_in_background(); }) {
+      if (is_broken_) {
+        store_.give_up_background_work(*is_broken_);
+      } else if (store_.has_background_work(has_ended())) {
+        try {
+          store_.work_in_background();
+        } catch (const std::exception& failed) {
+          is_broken_ = status_of(failed);
+        }
+        return true;
+      }
+    }
+    return false;
+  }
+
+  [[nodiscard]] batch take(bool waits) {
     std::unique_lock lock(mutex_);
-    changed_.wait(lock, [this] { return ends_ || !waiting_.empty(); });
+    changed_.wait(lock, [this, waits] { return !waits || ends_ || !waiting_.empty(); });
     const auto count = std::min(waiting_.size(), group_max_);
     const auto last = waiting_.begin() + static_cast<long>(count);
     batch taken(std::make_move_iterator(waiting_.begin()), std::make_move_iterator(last));
@@ -212,7 +251,7 @@ class group_writer {
       return undo(failed);
     }
     for (const auto& each : operations) {
-      each->reply();
+      each->reply(store_);
     }
     if constexpr (requires { store_.after_commit(); }) {
       try {
@@ -260,7 +299,7 @@ class group_writer {
 };
 
 template <class Store>
-class grouped_journal final : public event_journal {
+class grouped_journal : public event_journal {
  public:
   template <class... Arguments>
   explicit grouped_journal(std::size_t group_max, const Arguments&... arguments)
@@ -326,6 +365,9 @@ class grouped_journal final : public event_journal {
             reply_to<event_stream_page> done) override {
     writer_->put(std::move(done), read_request{previous, count_max});
   }
+
+ protected:
+  [[nodiscard]] group_writer<Store>& writer() const noexcept { return *writer_; }
 
  private:
   std::shared_ptr<group_writer<Store>> writer_;

@@ -2,7 +2,7 @@
 
 #include <memory>
 
-#include "persistence/grouped_journal.hpp"
+#include "persistence/sqlite/file_journal.hpp"
 #include "persistence/sqlite/store.hpp"
 
 namespace casty {
@@ -15,9 +15,8 @@ journal sqlite_journal(const std::string& path, const sqlite_options& options) {
 }
 
 journal sqlite::open_journal(const std::string& path, const sqlite_options& options,
-                             const char* vfs) {
-  return journal(std::make_shared<detail::grouped_journal<sqlite::store>>(options.group_max, path,
-                                                                          options, vfs));
+                             const char* vfs, const stream_limits& limits) {
+  return journal(std::make_shared<file_journal>(path, options, vfs, limits));
 }
 
 }  // namespace casty

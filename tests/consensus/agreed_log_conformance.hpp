@@ -18,8 +18,8 @@
 #include <vector>
 
 #include "consensus/agreed_log.hpp"
-#include "consensus/checksum.hpp"
 #include "consensus/request_window.hpp"
+#include "persistence/checksum.hpp"
 
 namespace support {
 
@@ -101,7 +101,7 @@ class summing_state final : public consensus::agreed_log_events {
       }
       history_.commands.emplace(client, number);
       if (requests_.admit(client, number)) {
-        sum_ = consensus::checksum(command, sum_);
+        sum_ = casty::detail::checksum(command, sum_);
         requests_.set_result(client, number, sum_);
       }
     }

@@ -13,7 +13,6 @@
 #include "casty/cluster.hpp"
 #include "casty/sharding/detail/shard_messages.hpp"
 #include "casty/sharding/detail/shard_number.hpp"
-#include "consensus/checksum.hpp"
 #include "consensus/raft_codec.hpp"
 #include "remote/opcodes.hpp"
 #include "support/bytes.hpp"
@@ -24,6 +23,13 @@
 #include "cluster/membership_messages.hpp"
 #else
 #include "cluster/membership/membership_messages.hpp"
+#endif
+#if __has_include("persistence/checksum.hpp")
+#include "persistence/checksum.hpp"
+using casty::detail::checksum;
+#else
+#include "consensus/checksum.hpp"
+using casty::consensus::checksum;
 #endif
 
 namespace releases {
@@ -193,7 +199,7 @@ void add_raft_messages(samples& made) {
                                                .term = 4,
                                                .voters = {5, 7},
                                                .size = 200,
-                                               .checksum = raft::checksum(piece),
+                                               .checksum = checksum(piece),
                                                .offset = 100,
                                                .piece = piece,
                                                .sent_at = sent_at});

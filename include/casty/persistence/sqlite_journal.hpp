@@ -26,6 +26,10 @@ struct sqlite_options {
 /// unavailable, and the error names the path. So the journal never acknowledges events that would
 /// be lost.
 ///
+/// The file also keeps this node's copies of replicated entities, in separate tables. The functions
+/// of the journal itself, such as `read` and `entities`, do not see these entities. So a projection
+/// of the file does not receive their events.
+///
 /// @throws  `casty::error` with unavailable if another process has opened the file, or if it cannot
 ///          be read or written. With corrupt if the file is damaged, or is not a journal of casty.
 ///          Each error names the path. `std::system_error` if a thread cannot be created.

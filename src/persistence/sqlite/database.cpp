@@ -6,6 +6,8 @@
 
 #include <sqlite3.h>
 
+#include "persistence/write_ahead_log.hpp"
+
 namespace casty::sqlite {
 
 namespace {
@@ -49,7 +51,8 @@ void statement::finalizer::operator()(sqlite3_stmt* prepared) const noexcept {
   ::sqlite3_finalize(prepared);
 }
 
-database::database(std::string path, const char* vfs) : path_(std::move(path)) {
+database::database(std::string path, const char* vfs)
+    : path_(std::move(path)), is_on_this_machine_(vfs == nullptr) {
   if (vfs == nullptr) {
     create_private_file(path_);
   }
@@ -110,6 +113,8 @@ std::int64_t database::last_row() const noexcept {
   return ::sqlite3_last_insert_rowid(open_.get());
 }
 
+std::int64_t database::changed_rows() const noexcept { return ::sqlite3_changes64(open_.get()); }
+
 bool database::in_transaction() const noexcept {
   return ::sqlite3_get_autocommit(open_.get()) == 0;
 }
@@ -138,6 +143,24 @@ bool database::checkpoint() {
   }
   log_pages_ = 0;
   return true;
+}
+
+void database::empty_log() {
+  const int code = ::sqlite3_wal_checkpoint_v2(open_.get(), "main", SQLITE_CHECKPOINT_TRUNCATE,
+                                               nullptr, nullptr);
+  if (code != SQLITE_OK) {
+    fail(code);
+  }
+  log_pages_ = 0;
+}
+
+bool database::is_log_damaged() const {
+  return is_on_this_machine_ &&
+         detail::is_write_ahead_log_damaged(::sqlite3_db_filename(open_.get(), "main"));
+}
+
+void database::keep_log_at_close() noexcept {
+  ::sqlite3_db_config(open_.get(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, static_cast<int*>(nullptr));
 }
 
 database::placed_file database::file_at(const char* path) {

@@ -38,6 +38,8 @@ class database {
   [[nodiscard]] std::int64_t number(std::string_view sql);
   [[nodiscard]] std::string text(std::string_view sql);
   [[nodiscard]] std::int64_t last_row() const noexcept;
+  /// By the last statement that has changed a table.
+  [[nodiscard]] std::int64_t changed_rows() const noexcept;
   [[nodiscard]] bool in_transaction() const noexcept;
   /// From now on, only `checkpoint` writes from the log to the file.
   void take_checkpoints();
@@ -46,12 +48,19 @@ class database {
   /// Writes the log to the file. False if the log cannot start again, because a reader still uses
   /// it.
   bool checkpoint();
+  /// Writes the log to the file, and truncates the log.
+  void empty_log();
+  /// See `is_write_ahead_log_damaged`. False with another `vfs` than the default.
+  [[nodiscard]] bool is_log_damaged() const;
+  /// Closing the connection neither writes the log to the file, nor deletes it.
+  void keep_log_at_close() noexcept;
   /// Remembers which files are at the paths of the database and of its log.
   void remember_files();
   /// @throws  `failure`, a final one, if one of these files was deleted, moved or replaced since.
   ///          The next process would not find what is written to the open file.
   void check_files() const;
   [[nodiscard]] const std::string& path() const noexcept { return path_; }
+  [[nodiscard]] sqlite3* handle() const noexcept { return open_.get(); }
   [[noreturn]] void fail(int code) const;
 
  private:
@@ -70,6 +79,7 @@ class database {
   [[nodiscard]] static placed_file file_at(const char* path);
 
   std::string path_;
+  bool is_on_this_machine_;
   std::vector<placed_file> files_;
   int log_pages_ = 0;
   std::unique_ptr<sqlite3, closer> open_;

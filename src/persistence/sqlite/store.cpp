@@ -4,6 +4,7 @@
 
 #include "persistence/numbers.hpp"
 #include "persistence/page_budget.hpp"
+#include "persistence/streams/change_rules.hpp"
 
 namespace casty::sqlite {
 
@@ -112,13 +113,15 @@ void store::statements_deleter::operator()(statements* statement) const noexcept
   delete statement;
 }
 
-store::store(const std::string& path, const sqlite_options& options, const char* vfs)
-    : file_(path, vfs), checkpoint_at_(log_pages_max) {
+store::store(const std::string& path, const sqlite_options& options, const char* vfs,
+             const stream_limits& limits)
+    : file_(path, vfs), streams_(file_, limits), checkpoint_at_(log_pages_max) {
   prepare_file(options);
   if (vfs == nullptr) {  // otherwise the paths are not of this machine
     file_.remember_files();
   }
   sql_.reset(new statements(file_));
+  streams_.open();
 }
 
 // Checks that the file belongs to casty, before anything is written.
@@ -135,6 +138,7 @@ void store::prepare_file(const sqlite_options& options) {
                       std::to_string(version) + ")",
                   true);
   }
+  streams_.check_log();
   if (const std::string mode = file_.text("PRAGMA journal_mode = WAL"); mode != "wal") {
     throw failure(
         errc::unavailable,
@@ -156,8 +160,28 @@ void store::begin() { sql_->begin.bind().step(); }
 
 // Events are acknowledged after this check, so the next process will find them.
 void store::commit() {
+  streams_.before_commit();
   sql_->commit.bind().step();
   file_.check_files();
+  streams_.after_commit();
+}
+
+void store::work_in_background() {
+  if (streams_.has_backups()) {
+    return streams_.continue_backup();
+  }
+  try {
+    begin();
+    streams_.delete_erased_rows();
+    commit();
+  } catch (const failure& failed) {
+    roll_back();
+    if (failed.is_final()) {
+      throw;
+    }
+    return;
+  }
+  after_commit();
 }
 
 // After a failed checkpoint, everything stays in the log, where it is equally safe. The next
@@ -179,6 +203,7 @@ void store::after_commit() {
 }
 
 bool store::roll_back() noexcept {
+  streams_.roll_back();
   entities_.clear();
   ids_.clear();
   types_.clear();
@@ -353,6 +378,21 @@ entity_page store::run(const detail::list_request& request) {
     page.entities.emplace_back(row.text(0));
   }
   return page;
+}
+
+event_page store::run(const copy_request<detail::load_request>& request) {
+  const known_entity* plain = find(request.request.entity);
+  return plain != nullptr && plain->last != 0
+             ? detail::refusal<event_page>(streams::entity_outside_streams(request.request.entity))
+             : streams_.run(request);
+}
+
+void store::reply(const back_up_store& request, journal_status status,
+                  reply_to<journal_status> done) {
+  if (status.failed()) {
+    return done.tell(std::move(status));
+  }
+  streams_.queue_backup(request, std::move(done));
 }
 
 }  // namespace casty::sqlite

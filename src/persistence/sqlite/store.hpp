@@ -6,24 +6,27 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "casty/persistence/sqlite_journal.hpp"
 #include "persistence/grouped_journal.hpp"
 #include "persistence/sqlite/database.hpp"
+#include "persistence/sqlite/stream_file.hpp"
 
 namespace casty::sqlite {
 
 /// Like `sqlite_journal`, but with the operating system interface of SQLite that is registered
 /// under the name `vfs`. Null means the default one.
 [[nodiscard]] journal open_journal(const std::string& path, const sqlite_options& options,
-                                   const char* vfs);
+                                   const char* vfs, const stream_limits& limits = {});
 
 /// @thread  One at a time. All functions except the constructor run within a transaction, and throw
 ///          `failure`.
 class store {
  public:
-  store(const std::string& path, const sqlite_options& options, const char* vfs);
+  store(const std::string& path, const sqlite_options& options, const char* vfs,
+        const stream_limits& limits);
 
   [[nodiscard]] journal_status run(const detail::append_request& request);
   [[nodiscard]] event_page run(const detail::load_request& request);
@@ -32,6 +35,27 @@ class store {
   [[nodiscard]] journal_status run(const detail::delete_request& request);
   [[nodiscard]] entity_page run(const detail::list_request& request);
   [[nodiscard]] event_stream_page run(const detail::read_request& request);
+
+  // The operations of stream stores.
+  template <class Request>
+  [[nodiscard]] auto run(const Request& request)
+      -> decltype(std::declval<stream_file&>().run(request)) {
+    return streams_.run(request);
+  }
+  [[nodiscard]] event_page run(const copy_request<detail::load_request>& request);
+  void prepare(const describe_store& /*request*/) { streams_.create_tables(); }
+  void reply(const back_up_store& request, journal_status status, reply_to<journal_status> done);
+  /// @thread  Any.
+  [[nodiscard]] std::uint32_t num_shards_of(std::string_view type) const {
+    return streams_.num_shards_of(type);
+  }
+
+  /// Backups and the deletion of erased streams. That deletion does not delay the end.
+  [[nodiscard]] bool has_background_work(bool is_ending) const noexcept {
+    return streams_.has_backups() || (!is_ending && streams_.has_erased_rows());
+  }
+  void work_in_background();
+  void give_up_background_work(const journal_status& status) { streams_.fail_backups(status); }
 
   void begin();
   void commit();
@@ -64,6 +88,7 @@ class store {
   };
 
   database file_;
+  stream_file streams_;
   int checkpoint_at_;  // pages in the log
   struct statements;
   struct statements_deleter {

@@ -23,7 +23,9 @@ journal_status refused_change(errc code, const stream_change& change, const std:
 bool has_ordered_records(const stream_change& change) {
   std::uint64_t previous = change.previous;
   for (const record_ptr& record : change.records) {
-    if (record == nullptr || record->index <= previous || !is_possible(*record)) {
+    if (record == nullptr || record->index <= previous || !is_possible(*record) ||
+        (record->kind != record_kind::epoch &&
+         record->number > detail::number_max - record->values.size())) {
       return false;
     }
     previous = record->index;

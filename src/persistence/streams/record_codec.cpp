@@ -56,6 +56,14 @@ void record_encoder::append(wire::byte_buffer& to, const stream_record& record) 
   }
 }
 
+bool record_encoder::add_type(const stored_type& type) {
+  const bool is_new = std::ranges::find(types_, type) == types_.end();
+  if (is_new) {
+    types_.push_back(type);
+  }
+  return is_new;
+}
+
 // The number of the type. After the next unused number follows the label.
 void record_encoder::append_type(wire::byte_buffer& to, const stored_type& type) {
   const auto known = std::ranges::find(types_, type);

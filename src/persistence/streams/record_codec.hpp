@@ -16,6 +16,9 @@ namespace casty::streams {
 class record_encoder {
  public:
   void append(wire::byte_buffer& to, const stream_record& record);
+  /// Gives a type the next number, so that records omit its label. The decoder needs the same
+  /// calls. False if the type has a number already.
+  [[nodiscard]] bool add_type(const stored_type& type);
   /// Begins another sequence.
   void clear() noexcept { types_.clear(); }
 
@@ -30,6 +33,7 @@ class record_decoder {
  public:
   /// @throws  `casty::error` with corrupt.
   [[nodiscard]] record_ptr read(wire::byte_reader& from);
+  void add_type(const stored_type& type) { types_.push_back(type); }
 
  private:
   [[nodiscard]] stored_type read_type(wire::byte_reader& from);

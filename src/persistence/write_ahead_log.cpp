@@ -1,4 +1,4 @@
-#include "consensus/write_ahead_log.hpp"
+#include "persistence/write_ahead_log.hpp"
 
 #include <array>
 #include <cstddef>
@@ -8,7 +8,7 @@
 #include <span>
 #include <vector>
 
-namespace casty::consensus {
+namespace casty::detail {
 
 namespace {
 
@@ -98,4 +98,4 @@ bool is_write_ahead_log_damaged(const std::string& database) {
   return false;
 }
 
-}  // namespace casty::consensus
+}  // namespace casty::detail

@@ -1,5 +1,3 @@
-#include "consensus/write_ahead_log.hpp"
-
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -12,6 +10,7 @@
 #include <doctest/doctest.h>
 
 #include "consensus/sqlite_storage.hpp"
+#include "persistence/write_ahead_log.hpp"
 #include "support/folder.hpp"
 
 namespace {
@@ -40,7 +39,7 @@ class open_log final : public disk_thread {
   [[nodiscard]] std::string frames() const { return support::folder::text_of(path_ + "-wal"); }
   [[nodiscard]] bool is_damaged(const std::string& image) const {
     folder_.put(copy_ + "-wal", image);
-    return is_write_ahead_log_damaged(copy_);
+    return casty::detail::is_write_ahead_log_damaged(copy_);
   }
   [[nodiscard]] std::optional<stored_log> load(const std::string& image) {
     folder_.put(copy_, support::folder::text_of(path_));
@@ -64,7 +63,7 @@ class open_log final : public disk_thread {
   std::uint64_t term_ = 0;
 };
 
-TEST_CASE("consensus/write_ahead_log: stale sectors in the last transaction are not damage") {
+TEST_CASE("consensus/sqlite_storage: stale sectors in the last transaction are not damage") {
   constexpr std::size_t split_frame = 41;  // a sector ends between its commit mark and its salt
   constexpr std::size_t frames = 48;
   static_assert((start_of_frame(split_frame) + 8) % sector == 0);
@@ -91,7 +90,7 @@ TEST_CASE("consensus/write_ahead_log: stale sectors in the last transaction are 
   CHECK(recovered.state.vote.term == frames + 2);
 }
 
-TEST_CASE("consensus/write_ahead_log: damage in the transaction before the last one is found") {
+TEST_CASE("consensus/sqlite_storage: damage in the transaction before the last one is found") {
   open_log log;
   const std::size_t begin = log.frames().size();
   log.vote();

@@ -7,13 +7,13 @@
 
 #include <string>
 
-namespace casty::consensus {
+namespace casty::detail {
 
-/// Call it before SQLite opens the database, and remove the log with a checkpoint afterwards:
+/// Call it before SQLite writes to the database, and remove the log with a checkpoint afterwards:
 /// interrupted writes that remain would look like damage. Damage in the last transaction is not
 /// found, because it looks like an interrupted write.
 ///
 /// @param database  The path of the database.
 [[nodiscard]] bool is_write_ahead_log_damaged(const std::string& database);
 
-}  // namespace casty::consensus
+}  // namespace casty::detail

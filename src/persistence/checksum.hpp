@@ -7,7 +7,7 @@
 
 #include "casty/wire/bytes.hpp"
 
-namespace casty::consensus {
+namespace casty::detail {
 
 /// Each step maps different words to different sums, so damage within one word is always detected.
 /// 32 MiB take about 10 ms.
@@ -31,4 +31,4 @@ namespace casty::consensus {
   return sum;
 }
 
-}  // namespace casty::consensus
+}  // namespace casty::detail

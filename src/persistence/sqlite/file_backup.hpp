@@ -1,0 +1,59 @@
+/// @file
+/// `file_backup`: copies a journal file in steps, while the journal is in use.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "persistence/sqlite/database.hpp"
+
+struct sqlite3_backup;
+
+namespace casty::sqlite {
+
+/// The copy has a temporary name until it is complete and durable. SQLite adds the commits of the
+/// source to it, so it has the content of the source at the last step.
+///
+/// All functions throw `casty::error`. Destruction removes a copy that was not published.
+///
+/// @thread  The thread of the source.
+class file_backup {
+ public:
+  /// @throws  With bad_argument if `path` exists.
+  file_backup(database& source, std::string path);
+
+  /// Copies about so many bytes. Call it between transactions. True if the copy is complete.
+  [[nodiscard]] bool step(std::size_t bytes);
+  /// The complete copy, for changes before `publish`.
+  [[nodiscard]] database& open_copy();
+  /// Gives the copy its name.
+  void publish();
+
+ private:
+  class temporary_file {
+   public:
+    explicit temporary_file(const std::string& final_path);
+    temporary_file(const temporary_file&) = delete;
+    temporary_file& operator=(const temporary_file&) = delete;
+    ~temporary_file();
+
+    [[nodiscard]] const std::string& path() const noexcept { return path_; }
+    void sync() const;
+
+   private:
+    std::string path_;
+    int descriptor_;
+  };
+  struct finisher {
+    void operator()(sqlite3_backup* backup) const noexcept;
+  };
+
+  std::string path_;
+  temporary_file temporary_;
+  std::optional<database> copy_;
+  std::unique_ptr<sqlite3_backup, finisher> backup_;
+};
+
+}  // namespace casty::sqlite

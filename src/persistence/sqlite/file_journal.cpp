@@ -1,0 +1,85 @@
+#include "persistence/sqlite/file_journal.hpp"
+
+#include <cstddef>
+#include <utility>
+
+#include "persistence/streams/change_rules.hpp"
+
+namespace casty::sqlite {
+
+// All operations go through the queue of the writer, which keeps the order of their replies.
+class file_journal::opened_store final : public streams::stream_store {
+ public:
+  // The caller holds the mutex.
+  opened_store(std::shared_ptr<file_journal> source, std::string_view type,
+               std::uint32_t num_shards)
+      : source_(std::move(source)), type_(type), num_shards_(num_shards) {
+    source_->open_types_.insert(type_);
+  }
+  ~opened_store() override {
+    const std::lock_guard lock(source_->mutex_);
+    source_->open_types_.erase(type_);
+  }
+
+  void describe(streams::store_id new_id, reply_to<streams::store_description> done) override {
+    source_->writer().put(std::move(done), describe_store{type_, new_id, num_shards_});
+  }
+  void write(streams::store_write changes, reply_to<journal_status> done) override {
+    source_->writer().put(std::move(done), write_store{type_, std::move(changes)});
+  }
+  void read(std::uint32_t shard, std::uint64_t previous, std::size_t bytes_max,
+            reply_to<streams::stream_page> done) override {
+    query(shard, read_records{previous, bytes_max}, std::move(done));
+  }
+  void load(std::uint32_t shard, std::string_view entity, std::uint64_t previous,
+            std::size_t count_max, reply_to<event_page> done) override {
+    query(shard, detail::load_request{std::string(entity), previous, count_max}, std::move(done));
+  }
+  void load_snapshot(std::uint32_t shard, std::string_view entity,
+                     reply_to<snapshot_result> done) override {
+    query(shard, detail::find_request{std::string(entity)}, std::move(done));
+  }
+  void entities(std::uint32_t shard, std::string_view previous, std::size_t count_max,
+                reply_to<entity_page> done) override {
+    query(shard, detail::list_request{std::string(previous), count_max}, std::move(done));
+  }
+  void events(std::uint32_t shard, std::uint64_t previous, std::size_t count_max,
+              reply_to<event_stream_page> done) override {
+    query(shard, detail::read_request{previous, count_max}, std::move(done));
+  }
+  void backup(const std::string& path, streams::store_id new_id,
+              reply_to<journal_status> done) override {
+    source_->writer().put(std::move(done), back_up_store{type_, path, new_id});
+  }
+
+ private:
+  template <class Request, class Reply>
+  void query(std::uint32_t shard, Request request, reply_to<Reply> done) {
+    source_->writer().put(std::move(done), copy_request<Request>{type_, shard, std::move(request)});
+  }
+
+  std::shared_ptr<file_journal> source_;
+  std::string type_;
+  std::uint32_t num_shards_;
+};
+
+file_journal::file_journal(const std::string& path, const sqlite_options& options, const char* vfs,
+                           const stream_limits& limits)
+    : grouped_journal(options.group_max, path, options, vfs, limits),
+      medium_(options.waits_for_disk ? streams::store_medium::file
+                                     : streams::store_medium::unsynced_file) {}
+
+std::shared_ptr<streams::stream_store> file_journal::open(std::string_view type,
+                                                          std::uint32_t num_shards) {
+  const std::lock_guard lock(mutex_);
+  if (open_types_.contains(type)) {
+    throw error(errc::bad_argument, streams::store_in_use(type).detail);
+  }
+  if (const std::uint32_t stored = writer().store().num_shards_of(type);
+      stored != 0 && stored != num_shards) {
+    throw error(errc::bad_argument, streams::other_num_shards(type, stored, num_shards).detail);
+  }
+  return std::make_shared<opened_store>(shared_from_this(), type, num_shards);
+}
+
+}  // namespace casty::sqlite

@@ -1,0 +1,40 @@
+/// @file
+/// `file_journal`: a journal in a SQLite file, with the stream stores of replicated types.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "persistence/grouped_journal.hpp"
+#include "persistence/sqlite/store.hpp"
+
+namespace casty::sqlite {
+
+/// @thread  Any.
+class file_journal final : public detail::grouped_journal<store>,
+                           public streams::stream_source,
+                           public std::enable_shared_from_this<file_journal> {
+ public:
+  file_journal(const std::string& path, const sqlite_options& options, const char* vfs,
+               const stream_limits& limits);
+
+  [[nodiscard]] streams::store_medium medium() const noexcept override { return medium_; }
+  [[nodiscard]] std::shared_ptr<streams::stream_store> open(std::string_view type,
+                                                            std::uint32_t num_shards) override;
+
+ private:
+  class opened_store;
+
+  [[nodiscard]] streams::stream_source* source_of_streams() noexcept override { return this; }
+
+  streams::store_medium medium_;
+  std::mutex mutex_;
+  std::set<std::string, std::less<>> open_types_;
+};
+
+}  // namespace casty::sqlite

@@ -1,0 +1,225 @@
+#include "persistence/sqlite/stream_chunks.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "persistence/numbers.hpp"
+#include "persistence/sqlite/stream_rows.hpp"
+
+namespace casty::sqlite {
+
+namespace {
+
+// With the usual size of the two numbers before the record.
+std::size_t stored_size(const record_chunk::entry& entry) noexcept {
+  return entry.bytes.size() + 2;
+}
+
+std::size_t stored_size(const std::vector<record_chunk::entry>& entries) noexcept {
+  std::size_t bytes = 0;
+  for (const record_chunk::entry& each : entries) {
+    bytes += stored_size(each);
+  }
+  return bytes;
+}
+
+}  // namespace
+
+record_chunk record_chunk::decode(std::uint64_t last, byte_view content) {
+  record_chunk chunk{.last = last, .content = {content.begin(), content.end()}};
+  wire::byte_reader head(content);
+  std::uint64_t index = chunk.previous = head.read_varint();
+  if (index >= last) {
+    head.throw_bad("a chunk that ends before it begins");
+  }
+  for (byte_view rest = byte_view(chunk.content).subspan(head.position()); !rest.empty();) {
+    wire::byte_reader from(rest);
+    const std::uint64_t distance = from.read_varint();
+    const std::size_t size = from.read_count();
+    if (distance == 0 || distance > last - index) {
+      from.throw_bad("a record outside of its chunk");
+    }
+    index += distance;
+    chunk.entries.push_back({index, rest.subspan(from.position(), size)});
+    rest = rest.subspan(from.position() + size);
+  }
+  return chunk;
+}
+
+stream_chunks::stream_chunks(database& file, streams::record_encoder& encoder,
+                             streams::record_decoder& decoder, std::size_t chunk_bytes)
+    : encoder_(encoder),
+      decoder_(decoder),
+      chunk_bytes_(chunk_bytes),
+      find_(file.prepare("SELECT content, checksum, last FROM stream_chunks "
+                         "WHERE stream = ? AND last >= ? ORDER BY last")),
+      sizes_(file.prepare("SELECT length(content), last FROM stream_chunks "
+                          "WHERE stream = ? AND last >= ? ORDER BY last")),
+      put_(file.prepare("INSERT INTO stream_chunks VALUES(?1, ?2, ?3, ?4) "
+                        "ON CONFLICT DO UPDATE SET checksum = ?3, content = ?4")),
+      delete_(file.prepare("DELETE FROM stream_chunks WHERE stream = ? AND last BETWEEN ? AND ?")) {
+}
+
+void stream_chunks::append(std::int64_t stream, std::uint64_t previous, std::uint64_t end,
+                           std::span<const streams::record_ptr> records) {
+  if (end == previous) {
+    return;
+  }
+  wire::byte_buffer encoded;
+  std::vector<std::size_t> offsets = {0};
+  for (const streams::record_ptr& record : records) {
+    encoder_.append(encoded, *record);
+    offsets.push_back(encoded.size());
+  }
+  // A full chunk is cheaper to leave alone.
+  record_chunk tail =
+      previous == 0 ? record_chunk() : take_if_small(stream, previous, chunk_bytes_ / 2);
+  std::uint64_t first = tail.last == 0 ? previous : tail.previous;
+  std::size_t bytes = stored_size(tail.entries);
+  for (std::size_t at = 0; at < records.size(); ++at) {
+    const record_chunk::entry next{
+        records[at]->index, encoded.view().subspan(offsets[at], offsets[at + 1] - offsets[at])};
+    if (bytes != 0 && bytes + stored_size(next) > chunk_bytes_) {
+      write(stream, first, tail.entries.back().index, tail.entries);
+      first = tail.entries.back().index;
+      tail.entries.clear();
+      bytes = 0;
+    }
+    tail.entries.push_back(next);
+    bytes += stored_size(next);
+  }
+  write(stream, first, end, tail.entries);
+}
+
+void stream_chunks::truncate(std::int64_t stream, std::uint64_t end) {
+  record_chunk tail = end == 0 ? record_chunk() : chunk_at(stream, end);
+  delete_.bind(stream, detail::stored_bound(end), detail::stored_bound(UINT64_MAX)).step();
+  if (end != 0) {
+    std::erase_if(tail.entries, [end](const auto& each) { return each.index > end; });
+    write(stream, tail.previous, end, tail.entries);
+  }
+}
+
+void stream_chunks::remove(std::int64_t stream, std::vector<std::uint64_t>& indexes) {
+  std::ranges::sort(indexes);
+  for (auto next = indexes.begin(); next != indexes.end();) {
+    record_chunk chunk = chunk_at(stream, *next);
+    const std::span removed(next, std::upper_bound(next, indexes.end(), chunk.last));
+    const std::size_t count = std::erase_if(chunk.entries, [removed](const auto& each) {
+      return std::ranges::binary_search(removed, each.index);
+    });
+    if (count != removed.size()) {
+      throw_damaged(stream_table::chunks, "lost a record");
+    }
+    write_merged(stream, chunk);
+    next += static_cast<std::ptrdiff_t>(count);
+  }
+  indexes.clear();
+}
+
+// Merging keeps the number of rows proportional to the records that compaction has left.
+void stream_chunks::write_merged(std::int64_t stream, record_chunk& chunk) {
+  const auto spare_bytes = [&] {
+    const std::size_t bytes = stored_size(chunk.entries);
+    return bytes < chunk_bytes_ / 2 ? chunk_bytes_ - bytes : 0;
+  };
+  const record_chunk earlier =
+      chunk.previous == 0 ? record_chunk() : take_if_small(stream, chunk.previous, spare_bytes());
+  if (earlier.last != 0) {
+    chunk.previous = earlier.previous;
+    chunk.entries.insert(chunk.entries.begin(), earlier.entries.begin(), earlier.entries.end());
+  }
+  const record_chunk later = take_if_small(stream, chunk.last + 1, spare_bytes());
+  if (later.last != 0) {
+    delete_.bind(stream, detail::stored_bound(chunk.last), detail::stored_bound(chunk.last)).step();
+    chunk.last = later.last;
+    chunk.entries.insert(chunk.entries.end(), later.entries.begin(), later.entries.end());
+  }
+  write(stream, chunk.previous, chunk.last, chunk.entries);
+}
+
+bool stream_chunks::delete_some(std::int64_t stream, std::size_t bytes) {
+  constexpr std::size_t row_bytes = 256;  // so that empty chunks count, too
+  std::int64_t last = 0;
+  std::size_t found = 0;
+  for (execution row = sizes_.bind(stream, std::int64_t{0}); found < bytes && row.step();) {
+    found += static_cast<std::size_t>(row.number(0)) + row_bytes;
+    last = row.number(1);
+  }
+  delete_.bind(stream, std::int64_t{0}, last).step();
+  return found != 0;
+}
+
+void stream_chunks::scan(std::int64_t stream, std::uint64_t previous, std::uint64_t end,
+                         const std::function<bool(streams::record_ptr)>& take) {
+  while (previous < end) {
+    const record_chunk chunk = chunk_at(stream, previous + 1);
+    for (const record_chunk::entry& each : chunk.entries) {
+      if (each.index > previous && (each.index > end || !take(decode(each)))) {
+        return;
+      }
+    }
+    previous = chunk.last;
+  }
+}
+
+streams::record_ptr stream_chunks::record_at(std::int64_t stream, std::uint64_t index,
+                                             record_chunk& recent) {
+  if (index <= recent.previous || index > recent.last) {
+    recent = chunk_at(stream, index);
+  }
+  const auto found =
+      std::ranges::lower_bound(recent.entries, index, {}, &record_chunk::entry::index);
+  if (found == recent.entries.end() || found->index != index) {
+    throw_damaged(stream_table::chunks, "lost a record");
+  }
+  return decode(*found);
+}
+
+record_chunk stream_chunks::chunk_at(std::int64_t stream, std::uint64_t index) {
+  execution row = find_.bind(stream, detail::stored_bound(index));
+  if (row.step()) {
+    const auto last = static_cast<std::uint64_t>(row.number(2));
+    record_chunk chunk =
+        record_chunk::decode(last, checked_content({stream_table::chunks, stream, last}, row));
+    if (chunk.previous < index && index <= last) {
+      return chunk;
+    }
+  }
+  throw_damaged(stream_table::chunks, "lost a row");
+}
+
+record_chunk stream_chunks::take_if_small(std::int64_t stream, std::uint64_t index,
+                                          std::size_t bytes) {
+  if (bytes == 0) {
+    return {};
+  }
+  if (execution row = sizes_.bind(stream, detail::stored_bound(index));
+      !row.step() || static_cast<std::size_t>(row.number(0)) > bytes) {
+    return {};
+  }
+  record_chunk chunk = chunk_at(stream, index);
+  delete_.bind(stream, detail::stored_bound(chunk.last), detail::stored_bound(chunk.last)).step();
+  return chunk;
+}
+
+void stream_chunks::write(std::int64_t stream, std::uint64_t previous, std::uint64_t last,
+                          std::span<const record_chunk::entry> entries) {
+  wire::byte_buffer content;
+  content.append_varint(previous);
+  for (const record_chunk::entry& each : entries) {
+    content.append_varint(each.index - std::exchange(previous, each.index));
+    content.append_varint(each.bytes.size());
+    content.append(each.bytes.data(), each.bytes.size());
+  }
+  put_.bind(stream, detail::stored_bound(last),
+            row_checksum({stream_table::chunks, stream, last}, content.view()), content.view())
+      .step();
+}
+
+streams::record_ptr stream_chunks::decode(const record_chunk::entry& entry) {
+  wire::byte_reader from(entry.bytes);
+  return decoder_.read(from);
+}
+
+}  // namespace casty::sqlite

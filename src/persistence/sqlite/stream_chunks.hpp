@@ -1,0 +1,79 @@
+/// @file
+/// `stream_chunks`: the table with the records of streams.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <span>
+#include <vector>
+
+#include "persistence/sqlite/database.hpp"
+#include "persistence/streams/record_codec.hpp"
+
+namespace casty::sqlite {
+
+/// The records of a stream with an index above `previous`, and up to `last`.
+struct record_chunk {
+  struct entry {
+    std::uint64_t index;
+    byte_view bytes;  // in the `content` of this chunk or another one
+  };
+
+  std::uint64_t previous = 0;
+  std::uint64_t last = 0;
+  std::vector<entry> entries = {};
+  std::vector<std::byte> content = {};
+
+  /// @throws  `casty::error` with corrupt.
+  [[nodiscard]] static record_chunk decode(std::uint64_t last, byte_view content);
+};
+
+/// A row is a chunk: several small records, or one large record. The chunks of a stream cover all
+/// its indexes, also those of compacted records. So a missing row does not look like compaction.
+///
+/// @thread  One at a time.
+class stream_chunks {
+ public:
+  stream_chunks(database& file, streams::record_encoder& encoder, streams::record_decoder& decoder,
+                std::size_t chunk_bytes);
+
+  /// Extends a stream from `previous` to `end`.
+  void append(std::int64_t stream, std::uint64_t previous, std::uint64_t end,
+              std::span<const streams::record_ptr> records);
+  /// Shortens a stream to `end`.
+  void truncate(std::int64_t stream, std::uint64_t end);
+  /// Removes records, and clears `indexes`.
+  void remove(std::int64_t stream, std::vector<std::uint64_t>& indexes);
+  /// Deletes rows of an erased stream with about so many bytes. False if it had none.
+  bool delete_some(std::int64_t stream, std::size_t bytes);
+
+  /// Passes the records above `previous` and up to `end` to `take`, until it returns false. It may
+  /// remove records that it has received.
+  void scan(std::int64_t stream, std::uint64_t previous, std::uint64_t end,
+            const std::function<bool(streams::record_ptr)>& take);
+  /// @param recent  The chunk of the previous call for this stream, or an empty one.
+  [[nodiscard]] streams::record_ptr record_at(std::int64_t stream, std::uint64_t index,
+                                              record_chunk& recent);
+
+ private:
+  [[nodiscard]] record_chunk chunk_at(std::int64_t stream, std::uint64_t index);
+  // Deletes and returns the chunk with this index, if it exists and is not larger than `bytes`.
+  // Otherwise `last` of the result is 0.
+  [[nodiscard]] record_chunk take_if_small(std::int64_t stream, std::uint64_t index,
+                                           std::size_t bytes);
+  void write_merged(std::int64_t stream, record_chunk& chunk);
+  void write(std::int64_t stream, std::uint64_t previous, std::uint64_t last,
+             std::span<const record_chunk::entry> entries);
+  [[nodiscard]] streams::record_ptr decode(const record_chunk::entry& entry);
+
+  streams::record_encoder& encoder_;
+  streams::record_decoder& decoder_;
+  std::size_t chunk_bytes_;
+  statement find_;
+  statement sizes_;
+  statement put_;
+  statement delete_;
+};
+
+}  // namespace casty::sqlite

@@ -1,0 +1,285 @@
+#include "persistence/sqlite/stream_entities.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "persistence/admission.hpp"
+#include "persistence/numbers.hpp"
+#include "persistence/streams/page_builders.hpp"
+
+namespace casty::sqlite {
+
+namespace {
+
+// Limits the memory for the deletion of a long history.
+constexpr std::size_t replaced_records_max = 16'384;
+
+}  // namespace
+
+stream_entities::stream_entities(database& file, stream_chunks& chunks, std::size_t places_per_run)
+    : file_(file),
+      chunks_(chunks),
+      places_per_run_(places_per_run),
+      nearest_(file.prepare("SELECT content, checksum, name FROM stream_entities "
+                            "WHERE stream = ? AND name <= ? ORDER BY name DESC")),
+      following_(file.prepare("SELECT content, checksum, name FROM stream_entities "
+                              "WHERE stream = ? AND name > ? ORDER BY name")),
+      put_(file.prepare("INSERT OR REPLACE INTO stream_entities VALUES(?, ?, ?, ?)")),
+      find_run_(file.prepare("SELECT content, checksum, last FROM stream_runs "
+                             "WHERE stream = ? AND name = ? AND last > ? ORDER BY last")),
+      put_run_(file.prepare("INSERT OR REPLACE INTO stream_runs VALUES(?, ?, ?, ?, ?)")),
+      delete_runs_(
+          file.prepare("DELETE FROM stream_runs WHERE stream = ? AND name = ? AND last <= ?")),
+      delete_some_entities_(
+          file.prepare("DELETE FROM stream_entities WHERE (stream, name) IN "
+                       "(SELECT stream, name FROM stream_entities WHERE stream = ? LIMIT ?)")),
+      delete_some_runs_(
+          file.prepare("DELETE FROM stream_runs WHERE (stream, name, last) IN "
+                       "(SELECT stream, name, last FROM stream_runs WHERE stream = ? LIMIT ?)")) {}
+
+void stream_entities::begin_stream(std::int64_t stream) { write({stream, "", {}}); }
+
+void stream_entities::add(std::int64_t stream, std::span<const streams::record_ptr> records) {
+  std::vector<const streams::stream_record*> by_entity;
+  by_entity.reserve(records.size());
+  for (const streams::record_ptr& record : records) {
+    if (record->kind != streams::record_kind::epoch) {
+      by_entity.push_back(record.get());
+    }
+  }
+  std::ranges::stable_sort(by_entity, {}, &streams::stream_record::entity);
+  for (auto next = by_entity.begin(); next != by_entity.end();) {
+    named_row entity = find_or_link(stream, (*next)->entity);
+    for (; next != by_entity.end() && (*next)->entity == entity.name; ++next) {
+      const streams::stream_record& record = **next;
+      if (record.kind == streams::record_kind::events) {
+        add_events(entity, record);
+      } else if (record.kind == streams::record_kind::snapshot) {
+        add_snapshot(entity.row, record);
+      } else {
+        add_deletion(entity, record);
+      }
+    }
+    write(entity);
+  }
+  chunks_.remove(stream, replaced_);
+}
+
+void stream_entities::add_events(named_row& entity, const streams::stream_record& events) {
+  if (streams::last_sequence(events) <= entity.row.last) {
+    return;  // a primary never repeats numbers, and runs depend on their order
+  }
+  entity.row.last = streams::last_sequence(events);
+  event_run& run = entity.row.newest;
+  run.places.push_back({entity.row.last, events.index});
+  if (run.places.size() >= places_per_run_) {
+    buffer_.clear();
+    encode(buffer_, run);
+    const row_key key{stream_table::runs, entity.stream, entity.row.last, entity.name};
+    put_run_
+        .bind(entity.stream, bytes_of_name(entity.name), detail::stored_bound(key.last),
+              row_checksum(key, buffer_.view()), buffer_.view())
+        .step();
+    run.previous = entity.row.last;
+    run.places.clear();
+  }
+}
+
+void stream_entities::add_snapshot(entity_row& entity, const streams::stream_record& snapshot) {
+  std::vector<record_place>& snapshots = entity.snapshots;
+  const auto place =
+      std::ranges::lower_bound(snapshots, snapshot.number, {}, &record_place::sequence);
+  if (place != snapshots.end() && place->sequence == snapshot.number) {
+    replaced_.push_back(std::exchange(place->index, snapshot.index));
+  } else {
+    snapshots.insert(place, {snapshot.number, snapshot.index});
+  }
+  if (snapshots.size() > snapshot.keep) {
+    const auto first_kept = snapshots.end() - static_cast<std::ptrdiff_t>(snapshot.keep);
+    std::for_each(snapshots.begin(), first_kept,
+                  [this](const record_place& each) { replaced_.push_back(each.index); });
+    snapshots.erase(snapshots.begin(), first_kept);
+  }
+}
+
+// A run that still has events keeps the places of its deleted ones.
+void stream_entities::add_deletion(named_row& entity, const streams::stream_record& deletion) {
+  entity_row& row = entity.row;
+  if (deletion.number < row.deletion.sequence) {
+    replaced_.push_back(deletion.index);
+    return;
+  }
+  const record_place earlier = std::exchange(row.deletion, {deletion.number, deletion.index});
+  if (earlier.index != 0) {
+    replaced_.push_back(earlier.index);
+  }
+  scan_places(entity, earlier.sequence, [&](const record_place& place) {
+    if (place.sequence > deletion.number) {
+      return false;
+    }
+    replaced_.push_back(place.index);
+    if (replaced_.size() >= replaced_records_max) {
+      chunks_.remove(entity.stream, replaced_);
+    }
+    return true;
+  });
+  if (earlier.sequence < row.newest.previous) {
+    delete_runs_
+        .bind(entity.stream, bytes_of_name(entity.name), detail::stored_bound(deletion.number))
+        .step();
+  }
+  std::erase_if(row.newest.places,
+                [&](const record_place& each) { return each.sequence <= deletion.number; });
+  row.last = std::max(row.last, deletion.number);
+}
+
+bool stream_entities::delete_some(std::int64_t stream, std::size_t bytes) {
+  constexpr std::size_t row_bytes = 512;  // a deletion takes about as long as so many of a chunk
+  for (statement* const deletion : {&delete_some_runs_, &delete_some_entities_}) {
+    deletion->bind(stream, detail::stored_bound(bytes / row_bytes + 1)).step();
+    if (file_.changed_rows() != 0) {
+      return true;
+    }
+  }
+  return false;
+}
+
+event_page stream_entities::load(std::int64_t stream, std::string_view name, std::uint64_t previous,
+                                 std::size_t count_max) {
+  const named_row entity = find(stream, name);
+  previous = std::max(previous, entity.row.deletion.sequence);
+  streams::entity_page_builder page(previous, count_max, entity.row.last);
+  record_chunk recent;
+  scan_places(entity, previous, [&](const record_place& place) {
+    return page.add(*record_of(entity, place, streams::record_kind::events, recent));
+  });
+  return page.finish();
+}
+
+snapshot_result stream_entities::load_snapshot(std::int64_t stream, std::string_view name) {
+  const named_row entity = find(stream, name);
+  if (entity.row.snapshots.empty()) {
+    return {};
+  }
+  record_chunk recent;
+  const streams::record_ptr newest =
+      record_of(entity, entity.row.snapshots.back(), streams::record_kind::snapshot, recent);
+  return {.newest = stored_snapshot{newest->number, newest->values.front()}};
+}
+
+entity_page stream_entities::names(std::int64_t stream, std::string_view previous,
+                                   std::size_t count_max) {
+  entity_page page;
+  std::string next = find_nearest(stream, previous).row.next;
+  execution row = following_.bind(stream, bytes_of_name(previous));
+  while (!next.empty() && page.entities.size() < count_max) {
+    if (!row.step() || name_of_bytes(row.bytes(2)) != next) {
+      throw_damaged(stream_table::entities, "lost a row");
+    }
+    entity_row entity =
+        decode_entity(checked_content({stream_table::entities, stream, 0, next}, row));
+    if (entity.last != 0 && !next.starts_with(detail::claims_prefix)) {
+      page.entities.push_back(next);
+    }
+    next = std::move(entity.next);
+  }
+  return page;
+}
+
+event_stream_page stream_entities::events(std::int64_t stream, std::uint64_t previous,
+                                          std::uint64_t end, std::size_t count_max) {
+  streams::event_page_builder page(previous, count_max);
+  chunks_.scan(stream, previous, end, [&](const streams::record_ptr& record) {
+    if (record->kind != streams::record_kind::events) {
+      return true;
+    }
+    // Compaction has removed a record with one event if the event is deleted.
+    const bool may_hide = record->values.size() > 1;
+    return page.add(*record, may_hide ? find(stream, record->entity).row.deletion.sequence : 0);
+  });
+  return page.finish();
+}
+
+stream_entities::named_row stream_entities::find_nearest(std::int64_t stream,
+                                                         std::string_view name) {
+  execution row = nearest_.bind(stream, bytes_of_name(name));
+  if (row.step()) {
+    named_row found{stream, std::string(name_of_bytes(row.bytes(2))), {}};
+    found.row =
+        decode_entity(checked_content({stream_table::entities, stream, 0, found.name}, row));
+    if (found.name <= name && (found.row.next.empty() || name < found.row.next)) {
+      return found;
+    }
+  }
+  throw_damaged(stream_table::entities, "lost a row");
+}
+
+stream_entities::named_row stream_entities::find(std::int64_t stream, std::string_view name) {
+  named_row found = find_nearest(stream, name);
+  return found.name == name ? std::move(found) : named_row{stream, std::string(name), {}};
+}
+
+stream_entities::named_row stream_entities::find_or_link(std::int64_t stream,
+                                                         std::string_view name) {
+  named_row found = find_nearest(stream, name);
+  if (found.name == name) {
+    return found;
+  }
+  named_row added{stream, std::string(name), {}};
+  added.row.next = std::exchange(found.row.next, added.name);
+  write(found);
+  return added;
+}
+
+void stream_entities::write(const named_row& entity) {
+  buffer_.clear();
+  encode(buffer_, entity.row);
+  const row_key key{stream_table::entities, entity.stream, 0, entity.name};
+  put_.bind(entity.stream, bytes_of_name(entity.name), row_checksum(key, buffer_.view()),
+            buffer_.view())
+      .step();
+}
+
+void stream_entities::scan_places(const named_row& entity, std::uint64_t previous,
+                                  const std::function<bool(const record_place&)>& take) {
+  const auto takes_whole = [&](const event_run& run) {
+    return std::ranges::all_of(run.places, [&](const record_place& place) {
+      return place.sequence <= previous || take(place);
+    });
+  };
+  while (previous < entity.row.newest.previous) {
+    const event_run run = run_after(entity, previous);
+    if (!takes_whole(run)) {
+      return;
+    }
+    previous = run.places.back().sequence;
+  }
+  takes_whole(entity.row.newest);
+}
+
+event_run stream_entities::run_after(const named_row& entity, std::uint64_t previous) {
+  execution row =
+      find_run_.bind(entity.stream, bytes_of_name(entity.name), detail::stored_bound(previous));
+  if (row.step()) {
+    const auto last = static_cast<std::uint64_t>(row.number(2));
+    event_run run =
+        decode_run(checked_content({stream_table::runs, entity.stream, last, entity.name}, row));
+    if (run.previous <= previous && !run.places.empty() && previous < run.places.back().sequence) {
+      return run;
+    }
+  }
+  throw_damaged(stream_table::runs, "lost a row");
+}
+
+streams::record_ptr stream_entities::record_of(const named_row& entity, const record_place& place,
+                                               streams::record_kind kind, record_chunk& recent) {
+  streams::record_ptr record = chunks_.record_at(entity.stream, place.index, recent);
+  const std::uint64_t sequence =
+      kind == streams::record_kind::events ? streams::last_sequence(*record) : record->number;
+  if (record->kind != kind || record->entity != entity.name || sequence != place.sequence) {
+    throw_damaged(stream_table::chunks, "an outdated row");
+  }
+  return record;
+}
+
+}  // namespace casty::sqlite

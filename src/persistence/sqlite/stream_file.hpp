@@ -1,0 +1,125 @@
+/// @file
+/// `stream_file`: runs the operations of the stream stores of a SQLite file.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <string_view>
+
+#include "persistence/sqlite/database.hpp"
+#include "persistence/sqlite/stream_limits.hpp"
+#include "persistence/streams/stream_store.hpp"
+
+namespace casty::sqlite {
+
+class file_backup;
+class stream_tables;
+
+struct describe_store {
+  std::string type;
+  streams::store_id new_id;
+  std::uint32_t num_shards;
+};
+struct write_store {
+  std::string type;
+  streams::store_write write;
+};
+struct back_up_store {
+  std::string type;
+  std::string path;
+  streams::store_id new_id;
+};
+struct read_records {
+  std::uint64_t previous;
+  std::size_t bytes_max;
+};
+/// A request of `event_journal`, or `read_records`, for one copy.
+template <class Request>
+struct copy_request {
+  std::string type;
+  std::uint32_t shard;
+  Request request;
+};
+
+/// A part of `sqlite::store`, with the same rules. It creates its tables at the first `describe`.
+///
+/// @thread  One at a time, except for `num_shards_of`.
+class stream_file {
+ public:
+  stream_file(database& file, const stream_limits& limits);
+  stream_file(const stream_file&) = delete;
+  stream_file& operator=(const stream_file&) = delete;
+  ~stream_file();
+
+  /// Call it before anything is written to the file.
+  ///
+  /// @throws  `failure` with corrupt if the file has streams, and its write-ahead log is damaged.
+  void check_log();
+  /// Call it when the file is ready. The operations report damage in the tables of streams.
+  void open();
+  /// 0 if the file has no store of this type.
+  [[nodiscard]] std::uint32_t num_shards_of(std::string_view type) const;
+
+  void create_tables();
+  [[nodiscard]] streams::store_description run(const describe_store& request);
+  [[nodiscard]] journal_status run(const write_store& request);
+  [[nodiscard]] streams::stream_page run(const copy_request<read_records>& request);
+  [[nodiscard]] event_page run(const copy_request<detail::load_request>& request);
+  [[nodiscard]] snapshot_result run(const copy_request<detail::find_request>& request);
+  [[nodiscard]] entity_page run(const copy_request<detail::list_request>& request);
+  [[nodiscard]] event_stream_page run(const copy_request<detail::read_request>& request);
+  [[nodiscard]] journal_status run(const back_up_store& request);
+
+  void before_commit();
+  void after_commit();
+  /// After a change, the next operation restores the memory from the file.
+  void roll_back() noexcept;
+
+  /// Backups run one after another.
+  void queue_backup(const back_up_store& request, reply_to<journal_status> done);
+  [[nodiscard]] bool has_backups() const noexcept { return !backups_.empty(); }
+  /// Call it between transactions.
+  void continue_backup();
+  void fail_backups(const journal_status& status);
+
+  [[nodiscard]] bool has_erased_rows() const noexcept;
+  /// Call it in a transaction of its own. After a failure, the rows wait for the next `describe`.
+  void delete_erased_rows();
+
+ private:
+  struct queued_backup {
+    back_up_store request;
+    reply_to<journal_status> done;
+  };
+
+  // Null if the file has no tables of streams.
+  [[nodiscard]] stream_tables* tables();
+  template <class Work>
+  auto naming_file(const Work& work);
+  template <class Reply, class Request, class Query>
+  [[nodiscard]] Reply query_copy(const copy_request<Request>& request, Reply empty,
+                                 const Query& query);
+  void publish_num_shards();
+
+  database& file_;
+  stream_limits limits_;
+  bool has_tables_ = false;
+  bool is_log_checkable_ = false;  // the tables are in the file itself, not only in its log
+  bool has_new_store_ = false;
+  bool deletes_erased_rows_ = true;
+  bool is_deleting_ = false;
+  std::unique_ptr<stream_tables> tables_;
+  std::deque<queued_backup> backups_;
+  std::unique_ptr<file_backup> backup_;  // of the first of `backups_`
+
+  mutable std::mutex num_shards_mutex_;
+  std::map<std::string, std::uint32_t, std::less<>> num_shards_;  // by type
+};
+
+}  // namespace casty::sqlite

@@ -1,0 +1,25 @@
+/// @file
+/// The sizes that decide where a SQLite file keeps the records of streams. They are not part of the
+/// format. Tests use small ones; bench/micro/stream_store.cpp measures the defaults.
+#pragma once
+
+#include <cstddef>
+
+namespace casty::sqlite {
+
+struct stream_limits {
+  /// The weight of a record is its size, but at least this.
+  static constexpr std::size_t weight_min = 512;
+
+  /// Above this weight, each commit moves streams out of the inbox. It never has twice as much.
+  std::size_t inbox_weight = std::size_t{8} << 20U;
+  /// A stream with this weight leaves the inbox, so a page of a copy that catches up bypasses it.
+  std::size_t stream_weight = std::size_t{192} << 10U;
+  /// Two chunks fit into a page of SQLite.
+  std::size_t chunk_bytes = 1980;
+  std::size_t places_per_run = 32;
+  /// A backup copies, and the removal of an erased stream deletes, so much between two commits.
+  std::size_t step_bytes = std::size_t{1} << 20U;
+};
+
+}  // namespace casty::sqlite

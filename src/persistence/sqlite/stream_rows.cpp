@@ -1,0 +1,258 @@
+#include "persistence/sqlite/stream_rows.hpp"
+
+#include <array>
+#include <cstddef>
+#include <utility>
+
+#include "persistence/checksum.hpp"
+#include "persistence/numbers.hpp"
+
+namespace casty::sqlite {
+
+namespace {
+
+void put_text(wire::byte_buffer& to, std::string_view text) {
+  to.append_varint(text.size());
+  to.append(text.data(), text.size());
+}
+std::string take_text(wire::byte_reader& from) {
+  std::string text(from.read_count(), '\0');
+  from.read(text.data(), text.size());
+  return text;
+}
+
+std::uint64_t take_up_to(wire::byte_reader& from, std::uint64_t limit) {
+  const std::uint64_t number = from.read_varint();
+  if (number > limit) {
+    from.throw_bad("a number of a stream is too great");
+  }
+  return number;
+}
+std::uint32_t take_small(wire::byte_reader& from) {
+  return static_cast<std::uint32_t>(take_up_to(from, UINT32_MAX));
+}
+void put_id(wire::byte_buffer& to, std::int64_t id) {
+  to.append_varint(static_cast<std::uint64_t>(id));
+}
+std::int64_t take_id(wire::byte_reader& from) {
+  return static_cast<std::int64_t>(take_up_to(from, detail::number_max));
+}
+
+void put_position(wire::byte_buffer& to, const streams::stream_position& position) {
+  to.append_varint(position.epoch);
+  to.append_varint(position.index);
+}
+streams::stream_position take_position(wire::byte_reader& from) {
+  return {from.read_varint(), from.read_varint()};
+}
+
+void put_place(wire::byte_buffer& to, const record_place& place) {
+  to.append_varint(place.sequence);
+  to.append_varint(place.index);
+}
+record_place take_place(wire::byte_reader& from) {
+  return {from.read_varint(), from.read_varint()};
+}
+
+void put_store_id(wire::byte_buffer& to, streams::store_id id) { to.append_varint(id); }
+streams::store_id take_store_id(wire::byte_reader& from) { return from.read_varint(); }
+
+template <class Element, class Put>
+void put_list(wire::byte_buffer& to, const std::vector<Element>& elements, Put put) {
+  to.append_varint(elements.size());
+  for (const Element& each : elements) {
+    put(to, each);
+  }
+}
+template <class Element>
+std::vector<Element> take_list(wire::byte_reader& from, Element (*take)(wire::byte_reader&)) {
+  std::vector<Element> elements(from.read_count());
+  for (Element& each : elements) {
+    each = take(from);
+  }
+  return elements;
+}
+
+// Each place is stored as the difference to the preceding one.
+event_run take_run(wire::byte_reader& from) {
+  event_run run{from.read_varint(), take_list(from, take_place)};
+  record_place preceding{run.previous, 0};
+  for (record_place& each : run.places) {
+    each = preceding = {preceding.sequence + each.sequence, preceding.index + each.index};
+  }
+  return run;
+}
+
+catalog_row take_catalog_row(wire::byte_reader& from) {
+  switch (take_up_to(from, std::variant_size_v<catalog_row> - 1)) {
+    case 0: {
+      const std::string name = take_text(from);
+      const std::uint32_t version = take_small(from);
+      const std::string description = take_text(from);
+      return stored_type({name, version, description});
+    }
+    case 1:
+      return store_row{
+          take_text(from),
+          from.read_varint(),
+          take_small(from),
+          {from.read_varint(), take_list(from, take_store_id), take_list(from, take_store_id)}};
+    case 2:
+      return copy_row{take_id(from),
+                      take_small(from),
+                      {take_list(from, take_position), from.read_varint(), take_position(from)},
+                      from.read_varint(),
+                      take_id(from)};
+    default:
+      return erased_row{};
+  }
+}
+
+template <class Take>
+auto take_whole(byte_view content, Take take) {
+  wire::byte_reader from(content);
+  auto row = take(from);
+  if (from.left() != 0) {
+    from.throw_bad("a row of a stream is too long");
+  }
+  return row;
+}
+
+}  // namespace
+
+std::int64_t row_checksum(const row_key& key, byte_view content) noexcept {
+  std::array<std::byte, 16> numbers = {};
+  for (unsigned at = 0; at < 8; ++at) {
+    numbers[at] = static_cast<std::byte>(static_cast<std::uint64_t>(key.id) >> (8 * at));
+    numbers[8 + at] = static_cast<std::byte>(key.last >> (8 * at));
+  }
+  const std::uint64_t seed = detail::checksum(numbers, static_cast<std::uint64_t>(key.table));
+  return static_cast<std::int64_t>(
+      detail::checksum(content, detail::checksum(bytes_of_name(key.name), seed)));
+}
+
+byte_view checked_content(const row_key& key, const execution& row) {
+  const byte_view content = row.bytes(0);
+  if (row.number(1) != row_checksum(key, content)) {
+    throw_damaged(key.table, "a row with a wrong checksum");
+  }
+  return content;
+}
+
+void throw_damaged(stream_table table, std::string_view problem) {
+  constexpr std::array names = {"", "catalog", "inbox", "chunks", "entities", "runs"};
+  throw error(errc::corrupt, std::string("the table stream_") +
+                                 names.at(static_cast<std::size_t>(table)) + " has " +
+                                 std::string(problem));
+}
+
+void encode(wire::byte_buffer& to, const head_row& head) {
+  to.append_varint(head.format);
+  put_id(to, head.next_id);
+  put_id(to, head.first_inbox_row);
+  put_id(to, head.next_inbox_row);
+  to.append_number(head.digest);
+}
+
+head_row decode_head(byte_view content) {
+  if (const std::uint64_t format = wire::byte_reader(content).read_varint();
+      format != stream_format) {
+    return {format};
+  }
+  return take_whole(content, [](wire::byte_reader& from) {
+    return head_row{from.read_varint(), take_id(from), take_id(from), take_id(from),
+                    from.read_number<std::uint64_t>()};
+  });
+}
+
+void encode(wire::byte_buffer& to, const catalog_row& row) {
+  to.append_varint(row.index());
+  if (const auto* type = std::get_if<stored_type>(&row)) {
+    put_text(to, type->label().name);
+    to.append_varint(type->label().version);
+    put_text(to, type->label().description);
+  } else if (const auto* store = std::get_if<store_row>(&row)) {
+    put_text(to, store->type);
+    to.append_varint(store->id);
+    to.append_varint(store->num_shards);
+    to.append_varint(store->list.version);
+    put_list(to, store->list.stores, put_store_id);
+    put_list(to, store->list.added, put_store_id);
+  } else if (const auto* copy = std::get_if<copy_row>(&row)) {
+    put_id(to, copy->store);
+    to.append_varint(copy->shard);
+    put_list(to, copy->state.epochs, put_position);
+    to.append_varint(copy->state.end);
+    put_position(to, copy->state.confirmed);
+    to.append_varint(copy->indexed);
+    put_id(to, copy->next_inbox_row);
+  }
+}
+
+catalog_row decode_catalog_row(byte_view content) { return take_whole(content, take_catalog_row); }
+
+void encode_inbox_entry(wire::byte_buffer& to, streams::record_encoder& encoder,
+                        std::int64_t stream, std::uint64_t previous,
+                        const streams::copy_state& state,
+                        std::span<const streams::record_ptr> records) {
+  put_id(to, stream);
+  to.append_varint(previous);
+  to.append_varint(state.end - previous);
+  put_position(to, state.confirmed);
+  to.append_varint(records.size());
+  for (const streams::record_ptr& record : records) {
+    encoder.append(to, *record);
+  }
+}
+
+std::vector<inbox_entry> decode_inbox_row(byte_view content, streams::record_decoder& decoder) {
+  std::vector<inbox_entry> entries;
+  for (wire::byte_reader from(content); from.left() != 0;) {
+    streams::stream_change& change = entries.emplace_back(inbox_entry{take_id(from)}).change;
+    change.previous = take_up_to(from, detail::number_max);
+    change.end = change.previous + take_up_to(from, detail::number_max - change.previous);
+    change.confirmed = take_position(from);
+    std::uint64_t preceding = change.previous;
+    for (std::size_t left = from.read_count(); left != 0; --left) {
+      const std::uint64_t index = change.records.emplace_back(decoder.read(from))->index;
+      if (index <= std::exchange(preceding, index) || index > change.end) {
+        from.throw_bad("records that are not in order");
+      }
+    }
+  }
+  return entries;
+}
+
+void encode(wire::byte_buffer& to, const event_run& run) {
+  to.append_varint(run.previous);
+  to.append_varint(run.places.size());
+  record_place preceding{run.previous, 0};
+  for (const record_place& each : run.places) {
+    put_place(to, {each.sequence - preceding.sequence, each.index - preceding.index});
+    preceding = each;
+  }
+}
+
+event_run decode_run(byte_view content) { return take_whole(content, take_run); }
+
+void encode(wire::byte_buffer& to, const entity_row& entity) {
+  put_text(to, entity.next);
+  to.append_varint(entity.last);
+  put_place(to, entity.deletion);
+  put_list(to, entity.snapshots, put_place);
+  encode(to, entity.newest);
+}
+
+entity_row decode_entity(byte_view content) {
+  return take_whole(content, [](wire::byte_reader& from) {
+    entity_row entity;
+    entity.next = take_text(from);
+    entity.last = from.read_varint();
+    entity.deletion = take_place(from);
+    entity.snapshots = take_list(from, take_place);
+    entity.newest = take_run(from);
+    return entity;
+  });
+}
+
+}  // namespace casty::sqlite

@@ -1,0 +1,350 @@
+#include "persistence/sqlite/stream_tables.hpp"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "persistence/streams/change_rules.hpp"
+
+namespace casty::sqlite {
+
+namespace {
+
+using open_copy = stream_tables::open_copy;
+
+void append_in_memory(open_copy& copy, const streams::stream_change& change) {
+  streams::apply_to_state(copy.stored.state, change);
+  if (change.kind == streams::change_kind::append) {
+    for (const streams::record_ptr& record : change.records) {
+      copy.inbox.push_back(record);
+      copy.inbox_weight += inbox_weight(*record);
+    }
+  }
+}
+
+std::span<const streams::record_ptr> unwritten_records(const open_copy& copy) {
+  return std::span(copy.inbox).subspan(copy.written_records);
+}
+
+std::size_t records_up_to(const std::vector<streams::record_ptr>& records, std::uint64_t index) {
+  const auto later = std::ranges::partition_point(
+      records, [index](const streams::record_ptr& each) { return each->index <= index; });
+  return static_cast<std::size_t>(later - records.begin());
+}
+
+// Of the visible records that are in chunks.
+std::uint64_t visible_chunks_end(const open_copy& copy) noexcept {
+  return std::min(streams::visible_end(copy.stored.state), copy.chunks_end);
+}
+
+}  // namespace
+
+stream_tables::stream_tables(database& file, const stream_limits& limits)
+    : limits_(limits),
+      catalog_(file),
+      inbox_(file, catalog_),
+      chunks_(file, encoder_, decoder_, limits.chunk_bytes),
+      entities_(file, chunks_, limits.places_per_run) {
+  for (auto& [id, row] : catalog_.read()) {
+    restore(id, std::move(row));
+  }
+  inbox_.read(decoder_,
+              [this](std::int64_t row, const inbox_entry& entry) { restore(row, entry); });
+}
+
+void stream_tables::restore(std::int64_t id, catalog_row row) {
+  if (const auto* type = std::get_if<stored_type>(&row)) {
+    (void)encoder_.add_type(*type);
+    decoder_.add_type(*type);
+  } else if (const auto* store = std::get_if<store_row>(&row)) {
+    stores_[store->type] = {id, *store};
+  } else if (auto* copy = std::get_if<copy_row>(&row)) {
+    const auto owner =
+        std::ranges::find(stores_, copy->store, [](const auto& each) { return each.second.id; });
+    if (owner == stores_.end()) {
+      throw_damaged(stream_table::catalog, "a copy without a store");
+    }
+    add_copy(owner->second, id, std::move(*copy));
+  } else {
+    erased_.push_back(id);
+  }
+}
+
+void stream_tables::restore(std::int64_t row, const inbox_entry& entry) {
+  const auto found = copies_.find(entry.stream);
+  if (found == copies_.end() || row < found->second.stored.next_inbox_row) {
+    return;  // erased, or moved
+  }
+  open_copy& copy = found->second;
+  if (entry.change.previous != copy.stored.state.end) {
+    throw_damaged(stream_table::inbox, "records that do not continue their stream");
+  }
+  append_in_memory(copy, entry.change);
+  mark_written(copy, row);
+}
+
+open_copy& stream_tables::add_copy(open_store& store, std::int64_t stream, copy_row row) {
+  open_copy& copy = copies_[stream];
+  copy.stream = stream;
+  copy.chunks_end = copy.written_end = row.state.end;
+  copy.unindexed_weight = row.indexed < row.state.end ? limits_.stream_weight : 0;
+  copy.stored = std::move(row);
+  store.copies[copy.stored.shard] = &copy;
+  return copy;
+}
+
+stream_tables::open_store* stream_tables::find_store(std::string_view type) {
+  const auto found = stores_.find(type);
+  return found == stores_.end() ? nullptr : &found->second;
+}
+
+open_copy* stream_tables::find_copy(std::string_view type, std::uint32_t shard) {
+  const open_store* const store = find_store(type);
+  return store == nullptr || !store->copies.contains(shard) ? nullptr : store->copies.at(shard);
+}
+
+stream_tables::open_store& stream_tables::add_store(const store_row& store) {
+  has_changes_ = true;
+  return stores_[store.type] = {catalog_.add(store), store};
+}
+
+journal_status stream_tables::write(open_store& store, const streams::store_write& write) {
+  journal_status status =
+      streams::check_changes(write, store.stored.num_shards, [&store](std::uint32_t shard) {
+        const auto found = store.copies.find(shard);
+        return found == store.copies.end() ? nullptr : &found->second->stored.state;
+      });
+  if (status.failed()) {
+    return status;
+  }
+  has_changes_ = true;
+  for (const streams::stream_change& change : write.changes) {
+    apply(store, change);
+  }
+  if (write.list) {
+    store.stored.list = *write.list;
+    catalog_.replace(store.id, store.stored);
+  }
+  return status;
+}
+
+void stream_tables::apply(open_store& store, const streams::stream_change& change) {
+  const auto found = store.copies.find(change.shard);
+  open_copy* copy = found == store.copies.end() ? nullptr : found->second;
+  if (change.kind == streams::change_kind::erase) {
+    if (copy != nullptr) {
+      erased_.push_back(copy->stream);
+      catalog_.replace(copy->stream, erased_row());
+      store.copies.erase(found);
+      copies_.erase(erased_.back());
+    }
+    return;
+  }
+  if (copy == nullptr) {
+    const copy_row empty{store.id, change.shard};
+    copy = &add_copy(store, catalog_.add(empty), empty);
+    entities_.begin_stream(copy->stream);
+  }
+  if (change.kind == streams::change_kind::truncate && change.end < copy->stored.state.end) {
+    truncate(*copy, change);
+    return;
+  }
+  if (change.kind == streams::change_kind::append) {
+    add_types(change);
+  }
+  append_in_memory(*copy, change);
+  if (!std::exchange(copy->is_changed, true)) {
+    changed_.push_back(copy->stream);
+  }
+}
+
+void stream_tables::add_types(const streams::stream_change& change) {
+  for (const streams::record_ptr& record : change.records) {
+    for (const stored_value& value : record->values) {
+      if (encoder_.add_type(value.type)) {
+        decoder_.add_type(value.type);
+        catalog_.add(value.type);
+      }
+    }
+  }
+}
+
+// The inbox has only appends, so the copy leaves it.
+void stream_tables::truncate(open_copy& copy, const streams::stream_change& change) {
+  streams::apply_to_state(copy.stored.state, change);
+  copy.inbox.resize(records_up_to(copy.inbox, change.end));
+  if (change.end < copy.chunks_end) {
+    chunks_.truncate(copy.stream, change.end);
+    copy.chunks_end = change.end;
+  }
+  move(copy);
+}
+
+void stream_tables::mark_written(open_copy& copy, std::int64_t row) {
+  copy.written_records = copy.inbox.size();
+  copy.written_end = copy.stored.state.end;
+  copy.is_changed = false;
+  if (copy.oldest_row == 0) {
+    copy.oldest_row = row;
+    oldest_.push_back({row, copy.stream});
+  }
+}
+
+stream_chunks& stream_tables::chunks_of(open_copy& copy) {
+  if (copy.chunks_end < copy.stored.state.end) {
+    move(copy);
+  }
+  (void)entities_of(copy);  // compacts
+  return chunks_;
+}
+
+stream_entities& stream_tables::entities_of(open_copy& copy) {
+  if (copy.stored.indexed < streams::visible_end(copy.stored.state)) {
+    move(copy);
+  }
+  return entities_;
+}
+
+stream_entities& stream_tables::entities_of(open_copy& copy, std::string_view entity) {
+  const auto is_of_entity = [entity](const streams::record_ptr& record) {
+    return record->entity == entity;
+  };
+  const std::size_t visible = records_up_to(copy.inbox, streams::visible_end(copy.stored.state));
+  bool is_missing = std::ranges::any_of(std::span(copy.inbox).first(visible), is_of_entity);
+  if (!is_missing) {
+    // These records have moved before their confirmation, which is in the inbox.
+    chunks_.scan(copy.stream, copy.stored.indexed, visible_chunks_end(copy),
+                 [&](const streams::record_ptr& record) {
+                   is_missing = is_of_entity(record);
+                   return !is_missing;
+                 });
+  }
+  return is_missing ? entities_of(copy) : entities_;
+}
+
+void stream_tables::move(open_copy& copy) {
+  has_changes_ = true;
+  const std::uint64_t visible_end = streams::visible_end(copy.stored.state);
+  index_chunks(copy, visible_chunks_end(copy));
+  chunks_.append(copy.stream, copy.chunks_end, copy.stored.state.end, copy.inbox);
+  const std::size_t visible = records_up_to(copy.inbox, visible_end);
+  entities_.add(copy.stream, std::span(copy.inbox).first(visible));
+
+  copy.unindexed_weight = (visible_end < copy.chunks_end ? copy.unindexed_weight : 0) +
+                          inbox_weight(std::span(copy.inbox).subspan(visible));
+  copy.stored.indexed = visible_end;
+  copy.stored.next_inbox_row = inbox_.next_row();
+  catalog_.replace(copy.stream, copy.stored);
+  copy.chunks_end = copy.written_end = copy.stored.state.end;
+  copy.inbox = std::vector<streams::record_ptr>();
+  copy.inbox_weight = copy.written_records = 0;
+  copy.oldest_row = 0;
+  copy.is_changed = false;
+}
+
+// In batches, because one confirmation may cover any number of records.
+void stream_tables::index_chunks(const open_copy& copy, std::uint64_t end) {
+  std::vector<streams::record_ptr> batch;
+  std::size_t weight = 0;
+  chunks_.scan(copy.stream, copy.stored.indexed, end, [&](streams::record_ptr record) {
+    weight += inbox_weight(*record);
+    batch.push_back(std::move(record));
+    if (weight >= limits_.inbox_weight) {
+      entities_.add(copy.stream, batch);
+      batch.clear();
+      weight = 0;
+    }
+    return true;
+  });
+  entities_.add(copy.stream, batch);
+}
+
+void stream_tables::finish_transaction() {
+  if (has_changes_) {
+    move_oldest(move_large_changes());
+    write_inbox_row();
+    catalog_.write_head();
+  }
+}
+
+// Returns the weight of the other changes. The limit also bounds the search of `entities_of`.
+std::size_t stream_tables::move_large_changes() {
+  std::size_t row_weight = 0;
+  for (const std::int64_t stream : changed_) {
+    const auto found = copies_.find(stream);
+    if (found == copies_.end() || !found->second.is_changed) {
+      continue;
+    }
+    open_copy& copy = found->second;
+    const std::size_t weight = inbox_weight(unwritten_records(copy));
+    const bool lacks_index = copy.stored.indexed < visible_chunks_end(copy);
+    if (copy.inbox_weight + (lacks_index ? copy.unindexed_weight : 0) >= limits_.stream_weight ||
+        row_weight + weight > limits_.inbox_weight) {
+      move(copy);
+    } else {
+      row_weight += weight;
+    }
+  }
+  return row_weight;
+}
+
+// A row stays until all its streams have moved. To move them in one commit would stall the writer,
+// so a commit moves only twice as much as it adds, unless the inbox reaches its hard limit.
+void stream_tables::move_oldest(std::size_t new_weight) {
+  std::size_t moved = 0;
+  for (open_copy* copy = trim_inbox(); copy != nullptr; copy = trim_inbox()) {
+    const std::size_t limit = limits_.inbox_weight * (moved < 2 * new_weight ? 1 : 2);
+    if (inbox_.weight() + new_weight <= limit) {
+      return;
+    }
+    moved += std::max(copy->inbox_weight, stream_limits::weight_min);
+    move(*copy);
+  }
+}
+
+open_copy* stream_tables::trim_inbox() {
+  for (; !oldest_.empty(); oldest_.pop_front()) {
+    const auto found = copies_.find(oldest_.front().stream);
+    if (found != copies_.end() && found->second.oldest_row == oldest_.front().row) {
+      inbox_.delete_rows_before(oldest_.front().row);
+      return &found->second;
+    }
+  }
+  inbox_.delete_rows_before(inbox_.next_row());
+  return nullptr;
+}
+
+void stream_tables::write_inbox_row() {
+  wire::byte_buffer content;
+  std::size_t weight = 0;
+  for (const std::int64_t stream : changed_) {
+    const auto found = copies_.find(stream);
+    if (found != copies_.end() && found->second.is_changed) {
+      open_copy& copy = found->second;
+      encode_inbox_entry(content, encoder_, stream, copy.written_end, copy.stored.state,
+                         unwritten_records(copy));
+      weight += inbox_weight(unwritten_records(copy));
+      mark_written(copy, inbox_.next_row());
+    }
+  }
+  changed_.clear();
+  if (weight != 0) {
+    inbox_.append(content.view(), weight);
+  }
+}
+
+void stream_tables::delete_erased_rows() {
+  has_changes_ = true;
+  // The limit lets many small streams share a commit.
+  constexpr unsigned streams_max = 64;
+  for (unsigned count = 0; count < streams_max && !erased_.empty(); ++count) {
+    const std::int64_t stream = erased_.back();
+    const std::size_t bytes = limits_.step_bytes / streams_max + 1;
+    if (!chunks_.delete_some(stream, bytes) && !entities_.delete_some(stream, bytes)) {
+      catalog_.remove(stream);
+      erased_.pop_back();
+    }
+  }
+}
+
+}  // namespace casty::sqlite

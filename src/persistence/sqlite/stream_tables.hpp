@@ -1,0 +1,119 @@
+/// @file
+/// `stream_tables`: the stores and copies of a SQLite file, and the moves of their records from the
+/// inbox to the other tables.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+#include "persistence/sqlite/stream_catalog.hpp"
+#include "persistence/sqlite/stream_chunks.hpp"
+#include "persistence/sqlite/stream_entities.hpp"
+#include "persistence/sqlite/stream_inbox.hpp"
+#include "persistence/sqlite/stream_limits.hpp"
+
+namespace casty::sqlite {
+
+/// It keeps the catalog and the inbox in memory. All functions except the constructor run within a
+/// transaction. If that fails after `has_changes`, discard the object.
+///
+/// @thread  One at a time.
+class stream_tables {
+ public:
+  struct open_copy {
+    std::int64_t stream = 0;
+    copy_row stored = {};  // but its `state` includes the inbox
+    std::uint64_t chunks_end = 0;
+    std::size_t unindexed_weight = 0;  // at least that of the chunks behind `stored.indexed`
+
+    std::vector<streams::record_ptr> inbox = {};  // the records behind `chunks_end`
+    std::size_t inbox_weight = 0;
+    std::int64_t oldest_row = 0;  // in the table of the inbox; 0: none
+
+    // The rest belongs to the current transaction, and is not yet in any table.
+    std::size_t written_records = 0;  // of `inbox`
+    std::uint64_t written_end = 0;
+    bool is_changed = false;
+  };
+  struct open_store {
+    std::int64_t id = 0;  // in the catalog
+    store_row stored = {};
+    std::unordered_map<std::uint32_t, open_copy*> copies = {};  // by shard
+  };
+
+  stream_tables(database& file, const stream_limits& limits);
+  stream_tables(const stream_tables&) = delete;
+  stream_tables& operator=(const stream_tables&) = delete;
+
+  [[nodiscard]] const std::map<std::string, open_store, std::less<>>& stores() const noexcept {
+    return stores_;
+  }
+  /// Null if there is none.
+  [[nodiscard]] open_store* find_store(std::string_view type);
+  [[nodiscard]] open_copy* find_copy(std::string_view type, std::uint32_t shard);
+  open_store& add_store(const store_row& store);
+  [[nodiscard]] journal_status write(open_store& store, const streams::store_write& write);
+
+  // Each of these moves the copy out of the inbox if the tables lack something that it promises.
+
+  /// Has all records of the copy.
+  [[nodiscard]] stream_chunks& chunks_of(open_copy& copy);
+  /// Has all visible records of the copy.
+  [[nodiscard]] stream_entities& entities_of(open_copy& copy);
+  /// Has all visible records of this entity.
+  [[nodiscard]] stream_entities& entities_of(open_copy& copy, std::string_view entity);
+
+  [[nodiscard]] bool has_erased_streams() const noexcept { return !erased_.empty(); }
+  /// Deletes some of their rows. An erasure leaves them, because there may be gigabytes.
+  void delete_erased_rows();
+
+  /// Writes the row of the inbox. Call it last in each transaction.
+  void finish_transaction();
+  [[nodiscard]] bool has_changes() const noexcept { return has_changes_; }
+  void after_commit() noexcept { has_changes_ = false; }
+
+ private:
+  struct oldest_entry {
+    std::int64_t row;
+    std::int64_t stream;
+  };
+
+  void restore(std::int64_t id, catalog_row row);
+  void restore(std::int64_t row, const inbox_entry& entry);
+  open_copy& add_copy(open_store& store, std::int64_t stream, copy_row row);
+  void add_types(const streams::stream_change& change);
+  void apply(open_store& store, const streams::stream_change& change);
+  void truncate(open_copy& copy, const streams::stream_change& change);
+  void mark_written(open_copy& copy, std::int64_t row);
+
+  void move(open_copy& copy);
+  void index_chunks(const open_copy& copy, std::uint64_t end);
+  [[nodiscard]] std::size_t move_large_changes();
+  void move_oldest(std::size_t new_weight);
+  // The copy that has the oldest entry in the inbox, or null. Deletes the rows before that entry.
+  [[nodiscard]] open_copy* trim_inbox();
+  void write_inbox_row();
+
+  stream_limits limits_;
+  streams::record_encoder encoder_;  // both have the types of the catalog
+  streams::record_decoder decoder_;
+  stream_catalog catalog_;
+  stream_inbox inbox_;
+  stream_chunks chunks_;
+  stream_entities entities_;
+  std::map<std::string, open_store, std::less<>> stores_;  // by type
+  std::unordered_map<std::int64_t, open_copy> copies_;     // by stream
+  std::vector<std::int64_t> erased_;                       // streams
+  std::deque<oldest_entry> oldest_;    // by row; also of copies that have moved since
+  std::vector<std::int64_t> changed_;  // streams; also those that have moved since
+  bool has_changes_ = false;
+};
+
+}  // namespace casty::sqlite

@@ -1,0 +1,120 @@
+#include "persistence/sqlite/file_journal.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+#include "casty/actor.hpp"
+#include "support/stream_conformance.hpp"
+#include "support/stream_files.hpp"
+#include "testkit/blocking_journal.hpp"
+
+namespace {
+
+using casty::errc;
+using namespace support;
+
+TEST_CASE("persistence/sqlite/file_journal: the store passes the conformance suite") {
+  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+    stream_files file;
+    const auto limits = seed % 4 == 0 ? casty::sqlite::stream_limits() : tiny_limits;
+    check_conformance(seed, 150, 50, [&] { return file.open(limits); });
+  }
+}
+
+TEST_CASE("persistence/sqlite/file_journal: the store conforms if it is reopened after each step") {
+  stream_files file;
+  unsigned openings = 0;
+  check_conformance(100, 80, 1, [&] {
+    return file.open(++openings % 8 == 0 ? casty::sqlite::stream_limits() : tiny_limits);
+  });
+}
+
+TEST_CASE_FIXTURE(stream_files, "persistence/sqlite/file_journal: each type has one store") {
+  const auto open_with_five_shards = [this](const casty::journal& opened) {
+    return stream_client(system, opened, "accounts", 5);
+  };
+  {
+    const casty::journal opened = journal();
+    (void)open_with_five_shards(opened);  // without describe, the number is not stored
+    std::optional<stream_client> accounts(std::in_place, system, opened);
+    const stream_client orders(system, opened, "orders");
+    CHECK(accounts->describe(1).id == 1);
+    CHECK(orders.describe(2).id == 2);
+    REQUIRE(!accounts->write(events_after(0, 0)).failed());
+
+    CHECK(orders.read(0).records.empty());
+    CHECK_THROWS_WITH_AS(stream_client(system, opened), doctest::Contains("for a running node"),
+                         casty::error);
+    accounts.reset();
+    CHECK_THROWS_AS(open_with_five_shards(opened), casty::error);
+  }
+  CHECK_THROWS_WITH_AS(open_with_five_shards(journal()),
+                       doctest::Contains("in 4 shards, but num_shards is 5"), casty::error);
+}
+
+TEST_CASE_FIXTURE(stream_files, "persistence/sqlite/file_journal: waits_for_disk sets the medium") {
+  const auto medium_of = [](const casty::journal& opened) {
+    return casty::detail::journal_access::streams_of(opened)->medium();
+  };
+  CHECK(medium_of(casty::sqlite_journal(path)) == streams::store_medium::file);
+  CHECK(medium_of(journal()) == streams::store_medium::unsynced_file);
+}
+
+TEST_CASE_FIXTURE(stream_files, "persistence/sqlite/file_journal: plain events are kept apart") {
+  casty::testkit::blocking_journal plain(journal());
+  REQUIRE(!plain.persist("bob", 0, {casty::stored_value::of(1)}).failed());
+  const stream_client client(system, plain.inner());
+  CHECK(client.write(events_after(0, 0)).failure == errc::bad_argument);
+  CHECK(client.describe(0).status.failure == errc::bad_argument);
+  REQUIRE(client.describe().id == 7);
+
+  REQUIRE(!client.write(events_after(0, 0)).failed());
+
+  CHECK(client.load(0, "bob").status.failure == errc::conflict);
+  CHECK(client.load(0, "alice").last == 1);
+  CHECK(plain.entities("", 10).entities == std::vector<std::string>{"bob"});
+  CHECK(plain.read(0, 10).events.size() == 1);
+}
+
+TEST_CASE_FIXTURE(stream_files, "persistence/sqlite/file_journal: erased rows are deleted") {
+  {
+    const stream_client client = described();
+    REQUIRE(!client.write(events_after(0, 0, 400)).failed());
+
+    REQUIRE(!client.write({streams::change_kind::erase, 0}).failed());
+    CHECK(client.describe().copies.empty());
+  }
+
+  CHECK(rows("stream_chunks") + rows("stream_entities") + rows("stream_runs") == 0);
+}
+
+TEST_CASE_FIXTURE(stream_files, "persistence/sqlite/file_journal: failures keep the reply order") {
+  (void)described().write(events_after(1, 0, 400));
+  execute("UPDATE stream_chunks SET checksum = 1");
+  const stream_client client = described();
+  std::vector<errc> replies;
+  const auto note = [&replies](const casty::journal_status& status) {
+    replies.push_back(status.failure);
+    return casty::behaviors::same;
+  };
+  const auto receiver = system.spawn(
+      casty::behaviors::receive<casty::protocol<casty::journal_status, casty::event_page>>(
+          note, [note](const casty::event_page& page) { return note(page.status); }));
+
+  std::vector<errc> expected;
+  for (std::uint64_t index = 0; index < 30; ++index) {
+    client.store().write({{events_after(0, index)}}, receiver);
+    client.store().load(1, "alice", 0, 10, receiver);
+    client.store().write({{events_after(0, index)}}, receiver);
+    expected.insert(expected.end(), {errc{}, errc::corrupt, errc::conflict});
+  }
+
+  CHECK(client.load(0, "alice").events.size() == 30);
+  system.drain();
+  CHECK(replies == expected);
+}
+
+}  // namespace

@@ -1,0 +1,266 @@
+// Streams on disks that fail, and in damaged files.
+#include "persistence/sqlite/stream_file.hpp"
+
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+#include "casty/testkit/faulty_disk.hpp"
+#include "persistence/sqlite/stream_rows.hpp"
+#include "support/stream_conformance.hpp"
+#include "support/stream_files.hpp"
+
+namespace {
+
+using casty::errc;
+using casty::testkit::faulty_disk;
+using namespace support;
+
+// The states between which the failed write of a run leaves a store.
+struct interrupted_run {
+  store_model acknowledged;
+  store_model attempted;
+  errc failure = {};
+};
+
+interrupted_run write_until_failure(const stream_client& client, random_changes& random) {
+  interrupted_run run;
+  run.failure = client.describe().status.failure;
+  for (unsigned step = 0; step < 100 && run.failure == errc{}; ++step) {
+    run.failure = client.begin_write(random.write(run.attempted)).get().failure;
+    if (run.failure == errc{}) {
+      run.acknowledged = run.attempted;
+      const auto shard = static_cast<std::uint32_t>(random.below(stream_client::default_shards));
+      run.failure = random.below(3) == 0 ? client.read(shard).status.failure : errc{};
+    }
+  }
+  return run;
+}
+
+bool describes(streams::store_description description, const store_model& model) {
+  for (std::uint32_t shard = 0; shard < model.copies.size(); ++shard) {
+    if (description.copies[shard] != model.copies[shard].state()) {
+      return false;
+    }
+  }
+  return description.list == model.list;
+}
+
+void check_outcome(const stream_client& client, const interrupted_run& run) {
+  const bool is_stored = describes(client.describe(), run.attempted);
+  check_whole_store(client, is_stored ? run.attempted : run.acknowledged);
+}
+
+TEST_CASE("persistence/sqlite/stream_file: a crash keeps all acknowledged writes, and no part") {
+  casty::actor_system system({.workers = 1});
+  for (std::uint64_t seed = 1; seed <= 90; ++seed) {
+    CAPTURE(seed);
+    faulty_disk disk(seed);
+    random_changes random(seed);
+    interrupted_run run;
+    {
+      const stream_client client(system, disk.open());
+      if (seed % 3 == 0) {
+        disk.fail_sync_at(seed / 3);
+      } else {
+        disk.lose_power_at(seed < 50 ? seed : 4 * seed);
+      }
+      run = write_until_failure(client, random);
+      REQUIRE(run.failure == errc::unavailable);
+    }
+
+    disk.repair();
+
+    check_outcome({system, disk.open()}, run);
+  }
+}
+
+TEST_CASE("persistence/sqlite/stream_file: a store continues without a write that did not fit") {
+  casty::actor_system system({.workers = 1});
+  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+    CAPTURE(seed);
+    faulty_disk disk(seed);
+    random_changes random(seed);
+    interrupted_run run;
+    {
+      const stream_client client(system, disk.open());
+      REQUIRE(client.describe().id == 7);
+      disk.fill_up_at(7 * seed);
+
+      run = write_until_failure(client, random);
+
+      REQUIRE(run.failure == errc::full);
+      check_description(client, run.acknowledged);
+    }
+    disk.repair();
+    // On this disk, SQLite pads a commit to the end of a sector. If only that fails, the commit is
+    // complete in the log.
+    check_outcome({system, disk.open()}, run);
+  }
+}
+
+TEST_CASE_FIXTURE(stream_files, "persistence/sqlite/stream_file: a failed move keeps the inbox") {
+  REQUIRE(!described().write(events_after(1, 0, 400)).failed());
+  execute("UPDATE stream_entities SET checksum = 1");
+  const stream_client client = described();
+  REQUIRE(!client.write(events_after(0, 0, 2)).failed());
+
+  const streams::store_write moves_both{{events_after(0, 2, 400), events_after(1, 400, 400)}};
+  CHECK(client.begin_write(moves_both).get().failure == errc::corrupt);
+
+  CHECK(client.describe().copies.at(0).end == 2);
+  CHECK(!client.write(events_after(0, 2)).failed());
+  CHECK(client.load(0, "alice").events.size() == 3);
+}
+
+// All replies of a store. The text ends with the first failure.
+std::string whole_content(const stream_client& client) {
+  std::string text;
+  const auto add = [&text](const casty::journal_status& status, const std::string& content) {
+    if (!text.ends_with("corrupt")) {
+      text += status.failed() ? std::string(to_string(status.failure)) : content + ".";
+    }
+  };
+  streams::store_description description = client.describe();
+  add(description.status, std::to_string(description.id));
+  for (std::uint32_t shard = 0; shard < 2; ++shard) {
+    add({}, std::to_string(description.copies[shard].end));
+    for (const char* entity : {"", "alice", "bob", "carol"}) {
+      const casty::event_page events = client.load(shard, entity);
+      add(events.status, std::to_string(events.events.size()) + "/" + std::to_string(events.last));
+    }
+    const casty::entity_page names = client.entities(shard);
+    add(names.status, std::to_string(names.entities.size()));
+    const streams::stream_page page = client.read(shard);
+    add(page.status, text_of(page.records));
+  }
+  return text;
+}
+
+// A file with several rows in each table.
+struct filled_file : stream_files {
+  filled_file() {
+    {
+      const stream_client client = described(tiny_limits);
+      for (std::uint32_t shard = 0; shard < 2; ++shard) {
+        std::vector<streams::record_ptr> records;
+        for (std::uint64_t at = 0; at < 21; ++at) {
+          const char* const entity = at % 3 == 0 ? "alice" : at % 3 == 1 ? "bob" : "carol";
+          records.push_back(one_event(at + 1, entity, at / 3 + 1, 40));
+        }
+        REQUIRE(!client.write(confirmed_append(shard, 0, std::move(records))).failed());
+      }
+      for (std::uint64_t at = 0; at < 3; ++at) {
+        REQUIRE(!client.write(confirmed_append(1, 21 + at, {one_event(22 + at, "bob", 8 + at)}))
+                     .failed());
+      }
+    }
+    image = folder::text_of(path);
+    intact = whole_content(open());
+  }
+
+  // The replies must be correct until one of them reports the damage.
+  void check_damage(const std::string& sql) {
+    CAPTURE(sql);
+    files.put(path, image);
+    execute(sql);
+    const std::string found = whole_content(open());
+    REQUIRE(found.ends_with("corrupt"));
+    CHECK(intact.starts_with(found.substr(0, found.size() - 7)));
+  }
+
+  std::string image;
+  std::string intact;
+};
+
+TEST_CASE_FIXTURE(filled_file,
+                  "persistence/sqlite/stream_file: each changed, missing or swapped row is found") {
+  const auto row_at = [](const std::string& table, const char* column, std::int64_t at) {
+    return "(SELECT " + (column + (" FROM " + table)) + " ORDER BY checksum LIMIT 1 OFFSET " +
+           std::to_string(at) + ")";
+  };
+  for (const char* const table :
+       {"stream_catalog", "stream_inbox", "stream_chunks", "stream_entities", "stream_runs"}) {
+    files.put(path, image);
+    const std::int64_t count = rows(table);
+    REQUIRE(count >= 3);
+    const std::string update = std::string("UPDATE ") + table + " SET ";
+    for (std::int64_t at = 0; at < count; ++at) {
+      const std::string condition = " WHERE checksum = " + row_at(table, "checksum", at);
+      check_damage(std::string("DELETE FROM ").append(table).append(condition));
+      check_damage(std::string(update).append("content = substr(content, 2)").append(condition));
+      check_damage(std::string(update)
+                       .append("(checksum, content) = ")
+                       .append(row_at(table, "checksum, content", (at + 1) % count))
+                       .append(condition));
+    }
+    check_damage(std::string("DROP TABLE ") + table);
+  }
+}
+
+TEST_CASE_FIXTURE(filled_file, "persistence/sqlite/stream_file: an error names file and table") {
+  execute("UPDATE stream_catalog SET checksum = 1");
+
+  CHECK(open().describe().status.detail ==
+        "casty: corrupt: " + path + ": the table stream_catalog has a row with a wrong checksum");
+}
+
+TEST_CASE_FIXTURE(filled_file, "persistence/sqlite/stream_file: a newer format is refused") {
+  {
+    casty::wire::byte_buffer head;
+    casty::sqlite::encode(head, casty::sqlite::head_row{.format = 2});
+    casty::sqlite::database file(path, nullptr);
+    file.prepare("UPDATE stream_catalog SET checksum = ?, content = ? WHERE id = 0")
+        .bind(casty::sqlite::row_checksum({casty::sqlite::stream_table::catalog, 0}, head.view()),
+              head.view())
+        .step();
+    file.execute("DROP TABLE stream_runs");
+  }
+
+  const casty::journal_status status = open().describe().status;
+
+  CHECK(status.failure == errc::unavailable);
+  CHECK(status.detail.ends_with("(format 2); use that version"));
+}
+
+TEST_CASE_FIXTURE(stream_files,
+                  "persistence/sqlite/stream_file: a damaged log is refused at each opening") {
+  const std::string crashed = files.file("crashed.sqlite");
+  std::string image;
+  std::string log;
+  {
+    const stream_client client(system, casty::sqlite_journal(path));
+    REQUIRE(client.describe().id == 7);
+    for (std::uint64_t index = 0; index < 3; ++index) {
+      REQUIRE(!client.write(events_after(0, index)).failed());
+    }
+    image = folder::text_of(path);
+    log = folder::text_of(path + "-wal");
+  }
+  const auto crash_with = [&](const std::string& frames) {
+    files.put(crashed, image);
+    files.put(crashed + "-wal", frames);
+  };
+  const auto stored_end = [&] {
+    return stream_client(system, casty::sqlite_journal(crashed)).describe().copies[0].end;
+  };
+  crash_with(log);
+  CHECK(stored_end() == 3);
+  crash_with(log.substr(0, log.size() - 100));  // an interrupted commit
+  CHECK(stored_end() == 2);
+
+  for (const std::size_t at : {std::size_t{13}, std::size_t{100}, log.size() / 2}) {
+    std::string damaged = log;
+    damaged[at] = static_cast<char>(damaged[at] ^ 1);
+    crash_with(damaged);
+    for (unsigned attempt = 0; attempt < 2; ++attempt) {
+      CHECK_THROWS_WITH_AS(stored_end(), doctest::Contains("write-ahead log is damaged"),
+                           casty::error);
+    }
+  }
+}
+
+}  // namespace

@@ -1,0 +1,162 @@
+// Where a file keeps its records, and how much space they take.
+#include "persistence/sqlite/stream_tables.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include <doctest/doctest.h>
+
+#include "support/stream_files.hpp"
+
+namespace {
+
+using casty::sqlite::stream_tables;
+using namespace support;
+
+// The tables without a writer's thread, so that a test decides what a commit contains.
+struct open_tables {
+  explicit open_tables(const casty::sqlite::stream_limits& limits = {}) {
+    file.execute("PRAGMA synchronous = OFF; PRAGMA journal_mode = MEMORY");
+    casty::sqlite::stream_catalog::create_in(file);
+    file.execute("BEGIN");
+    tables.emplace(file, limits);
+    tables->add_store({"accounts", 7, 100});
+  }
+
+  void write(streams::stream_change change) {
+    REQUIRE(tables->write(*tables->find_store("accounts"), {{std::move(change)}}).detail == "");
+  }
+  void commit() {
+    tables->finish_transaction();
+    tables->after_commit();
+    file.execute("COMMIT; BEGIN");
+  }
+  [[nodiscard]] std::int64_t rows(const std::string& table) {
+    return file.number("SELECT count(*) FROM " + table);
+  }
+  [[nodiscard]] stream_tables::open_copy& copy(std::uint32_t shard) {
+    return *tables->find_copy("accounts", shard);
+  }
+  [[nodiscard]] casty::event_page load(const std::string& entity) {
+    return tables->entities_of(copy(0), entity).load(copy(0).stream, entity, 0, SIZE_MAX);
+  }
+
+  support::folder files;
+  casty::sqlite::database file{files.file("streams"), nullptr};
+  std::optional<stream_tables> tables;
+};
+
+TEST_CASE_FIXTURE(open_tables, "persistence/sqlite/stream_tables: a commit writes one row") {
+  for (std::uint32_t shard = 0; shard < 10; ++shard) {
+    write(events_after(shard, 0));
+    write(events_after(shard, 1));
+  }
+
+  commit();
+
+  CHECK(rows("stream_inbox") == 1);
+  CHECK(rows("stream_chunks") == 0);
+}
+
+TEST_CASE_FIXTURE(open_tables, "persistence/sqlite/stream_tables: a page bypasses the inbox") {
+  write(events_after(0, 0, 64, 4000));
+
+  commit();
+
+  CHECK(rows("stream_inbox") == 0);
+  CHECK(rows("stream_chunks") == 64);
+}
+
+TEST_CASE_FIXTURE(open_tables,
+                  "persistence/sqlite/stream_tables: a load moves only for its own entity") {
+  streams::stream_change unconfirmed = confirmed_append(0, 0, {one_event(1, "bob", 1)});
+  unconfirmed.confirmed = {};
+  write(unconfirmed);
+  (void)tables->chunks_of(copy(0));
+  write(confirmed_append(0, 1, {one_event(2, "alice", 1)}));
+  commit();
+
+  CHECK(load("carol").last == 0);
+  CHECK(!tables->has_changes());
+  CHECK(load("bob").last == 1);  // it was confirmed in the inbox
+  CHECK(tables->has_changes());
+}
+
+TEST_CASE("persistence/sqlite/stream_tables: the inbox is bounded, and no commit moves all of it") {
+  constexpr std::uint32_t shards = 40;
+  constexpr std::size_t records_max = 400;
+  open_tables opened({.inbox_weight = records_max * casty::sqlite::stream_limits::weight_min});
+  opened.write(events_after(shards, 0));  // a quiet stream must not keep later rows
+  std::size_t records = 0;
+  std::size_t moved_max = 0;
+
+  for (std::uint64_t step = 0; step < 400; ++step) {
+    for (std::uint64_t each = 8 * step; each < 8 * step + 8; ++each) {
+      opened.write(events_after(static_cast<std::uint32_t>(each % shards), each / shards));
+    }
+    opened.commit();
+    const std::size_t unmoved = std::exchange(records, 0) + 8;
+    for (const auto& [shard, copy] : opened.tables->find_store("accounts")->copies) {
+      records += shard == shards ? 0 : copy->inbox.size();
+    }
+    moved_max = std::max(moved_max, unmoved - records);
+    REQUIRE(opened.rows("stream_inbox") <= 2 * records_max / 8);
+  }
+
+  CHECK(moved_max <= records_max / 10);
+  CHECK(opened.copy(shards).inbox.empty());
+}
+
+TEST_CASE("persistence/sqlite/stream_tables: compaction deletes rows, in any order of entities") {
+  constexpr std::uint64_t count = 200;
+  for (const std::uint64_t stride : {1U, 199U, 77U}) {
+    open_tables opened;
+    for (std::uint64_t at = 0; at < count; ++at) {
+      opened.write(confirmed_append(0, at, {one_event(at + 1, std::to_string(at), 1, 3000)}));
+    }
+
+    for (std::uint64_t at = 0; at < count; ++at) {
+      const std::string entity = std::to_string(at * stride % count);
+      opened.write(confirmed_append(0, count + at, {deletion(count + at + 1, entity, 1)}));
+      REQUIRE(opened.load(entity).events.empty());
+    }
+
+    CHECK(opened.rows("stream_chunks") <= 4);
+  }
+}
+
+TEST_CASE_FIXTURE(open_tables, "persistence/sqlite/stream_tables: a long history is deleted") {
+  constexpr std::uint64_t count = 20'000;
+  write(events_after(0, 0, count));
+  commit();
+
+  write(confirmed_append(0, count, {deletion(count + 1, "alice", count - 1)}));
+
+  CHECK(load("alice").first == count);
+  CHECK(rows("stream_chunks") <= 2);
+  CHECK(rows("stream_runs") == 1);
+}
+
+TEST_CASE("persistence/sqlite/stream_tables: the rows of an erased copy are deleted in steps") {
+  open_tables opened(tiny_limits);
+  opened.write(events_after(0, 0, 300));
+  opened.commit();
+  opened.write({streams::change_kind::erase, 0});
+  opened.write(events_after(0, 0, 2));
+  opened.commit();
+
+  unsigned steps = 0;
+  for (; opened.tables->has_erased_streams(); ++steps) {
+    opened.tables->delete_erased_rows();
+    opened.commit();
+  }
+
+  CHECK(steps > 1);
+  CHECK(opened.rows("stream_chunks") + opened.rows("stream_runs") == 0);
+  CHECK(opened.rows("stream_entities") == 1);
+  CHECK(opened.load("alice").events.size() == 2);
+}
+
+}  // namespace
