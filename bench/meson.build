@@ -152,6 +152,29 @@ if is_variable('admin_node')
   )
 endif
 
+# Real processes, beside Redis and etcd if these are installed.
+if is_variable('casty_cluster_dep')
+  replication_programs = [
+    executable(
+      'bench_counter_node',
+      'replication/counter_node.cpp',
+      cpp_args: casty_warnings,
+      include_directories: private,
+      dependencies: cluster_dep,
+    ),
+    executable('bench_store_client', 'replication/store_client.cpp', cpp_args: casty_warnings),
+  ]
+  test(
+    'bench run replication',
+    python,
+    args: [files('run'), 'replication', 'catch_up', '--build', meson.project_build_root(), '--tiny'],
+    depends: replication_programs,
+    suite: 'bench',
+    is_parallel: false,  # the profile fast needs idle cores
+    timeout: 300,
+  )
+endif
+
 test('bench goals', python, args: files('support/goals_test.py'), suite: 'bench')
 
 # The compile time of casty. A sanitizer does not affect it, so the test is then skipped.

@@ -33,7 +33,8 @@ COUNTERS = {
     "files": "",
 }
 RIVALS = ("caf", "sobjectizer", "erlang")
-RIVAL_NAMES = {"caf": "CAF", "sobjectizer": "SObjectizer", "erlang": "Erlang"}
+RIVAL_NAMES = {"caf": "CAF", "sobjectizer": "SObjectizer", "erlang": "Erlang",
+               "redis": "Redis", "etcd": "etcd"}
 
 
 class Failed(RuntimeError):

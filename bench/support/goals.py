@@ -16,6 +16,9 @@ LINEAR = "Many steps, in linear time"
 MEMBERS = "Nodes that join and leave, in one process"
 ATTACKED = "A well-behaved peer of a node under attack"
 FAILURES = "Failures of processes and links"
+REPLICATED = "Replicated entities, beside other stores; the factors state how much faster casty is"
+REPLIES = "Time of a reply from a replicated store, 99th percentile"
+CATCH_UP = "A new node copies a shard, under load"
 
 
 @dataclasses.dataclass
@@ -32,6 +35,7 @@ class Goal:
     unit: str = "ns"
     no_allocations: bool = False
     rates: dict = dataclasses.field(default_factory=dict)  # library: how many times as fast as it
+    is_rate: bool = False     # shows the operations per second, instead of their time
 
 
 def same(table, names, **goal):
@@ -201,6 +205,41 @@ def failures():
         yield Goal(FAILURES, what, bench, limit, scale=1e-9, unit="s")
 
 
+def replication():
+    milliseconds = {"scale": 1e-6, "unit": "ms"}
+    for what, bench, rates in (
+        ("memory: 1 in flight", "memory/single", {"redis": 1}),
+        ("memory: 10,000 entities, 64 in flight", "memory/many", {"redis": 2}),
+        ("memory: one entity, 64 in flight", "memory/busy", {"redis": 3}),
+        ("SQLite: 1 in flight", "sqlite/single", {"redis": 1, "etcd": 2}),
+        ("SQLite: 10,000 entities, 64 in flight", "sqlite/many", {"redis": 2, "etcd": 4}),
+        ("SQLite: one entity, 64 in flight", "sqlite/busy", {"redis": 2, "etcd": 6}),
+    ):
+        yield Goal(REPLICATED, what, bench, unit="/s", rates=rates, is_rate=True)
+        yield Goal(REPLIES, what, f"{bench}/p99", **milliseconds)
+    for what, bench in (
+        ("memory: the owner is killed", "memory/kill_owner"),
+        ("memory: the owner is killed, and was the leader", "memory/kill_leading_owner"),
+        ("SQLite: the owner is killed", "sqlite/kill_owner"),
+        ("SQLite: the owner is killed, and was the leader", "sqlite/kill_leading_owner"),
+    ):
+        yield Goal(REPLICATED, what, bench, rates={"etcd": 1 / 1.5}, **milliseconds)
+
+
+def catch_up():
+    megabytes = {"scale": 1e-6, "unit": "MB"}
+    whole, tenth = "catch_up/whole", "catch_up/tenth"
+    yield Goal(CATCH_UP, "time", f"{whole}/time", scale=1e-9, unit="s")
+    yield Goal(CATCH_UP, "speed", f"{whole}/speed", scale=1e-6, unit="MB/s")
+    yield Goal(CATCH_UP, "further memory of the owner", f"{whole}/sender", 64, **megabytes)
+    yield Goal(CATCH_UP, "further memory of the new node", f"{whole}/receiver", 64, **megabytes)
+    yield Goal(CATCH_UP, "writes meanwhile", f"{whole}/write", unit="/s", is_rate=True)
+    yield Goal(CATCH_UP, "longest write meanwhile", f"{whole}/longest", scale=1e-6, unit="ms")
+    for what, name in (("time", "time"), ("further memory", "further"), ("all memory", "resident")):
+        yield Goal(CATCH_UP, f"ten times the entities: {what}", f"{whole}/{name}", 10,
+                   over=f"{tenth}/{name}", unit="x")
+
+
 def build_cost():
     # clang may take 50 % longer. The goal for memory applies to g++ only.
     header = "casty/actor.hpp over an empty file"
@@ -259,6 +298,10 @@ def all_goals():
 SAVINA = "counting|skynet|fork_join_throughput|chameneos|big|bank_transaction"
 
 
+def in_unit(goal, value):
+    return 1e9 / value if goal.is_rate else value * goal.scale
+
+
 def values_of(goal, figures):
     """The measured values for a goal, in its unit; empty if there are none."""
     values = [each - goal.allowance for each in figures.get(goal.bench, [])]
@@ -268,7 +311,7 @@ def values_of(goal, figures):
             return []
         other = statistics.median(other)
         values = [each - other if goal.minus else each / other for each in values]
-    return [each * goal.scale for each in values]
+    return [in_unit(goal, each) for each in values]
 
 
 def beside(goal, figures, rivals, pick):
@@ -278,14 +321,14 @@ def beside(goal, figures, rivals, pick):
     for rival, measured in rivals.items():
         theirs = (measured or {}).get(goal.bench)
         if own and theirs and pick(own) > 0 and not goal.minus and not goal.over:
-            found[rival] = (pick(theirs) * goal.scale, pick(theirs) / pick(own))
+            found[rival] = (in_unit(goal, pick(theirs)), pick(theirs) / pick(own))
     return found
 
 
-def verdict(goal, value, allocations, ratios, rivals):
+def verdict(goal, value, allocations, ratios):
     """"met", "missed" or "not measured"; empty if the figure has no goal."""
     if goal.rates:
-        missing = [rival for rival in goal.rates if rivals.get(rival) is None]
+        missing = [rival for rival in goal.rates if rival not in ratios]
         reached = [ratios[rival][1] >= rate
                    for rival, rate in goal.rates.items() if rival in ratios]
         if not all(reached):
@@ -313,6 +356,8 @@ def judged(goals, figures, rivals, pick):
         }
         if values:
             row["value"] = pick(values) if goal.at_least is None else statistics.median(values)
+            if goal.is_rate:
+                row["value"] = in_unit(goal, pick(figures[goal.bench]))
             row["least"], row["greatest"] = min(values), max(values)
-            row["verdict"] = verdict(goal, row["value"], row["allocations"], row["rivals"], rivals)
+            row["verdict"] = verdict(goal, row["value"], row["allocations"], row["rivals"])
         yield row

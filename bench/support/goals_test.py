@@ -12,7 +12,7 @@ sys.dont_write_bytecode = True
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "bench"))
 
-from support import failures, figures, goals, plot
+from support import failures, figures, goals, increments, plot
 
 RATES = {"caf": 10, "erlang": 3}
 
@@ -62,9 +62,27 @@ class Verdicts(unittest.TestCase):
         self.assertEqual(judge(goal, {"a": [10]}, rivals)["verdict"], "not measured")
         self.assertEqual(judge(goal, {"a": [11]}, rivals)["verdict"], "missed")
 
+    def test_a_rival_that_lacks_the_figure_leaves_a_goal_open(self):
+        goal = goals.Goal(goals.BESIDE, "", "a", rates=RATES)
+        rivals = {"caf": {"b": [100]}, "erlang": {"a": [30]}}
+        self.assertEqual(judge(goal, {"a": [10]}, rivals)["verdict"], "not measured")
+
+    def test_a_rate_is_shown_per_second_and_compared_by_its_time(self):
+        goal = goals.Goal(goals.REPLICATED, "", "a", rates={"redis": 2}, is_rate=True)
+        [row] = goals.judged([goal], {"a": [1e3, 2e3, 4e3]}, {"redis": {"a": [2e3]}}, min)
+        self.assertEqual((row["value"], row["least"], row["greatest"]), (1e6, 25e4, 1e6))
+        self.assertEqual(row["rivals"], {"redis": (5e5, 2)})
+        self.assertEqual(row["verdict"], "met")
+
+    def test_each_replicated_figure_has_a_goal(self):
+        names = {f"{medium}/{name}" for medium in increments.MEDIA
+                 for name in (*increments.LOADS, *increments.KILLS)}
+        self.assertEqual(names, {goal.bench for goal in goals.replication() if goal.rates})
+
     def test_each_goal_stands_once_in_its_table(self):
         known = [(goal.table, goal.what)
-                 for goal in (*goals.all_goals(), *goals.cluster(), *goals.failures())]
+                 for goal in (*goals.all_goals(), *goals.cluster(), *goals.failures(),
+                              *goals.replication(), *goals.catch_up())]
         self.assertEqual(len(known), len(set(known)))
 
 
