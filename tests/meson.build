@@ -614,6 +614,28 @@ if not sanitized
   )
 endif
 
+# Replicated entities in SQLite files. Sanitizers are too slow for the profile fast.
+if not sanitized
+  test(
+    'journal_files',
+    python,
+    args: [
+      files('replication/journal_files.py'),
+      casty_tool,
+      executable(
+        'replicator_node',
+        'replication/replicator_node.cpp',
+        cpp_args: casty_warnings,
+        dependencies: casty_cluster_dep,
+        override_options: unoptimized,
+      ),
+    ],
+    suite: 'processes',
+    is_parallel: false,
+    timeout: 600,
+  )
+endif
+
 # Real processes on network namespaces.
 if libpq.found() and postgres_tools.found()
   test(
