@@ -297,6 +297,8 @@ void replicator::flush_later() {
 
 // The peers get the records first, so that their writes overlap with this node's.
 void replicator::flush() {
+  // A read that begins during this flush needs the write of the next one.
+  const std::vector<std::function<void()>> reads = std::exchange(reads_, {});
   // NOLINTNEXTLINE(modernize-loop-convert): a stream may schedule itself again
   for (std::size_t at = 0; at < scheduled_.size(); ++at) {
     is_scheduled_[scheduled_[at]] = false;
@@ -306,7 +308,7 @@ void replicator::flush() {
   send(context_.out.notes);
   write();
   read_for_primaries();
-  for (const std::function<void()>& read : std::exchange(reads_, {})) {
+  for (const std::function<void()>& read : reads) {
     read();
   }
 }
