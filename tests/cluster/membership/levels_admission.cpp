@@ -40,7 +40,7 @@ struct Leader : stepped_member {
         applicant.step(duration(), std::move(each));
       }
     }
-    for (membership_message& each : applicant.take_output().messages) {
+    for (const membership_message& each : applicant.take_output().messages) {
       const membership_output output = step(decode_message(encode(each)));
       for (const proposal& proposed : output.proposals) {
         const command decoded = decode_command(*proposed.command);
