@@ -292,8 +292,12 @@ if libcrypto.found() and libssl.found()
     'simulation/world.cpp',
   ]
   sharding_files = []  # for tests with planted bugs
+  replication_files = []  # the same
   foreach source : cluster_sources
     sharding_files += source.startswith('sharding/') ? files(source) : []
+    foreach folder : ['cluster/services/', 'cluster/state/', 'replication/']
+      replication_files += source.startswith(folder) ? files(source) : []
+    endforeach
   endforeach
   if unity_build
     arguments = ['cluster', meson.current_source_dir(), cluster_sources]

@@ -201,6 +201,15 @@ unit_tests = {
     'cluster/state/shard_table.cpp',
     'cluster/system_start.cpp',
   ],
+  'replication': [
+    'replication/chosen_options.cpp',
+    'replication/history.cpp',
+    'replication/notes.cpp',
+    'replication/replicated_type.cpp',
+    'replication/replicator_faults.cpp',
+    'replication/set_rules.cpp',
+    'replication/shard_journal.cpp',
+  ],
   'sharding': [
     'sharding/entity_ref_exactly_once.cpp',
     'sharding/sharded_placement.cpp',
@@ -339,7 +348,7 @@ doctest_main = static_library(
   dependencies: doctest,
 )
 cluster_suites = [
-  'cluster', 'consensus', 'membership', 'net', 'remote', 'sharding', 'simulation',
+  'cluster', 'consensus', 'membership', 'net', 'remote', 'replication', 'sharding', 'simulation',
 ]
 # These tests cannot be in a namespace of tools/unity.py: they specialize templates, replace
 # functions of the C library, depend on the full names of their types, or repeat a name of support/.
@@ -379,7 +388,7 @@ foreach suite, listed : unit_tests
       depend_files: files(together),
     )
   endif
-  is_simulation = suite in ['consensus', 'membership', 'sharding']
+  is_simulation = suite in ['consensus', 'membership', 'replication', 'sharding']
   test(
     suite,
     executable(
@@ -532,6 +541,36 @@ if libcrypto.found() and libssl.found() and not sanitized
     ),
     suite: 'sharding',
     timeout: 300,
+  )
+  # Calls within a shared library stay in it. So the program takes the library's objects from an
+  # archive, except those of the folders with the bugs.
+  test(
+    'replication_planted_bugs',
+    executable(
+      'test_replication_planted_bugs',
+      'replication/replicator_planted_bugs.cpp',
+      custom_target(
+        'replication_with_bugs',
+        input: [
+          replication_files,
+          '../src/persistence/detail/command_batch.cpp',
+          '../src/persistence/detail/entity_base.cpp',
+        ],
+        output: 'replication_with_bugs.cc',
+        command: [python, files('support/replication_planted_bugs.py'), '@INPUT@', '@OUTPUT@'],
+        depend_files: files('support/planted_bugs.py'),
+      ),
+      cpp_args: '-w',
+      include_directories: [private, include_directories('.')],
+      link_with: [
+        doctest_main,
+        static_library('cluster_objects', objects: cluster_lib.extract_all_objects(recursive: false)),
+      ],
+      dependencies: [casty_core_dep, doctest, libcrypto, libssl],
+      override_options: unoptimized,
+    ),
+    suite: 'replication',
+    timeout: 600,
   )
 endif
 

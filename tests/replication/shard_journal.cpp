@@ -1,0 +1,69 @@
+// The journal of a replicated shard behaves like any other journal, on real threads.
+#include "replication/shard_journal.hpp"
+
+#include <memory>
+#include <string>
+
+#include <doctest/doctest.h>
+
+#include "casty/persistence/sqlite_journal.hpp"
+#include "casty/sharding/sharded.hpp"
+#include "casty/testkit/journal_conformance.hpp"
+#include "support/folder.hpp"
+#include "support/loopback_members.hpp"
+
+namespace {
+
+namespace behaviors = casty::behaviors;
+using token_ptr = std::shared_ptr<const casty::detail::fencing_token>;
+
+struct Start {
+  casty::reply_to<bool> reply_to;
+};
+
+// The only shard has one owner, which starts the entity.
+casty::sharded_ref<Start> spawn_type(casty::clustered_actor_system& node,
+                                     const casty::journal& store, token_ptr& token) {
+  const auto entity = [&token](const std::string& /*id*/) {
+    return behaviors::receive<Start>(
+        [&token](casty::actor_context<Start>& ctx, const Start& start) {
+          token = casty::detail::fencing_token_of(casty::detail::ref_access::get(ctx.self()).actor);
+          start.reply_to.tell(true);
+          return behaviors::same;
+        });
+  };
+  const casty::sharding_options options{
+      .num_shards = 1, .journal = store, .replication = {.replicas = 1, .min_acks = 1}};
+  return node.spawn(behaviors::sharded(entity, options), "one");
+}
+
+void check_conformance(const casty::journal& first, const casty::journal& second) {
+  token_ptr token;
+  const auto nodes = support::form(support::free_addresses(2));
+  const casty::sharded_ref<Start> entities = spawn_type(*nodes[0], first, token);
+  (void)spawn_type(*nodes[1], second, token);
+  REQUIRE(nodes[0]->ask<Start>(entities["any"]).within(casty::duration::seconds(60)).get());
+  const casty::journal* stream = nullptr;
+  try {
+    stream = token->host->replacement_of(first);
+  } catch (const casty::error&) {
+    stream = token->host->replacement_of(second);
+  }
+
+  for (const auto& [name, problem] : casty::testkit::check_journal([=] { return *stream; })) {
+    CHECK_MESSAGE(problem.empty(), (name + ": " + problem));
+  }
+}
+
+TEST_CASE("replication/shard_journal: it passes the tests of journals, with copies in memory") {
+  const casty::journal shared = casty::in_memory_journal();
+  check_conformance(shared, shared);
+}
+
+TEST_CASE("replication/shard_journal: it passes the tests of journals, with copies in SQLite") {
+  const support::folder directory;
+  check_conformance(casty::sqlite_journal(directory.file("first.db")),
+                    casty::sqlite_journal(directory.file("second.db")));
+}
+
+}  // namespace

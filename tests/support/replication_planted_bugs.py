@@ -1,0 +1,95 @@
+#!/usr/bin/env python3
+"""Copies the sources of replication, with bugs that a test can switch on.
+
+usage: replication_planted_bugs.py SOURCE... OUTPUT
+"""
+
+import planted_bugs
+
+REQUIRED = "  return has(context_->in_sync(stream_.shard), store) || (proposal_ &&"
+AWAITED = "reached = copy.is_awaited() ?"
+IS_VERIFIED = "if (own_->is_verified() && is_complete(own_->state())) {"
+STORED = ".confirmed = state_.confirmed});\n  stored_confirmed_ = state_.confirmed;"
+
+BUGS = {
+    "a replica does not check the epoch": [
+        ("  return received.epoch >= std::max(", "  return BUG || received.epoch >= std::max("),
+        (
+            "context_.member_of(incoming.store) == incoming.member) {",
+            "(BUG || context_.member_of(incoming.store) == incoming.member)) {",
+        ),
+    ],
+    "set_in_sync ignores the version": [
+        ("if (wanted.version != row.version) {", "if (!BUG && wanted.version != row.version) {"),
+    ],
+    "a replica is not awaited until its removal is applied": [
+        (REQUIRED, "  if (BUG && proposal_) { return has(*proposal_, store); }\n" + REQUIRED),
+    ],
+    "a new replica is not awaited before its proposal": [
+        (AWAITED, "reached = (!BUG || is_required(store)) && copy.is_awaited() ?"),
+    ],
+    "a new replica is not awaited after its proposal": [
+        (
+            "&& copy.is_awaited() ?",
+            "&& !(BUG && is_required(store) && !has(context_->in_sync(stream_.shard), store))"
+            " && copy.is_awaited() ?",
+        ),
+    ],
+    "a replica is added without the first record of the epoch": [
+        (
+            "  return copy.is_streaming() &&\n",
+            "  return BUG ? copy.acknowledged() >= own_->state().confirmed.index"
+            " : copy.is_streaming() &&\n",
+        ),
+    ],
+    "a store outside the set is promoted": [
+        ("has_copy = row.in_sync.empty()", "has_copy = BUG || row.in_sync.empty()"),
+        ("[shard].in_sync.empty() || is_in", "[shard].in_sync.empty() || BUG || is_in"),
+        ("return is_owner && is_in_sync ?", "return is_owner && (BUG || is_in_sync) ?"),
+    ],
+    "an owner keeps its epoch after its store has failed": [
+        ("  if (epoch_ == begun_epoch_) {", "  if (!BUG && epoch_ == begun_epoch_) {"),
+        ("if (stream_.epoch <= last_epoch) {", "if (!BUG && stream_.epoch <= last_epoch) {"),
+    ],
+    "a tail is not truncated": [
+        ("if (state_.end > common) {", "if (!BUG && state_.end > common) {"),
+    ],
+    "load returns unconfirmed events": [
+        (
+            STORED,
+            ".confirmed = BUG && !is_in_step_ ? last_position({state_.epochs, end})"
+            " : state_.confirmed});\n  stored_confirmed_ = state_.confirmed;",
+        ),
+    ],
+    "a replica compacts before the confirmation": [
+        (
+            "std::max(state_.confirmed, received.confirmed);",
+            "std::max(state_.confirmed, BUG && !received.records.empty() && state_.end != 0"
+            " ? stream_position{last_position(state_).epoch, received.end} : received.confirmed);",
+        ),
+    ],
+    "an incomplete copy begins an epoch": [
+        (
+            IS_VERIFIED,
+            "if (BUG && !is_complete(own_->state())) { return {.next = begin}; }\n" + IS_VERIFIED,
+        ),
+    ],
+    "a reopened store does not compare": [
+        ("if (own_->is_verified() &&", "if ((BUG || own_->is_verified()) &&"),
+    ],
+    "a new cluster ignores the store list": [
+        ("if (!list.stores.empty()) {", "if (!BUG && !list.stores.empty()) {"),
+    ],
+    "a replica acknowledges before its write": [
+        (
+            "context_->out.when_written.notes.push_back(reply(owner, appended{received.end}));",
+            "(BUG ? context_->out.notes : context_->out.when_written.notes)"
+            ".push_back(reply(owner, appended{received.end}));",
+        ),
+    ],
+    "a read in a batch replies before the write": [
+        ("if (!is_open() && made.records", "if ((BUG || !is_open()) && made.records"),
+    ],
+}
+
+planted_bugs.main("replication", BUGS)
