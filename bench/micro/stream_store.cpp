@@ -1,8 +1,9 @@
 // Measures the stores of replication streams: the cost of a record in commits over many shards, and
-// in a copy that catches up. The counters are per record. `cpu_ns` includes the writer's thread,
-// and does not include the wait for the disk.
+// in a copy that catches up. The time, `cpu_ns` and `written_bytes` are per record. `cpu_ns`
+// includes the writer's thread, but not the wait for the disk. `longest_cpu_ms` is of one commit.
 #include <time.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <fstream>
 #include <random>
@@ -37,7 +38,9 @@ class usage {
     const bench::meter meter;
     work();
     nanoseconds_ += meter.read().nanoseconds;
-    cpu_ns_ += cpu_ns() - cpu_before;
+    const std::int64_t cpu = cpu_ns() - cpu_before;
+    cpu_ns_ += cpu;
+    longest_cpu_ns_ = std::max(longest_cpu_ns_, cpu);
   }
   void report(benchmark::State& state, std::int64_t records) const {
     const auto per_record = [records](std::int64_t total) {
@@ -46,6 +49,7 @@ class usage {
     state.SetIterationTime(per_record(nanoseconds_) * 1e-9);
     state.counters["cpu_ns"] = per_record(cpu_ns_);
     state.counters["written_bytes"] = per_record(written_bytes() - written_before_);
+    state.counters["longest_cpu_ms"] = static_cast<double>(longest_cpu_ns_) / 1e6;
     state.counters["resident_mb"] = static_cast<double>(bench::resident()) / 1e6;
   }
 
@@ -64,6 +68,7 @@ class usage {
 
   std::int64_t nanoseconds_ = 0;
   std::int64_t cpu_ns_ = 0;
+  std::int64_t longest_cpu_ns_ = 0;
   std::int64_t written_before_ = written_bytes();
 };
 

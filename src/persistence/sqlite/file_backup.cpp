@@ -9,7 +9,6 @@
 #include <cstdlib>
 #include <filesystem>
 #include <system_error>
-#include <utility>
 
 #include <sqlite3.h>
 
@@ -28,7 +27,7 @@ namespace {
 }
 
 // SQLite would apply an old log to the new file.
-std::string unused_backup_path(std::string path) {
+std::string unused_backup_path(const std::string& path) {
   if (path.empty() || path.find('\0') != std::string::npos) {
     throw error(errc::bad_argument, "the path of a backup is empty, or contains a null character");
   }
@@ -87,10 +86,10 @@ void file_backup::finisher::operator()(sqlite3_backup* backup) const noexcept {
   ::sqlite3_backup_finish(backup);
 }
 
-file_backup::file_backup(database& source, std::string path)
-    : path_(unused_backup_path(std::move(path))),
+file_backup::file_backup(database& source, const std::string& path)
+    : path_(unused_backup_path(path)),
       temporary_(path_),
-      copy_(std::in_place, temporary_.path(), nullptr) {
+      copy_(std::make_unique<database>(temporary_.path(), nullptr)) {
   copy_->execute(
       "PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF");
   backup_.reset(::sqlite3_backup_init(copy_->handle(), "main", source.handle(), "main"));
@@ -114,7 +113,8 @@ bool file_backup::step(std::size_t bytes) {
 // Like its source, the copy has a write-ahead log, which needs a new connection.
 database& file_backup::open_copy() {
   backup_.reset();
-  copy_.emplace(temporary_.path(), nullptr);
+  copy_.reset();
+  copy_ = std::make_unique<database>(temporary_.path(), nullptr);
   copy_->execute("PRAGMA locking_mode = EXCLUSIVE; PRAGMA synchronous = OFF");
   return *copy_;
 }

@@ -4,7 +4,6 @@
 
 #include <cstddef>
 #include <memory>
-#include <optional>
 #include <string>
 
 #include "persistence/sqlite/database.hpp"
@@ -22,7 +21,7 @@ namespace casty::sqlite {
 class file_backup {
  public:
   /// @throws  With bad_argument if `path` exists.
-  file_backup(database& source, std::string path);
+  file_backup(database& source, const std::string& path);
 
   /// Copies about so many bytes. Call it between transactions. True if the copy is complete.
   [[nodiscard]] bool step(std::size_t bytes);
@@ -52,7 +51,7 @@ class file_backup {
 
   std::string path_;
   temporary_file temporary_;
-  std::optional<database> copy_;
+  std::unique_ptr<database> copy_;
   std::unique_ptr<sqlite3_backup, finisher> backup_;
 };
 

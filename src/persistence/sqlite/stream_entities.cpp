@@ -1,6 +1,7 @@
 #include "persistence/sqlite/stream_entities.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "persistence/admission.hpp"
@@ -47,7 +48,9 @@ void stream_entities::add(std::int64_t stream, std::span<const streams::record_p
       by_entity.push_back(record.get());
     }
   }
-  std::ranges::stable_sort(by_entity, {}, &streams::stream_record::entity);
+  std::ranges::sort(by_entity, {}, [](const streams::stream_record* record) {
+    return std::tie(record->entity, record->index);
+  });
   for (auto next = by_entity.begin(); next != by_entity.end();) {
     named_row entity = find_or_link(stream, (*next)->entity);
     for (; next != by_entity.end() && (*next)->entity == entity.name; ++next) {

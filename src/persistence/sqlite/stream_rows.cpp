@@ -108,10 +108,10 @@ catalog_row take_catalog_row(wire::byte_reader& from) {
   }
 }
 
-template <class Take>
-auto take_whole(byte_view content, Take take) {
-  wire::byte_reader from(content);
-  auto row = take(from);
+template <class Row>
+Row take_whole(byte_view content, Row (*take)(wire::byte_reader&)) {
+  wire::byte_reader from(content);  // NOLINT(misc-const-correctness): `take` changes it
+  Row row = take(from);
   if (from.left() != 0) {
     from.throw_bad("a row of a stream is too long");
   }
@@ -159,7 +159,7 @@ head_row decode_head(byte_view content) {
       format != stream_format) {
     return {format};
   }
-  return take_whole(content, [](wire::byte_reader& from) {
+  return take_whole<head_row>(content, [](wire::byte_reader& from) {
     return head_row{from.read_varint(), take_id(from), take_id(from), take_id(from),
                     from.read_number<std::uint64_t>()};
   });
@@ -244,7 +244,7 @@ void encode(wire::byte_buffer& to, const entity_row& entity) {
 }
 
 entity_row decode_entity(byte_view content) {
-  return take_whole(content, [](wire::byte_reader& from) {
+  return take_whole<entity_row>(content, [](wire::byte_reader& from) {
     entity_row entity;
     entity.next = take_text(from);
     entity.last = from.read_varint();

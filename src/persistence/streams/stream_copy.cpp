@@ -75,7 +75,7 @@ void stream_copy::make_visible(const stream_record& record) {
     add_deletion(entity, record);
   }
   if (!was_listed && entity.last != 0 && !name.starts_with(detail::claims_prefix)) {
-    listed_.insert(name);
+    newly_listed_.push_back(name);
   }
 }
 
@@ -168,6 +168,9 @@ snapshot_result stream_copy::load_snapshot(std::string_view entity) const {
 }
 
 entity_page stream_copy::entities(std::string_view previous, std::size_t count_max) const {
+  for (std::string& name : std::exchange(newly_listed_, {})) {
+    listed_.insert(std::move(name));
+  }
   entity_page page;
   for (auto each = listed_.upper_bound(previous);
        each != listed_.end() && page.entities.size() < count_max; ++each) {

@@ -53,9 +53,10 @@ class stream_copy {
     }
   };
 
+  // Without `noexcept`, libstdc++ stores the hashes, and a search reads fewer names.
   struct name_hash {
     using is_transparent = void;
-    std::size_t operator()(std::string_view name) const noexcept {
+    std::size_t operator()(std::string_view name) const {
       return std::hash<std::string_view>()(name);
     }
   };
@@ -72,7 +73,9 @@ class stream_copy {
   std::size_t visible_slots_ = 0;  // the first ones
   std::size_t empty_slots_ = 0;    // all of them are visible
   std::unordered_map<std::string, entity_index, name_hash, std::equal_to<>> entities_;
-  std::set<std::string, std::less<>> listed_;  // the result of `entities`
+  // The names for `entities`, which moves new ones into the set. Few copies need their order.
+  mutable std::set<std::string, std::less<>> listed_;
+  mutable std::vector<std::string> newly_listed_;
 };
 
 }  // namespace casty::streams

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <optional>
+#include <memory>
 #include <string>
 
 #include <doctest/doctest.h>
@@ -21,7 +21,7 @@ struct open_tables {
     file.execute("PRAGMA synchronous = OFF; PRAGMA journal_mode = MEMORY");
     casty::sqlite::stream_catalog::create_in(file);
     file.execute("BEGIN");
-    tables.emplace(file, limits);
+    tables = std::make_unique<stream_tables>(file, limits);
     tables->add_store({"accounts", 7, 100});
   }
 
@@ -45,7 +45,7 @@ struct open_tables {
 
   support::folder files;
   casty::sqlite::database file{files.file("streams"), nullptr};
-  std::optional<stream_tables> tables;
+  std::unique_ptr<stream_tables> tables;
 };
 
 TEST_CASE_FIXTURE(open_tables, "persistence/sqlite/stream_tables: a commit writes one row") {
