@@ -1,7 +1,9 @@
 #include "replication/notes.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <memory>
+#include <span>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -145,8 +147,9 @@ void note_writer::append(const note& added) {
   std::visit([&](const auto& body) { visit_fields(fields, body); }, added.body);
 }
 
-std::vector<std::byte> note_writer::take() {
-  std::vector<std::byte> taken(bytes_.view().begin(), bytes_.view().end());
+std::string note_writer::take() {
+  std::string taken(bytes_.size(), '\0');
+  std::ranges::copy(bytes_.view(), std::as_writable_bytes(std::span(taken)).begin());
   if (taken.size() > kept_bytes_max) {
     bytes_ = {};
   }
@@ -155,8 +158,8 @@ std::vector<std::byte> note_writer::take() {
   return taken;
 }
 
-std::vector<note> read_notes(byte_view bytes) {
-  wire::byte_reader from(bytes);
+std::vector<note> read_notes(std::string_view bytes) {
+  wire::byte_reader from(std::as_bytes(std::span(bytes)));
   field_reader fields(from);
   std::vector<note> notes;
   while (from.left() != 0) {

@@ -4,6 +4,8 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -81,7 +83,7 @@ class note_writer {
   void append(const note& added);
   [[nodiscard]] std::size_t size() const noexcept { return bytes_.size(); }
   /// Returns the bytes, and begins the next message.
-  [[nodiscard]] std::vector<std::byte> take();
+  [[nodiscard]] std::string take();
 
  private:
   wire::byte_buffer bytes_;
@@ -89,6 +91,6 @@ class note_writer {
 };
 
 /// @throws  `casty::error` with corrupt.
-[[nodiscard]] std::vector<note> read_notes(byte_view bytes);
+[[nodiscard]] std::vector<note> read_notes(std::string_view bytes);
 
 }  // namespace casty::replication

@@ -69,20 +69,22 @@ void peer_links::found(member_id member, std::uint64_t lookup,
     return;
   }
   known->second.peer = peer;
-  ctx_.watch_with(*peer,
-                  call_of([member, lookup](replicator& self) { self.peer_lost(member, lookup); }));
+  // Two links may have the same ref, one after the other. Only its first watch counts.
+  ctx_.watch_with(*peer, call_of([ended = *peer](replicator& self) { self.peer_lost(ended); }));
   for (peer_message& each : std::exchange(known->second.waiting, {})) {
     peer->tell(std::move(each));
   }
 }
 
-bool peer_links::lost(member_id member, std::uint64_t lookup) {
-  const auto known = links_.find(member);
-  if (known == links_.end() || known->second.lookup != lookup) {
-    return false;
-  }
-  links_.erase(known);
-  return true;
+std::vector<member_id> peer_links::lost(const actor_ref<peer_traffic>& peer) {
+  std::vector<member_id> members;
+  std::erase_if(links_, [&](const auto& each) {
+    if (each.second.peer == peer) {
+      members.push_back(each.first);
+    }
+    return each.second.peer == peer;
+  });
+  return members;
 }
 
 // The members of a new cluster get the same numbers again.

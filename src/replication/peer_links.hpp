@@ -27,8 +27,8 @@ class peer_links {
   /// @param peer  Empty: the lookup has failed.
   void found(member_id member, std::uint64_t lookup,
              const std::optional<actor_ref<peer_traffic>>& peer);
-  /// False if the link was replaced before.
-  [[nodiscard]] bool lost(member_id member, std::uint64_t lookup);
+  /// Returns the members whose links have ended with this ref.
+  [[nodiscard]] std::vector<member_id> lost(const actor_ref<peer_traffic>& peer);
 
  private:
   struct link {

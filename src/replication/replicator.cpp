@@ -188,8 +188,8 @@ void replicator::proposal_ended(std::uint64_t token) {
   }
 }
 
-void replicator::peer_lost(member_id member, std::uint64_t lookup) {
-  if (peers_.lost(member, lookup)) {
+void replicator::peer_lost(const actor_ref<peer_traffic>& peer) {
+  for (const member_id member : peers_.lost(peer)) {
     for (shard_stream& each : streams_) {
       each.peer_lost(member);
     }
@@ -289,7 +289,10 @@ void replicator::flush_later() {
       schedule(shard);
     }
   }
-  if (!is_flush_due_ && (!scheduled_.empty() || !reads_.empty() || !context_.out.empty())) {
+  const bool has_work = is_writing_
+                            ? !context_.out.notes.empty()
+                            : !scheduled_.empty() || !reads_.empty() || !context_.out.empty();
+  if (has_work && !is_flush_due_) {
     is_flush_due_ = true;
     ctx_.self().tell(flush_due{});
   }
@@ -297,6 +300,11 @@ void replicator::flush_later() {
 
 // The peers get the records first, so that their writes overlap with this node's.
 void replicator::flush() {
+  // New records would wait for the next commit anyway. Together they need fewer messages.
+  if (is_writing_) {
+    send(context_.out.notes);
+    return;
+  }
   // A read that begins during this flush needs the write of the next one.
   const std::vector<std::function<void()>> reads = std::exchange(reads_, {});
   // NOLINTNEXTLINE(modernize-loop-convert): a stream may schedule itself again
@@ -319,10 +327,12 @@ void replicator::write() {
   }
   auto then = [this, sequel = std::exchange(context_.out.when_written, {})](
                   const journal_status& status) mutable {
+    is_writing_ = false;
     if (!status.failed()) {
       written(sequel);
     }
   };
+  is_writing_ = true;
   store_->write(std::exchange(context_.out.write, {}),
                 store_.expect<journal_status>(std::move(then)));
 }

@@ -57,7 +57,7 @@ class replicator final : stream_host {
     streams_[stream.shard].release(stream.epoch, to);
   }
   [[nodiscard]] peer_links& peers() noexcept { return peers_; }
-  void peer_lost(member_id member, std::uint64_t lookup);
+  void peer_lost(const actor_ref<peer_traffic>& peer);
 
   // From entities and projections. Defined in replicator_reads.cpp.
 
@@ -124,6 +124,7 @@ class replicator final : stream_host {
   std::uint64_t last_token_ = 0;
 
   bool is_flush_due_ = false;
+  bool is_writing_ = false;
   std::vector<std::uint32_t> scheduled_;
   std::vector<bool> is_scheduled_;
   std::vector<std::function<void()>> reads_;

@@ -2,12 +2,10 @@
 /// The messages of a replicator: from its peers, from entities, from its store and from its node.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "casty/actor.hpp"
 #include "casty/core/detail/shared_function.hpp"
@@ -25,7 +23,7 @@ struct peer_message {
   member_id from = 0;
   member_id to = 0;
   store_id store = 0;  // of the sender; 0: it has none that is open
-  std::vector<std::byte> notes = {};
+  std::string notes = {};  // bytes; a string is serialized in one piece
 };
 struct peer_traffic : protocol<peer_message> {};
 

@@ -1,6 +1,6 @@
 #include "replication/notes.hpp"
 
-#include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -20,7 +20,7 @@ casty::streams::record_ptr events_at(std::uint64_t index) {
       stream_record{.index = index, .number = 3, .entity = "alice", .values = {event, event}});
 }
 
-std::vector<std::byte> bytes_of(const std::vector<note>& notes) {
+std::string bytes_of(const std::vector<note>& notes) {
   note_writer writer;
   for (const note& each : notes) {
     writer.append(each);
@@ -51,7 +51,7 @@ std::vector<note> notes_of_each_kind() {
 }
 
 TEST_CASE("replication/notes: each kind of note arrives as it was sent") {
-  const std::vector<std::byte> bytes = bytes_of(notes_of_each_kind());
+  const std::string bytes = bytes_of(notes_of_each_kind());
 
   const std::vector<note> notes = read_notes(bytes);
 
@@ -71,13 +71,13 @@ TEST_CASE("replication/notes: records that overlap, or pass the end of their not
 }
 
 TEST_CASE("replication/notes: damaged bytes give an error, or notes that can be sent again") {
-  const std::vector<std::byte> good = bytes_of(notes_of_each_kind());
+  const std::string good = bytes_of(notes_of_each_kind());
   casty::testkit::seeded_random random(1);
   unsigned refused = 0;
 
   for (unsigned attempt = 0; attempt < 3000; ++attempt) {
-    std::vector<std::byte> bytes = good;
-    bytes[random.next() % bytes.size()] = static_cast<std::byte>(random.next());
+    std::string bytes = good;
+    bytes[random.next() % bytes.size()] = static_cast<char>(random.next());
     bytes.resize(attempt % 2 == 0 ? bytes.size() : random.next() % bytes.size());
     std::vector<note> notes;
     try {

@@ -70,4 +70,9 @@ TEST_CASE("replication/replicator: an incomplete copy gives its shard to a compl
   run_seeds(run_incomplete_successor);
 }
 
+TEST_CASE(
+    "replication/replicator: a node that has joined again finds its peers after a partition") {
+  run_seeds(run_ended_links);
+}
+
 }  // namespace

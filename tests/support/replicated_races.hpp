@@ -89,6 +89,42 @@ inline simulation::report run_late_notes(std::uint64_t seed) {
   return run_race(seed, [](settings& program) { program.is_durable = false; }, race);
 }
 
+/// A node becomes a member again, and then all refs between the nodes end.
+inline simulation::report run_ended_links(std::uint64_t seed) {
+  const auto race = [](checked_run& run, const shard_nodes& nodes) {
+    simulation::cluster& c = run.c;
+    if (c.below(2) == 0) {
+      c[nodes.victim].pause();
+      c.run_for(duration::seconds(7) + run.up_to(2000));
+      c[nodes.victim].resume();
+    } else {  // a lookup for the former member finds the new process
+      c[nodes.victim].kill();
+      c.run_for(run.up_to(100));
+      c[nodes.victim].start();
+    }
+    c.run_for(duration::seconds(3));
+    run.expect_all_copies();
+    run.expect_all_voters();
+    for (unsigned each = 0; each < c.size(); ++each) {
+      c.partition({each});
+    }
+    c.run_for(duration::seconds(16));
+    c.heal();
+    c.run_for(duration::seconds(10));
+    const std::uint64_t first_value = run.seen.last_value + 1;
+    c.run_for(duration::seconds(1));
+    c.check("writes are confirmed again",
+            std::ranges::any_of(run.seen.observed, [&](const observation& each) {
+              return each.value >= first_value;
+            }));
+  };
+  const auto change = [](settings& program) {
+    program.is_durable = true;
+    program.replication.min_acks = 2;  // so each link is needed
+  };
+  return run_race(seed, change, race);
+}
+
 /// The owner dies while an in-sync replica catches up from an older file.
 inline simulation::report run_incomplete_successor(std::uint64_t seed) {
   const auto race = [](checked_run& run, const shard_nodes& nodes) {
