@@ -1,5 +1,5 @@
-// A task queue without a broker. Two processes do the work, a third one submits it. One of the
-// workers is killed, and no task is lost. The journal is in a PostgreSQL database.
+// A task queue without a broker or a database. Three processes do the work, a fourth submits it.
+// Two workers have the events of each queue in memory. One is killed, and no task is lost.
 #include <array>
 #include <chrono>
 #include <cstddef>
@@ -15,7 +15,6 @@
 
 #include "casty/cluster.hpp"
 #include "casty/persistence.hpp"
-#include "casty/persistence/postgres_journal.hpp"
 
 namespace behaviors = casty::behaviors;
 using namespace std::chrono_literals;
@@ -96,13 +95,16 @@ casty::behavior<TaskQueue> task_queue(const std::string& id, const casty::journa
             })});
   });
 }
+// end of part
 
-casty::sharded_ref<TaskQueue> open_queues(casty::clustered_actor_system& node,
-                                          const casty::journal& journal) {
+// part: replicated queues
+casty::sharded_ref<TaskQueue> open_queues(casty::clustered_actor_system& node) {
+  const casty::journal journal = casty::in_memory_journal();
   return node.spawn(
-      behaviors::sharded([journal](const std::string& id) { return task_queue(id, journal); },
-                         {.role = "worker", .journal = journal}),
-      "queues");
+      behaviors::sharded(
+          [journal](const std::string& id) { return task_queue(id, journal); },
+          {.num_shards = 256, .role = "worker", .replication = {.replicas = 1, .min_acks = 1}}),
+      "tasks");
 }
 // end of part
 
@@ -115,17 +117,18 @@ casty::cluster_options options(pid_t run, std::size_t node) {
           .port = static_cast<std::uint16_t>(25520 + node),
           .seed_nodes = {host + ":25520", host + ":25521", host + ":25522"},
           .roles = {node == 0 ? "office" : "worker"},
-          .required_quorum = 3,
+          .required_quorum = 4,
           .log = casty::log_level::off};
 }
 
-void submit(pid_t run, const std::string& conninfo) {
+void submit(pid_t run) {
   casty::clustered_actor_system node(options(run, 0));
-  const auto queues = open_queues(node, casty::postgres_journal(conninfo));
-  const auto emails = queues["emails-" + std::to_string(run)];
+  const auto queues = open_queues(node);
+  node.barrier("all nodes have queues", 4).get();
+  const auto emails = queues["emails"];
   std::uint64_t stored = 0;
   for (const char* each : {"welcome to Alice", "welcome to Bob", "invoice to Carol"}) {
-    stored = node.ask<Submit>(emails, each).get();
+    stored = node.ask<Submit>(emails.exactly_once(), each).get();
   }
   std::printf("%d tasks are stored\n", static_cast<int>(stored));
 
@@ -135,7 +138,7 @@ void submit(pid_t run, const std::string& conninfo) {
 
   std::vector<std::string> results;
   while (results.size() < stored) {
-    // Fails until the other worker has taken over.
+    // Fails until another worker has taken over.
     if (auto reply = node.ask<GetResults>(emails).wait()) {
       results = *reply;
     }
@@ -145,9 +148,10 @@ void submit(pid_t run, const std::string& conninfo) {
   }
 }
 
-void work_until_signal(pid_t run, std::size_t number, const std::string& conninfo) {
+void work_until_signal(pid_t run, std::size_t number) {
   casty::clustered_actor_system node(options(run, number));
-  (void)open_queues(node, casty::postgres_journal(conninfo));
+  (void)open_queues(node);
+  node.barrier("all nodes have queues", 4).get();
   (void)node.run_until_signal();
 }
 
@@ -162,21 +166,16 @@ int status_of(Run run) {
   }
 }
 
-int main(int count, char** words) {
-  if (count != 2) {
-    std::fputs("usage: 25_task_queue CONNINFO\n", stderr);
-    return 2;
-  }
-  const std::string conninfo = words[1];
+int main() {
   const pid_t run = getpid();
-  std::array<pid_t, 2> workers{};
+  std::array<pid_t, 3> workers{};
   for (std::size_t each = 0; each < workers.size(); ++each) {
     workers.at(each) = fork();
     if (workers.at(each) == 0) {
-      return status_of([&] { work_until_signal(run, each + 1, conninfo); });
+      return status_of([&] { work_until_signal(run, each + 1); });
     }
   }
-  const int result = status_of([&] { submit(run, conninfo); });
+  const int result = status_of([&] { submit(run); });
   for (const pid_t each : workers) {
     kill(each, SIGTERM);
     waitpid(each, nullptr, 0);

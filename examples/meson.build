@@ -30,7 +30,8 @@ foreach program : example_programs
 endforeach
 if libcrypto.found() and libssl.found()
   foreach program : ['20_simulation.cpp', '22_cluster.cpp', '23_cluster_services.cpp',
-                     '24_sharding.cpp']
+                     '24_sharding.cpp', '25_task_queue.cpp', '27_replication.cpp',
+                     '28_replicated_files.cpp']
     example_dependencies += {program: casty_cluster_dep}
   endforeach
 endif
@@ -49,6 +50,7 @@ foreach program, dependency : example_dependencies
       python,
       args: [files('../tests/support/check_output.py', program), example],
       suite: 'example',
+      timeout: 120,
     )
   endif
 endforeach
@@ -86,10 +88,7 @@ postgres_examples = {}
 if libpq.found()
   postgres_dependencies = {'18_postgres.cpp': casty_core_dep}
   if libcrypto.found() and libssl.found()
-    postgres_dependencies += {
-      '25_task_queue.cpp': casty_cluster_dep,
-      '26_durable_entities.cpp': casty_cluster_dep,
-    }
+    postgres_dependencies += {'26_durable_entities.cpp': casty_cluster_dep}
   endif
   foreach program, dependency : postgres_dependencies
     postgres_examples += {
