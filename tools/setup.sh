@@ -12,10 +12,10 @@ fi
 
 library_packages=(g++ meson ninja-build pkg-config "$boost_package" libcereal-dev
   libspdlog-dev libsqlite3-dev libssl-dev libtomlplusplus-dev)
-demo_packages=("${library_packages[@]}" libcli11-dev libpq-dev postgresql)
+demo_packages=("${library_packages[@]}" libcli11-dev libpq-dev)
 # Meson needs cmake to find doctest and rapidcheck, which have no pkg-config files.
 test_packages=("${demo_packages[@]}" cmake doctest-dev iproute2 librapidcheck-dev
-  libbenchmark-dev nftables openssl)
+  libbenchmark-dev nftables openssl postgresql)
 
 # The Meson of Debian, also if another one comes first in PATH.
 meson=/usr/bin/meson

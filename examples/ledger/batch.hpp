@@ -34,7 +34,8 @@ class batch {
  private:
   // Large enough that the time for waiting for the disk between two batches is small.
   static constexpr std::size_t transactions_max = 32'768;
-  static constexpr std::size_t text_bytes_max = 8'000'000;
+  // The events of one account must fit into one write of a replicated journal, which has 8 MiB.
+  static constexpr std::size_t text_bytes_max = 4'000'000;
 
   [[nodiscard]] std::string_view kept(std::string_view text) {
     auto* at = static_cast<char*>(texts_.allocate(text.size() + 1, 1));

@@ -34,7 +34,10 @@ constexpr const char* about_run =
     "The journal belongs to this input. A later run reads the lines again that it has\n"
     "settled: if they have changed it stops, what follows them is settled. All balances\n"
     "are also a table of SQLite: FILE.csv.accounts.sqlite, or PATH.accounts.sqlite beside\n"
-    "the journal sqlite:PATH.";
+    "the journal sqlite:PATH.\n"
+    "\n"
+    "With --nodes, the journal sqlite:PATH is a folder with a file for each node, by default\n"
+    "FILE.csv.journal.nodes. The nodes replicate their events, and need no server.";
 
 constexpr const char* about_node =
     "Runs a node of a cluster until a signal arrives. All nodes share the accounts, and\n"
@@ -55,6 +58,8 @@ constexpr const char* about_verify =
 constexpr const char* journal_help =
     "sqlite:PATH, postgres:CONNINFO or memory (default: sqlite:FILE.csv.journal.sqlite";
 
+constexpr const char* stored_journal_help = ";\nwithout that file, sqlite:FILE.csv.journal.nodes)";
+
 constexpr const char* about_generate =
     "Writes a file of transactions to settle: a few busy accounts, many quiet ones,\n"
     "about 1 in 20 refused. The same numbers give the same bytes.";
@@ -72,7 +77,7 @@ struct account_command {
   raw_journal journal = {};
 
   [[nodiscard]] journal_place place() const {
-    return journal.place().value_or(default_journal(input));
+    return journal.place().value_or(existing_journal(input));
   }
 };
 
@@ -137,8 +142,8 @@ void add_run(CLI::App& app, run_options& run, raw_journal& journal) {
       ->type_name("N");
   add_results(*sub, run);
   sub->add_option("--nodes", run.nodes,
-                  "Start a cluster of N processes, with a private PostgreSQL server\n"
-                  "unless --journal names one")
+                  "Start a cluster of N processes, which replicate their journal\n"
+                  "unless it is in PostgreSQL")
       ->check(CLI::Range(1U, nodes_max))
       ->type_name("N");
   add_kill(*sub, run);
@@ -155,24 +160,30 @@ void add_node(CLI::App& app, node_options& node, raw_journal& journal) {
   sub->add_option("--config", node.config, "The configuration of the node, as in casty.toml")
       ->required()
       ->type_name("FILE");
-  sub->add_option("--journal", journal.text, "The journal of all nodes: postgres:CONNINFO")
+  sub->add_option("--journal", journal.text,
+                  "sqlite:PATH, a file of this node for its part of a replicated\n"
+                  "journal; or postgres:CONNINFO, the journal of all nodes")
       ->check(check_journal)
       ->required()
       ->type_name("J");
   add_results(*sub, node.run);
+  sub->add_option("--table", node.run.table,
+                  "The table of balances, if this node reads the file (default:\n"
+                  "PATH.accounts.sqlite, or FILE.csv.accounts.sqlite with PostgreSQL)")
+      ->type_name("OUT.sqlite");
 }
 
 void add_account(CLI::App& app, const char* name, const char* described, account_command& command) {
   CLI::App* sub = app.add_subcommand(name, described);
   sub->add_option("FILE.csv", command.input, "The input that was settled")->required();
   sub->add_option("ACCOUNT", command.account, "The account")->required();
-  add_journal(*sub, command.journal, ")");
+  add_journal(*sub, command.journal, stored_journal_help);
 }
 
 void add_verify(CLI::App& app, account_command& command) {
   CLI::App* sub = app.add_subcommand("verify", about_verify);
   sub->add_option("FILE.csv", command.input, "The input that was settled")->required();
-  add_journal(*sub, command.journal, ")");
+  add_journal(*sub, command.journal, stored_journal_help);
 }
 
 void add_generate(CLI::App& app, generate_options& generate) {
@@ -208,8 +219,8 @@ std::string contradiction(const run_options& run, bool is_node) {
     if (run.input == "-") {
       return "a cluster cannot read standard input, because another node may have to continue";
     }
-    if (run.journal && run.journal->kind != journal_kind::postgres) {
-      return "the nodes of a cluster need a journal that all of them reach: postgres:CONNINFO";
+    if (run.journal && run.journal->kind == journal_kind::memory) {
+      return "the nodes of a cluster need the journal sqlite:PATH or postgres:CONNINFO";
     }
     if (run.kills_one && run.nodes < 3) {
       return "--kill-one needs --nodes 3 or more: fewer nodes cannot go on without one";
@@ -220,6 +231,9 @@ std::string contradiction(const run_options& run, bool is_node) {
     }
   } else if (run.kills_one) {
     return "--kill-one needs --nodes";
+  }
+  if (run.table && run.table->empty()) {
+    return "--table needs the name of a file";
   }
   if (run.balances && (run.balances->empty() || *run.balances == "-")) {
     return "--balances needs the name of a file: standard output holds the summary";

@@ -39,6 +39,7 @@ struct run_options {
   victim_choice victim = {};
   int kill_percent = 50;
   bool in_cluster = false;  // this process is a node; another one continues if it ends
+  std::optional<std::string> table = {};  // of balances; default: see `table_place`
 };
 
 /// One node of a cluster. It settles `run.input` if the cluster chooses it for that.

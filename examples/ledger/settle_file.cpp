@@ -31,6 +31,10 @@ journal_place place_for(const run_options& options, const input_file& input) {
   return input.bytes() && options.input != "-" ? default_journal(options.input) : journal_place{};
 }
 
+std::string table_for(const run_options& options, const journal_place& journal) {
+  return options.table.value_or(table_place(options.input, journal));
+}
+
 // Checks that output files do not overwrite each other or the input.
 void check_places(const run_options& options, const journal_place& journal,
                   const input_file& input) {
@@ -49,7 +53,7 @@ void check_places(const run_options& options, const journal_place& journal,
     }
   };
   if (journal.lasts()) {
-    add_sqlite(table_place(options.input, journal), "the table of accounts is there");
+    add_sqlite(table_for(options, journal), "the table of accounts is there");
   }
   if (journal.kind == journal_kind::sqlite) {
     add_sqlite(journal.where, "the journal is there");
@@ -89,7 +93,7 @@ class settling {
   [[nodiscard]] int run() {
     input_.read_header();
     books_ = open_({.journal = place_,
-                    .table = table_place(options_.input, place_),
+                    .table = table_for(options_, place_),
                     .fresh = options_.fresh,
                     .workers = options_.workers,
                     .while_waiting = [this] { stopped_.check(); }});

@@ -4,13 +4,9 @@
 #include <filesystem>
 #include <memory>
 #include <string>
-#include <utility>
 #include <vector>
 
-#include "casty/actor.hpp"
-
 #include "ledger/bytes.hpp"
-#include "ledger/failure_note.hpp"
 #include "ledger/fold.hpp"
 #include "ledger/journal/account_table.hpp"
 #include "ledger/journal/audit.hpp"
@@ -19,15 +15,14 @@
 #include "ledger/output_file.hpp"
 #include "ledger/progress.hpp"
 #include "ledger/report.hpp"
+#include "ledger/stored_journal.hpp"
 #include "ledger/transaction_reader.hpp"
-#include "ledger/waiting.hpp"
 
 namespace ledger {
 
 namespace {
 
 constexpr std::uint64_t lines_between_checks = 1024;
-constexpr casty::duration look_up_after = casty::duration::seconds(1);
 
 class verifying {
  public:
@@ -35,21 +30,18 @@ class verifying {
       : options_(options),
         stopped_(stopped),
         input_(options.input, stopped),
-        stored_(find_journal(options.journal)),
-        system_({.name = "ledger",
-                 .workers = 1,
-                 .log = casty::log_level::error,
-                 .log_to = failure_.log_hook()}) {}
+        stored_(open_stored_journal(options.journal, stopped)) {}
 
   [[nodiscard]] int run() {
     input_.read_header();
-    const auto log = system_.spawn(input_log(stored_), "input");
-    const input_progress progress = answer_of(system_.ask<GetProgress>(log));
-    go_through_journal(progress);
+    const input_progress progress = stored_->read_progress();
+    if (progress.done.batch != 0) {
+      stored_->add_to(journal_, progress.done.batch);
+    }
     fold_lines(progress.done);
     std::string flaw = first_flaw();
     if (flaw.empty()) {
-      flaw = flaw_of_table(progress, answer_of(system_.ask<GetBatchId>(log, progress.done.batch)));
+      flaw = flaw_of_table(progress, stored_->batch_id(progress.done.batch));
     }
     if (!flaw.empty()) {
       say(flaw);
@@ -60,23 +52,6 @@ class verifying {
   }
 
  private:
-  template <class Answer>
-  Answer answer_of(casty::future<Answer> asked) {
-    return ledger::answer_of(system_, failure_, std::move(asked), [this] { stopped_.check(); });
-  }
-
-  void go_through_journal(const input_progress& progress) {
-    if (progress.done.batch == 0) {
-      return;
-    }
-    const auto reached = system_.spawn(milestone());
-    system_.spawn(go_through(stored_, journal_, progress.done.batch, reached));
-    while (!system_.ask<WhenReached>(reached, progress.done.batch).within(look_up_after).wait()) {
-      failure_.check();
-      stopped_.check();
-    }
-  }
-
   void fold_lines(const input_mark& done) {
     input_.watch(done);
     while (input_.line_number() < done.line && input_.next(nullptr)) {
@@ -153,11 +128,9 @@ class verifying {
   const verify_options& options_;
   signals& stopped_;
   transaction_reader input_;
-  casty::journal stored_;
-  failure_note failure_;
+  std::unique_ptr<stored_journal> stored_;
   std::shared_ptr<audit> journal_ = std::make_shared<audit>();
   sequential_fold fold_;
-  casty::actor_system system_;
 };
 
 }  // namespace

@@ -732,8 +732,8 @@ class Postgres(Killed):
             self.assertEqual(process.returncode, -number)
 
 
-class Cluster(LedgerTest):
-    """Three processes with their journal in PostgreSQL."""
+class KilledNode(LedgerTest):
+    """Three processes, of which one is killed."""
 
     JOURNAL = None
 
@@ -762,8 +762,8 @@ class Cluster(LedgerTest):
         self.assertEqual((self.folder / "out.csv").read_bytes(), (self.folder / "whole.csv").read_bytes())
         return node, before, after
 
-    def test_another_node_continues_for_a_killed_reader(self):
-        node, before, after = self.run_with_kill(150_000, "--kill", "reader", "--kill-at", 20)
+    def check_killed_reader(self, *journal):
+        node, before, after = self.run_with_kill(150_000, "--kill", "reader", "--kill-at", 20, *journal)
 
         self.assertIn(f"node {node}: this node reads in.csv", before)
         self.assertRegex(after, r"^; it was (the leader and )?the reader")
@@ -771,6 +771,13 @@ class Cluster(LedgerTest):
         self.assertRegex(after, r"settling was interrupted for \d+\.\d s")
         for other in {"1", "2", "3"} - {node}:
             self.assertRegex(before + after, rf"node {other}: \d+ transactions decided here")
+
+
+class Cluster(KilledNode):
+    """With the default journal, which is replicated."""
+
+    def test_another_node_continues_for_a_killed_reader(self):
+        self.check_killed_reader()
 
     def test_a_leader_killed_after_the_last_batch_is_replaced(self):
         node, before, after = self.run_with_kill(2000, "--kill", "leader", "--kill-at", 90)
@@ -780,18 +787,6 @@ class Cluster(LedgerTest):
         self.assertNotIn("settling was interrupted", after)
         self.assertNotIn(f"node {node} leads the cluster", after)
         self.assertRegex(after, rf"node [^{node}] leads the cluster")
-
-    def test_a_given_journal_has_all_transactions_after_a_chosen_node_is_killed(self):
-        server = PostgresServer(os.environ["CASTY_POSTGRES_BIN"])
-        self.addCleanup(server.stop)
-
-        node, before, _ = self.run_with_kill(200, "--kill", 2, "--journal", server.journal())
-
-        self.assertEqual(node, "2")
-        self.assertNotIn("private PostgreSQL", before)
-        verified = self.ledger("verify", "in.csv", "--journal", server.journal())
-        self.assert_exit(verified, 0)
-        self.assertIn(("lines", "201"), values_of(verified.stdout))
 
     def test_invalid_input_ends_the_run(self):
         self.put("in.csv", b"no header\n")
@@ -809,6 +804,25 @@ class Cluster(LedgerTest):
             self.assert_error(self.ledger("run", "in.csv", "--nodes", 3, "--kill-one", "--kill", node), text)
         missing = self.ledger("node", "in.csv", "--journal", "postgres:host=/none", "--config", "none.toml")
         self.assert_error(missing, "none.toml")
+
+
+class ClusterWithPostgres(KilledNode):
+    def setUp(self):
+        super().setUp()
+        self.server = PostgresServer(os.environ["CASTY_POSTGRES_BIN"])
+        self.addCleanup(self.server.stop)
+
+    def test_another_node_continues_for_a_killed_reader(self):
+        self.check_killed_reader("--journal", self.server.journal())
+
+    def test_a_given_journal_has_all_transactions_after_a_chosen_node_is_killed(self):
+        node, _, _ = self.run_with_kill(200, "--kill", 2, "--journal", self.server.journal())
+
+        self.assertEqual(node, "2")
+        self.assertNotIn("in.csv.journal.nodes", self.files())
+        verified = self.ledger("verify", "in.csv", "--journal", self.server.journal())
+        self.assert_exit(verified, 0)
+        self.assertIn(("lines", "201"), values_of(verified.stdout))
 
 
 class Progress(LedgerTest):
@@ -900,7 +914,11 @@ def main():
     global LEDGER
     LEDGER = str(pathlib.Path(sys.argv[1]).resolve())
     if "CASTY_POSTGRES_BIN" not in os.environ:  # built without
-        del globals()["Postgres"], globals()["Cluster"]
+        del globals()["Postgres"], globals()["ClusterWithPostgres"]
+    run_tests()
+
+
+def run_tests():
     program = unittest.main(argv=[sys.argv[0], "-v", *sys.argv[2:]], exit=False)
     failed = len(program.result.failures) + len(program.result.errors) + len(program.result.skipped)
     failed = min(failed, program.result.testsRun)

@@ -9,7 +9,9 @@ ledger_tests = [
   'journal/audit.cpp',
   'journal/books.cpp',
   'journal/events.cpp',
+  'journal/node_files.cpp',
   'journal/place.cpp',
+  'journal/shard_projections.cpp',
   'journal/statement.cpp',
   'line_parser.cpp',
   'line_parser_fuzz.cpp',
@@ -59,6 +61,13 @@ if is_variable('ledger_core_dep') and ledger_tests.length() > 0
     env: libpq.found() and postgres_tools.found() ? {
       'CASTY_POSTGRES_BIN': fs.parent(postgres_tools.full_path()),
     } : {},
+    suite: 'ledger',
+    timeout: 400,
+  )
+  test(
+    'ledger_replicated_cli',
+    python,
+    args: [files('replicated_cli.py'), ledger],
     suite: 'ledger',
     timeout: 300,
   )

@@ -14,10 +14,9 @@
 
 #include "ledger/bytes.hpp"
 #include "ledger/cluster/failover_probe.hpp"
-#include "ledger/cluster/sharded_account.hpp"
+#include "ledger/cluster/ledger_entities.hpp"
 #include "ledger/cluster/sharded_bank.hpp"
 #include "ledger/journal/books.hpp"
-#include "ledger/journal/input_log.hpp"
 #include "ledger/journal/place.hpp"
 #include "ledger/progress.hpp"
 #include "ledger/settle_file.hpp"
@@ -99,19 +98,9 @@ class ledger_node {
         journal_(share_journal(options.run.journal.value_or(journal_place()))),
         system_(start_system(settings_, stopped)),
         printer_(spawn_event_printer(system_)),
-        accounts_(system_.spawn(
-            behaviors::sharded(
-                [this, printer = printer_](const std::string& name,
-                                           const casty::sharded_ref<ShardedAccount>& accounts) {
-                  if (!runs_accounts_.exchange(true)) {
-                    printer.tell(FirstAccountStarted{});
-                  }
-                  return sharded_account({.name = name, .journal = journal_, .decided = &decided_},
-                                         accounts[name]);
-                }),
-            "accounts")),
-        log_(system_.spawn(behaviors::singleton([this] { return input_log(journal_); }), "input")),
-        probe_(system_, accounts_, sample_accounts(options.run.input, stopped), runs_accounts_) {
+        entities_(spawn_entities(system_, parts_of_entities())),
+        probe_(system_, entities_.accounts, sample_accounts(options.run.input, stopped),
+               runs_accounts_) {
     system_.spawn(show_progress(decided_));
     if (!options.run.input.empty()) {
       system_.spawn(behaviors::singleton([this] { return file_reader(readers_); }), "reader");
@@ -133,6 +122,19 @@ class ledger_node {
   }
 
  private:
+  [[nodiscard]] entity_parts parts_of_entities() {
+    entity_parts parts{.journal = journal_, .decided = &decided_};
+    parts.on_start = [this, printer = printer_] {
+      if (!runs_accounts_.exchange(true)) {
+        printer.tell(FirstAccountStarted{});
+      }
+    };
+    if (options_.run.journal && options_.run.journal->kind == journal_kind::sqlite) {
+      parts.replication = replication_for(settings_);
+    }
+    return parts;
+  }
+
   [[nodiscard]] bool is_up() const {
     return std::ranges::any_of(system_.members(), [this](const casty::cluster_member& each) {
       return each.address == system_.address() && each.status == casty::member_status::up;
@@ -174,11 +176,12 @@ class ledger_node {
     return std::make_shared<books>(
         books_parts{.system = system_,
                     .journal = journal_,
-                    .bank = sharded_bank(system_, accounts_, while_waiting),
-                    .log = log_,
+                    .bank = sharded_bank(system_, entities_.accounts, while_waiting),
+                    .log = entities_.log,
                     .table = asked.table,
                     .while_waiting = while_waiting,
-                    .repeats_asks = true});
+                    .repeats_asks = true,
+                    .shards = entities_.shards});
   }
 
   const node_options& options_;
@@ -190,8 +193,7 @@ class ledger_node {
   casty::journal journal_;
   casty::clustered_actor_system system_;
   casty::actor_ref<NodeEvents> printer_;
-  casty::sharded_ref<ShardedAccount> accounts_;
-  casty::actor_ref<InputLog> log_;
+  ledger_entities entities_;
   failover_probe probe_;
 };
 

@@ -13,16 +13,18 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <system_error>
 #include <utility>
 #include <vector>
-
-#include <unistd.h>
 
 #include "ledger/bytes.hpp"
 #include "ledger/cluster/child_process.hpp"
 #include "ledger/cluster/failover_probe.hpp"
+#include "ledger/cluster/loopback.hpp"
 #include "ledger/cluster/node.hpp"
-#include "ledger/cluster/private_postgres.hpp"
+#include "ledger/cluster/temporary_folder.hpp"
+#include "ledger/input_file.hpp"
+#include "ledger/journal/node_files.hpp"
 #include "ledger/journal/place.hpp"
 #include "ledger/output_file.hpp"
 #include "ledger/progress.hpp"
@@ -39,7 +41,6 @@ constexpr std::chrono::milliseconds look_after{20};
 constexpr std::chrono::seconds end_timeout{30};
 // For each of: finding the node to kill, the failover, and the restart.
 constexpr std::chrono::seconds step_timeout{60};
-constexpr unsigned first_port = 25520;
 constexpr std::string_view message_begin = "ledger: ";
 constexpr std::string_view not_verified = "verified: no\n";
 
@@ -62,10 +63,13 @@ std::string roles_text(bool is_leader, bool is_reader) {
   return is_reader ? "the reader, but not the leader" : "neither the leader nor the reader";
 }
 
-// Each run has its own address on the loopback interface, so that runs do not disturb each other.
-std::string loopback_host() {
-  const auto run = static_cast<unsigned>(::getpid());
-  return "127.5." + std::to_string(run / 250 % 250) + "." + std::to_string(run % 250 + 1);
+// A node checks only that an output does not replace its own file.
+void refuse_outputs_in(const std::string& folder, const run_options& options) {
+  for (const std::string& each : {options.rejects, options.balances.value_or(options.rejects)}) {
+    if (std::filesystem::path(place_of(each)).parent_path() == place_of(folder)) {
+      throw file_error("cannot write " + each + ": the journal is there");
+    }
+  }
 }
 
 // The steps of `--kill-one`, in their order. A run does not end before `done`.
@@ -81,15 +85,19 @@ enum class kill_step : std::uint8_t {
 class cluster_run {
  public:
   cluster_run(const run_options& options, signals& stopped)
-      : options_(options), stopped_(stopped), host_(loopback_host()) {
-    if (options.journal) {
-      journal_ = *options.journal;
-    } else {
-      say("starts a private PostgreSQL server");
-      server_.emplace(stopped);
-      journal_ = {journal_kind::postgres, server_->conninfo()};
+      : options_(options),
+        stopped_(stopped),
+        journal_(options.journal.value_or(default_cluster_journal(options.input))) {
+    // A mistyped input must not create a journal, or put one aside. Opening it gives the error.
+    if (std::error_code failed; !std::filesystem::exists(options.input, failed)) {
+      (void)input_file(options.input, stopped);
     }
-    exclusive_ = open_journal(journal_, options.fresh);
+    if (journal_.kind == journal_kind::sqlite) {
+      refuse_outputs_in(journal_.where, options);
+      files_.emplace(journal_.where, options.nodes, options.fresh, stopped);
+    } else {
+      exclusive_ = open_journal(journal_, options.fresh);
+    }
     for (unsigned number = 1; number <= options.nodes; ++number) {
       write_config(number);
       nodes_.push_back(start(number));
@@ -99,9 +107,6 @@ class cluster_run {
   [[nodiscard]] int run() {
     while (!is_settled_ || step_ != kill_step::done) {
       stopped_.pause(look_after);
-      if (server_) {
-        server_->check();
-      }
       for (std::size_t index = 0; index < nodes_.size(); ++index) {
         read_messages(index);
       }
@@ -109,6 +114,7 @@ class cluster_run {
     }
     end_nodes();
     exclusive_.reset();
+    files_.reset();
     if (options_.kills_one) {
       summary_ += "killed_node: " + std::to_string(victim_ + 1) + "\n";
       summary_ += "failover_seconds: " + seconds_text(failover_seconds_) + "\n";
@@ -123,9 +129,6 @@ class cluster_run {
   }
 
  private:
-  [[nodiscard]] std::string address(unsigned number) const {
-    return host_ + ":" + std::to_string(first_port + number);
-  }
   [[nodiscard]] std::filesystem::path config_file(unsigned number) const {
     return folder_.path() / ("node-" + std::to_string(number) + ".toml");
   }
@@ -133,12 +136,12 @@ class cluster_run {
   void write_config(unsigned number) const {
     std::string seeds;
     for (unsigned each = 1; each <= options_.nodes; ++each) {
-      seeds += (each == 1 ? "\"" : ", \"") + address(each) + "\"";
+      seeds += (each == 1 ? "\"" : ", \"") + loopback_address(each) + "\"";
     }
     std::ofstream file(config_file(number));
     file << "[system]\nname = \"ledger\"\nworkers = " << options_.workers << "\n"
          << "[log]\nlevel = \"error\"\n"
-         << "[cluster]\nhost = \"" << host_ << "\"\nport = " << first_port + number
+         << "[cluster]\nhost = \"" << loopback_host() << "\"\nport = " << loopback_port(number)
          << "\nseed_nodes = [" << seeds << "]\n";
     file.close();
     if (!file) {
@@ -147,13 +150,17 @@ class cluster_run {
   }
 
   [[nodiscard]] child_process start(unsigned number) const {
+    const std::string journal =
+        files_ ? "sqlite:" + files_->file_of(number) : "postgres:" + journal_.where;
     std::vector<std::string> command = {std::filesystem::read_symlink("/proc/self/exe"),
                                         "node",
                                         options_.input,
                                         "--config",
                                         config_file(number),
                                         "--journal",
-                                        "postgres:" + journal_.where,
+                                        journal,
+                                        "--table",
+                                        table_place(options_.input, journal_),
                                         "--rejects",
                                         options_.rejects};
     if (options_.balances) {
@@ -227,7 +234,7 @@ class cluster_run {
       return;
     }
     for (unsigned index = 0; index < options_.nodes; ++index) {
-      if (address(index + 1) == leader_address && leader_ != index) {
+      if (loopback_address(index + 1) == leader_address && leader_ != index) {
         leader_ = index;
         say(node_name(index) + " leads the cluster");
       }
@@ -337,7 +344,7 @@ class cluster_run {
   // All remaining nodes report the end. The first report counts.
   void end_failover(const std::string& failed_address) {
     if (step_ == kill_step::killed &&
-        failed_address == address(static_cast<unsigned>(victim_) + 1)) {
+        failed_address == loopback_address(static_cast<unsigned>(victim_) + 1)) {
       failover_seconds_ = seconds_between(step_begin_, clock::now());
       begin_step(kill_step::failed_over);
       say("a sample of " + std::to_string(sample_size) + " accounts replied " +
@@ -363,10 +370,9 @@ class cluster_run {
 
   const run_options& options_;
   signals& stopped_;
-  std::string host_;
   temporary_folder folder_;
-  std::optional<private_postgres> server_;
   journal_place journal_;
+  std::optional<node_files> files_;  // of a replicated journal
   std::vector<child_process> nodes_;
   std::optional<casty::journal> exclusive_;  // keeps other runs from using the journal
   std::string summary_;

@@ -36,6 +36,9 @@ constexpr const char* make_tables = R"sql(
   PRAGMA user_version = 2;
   COMMIT;
 )sql";
+// A ledger that does not have this table can still use the others, so the layout is the same.
+constexpr const char* make_shards =
+    "CREATE TABLE IF NOT EXISTS shards(shard INTEGER PRIMARY KEY, position INTEGER NOT NULL)";
 
 // `text` must remain valid until the statement has run.
 void bind(sqlite3_stmt* to, int place, std::string_view text) {
@@ -73,6 +76,7 @@ account_table::account_table(std::string path) : path_(std::move(path)) {
   if (version != layout_version) {
     execute(make_tables);
   }
+  execute(make_shards);
   upsert_ = prepare(
       "INSERT INTO accounts VALUES(?, ?) ON CONFLICT(account) "
       "DO UPDATE SET balance_cents = balance_cents + excluded.balance_cents");
@@ -106,7 +110,7 @@ account_table::place account_table::reached() {
 }
 
 void account_table::begin_anew(std::string_view journal_id) {
-  execute("BEGIN IMMEDIATE; DELETE FROM accounts");
+  execute("BEGIN IMMEDIATE; DELETE FROM accounts; DELETE FROM shards");
   const statement renew = prepare(
       "UPDATE progress SET journal = ?, position = 0, batch = 0, batch_id = '', settled = 0, "
       "refused = 0");
@@ -135,7 +139,35 @@ void account_table::add(std::string_view account, const events::Settled& event) 
 void account_table::add(const events::Refused& /*event*/) { ++counted_.refused; }
 
 void account_table::commit(const events::BatchDone& done, std::uint64_t position) {
+  if (!write(done, position, {})) {
+    throw file_error("cannot use " + path_ + ": another process has changed it");
+  }
+}
+
+std::vector<std::uint64_t> account_table::offsets() {
+  std::vector<std::uint64_t> found;
+  const statement row = prepare("SELECT position FROM shards ORDER BY shard");
+  while (step(row)) {
+    found.push_back(static_cast<std::uint64_t>(sqlite3_column_int64(row.get(), 0)));
+  }
+  return found;
+}
+
+bool account_table::commit_shards(const events::BatchDone& done,
+                                  const std::vector<std::uint64_t>& positions) {
+  return write(done, 0, positions);
+}
+
+bool account_table::write(const events::BatchDone& done, std::uint64_t position,
+                          const std::vector<std::uint64_t>& positions) {
   execute("BEGIN IMMEDIATE");
+  const statement store_offset = prepare("REPLACE INTO shards VALUES(?, ?)");
+  for (std::size_t shard = 0; shard < positions.size(); ++shard) {
+    bind(store_offset.get(), 1, std::uint64_t{shard});
+    bind(store_offset.get(), 2, positions[shard]);
+    (void)step(store_offset);
+    sqlite3_reset(store_offset.get());
+  }
   for (const auto& [account, cents] : gains_) {
     bind(upsert_.get(), 1, account);
     bind(upsert_.get(), 2, static_cast<std::uint64_t>(cents));
@@ -154,13 +186,14 @@ void account_table::commit(const events::BatchDone& done, std::uint64_t position
   sqlite3_reset(advance_.get());
   if (sqlite3_changes(file_.get()) != 1) {
     execute("ROLLBACK");
-    throw file_error("cannot use " + path_ + ": another process has changed it");
+    return false;
   }
   execute("COMMIT");
   reached_.position = position;
   reached_.newest = done;
   gains_.clear();
   counted_ = {};
+  return true;
 }
 
 account_table::content account_table::read() {

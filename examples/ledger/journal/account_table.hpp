@@ -17,8 +17,9 @@ struct sqlite3_stmt;
 
 namespace ledger {
 
-/// The tables `accounts` and `progress`, and a view `top` of the ten richest accounts. Other
-/// programs can read the file at any time. If it is deleted, it is created again from the journal.
+/// The tables `accounts`, `progress` and `shards`, and a view `top` of the ten richest accounts.
+/// Other programs can read the file at any time. If it is deleted, it is created again from the
+/// journal.
 ///
 /// @thread  One at a time.
 class account_table {
@@ -45,6 +46,12 @@ class account_table {
   void add(const events::Refused& event);
   void commit(const events::BatchDone& done, std::uint64_t position);
 
+  // For a replicated journal, which has a position in each shard.
+  [[nodiscard]] std::vector<std::uint64_t> offsets();
+  /// Returns false, and changes nothing, if another process has changed the table since `go_on`.
+  [[nodiscard]] bool commit_shards(const events::BatchDone& done,
+                                   const std::vector<std::uint64_t>& positions);
+
   struct content {
     place at = {};
     outcome_counts counts = {};
@@ -62,6 +69,8 @@ class account_table {
   using statement = std::unique_ptr<sqlite3_stmt, closer>;
 
   void open();
+  [[nodiscard]] bool write(const events::BatchDone& done, std::uint64_t position,
+                           const std::vector<std::uint64_t>& positions);
   void execute(const char* sql);
   [[nodiscard]] statement prepare(const char* sql);
   [[nodiscard]] bool step(const statement& row);

@@ -8,6 +8,7 @@
 
 #include "ledger/bytes.hpp"
 #include "ledger/input_digest.hpp"
+#include "ledger/journal/shard_projections.hpp"
 #include "ledger/waiting.hpp"
 
 namespace ledger {
@@ -43,6 +44,9 @@ void books::start_table() {
   if (at.journal_id != progress_.journal_id || id.empty() || id != at.newest.id) {
     table_->begin_anew(progress_.journal_id);
   }
+  if (!parts_.shards.empty()) {
+    return;
+  }
   reached_ = parts_.system.spawn(milestone());
   writer_ = parts_.system.spawn(
       casty::behaviors::supervise(
@@ -75,12 +79,19 @@ bool books::end_batch() {
   }
   (void)ask_log<EndBatch>(progress_.begun.batch, new_id());
   progress_.done = progress_.begun;
+  if (table_ && !writer_) {
+    update_table_from_shards();
+  }
   return true;
 }
 
 void books::sum_up() {
   if (table_) {
-    wait_for_table();
+    if (writer_) {
+      wait_for_table();
+    } else {
+      update_table_from_shards();
+    }
     account_table::content found = table_->read();
     if (found.at.journal_id != progress_.journal_id ||
         found.at.newest.batch != progress_.done.batch) {
@@ -105,6 +116,32 @@ void books::wait_for_table() {
       return;
     }
     parts_.while_waiting();
+  }
+}
+
+// The table takes all shards in one transaction, so it never shows only one side of a transfer. A
+// former reader of the file may commit first; then this one continues from the new offsets.
+void books::update_table_from_shards() {
+  const std::uint64_t batch = progress_.done.batch;
+  const account_event_handlers add_to_table{
+      [this](const casty::event_position& place, const events::Settled& event) {
+        table_->add(account_in(place.entity), event);
+      },
+      [this](const casty::event_position&, const events::Refused& event) { table_->add(event); }};
+  while (true) {
+    const account_table::place at = table_->go_on();
+    if (at.journal_id != progress_.journal_id || at.newest.batch >= batch) {
+      return;
+    }
+    const shard_offsets offsets =
+        project_shards(parts_.system, {.shards = parts_.shards,
+                                       .offsets = table_->offsets(),
+                                       .last_batch = batch,
+                                       .handlers = add_to_table,
+                                       .while_waiting = parts_.while_waiting});
+    if (table_->commit_shards({batch, ask_log<GetBatchId>(batch)}, offsets)) {
+      return;
+    }
   }
 }
 

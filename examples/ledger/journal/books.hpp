@@ -41,6 +41,8 @@ struct books_parts {
   /// Repeats asks to `log` that have failed, instead of throwing. For a log that moves to another
   /// node when its own one fails.
   bool repeats_asks = false;
+  /// The events of the accounts by shard, if `journal` is replicated.
+  std::vector<casty::journal> shards = {};
 };
 
 /// Another process has settled lines since these books were opened.
@@ -79,13 +81,14 @@ class books {
  private:
   void start_table();
   void wait_for_table();
+  void update_table_from_shards();
   // Sends a request to the log, and waits for the reply.
   template <class Request, class... Fields>
   casty::reply_of<Request> ask_log(const Fields&... fields);
 
   books_parts parts_;
   std::shared_ptr<account_table> table_;  // null: balances come from the accounts
-  // Set together with the table.
+  // Set together with the table, unless the journal is replicated.
   std::optional<casty::actor_ref<casty::projection_step>> writer_;
   std::optional<casty::actor_ref<Milestone>> reached_;
   input_progress progress_;

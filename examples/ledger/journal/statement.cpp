@@ -14,21 +14,19 @@ using events::role;
 
 struct Statement {
   std::vector<statement_row> rows;
-
-  [[nodiscard]] std::int64_t balance_cents() const {
-    return rows.empty() ? 0 : rows.back().balance_cents;
-  }
 };
 
+std::int64_t balance_after(const std::vector<statement_row>& rows) {
+  return rows.empty() ? 0 : rows.back().balance_cents;
+}
+
 Statement add_settled(Statement history, const events::Settled& event) {
-  const std::int64_t balance_cents = history.balance_cents() + gain_of(event.as, event.cents);
-  history.rows.push_back({event.id, event.as, event.cents, event.other, true, balance_cents});
+  add_row(history.rows, event);
   return history;
 }
 
 Statement add_refused(Statement history, const events::Refused& event) {
-  const std::int64_t balance_cents = history.balance_cents();
-  history.rows.push_back({event.id, event.as, event.cents, event.other, false, balance_cents});
+  add_row(history.rows, event);
   return history;
 }
 
@@ -46,6 +44,15 @@ std::string_view kind_text(role account_role) {
 }
 
 }  // namespace
+
+void add_row(std::vector<statement_row>& rows, const events::Settled& event) {
+  const std::int64_t balance_cents = balance_after(rows) + gain_of(event.as, event.cents);
+  rows.push_back({event.id, event.as, event.cents, event.other, true, balance_cents});
+}
+
+void add_row(std::vector<statement_row>& rows, const events::Refused& event) {
+  rows.push_back({event.id, event.as, event.cents, event.other, false, balance_after(rows)});
+}
 
 casty::behavior<GetStatement> statement(std::string account, casty::journal journal) {
   return behaviors::event_sourced(casty::event_sourcing{

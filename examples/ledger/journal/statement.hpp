@@ -22,6 +22,10 @@ struct statement_row {
   std::int64_t balance_cents = 0;  // after the transaction
 };
 
+/// Appends the next event of an account.
+void add_row(std::vector<statement_row>& rows, const events::Settled& event);
+void add_row(std::vector<statement_row>& rows, const events::Refused& event);
+
 struct GetStatement {
   casty::reply_to<std::vector<statement_row>> reply_to;
 };

@@ -74,6 +74,24 @@ TEST_CASE("ledger/journal/account_table: the first of two writers gets an error"
   CHECK(second.read().balances == std::vector<account_balance>{{"a", 5}});
 }
 
+TEST_CASE("ledger/journal/account_table: the offsets of shards are committed with the balances") {
+  const support::folder folder;
+  account_table first(folder.file("t.sqlite"));
+  first.begin_anew("one");
+  account_table second(folder.file("t.sqlite"));
+  (void)second.go_on();
+  first.add("a", Settled{1, 1, role::depositor, 5, ""});
+  second.add("a", Settled{1, 1, role::depositor, 5, ""});
+
+  CHECK(first.commit_shards(BatchDone{1, "x"}, {0, 7}));
+  CHECK(!second.commit_shards(BatchDone{1, "x"}, {9, 9}));
+
+  CHECK(second.offsets() == std::vector<std::uint64_t>{0, 7});
+  CHECK(second.read().balances == std::vector<account_balance>{{"a", 5}});
+  second.begin_anew("two");
+  CHECK(second.offsets().empty());
+}
+
 TEST_CASE(
     "ledger/journal/account_table: a file that is not a table is refused, and does not change") {
   const support::folder folder;

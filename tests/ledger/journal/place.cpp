@@ -51,6 +51,16 @@ TEST_CASE("ledger/journal/place: the table is stored beside its journal file") {
   CHECK(ledger::table_place("in.csv", {journal_kind::postgres, "x"}) == "in.csv.accounts.sqlite");
 }
 
+TEST_CASE("ledger/journal/place: the folder of a cluster is the default if there is no file") {
+  const support::folder folder;
+  const std::string input = folder.file("in.csv");
+  CHECK(ledger::existing_journal(input).where == input + ".journal.sqlite");
+  std::filesystem::create_directory(input + ".journal.nodes");
+  CHECK(ledger::existing_journal(input).where == input + ".journal.nodes");
+  folder.put(input + ".journal.sqlite", "");
+  CHECK(ledger::existing_journal(input).where == input + ".journal.sqlite");
+}
+
 TEST_CASE("ledger/journal/place: a file that is not a journal is not renamed") {
   const support::folder folder;
   const journal_place place{journal_kind::sqlite, folder.file("j.sqlite")};
