@@ -10,8 +10,8 @@
 namespace casty {
 
 /// Missing values come from `[actors.TYPE.replication]` in the configuration, and then from
-/// `[defaults.replication]`. If nodes differ, `replicas` and `min_acks` are those of the node that
-/// has joined the type last.
+/// `[defaults.replication]`. If nodes differ, the strictest `replicas` and `min_acks` of the
+/// running hosts apply.
 struct replication_options {
   /// Copies besides the primary, up to 15; by default 0. A cluster with too few nodes has fewer.
   std::optional<std::uint32_t> replicas = {};

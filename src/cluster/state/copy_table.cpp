@@ -21,12 +21,34 @@ void drop_unused_stores(replicated_type& type) {
   });
 }
 
+// Without `min_acks`, a reply waits for the replicas, but needs none: between 0 and 1.
+std::uint64_t strictness_of(const replication_rules& rules) noexcept {
+  return rules.min_acks ? std::uint64_t{*rules.min_acks} * 2 : 1;
+}
+
+void choose_rules(replicated_type& type) {
+  bool is_first = true;
+  for (const store_row& each : type.stores) {
+    if (each.member == 0) {
+      continue;
+    }
+    if (std::exchange(is_first, false)) {
+      type.rules = each.rules;
+    }
+    type.rules.replicas = std::max(type.rules.replicas, each.rules.replicas);
+    if (strictness_of(each.rules) > strictness_of(type.rules)) {
+      type.rules.min_acks = each.rules.min_acks;
+    }
+  }
+}
+
 bool make_absent(replicated_type& type, std::uint64_t index, member_id member) {
   const auto found = std::ranges::find(type.stores, member, &store_row::member);
   if (found == type.stores.end()) {
     return false;
   }
   found->member = 0;
+  choose_rules(type);
   type.changed_at = index;
   return true;
 }
@@ -139,7 +161,6 @@ bool apply(const copy_command& current, const std::string& address, const open_s
   (void)apply(current.shards, current.index, current.proposer,
               use_shards{.type = opened.type, .definition = definition, .is_host = true});
   replicated_type& type = current.copies[opened.type];
-  type.rules = opened.rules;
   type.rows.resize(definition.num_shards);
   type.changed_at = current.index;
   make_absent(type, current.index, current.proposer);
@@ -157,7 +178,9 @@ bool apply(const copy_command& current, const std::string& address, const open_s
             .address = address,
             .zone = opened.zone,
             .is_durable = opened.is_durable,
-            .is_draining = store->is_draining};
+            .is_draining = store->is_draining,
+            .rules = opened.rules};
+  choose_rules(type);
   recover_gone_shards(current, opened.type);
   drop_unused_stores(type);
   return true;

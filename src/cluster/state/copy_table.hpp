@@ -37,6 +37,7 @@ struct store_row {
   bool is_draining = false;
   /// The store was in memory, and another one has been opened at its address.
   bool is_gone = false;
+  replication_rules rules = {};  // of its node
 
   friend bool operator==(const store_row&, const store_row&) = default;
 };
@@ -50,6 +51,8 @@ struct copy_row {
 };
 
 struct replicated_type {
+  /// The strictest values of the present stores, so that one node cannot weaken the others'
+  /// promise.
   replication_rules rules = {};
   /// In the order of their ids. A member has at most one. Each absent store is in some set.
   std::vector<store_row> stores = {};
@@ -66,7 +69,7 @@ inline constexpr std::size_t zone_bytes_max = 256;
 // Changes, see `change` in cluster_state.hpp.
 
 /// The proposer, which uses the type, has this store instead of any earlier one, and becomes a
-/// host. Its rules replace those of the type.
+/// host.
 struct open_store {
   std::string type = {};
   store_id id = 0;

@@ -29,7 +29,7 @@ copied_state with_one_set(bool is_durable = true) {
   return cluster;
 }
 
-TEST_CASE("cluster/state/copy_table: an open store makes a host, and the newest rules apply") {
+TEST_CASE("cluster/state/copy_table: an open store makes a host, and stricter rules apply") {
   copied_state cluster(2);
   CHECK(cluster.open(2, 50, "east") == applied);
   cluster.rules = {.replicas = 2, .min_acks = 1};
@@ -38,7 +38,8 @@ TEST_CASE("cluster/state/copy_table: an open store makes a host, and the newest 
   CHECK(cluster.state().get().shards.at("accounts").hosts == std::vector<member_id>{1, 2});
   CHECK(cluster.copies().rules == cluster.rules);
   CHECK(cluster.copies().stores ==
-        std::vector<store_row>{{50, 2, "node2:1", "east", true}, {60, 1, "node1:1", "west", true}});
+        std::vector<store_row>{{50, 2, "node2:1", "east", true, false, false, {.replicas = 1}},
+                               {60, 1, "node1:1", "west", true, false, false, cluster.rules}});
 }
 
 TEST_CASE("cluster/state/copy_table: a store is refused with its reason") {
