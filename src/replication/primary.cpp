@@ -78,7 +78,7 @@ void primary::review() {
   if (should_propose(plan)) {
     propose(plan.in_sync);
   }
-  has_all_copies_ = !proposal_ && plan.has_all_targets &&
+  has_all_copies_ = proposal_.empty() && plan.has_all_targets &&
                     found.current.size() == found.in_sync.size() &&
                     found.in_sync.size() >= found.copies_wanted;
   update_followers(plan.targets);
@@ -89,7 +89,7 @@ void primary::review() {
 
 bool primary::should_propose(const set_plan& plan) const {
   const std::vector<store_id>& in_sync = context_->in_sync(stream_.shard);
-  return !proposal_ && plan.in_sync != in_sync &&
+  return proposal_.empty() && plan.in_sync != in_sync &&
          (!in_sync.empty() || plan.has_all_targets ||
           context_->tick > began_at_ + ticks_in(first_set_timeout));
 }
@@ -107,12 +107,12 @@ void primary::propose(const std::vector<store_id>& stores) {
 }
 
 void primary::proposal_ended() {
-  proposal_.reset();
+  proposal_.clear();
   review();
 }
 
 bool primary::is_required(store_id store) const {
-  return has(context_->in_sync(stream_.shard), store) || (proposal_ && has(*proposal_, store));
+  return has(context_->in_sync(stream_.shard), store) || has(proposal_, store);
 }
 
 void primary::update_required() {
@@ -128,9 +128,7 @@ void primary::update_followers(const std::vector<store_id>& targets) {
   std::vector<store_id> stores = context_->in_sync(stream_.shard);
   can_confirm_ = !stores.empty();
   stores.insert(stores.end(), targets.begin(), targets.end());
-  if (proposal_) {
-    stores.insert(stores.end(), proposal_->begin(), proposal_->end());
-  }
+  stores.insert(stores.end(), proposal_.begin(), proposal_.end());
   for (const store_id each : stores) {
     const member_id member = context_->member_of(each);
     can_confirm_ = can_confirm_ && member != 0;
@@ -186,7 +184,7 @@ void primary::receive(store_id from, const note& received) {
   if (const auto* const ack = std::get_if<appended>(&received.body)) {
     copy.receive(*ack, tail_.end());
     confirm();
-    if (!proposal_ && !is_required(from) && has_caught_up(copy)) {
+    if (proposal_.empty() && !is_required(from) && has_caught_up(copy)) {
       review();
     } else if (!copy.is_streaming()) {
       context_->host->schedule(stream_.shard);

@@ -10,7 +10,6 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -83,7 +82,7 @@ class primary {
   std::map<store_id, member_id> diverged_;
   std::uint64_t last_round_ = 0;
   bool can_confirm_ = false;  // the set is not empty, and all required stores are present
-  std::optional<std::vector<store_id>> proposal_;
+  std::vector<store_id> proposal_;  // empty: none is open
   store_ranks ranks_;
   std::uint64_t ranks_version_ = 0;
   bool has_all_copies_ = false;  // so further copies can be erased

@@ -118,7 +118,19 @@ promotion_step promotion::decide_in_set(const std::vector<store_id>& in_sync) {
     return wait_for_operator("the copies that are present lack confirmed events; in sync were " +
                              context_->names_of(in_sync));
   }
-  return continue_with(best);
+  promotion_step step = continue_with(best);
+  if (is_alone && step.next == begin && !std::exchange(context_->has_logged_lone_start, true)) {
+    context_->log.warning(
+        "shards continue with this node's copy, because the other in-sync copies are absent; if "
+        "its file was replaced by an older one, the newer events are lost",
+        {{"type", context_->type}, {"absent", context_->names_of(absent_of(in_sync))}});
+  }
+  return step;
+}
+
+std::vector<store_id> promotion::absent_of(std::vector<store_id> stores) const {
+  std::erase_if(stores, [this](store_id each) { return context_->member_of(each) != 0; });
+  return stores;
 }
 
 // The list of the greatest version has all stores of that time. Later ones were added to a file of
@@ -159,7 +171,7 @@ promotion_step promotion::decide_without_set() {
     return continue_with(best_of(copies, rank_of_remains));
   }
 
-  streams::store_list list = newest_list();
+  const streams::store_list list = newest_list();
   if (stream_.epoch <= list.version) {
     return {.next = raise_epochs, .value = list.version + raise_margin, .reason = "a new epoch"};
   }
@@ -169,9 +181,8 @@ promotion_step promotion::decide_without_set() {
   if (!context_->is_durable) {
     return continue_with(best_of(copies, rank_of_remains));
   }
-  std::erase_if(list.stores, [this](store_id each) { return context_->member_of(each) != 0; });
-  if (!list.stores.empty()) {
-    return wait_for_operator(std::to_string(list.stores.size()) +
+  if (const std::size_t absent = absent_of(list.stores).size(); absent != 0) {
+    return wait_for_operator(std::to_string(absent) +
                              " of the journal files of the earlier cluster have not returned");
   }
   const candidate best = best_of(copies, rank_of_copy);

@@ -55,6 +55,7 @@ class promotion {
   [[nodiscard]] promotion_step continue_with(const candidate& best) const;
   /// The own copy is the first.
   [[nodiscard]] std::vector<candidate> candidates() const;
+  [[nodiscard]] std::vector<store_id> absent_of(std::vector<store_id> stores) const;
   [[nodiscard]] streams::store_list newest_list() const;
   [[nodiscard]] bool waits_for_new_stores(const streams::store_list& list) const noexcept;
   [[nodiscard]] bool has_waited(duration span) const noexcept {

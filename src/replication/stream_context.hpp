@@ -118,6 +118,7 @@ struct stream_context {
   std::set<std::uint32_t> waiting_for_pages = {};         // shards
   bool has_free_pages = false;                            // since these shards were scheduled
   bool has_logged_divergence = false;
+  bool has_logged_lone_start = false;
 
   /// Null if the cluster does not know the store.
   [[nodiscard]] const cluster::store_row* find(store_id id) const noexcept {

@@ -309,4 +309,42 @@ TEST_CASE(
   CHECK(log.count("has confirmed events that the cluster lacks") == 1);
 }
 
+TEST_CASE("replication/replicated_type: a node with weaker options does not weaken the cluster") {
+  drawn_run drawn = quiet_run();
+  (void)run_drawn(drawn, [](checked_run& run) {
+    const auto rules_after_restart = [&](unsigned node) {
+      run.c[node].stop();
+      run.c[node].start();
+      run.c.run_for(duration::seconds(3));
+      return newest_view(run.c)->rules;
+    };
+    using rules = casty::cluster::replication_rules;
+    run.expect_all_copies();
+    run.seen.program.replication = {.replicas = 1};
+
+    CHECK(rules_after_restart(0) == rules{2, 1});
+    CHECK(rules_after_restart(1) == rules{2, 1});
+    CHECK(rules_after_restart(2) == rules{1, std::nullopt});
+    run.seen.program.replication = {.replicas = 2, .min_acks = 0};
+    CHECK(rules_after_restart(0) == rules{2, std::nullopt});
+  });
+}
+
+TEST_CASE("replication/replicated_type: a file that continues without a comparison is reported") {
+  support::recorded_log log;
+  drawn_run drawn = quiet_run({.replication = {.replicas = 1}}, 2);
+  drawn.options.node.data_dir = "data";
+  drawn.options = log.with(drawn.options);
+
+  (void)run_drawn(drawn, [](checked_run& run) {
+    run.expect_all_copies();
+    run.c[1].kill();
+    run.c[0].kill();
+    run.c[0].start();
+    run.expect_service(duration::seconds(25));
+  });
+
+  CHECK(log.count("the other in-sync copies are absent") == 1);
+}
+
 }  // namespace

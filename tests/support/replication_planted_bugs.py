@@ -6,7 +6,7 @@ usage: replication_planted_bugs.py SOURCE... OUTPUT
 
 import planted_bugs
 
-REQUIRED = "  return has(context_->in_sync(stream_.shard), store) || (proposal_ &&"
+REQUIRED = "  return has(context_->in_sync(stream_.shard), store) ||"
 AWAITED = "reached = copy.is_awaited() ?"
 IS_VERIFIED = "if (own_->is_verified() && is_complete(own_->state())) {"
 STORED = ".confirmed = state_.confirmed});\n  stored_confirmed_ = state_.confirmed;"
@@ -23,7 +23,7 @@ BUGS = {
         ("if (wanted.version != row.version) {", "if (!BUG && wanted.version != row.version) {"),
     ],
     "a replica is not awaited until its removal is applied": [
-        (REQUIRED, "  if (BUG && proposal_) { return has(*proposal_, store); }\n" + REQUIRED),
+        (REQUIRED, "if (BUG && !proposal_.empty()) return has(proposal_, store);\n" + REQUIRED),
     ],
     "a new replica is not awaited before its proposal": [
         (AWAITED, "reached = (!BUG || is_required(store)) && copy.is_awaited() ?"),
@@ -78,7 +78,7 @@ BUGS = {
         ("if (own_->is_verified() &&", "if ((BUG || own_->is_verified()) &&"),
     ],
     "a new cluster ignores the store list": [
-        ("if (!list.stores.empty()) {", "if (!BUG && !list.stores.empty()) {"),
+        ("absent != 0) {", "!BUG && absent != 0) {"),
     ],
     "a replica acknowledges before its write": [
         (
