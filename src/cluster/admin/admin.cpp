@@ -443,7 +443,11 @@ void admin::take_over(duration now) {
   if (missing_leader(now).reason != lost_majority) {
     refuse("most voters may still run, and elect a leader. There is nothing to take over yet");
   }
-  driver_.take_over();
+  if (!driver_.take_over()) {
+    refuse(
+        "this node has left the cluster, so it cannot continue it. Start the node that was stopped "
+        "last. If it is gone, empty the data_dir of all nodes, and use casty cluster form");
+  }
 }
 
 void admin::claim(const std::string& type) {

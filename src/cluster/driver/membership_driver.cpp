@@ -327,7 +327,7 @@ bool membership_driver::can_take_over() const noexcept {
 
 // Entries that were not committed, as far as this node knows, are applied as well: they may be the
 // last ones that the lost majority has agreed on.
-void membership_driver::take_over() {
+bool membership_driver::take_over() {
   cluster_state state = *core_->state();
   const consensus::raft_log& entries = log_->core().log();
   const std::uint64_t applied = std::max(state.get().index, entries.saved().index);
@@ -337,6 +337,9 @@ void membership_driver::take_over() {
       state.apply(index, decode_command(*each.data));
     }
   }
+  if (state.find_log(log_id_) == nullptr) {
+    return false;
+  }
   const std::uint64_t cluster_id = std::max<std::uint64_t>(host_.random(), 1);
   state.take_over(cluster_id);
   succession_ = {
@@ -345,6 +348,7 @@ void membership_driver::take_over() {
                 .voters = {log_id_},
                 .state = std::make_shared<const std::vector<std::byte>>(state.snapshot())}};
   end({end_reason::changed, duration()});
+  return true;
 }
 
 // Incarnations come from the wall clock. A node whose earlier process had its clock ahead would be

@@ -124,7 +124,9 @@ class membership_driver final : private consensus::raft_host, private consensus:
   /// Continues the cluster with the state of this node, which alone votes from now on. The other
   /// members join again when they meet this node. Call it only if `can_take_over`, and if the
   /// majority of the voters is lost.
-  void take_over();
+  ///
+  /// @returns  False, without an effect, if the end of the log removes this node's member.
+  [[nodiscard]] bool take_over();
   [[nodiscard]] bool can_take_over() const noexcept;
 
   /// Null while this node waits to join again, and after it has left.

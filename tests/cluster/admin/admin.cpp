@@ -89,6 +89,34 @@ TEST_CASE("cluster/admin: a survivor takes over when the majority is lost") {
   });
 }
 
+TEST_CASE("cluster/admin: a take-over never strands a node that has left before the last voter") {
+  simulation::options options = support::three_founders(1);
+  options.node.data_dir = "data";
+  const simulation::report runs = simulation::explore(
+      20, options, [](simulation::node&) {},
+      [](simulation::cluster& c) {
+        wait_until_whole(c, {0, 1, 2});
+        c.run_for(duration::seconds(2));
+        for (const unsigned each : {0U, 1U, 2U}) {
+          c[each].stop();
+        }
+        c[0].start();
+        c[1].start();
+        c.run_for(duration::seconds(10));
+
+        const std::string reply = admin_request(c, static_cast<unsigned>(c.below(2)), "take-over");
+
+        c.run_for(duration::seconds(5));
+        c[2].start();
+        wait_until_whole(c, {0, 1, 2});
+        if (contains(reply, "this node has left the cluster")) {
+          c.reached("a refusal");
+        }
+      });
+
+  CHECK(runs.reached.contains("a refusal"));
+}
+
 TEST_CASE("cluster/admin: voters that have lost their logs do not count") {
   under_seeds(5, [](simulation::cluster& c) {
     wait_until_whole(c, {0, 1, 2, 3, 4});
