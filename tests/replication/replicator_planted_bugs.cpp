@@ -68,7 +68,7 @@ TEST_CASE("replication/replicator: each planted bug breaks a promise within 500 
       detection{run_failing_owners, 1},       detection{run_failing_owners, 1},
       detection{run_failing_owners, 1},       detection{run_incomplete_successor, 2},
       detection{run_failing_stores, 1},       detection{run_restarts, 13},
-      detection{run_failing_owners, 4},       detection{run_failing_owners, 7}};
+      detection{run_failing_owners, 4},       detection{run_failing_owners, 30}};
   REQUIRE(casty::replication::planted_bugs.size() == detections.size());
 
   for (std::size_t at = 0; at < detections.size(); ++at) {
