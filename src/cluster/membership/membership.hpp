@@ -353,6 +353,7 @@ class membership {
   std::uint64_t applied_by_all_ = 0;
   duration heartbeat_at_ = {};
   duration gossip_at_ = {};
+  duration early_gossip_from_ = {};  // see `gossip_soon`
   duration contact_founders_at_ = {};
   std::set<member_id> refusing_founders_;  // silent since they have refused a connection
   duration forget_at_ = {};

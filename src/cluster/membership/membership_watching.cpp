@@ -207,10 +207,11 @@ void membership::send_gossip() {
   }
 }
 
-// A change does not wait for the next round, unless the last one has just begun.
+// A change does not wait for the next round. Changes in quick succession share an early round.
 void membership::gossip_soon() {
-  if (gossip_at_ <= now_ + settings_.gossip.interval - gossip_interval_min) {
-    gossip_at_ = now_;
+  if (const duration soon = std::max(now_, early_gossip_from_); soon < gossip_at_) {
+    gossip_at_ = soon;
+    early_gossip_from_ = soon + gossip_interval_min;
   }
 }
 

@@ -101,6 +101,21 @@ TEST_CASE("cluster/shared_services: a new registration reaches three members wit
   });
 }
 
+TEST_CASE("cluster/shared_services: a registration just after another one does not wait a second") {
+  on_formed_clusters<State>(3, start, [](simulation::cluster& c, const State& state) {
+    const casty::receptionist desk(c[1].system());
+    desk.register_service(key, c[1].system().spawn(printer(7)));
+    c.run_for(duration::milliseconds(50));
+
+    desk.register_service(key, c[1].system().spawn(printer(8)));
+
+    c.eventually(
+        "a listing with both actors",
+        [&] { return state.listed.at(0).back() == 5 && state.listed.at(2).back() == 5; },
+        duration::milliseconds(150));
+  });
+}
+
 TEST_CASE("cluster/shared_services: an actor can be withdrawn, and registered again") {
   on_formed_clusters<State>(3, start, [](simulation::cluster& c, const State& state) {
     const casty::receptionist desk(c[1].system());
