@@ -81,7 +81,7 @@ class primary {
   std::map<store_id, follower> followers_;
   std::map<store_id, member_id> diverged_;
   std::uint64_t last_round_ = 0;
-  bool can_confirm_ = false;  // the set is not empty, and all required stores are present
+  bool can_confirm_ = false;        // the set is not empty, and all required stores are present
   std::vector<store_id> proposal_;  // empty: none is open
   store_ranks ranks_;
   std::uint64_t ranks_version_ = 0;

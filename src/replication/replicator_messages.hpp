@@ -22,7 +22,7 @@ struct peer_message {
   std::uint64_t cluster_id = 0;
   member_id from = 0;
   member_id to = 0;
-  store_id store = 0;  // of the sender; 0: it has none that is open
+  store_id store = 0;      // of the sender; 0: it has none that is open
   std::string notes = {};  // bytes; a string is serialized in one piece
 };
 struct peer_traffic : protocol<peer_message> {};

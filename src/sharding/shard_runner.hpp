@@ -98,7 +98,7 @@ class shard_runner final : public shard_host {
 
   context ctx_;
   std::shared_ptr<const shard_type> type_;
-  detail::shard_directory& directory_;  // of `type_`; saves a load for each message
+  detail::shard_directory& directory_;             // of `type_`; saves a load for each message
   const std::atomic<std::uint64_t>* ready_epoch_;  // of the stream; null: not replicated
   std::uint32_t number_;
   shard shard_;

@@ -50,8 +50,9 @@ void check_conformance(const casty::journal& first, const casty::journal& second
     stream = token->host->replacement_of(second);
   }
 
-  for (const auto& [name, problem] : casty::testkit::check_journal([=] { return *stream; })) {
-    CHECK_MESSAGE(problem.empty(), (name + ": " + problem));
+  for (const auto& each : casty::testkit::check_journal([=] { return *stream; })) {
+    CAPTURE(each.name);
+    CHECK_MESSAGE(each.problem.empty(), each.problem);
   }
 }
 
