@@ -1,7 +1,6 @@
 #include "replication/replicator.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <variant>
 
 #include "casty/persistence/detail/journal_client.hpp"
@@ -361,11 +360,12 @@ void replicator::send(std::vector<outbox::addressed_note>& notes) {
   const member_id self = context_.view->self;
   const auto is_own = [self](const outbox::addressed_note& each) { return each.to == self; };
   std::vector<outbox::addressed_note> own;
-  if (std::ranges::any_of(notes, is_own)) {
-    std::ranges::move(std::ranges::stable_partition(notes, std::not_fn(is_own)),
-                      std::back_inserter(own));
-    notes.resize(notes.size() - own.size());
+  for (outbox::addressed_note& each : notes) {
+    if (is_own(each)) {
+      own.push_back({self, std::move(each.content)});
+    }
   }
+  std::erase_if(notes, is_own);
   peers_.send(notes);
   notes.clear();
   for (outbox::addressed_note& each : own) {

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -33,7 +34,8 @@ std::string describe_stores(const cluster_state& state, const std::string& name)
     }
   }
   std::vector<store_row> stores = type.stores;
-  std::ranges::stable_sort(stores, {}, &store_row::address);
+  std::ranges::sort(stores, {},
+                    [](const store_row& each) { return std::tie(each.address, each.id); });
   std::vector<std::string> described;
   described.reserve(stores.size());
   for (const store_row& each : stores) {

@@ -201,8 +201,9 @@ class replicated_plan {
     for (const auto& [owner, shards] : movable_) {
       givers.push_back(owner);
     }
-    std::ranges::stable_sort(givers, std::greater(),
-                             [&](member_id id) { return choice_.owned(id); });
+    std::ranges::sort(givers, [&](member_id left, member_id right) {
+      return std::pair(choice_.owned(right), left) < std::pair(choice_.owned(left), right);
+    });
     for (const member_id giver : givers) {
       std::optional<single_move> best;
       for (const movable_shard& each : movable_[giver]) {

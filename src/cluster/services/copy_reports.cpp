@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 #include "cluster/services/record_text.hpp"
@@ -52,8 +53,8 @@ copy_reports::record bounded_record(const copy_report& report) {
     }
     shards.push_back(&each);
   }
-  std::ranges::stable_sort(shards, {}, [](const shard_report* each) {
-    return std::pair(!each->needs_recover, each->waits_for.empty());
+  std::ranges::sort(shards, {}, [](const shard_report* each) {
+    return std::tuple(!each->needs_recover, each->waits_for.empty(), each->shard);
   });
   shards.resize(std::min(shards.size(), details_max));
   for (const shard_report* const each : shards) {
