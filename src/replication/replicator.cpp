@@ -44,7 +44,7 @@ replicator::replicator(const replicator_context& ctx, replicator_settings settin
 }
 
 behavior<replicator_messages> replicator::behavior_of(replicator_settings settings) {
-  // The store must close with the actor, so the behavior gives it away.
+  // The replicator takes the store out of the behavior, so that the store closes with the actor.
   const auto given = std::make_shared<replicator_settings>(std::move(settings));
   return behaviors::setup<replicator_messages>([given](replicator_context& ctx) {
     const auto self = std::make_shared<replicator>(ctx, std::move(*given));
@@ -297,7 +297,6 @@ void replicator::flush_later() {
   }
 }
 
-// The peers get the records first, so that their writes overlap with this node's.
 void replicator::flush() {
   // New records would wait for the next commit anyway. Together they need fewer messages.
   if (is_writing_) {
@@ -312,7 +311,7 @@ void replicator::flush() {
     streams_[scheduled_[at]].flush();
   }
   scheduled_.clear();
-  send(context_.out.notes);
+  send(context_.out.notes);  // first, so that the writes of the peers overlap with this node's
   write();
   read_for_primaries();
   for (const std::function<void()>& read : reads) {

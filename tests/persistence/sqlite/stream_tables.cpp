@@ -1,4 +1,4 @@
-// Where a file keeps its records, and how much space they take.
+// The tables in which a file keeps its records, and the space that they take.
 #include "persistence/sqlite/stream_tables.hpp"
 
 #include <algorithm>
