@@ -294,7 +294,10 @@ void stream_tables::move_oldest(std::size_t new_weight) {
   std::size_t moved = 0;
   for (open_copy* copy = trim_inbox(); copy != nullptr; copy = trim_inbox()) {
     const std::size_t limit = limits_.inbox_weight * (moved < 2 * new_weight ? 1 : 2);
-    if (inbox_.weight() + new_weight <= limit) {
+    // An idle stream would keep all later rows, although busy streams have left them.
+    const bool is_idle = copy->inbox_weight <= stream_limits::weight_min && moved < new_weight &&
+                         inbox_.weight() > limits_.inbox_weight / 4;
+    if (inbox_.weight() + new_weight <= limit && !is_idle) {
       return;
     }
     moved += std::max(copy->inbox_weight, stream_limits::weight_min);
