@@ -72,6 +72,7 @@ public_headers = [
   'casty/testkit/effects.hpp',
   'casty/testkit/faulty_disk.hpp',
   'casty/testkit/journal_conformance.hpp',
+  'casty/testkit/linearizability.hpp',
   'casty/testkit/probe.hpp',
   'casty/testkit/seeds.hpp',
   'casty/testkit/test_system.hpp',

@@ -93,6 +93,7 @@ core_sources = [
   'testkit/effects.cpp',
   'testkit/faulty_disk.cpp',
   'testkit/journal_conformance.cpp',
+  'testkit/linearizability.cpp',
   'testkit/probe.cpp',
   'testkit/seeds.cpp',
   'testkit/test_system.cpp',

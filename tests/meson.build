@@ -128,6 +128,7 @@ unit_tests = {
     'testkit/behavior_kit.cpp',
     'testkit/effects.cpp',
     'testkit/faulty_disk.cpp',
+    'testkit/linearizability.cpp',
     'testkit/probe.cpp',
     'testkit/seeds.cpp',
     'testkit/test_system.cpp',
