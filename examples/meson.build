@@ -34,6 +34,11 @@ if libcrypto.found() and libssl.found()
                      '28_replicated_files.cpp']
     example_dependencies += {program: casty_cluster_dep}
   endforeach
+  example_dependencies += {
+    '29_distributed_data.cpp': casty_ddata_dep,
+    '30_job_queue.cpp': casty_ddata_dep,
+    '31_fencing_token.cpp': [casty_ddata_dep, sqlite],
+  }
 endif
 
 foreach program, dependency : example_dependencies

@@ -166,6 +166,7 @@ if libcrypto.found() and libssl.found()
     'cluster/admin/admin.cpp',
     'cluster/admin/copy_admin.cpp',
     'cluster/admin/copy_status.cpp',
+    'cluster/admin/data_admin.cpp',
     'cluster/admin/json_text.cpp',
     'cluster/driver/attached_services.cpp',
     'cluster/driver/membership_driver.cpp',
@@ -192,6 +193,7 @@ if libcrypto.found() and libssl.found()
     'cluster/services/node_barriers.cpp',
     'cluster/services/node_copies.cpp',
     'cluster/services/node_journals.cpp',
+    'cluster/services/node_sessions.cpp',
     'cluster/services/node_shards.cpp',
     'cluster/services/shard_allocator.cpp',
     'cluster/services/shared_services.cpp',
@@ -338,6 +340,57 @@ if libcrypto.found() and libssl.found()
     cluster_lib,
     description: 'Actors of several nodes, and the cluster they live in',
     requires: core_lib,
+  )
+
+  ddata_sources = [
+    'ddata/batch_lanes.cpp',
+    'ddata/claim_table.cpp',
+    'ddata/claim_table_checkpoint.cpp',
+    'ddata/client.cpp',
+    'ddata/client_claims.cpp',
+    'ddata/client_port.cpp',
+    'ddata/data_handle.cpp',
+    'ddata/data_shard.cpp',
+    'ddata/definition_gates.cpp',
+    'ddata/distributed.cpp',
+    'ddata/gathering.cpp',
+    'ddata/grant_owner.cpp',
+    'ddata/key_tables.cpp',
+    'ddata/lock.cpp',
+    'ddata/open_reply.cpp',
+    'ddata/operation_result.cpp',
+    'ddata/record.cpp',
+    'ddata/shard_layout.cpp',
+    'ddata/shard_log.cpp',
+    'ddata/shard_state.cpp',
+    'ddata/structure.cpp',
+    'ddata/survey.cpp',
+  ]
+  ddata_files = files(ddata_sources)  # for tests with planted bugs
+  if unity_build
+    arguments = ['ddata', meson.current_source_dir(), ddata_sources]
+    ddata_sources = custom_target(
+      'ddata_units',
+      output: run_command(unity, arguments, check: true).stdout().split(),
+      command: [unity, '--into', '@OUTDIR@', arguments],
+    )
+  endif
+  ddata_options = cluster_options + {'dependencies': [threads, boost, casty_cluster_dep]}
+  if shared
+    ddata_lib = shared_library('casty-ddata', ddata_sources, kwargs: ddata_options)
+  else
+    ddata_lib = library('casty-ddata', ddata_sources, kwargs: ddata_options)
+  endif
+  casty_ddata_dep = declare_dependency(
+    include_directories: public,
+    link_with: ddata_lib,
+    dependencies: casty_cluster_dep,
+  )
+  meson.override_dependency('casty-ddata', casty_ddata_dep)
+  pkg.generate(
+    ddata_lib,
+    description: 'Counters, maps, queues and locks that the nodes of a cluster share',
+    requires: cluster_lib,
   )
 endif
 

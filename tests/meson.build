@@ -233,6 +233,18 @@ unit_tests = {
     'sharding/journal_keeper.cpp',
     'sharding/shard_entities.cpp',
   ],
+  'ddata': [
+    'ddata/barrier.cpp',
+    'ddata/client_port.cpp',
+    'ddata/counter.cpp',
+    'ddata/data_shard_faults.cpp',
+    'ddata/distributed.cpp',
+    'ddata/lock.cpp',
+    'ddata/map.cpp',
+    'ddata/queue.cpp',
+    'ddata/shard_log.cpp',
+    'ddata/shard_state.cpp',
+  ],
   'consensus': [
     'consensus/raft_codec.cpp',
     'consensus/raft_core.cpp',
@@ -389,7 +401,7 @@ foreach suite, listed : unit_tests
       depend_files: files(together),
     )
   endif
-  is_simulation = suite in ['consensus', 'membership', 'replication', 'sharding']
+  is_simulation = suite in ['consensus', 'ddata', 'membership', 'replication', 'sharding']
   test(
     suite,
     executable(
@@ -404,6 +416,7 @@ foreach suite, listed : unit_tests
       link_with: doctest_main,
       dependencies: [
         suite in cluster_suites ? casty_cluster_dep : casty_core_dep,
+        suite == 'ddata' ? casty_ddata_dep : [],
         doctest,
         rapidcheck,
         suite == 'net' ? [libcrypto, libssl] : [],
@@ -573,6 +586,27 @@ if libcrypto.found() and libssl.found() and not sanitized
     suite: 'replication',
     timeout: 600,
   )
+  test(
+    'ddata_planted_bugs',
+    executable(
+      'test_ddata_planted_bugs',
+      'ddata/data_shard_planted_bugs.cpp',
+      custom_target(
+        'ddata_with_bugs',
+        input: ddata_files,
+        output: 'ddata_with_bugs.cc',
+        command: [python, files('support/ddata_planted_bugs.py'), '@INPUT@', '@OUTPUT@'],
+        depend_files: files('support/planted_bugs.py'),
+      ),
+      cpp_args: '-w',
+      include_directories: [private, include_directories('.')],
+      link_with: doctest_main,
+      dependencies: [casty_cluster_dep, doctest],
+      override_options: unoptimized,
+    ),
+    suite: 'ddata',
+    timeout: 600,
+  )
 endif
 
 # Two processes of two builds, which differ in the schema of a message.
@@ -673,6 +707,29 @@ if not sanitized
     suite: 'processes',
     is_parallel: false,
     timeout: 600,
+  )
+endif
+
+if not sanitized
+  has_postgres = libpq.found() and postgres_tools.found()
+  test(
+    'data_processes',
+    python,
+    args: [
+      files('ddata/data_processes.py'),
+      casty_tool,
+      executable(
+        'data_node',
+        'ddata/data_shard_node.cpp',
+        cpp_args: [casty_warnings, libpq.found() ? '-DCASTY_HAS_POSTGRES' : []],
+        dependencies: casty_ddata_dep,
+        override_options: unoptimized,
+      ),
+      has_postgres ? fs.parent(postgres_tools.full_path()) : '',
+    ],
+    suite: 'processes',
+    priority: 1,  # it mostly waits
+    timeout: 900,
   )
 endif
 
@@ -786,6 +843,7 @@ if cpp.get_id() == 'clang' and get_option('b_sanitize').contains('address') and 
     'consensus/raft_codec_fuzz.cpp': [],
     'consensus/raft_core_fuzz.cpp': ['-max_total_time=30'],
     'cluster/membership/membership_fuzz.cpp': [],
+    'ddata/shard_state_fuzz.cpp': [],
     'remote/node_inbound_fuzz.cpp': slow_inputs,
     'net/peer/endpoint_fuzz.cpp': slow_inputs,
     'net/peer/handshake_fuzz.cpp': [],
@@ -801,7 +859,7 @@ if cpp.get_id() == 'clang' and get_option('b_sanitize').contains('address') and 
         link_args: '-fsanitize=fuzzer',
         link_with: source_path,
         include_directories: [private, include_directories('.')],
-        dependencies: casty_cluster_dep,
+        dependencies: program.startswith('ddata/') ? casty_ddata_dep : casty_cluster_dep,
       ),
       args: ['-max_total_time=15', '-max_len=4096', '-rss_limit_mb=1024', arguments],
       suite: 'fuzz',

@@ -1,6 +1,6 @@
 installed_targets = [core_lib]
 if libcrypto.found() and libssl.found()
-  installed_targets += [cluster_lib, casty_tool]
+  installed_targets += [cluster_lib, ddata_lib, casty_tool]
 endif
 
 # casty as others use it. A subproject is slow: it compiles the libraries again, unoptimized.
@@ -26,7 +26,7 @@ endforeach
 if shared
   exporting = [core_lib]
   if libcrypto.found() and libssl.found()
-    exporting += cluster_lib
+    exporting += [cluster_lib, ddata_lib]
   endif
   test(
     'exported_symbols',

@@ -39,7 +39,7 @@ def run(command, **environment):
 
 def lay_out(source_root, work):
     work.mkdir(parents=True, exist_ok=True)
-    for name in ("meson.build", "CMakeLists.txt", "hello.cpp", "node.cpp"):
+    for name in ("meson.build", "CMakeLists.txt", "hello.cpp", "node.cpp", "data.cpp"):
         shutil.copy2(source_root / "tests/install/consumer" / name, work)
 
 
@@ -53,7 +53,7 @@ def as_subproject(meson, source_root, work, environment):
     targets = json.loads(run([meson, "introspect", "--targets", work / "build"]))
     tests = json.loads(run([meson, "introspect", "--tests", work / "build"]))
     built = sorted(target["name"] for target in targets if target["type"] != "custom")
-    if built != ["casty-cluster", "casty-core", "hello", "node"] or tests:
+    if built != ["casty-cluster", "casty-core", "casty-ddata", "data", "hello", "node"] or tests:
         sys.exit(f"as a subproject casty builds {built}, tests {[test['name'] for test in tests]}")
     build(meson, work, environment, "separate", "-Dcasty:unity_build=false")
     check_programs(work / "separate", work, environment)
@@ -115,7 +115,7 @@ def check_sonames(program, version):
 def check_programs(folder, work, environment):
     """Runs the programs, and compares their output with what their last comments say."""
     check = pathlib.Path(__file__).parent.parent / "support/check_output.py"
-    for program in ("hello", "node"):
+    for program in ("hello", "node", "data"):
         run([sys.executable, check, work / f"{program}.cpp", folder / program], **environment)
 
 

@@ -19,6 +19,7 @@ user of the node.
   members           the members, and why the cluster waits if it does
   leader            the member that leads
   shards            the shards that the members own, planned moves, and copies
+  data              the structures of distributed data, with holders and waiters
   leave             the node leaves its cluster in order
   remove HOST:PORT  another member leaves the cluster
   form              the cluster forms without founders that do not run
@@ -87,6 +88,19 @@ only the return of a store, or `casty cluster recover`, ends its wait.
 
 example:
   casty cluster shards
+)"},
+    description{"data", command::data, false,
+                R"(usage: casty cluster data [--node HOST:PORT] [--json]
+
+Prints the distributed data that the node has opened: the value of each counter, and the size
+of each map, set and queue. A second table has the holders and waiters of locks, semaphores,
+barriers and queues, in their order.
+
+Each shard lists up to 100 structures of a kind, and 16 holders and waiters of a structure.
+Exits with 1 if a shard does not reply within 5 s.
+
+example:
+  casty cluster data
 )"},
     description{"leave", command::leave, true,
                 R"(usage: casty cluster leave [--yes] [--node HOST:PORT] [--json]

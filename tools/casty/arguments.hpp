@@ -18,6 +18,7 @@ enum class command {
   members,
   leader,
   shards,
+  data,
   leave,
   remove,
   form,

@@ -19,6 +19,7 @@
 
 #include "arguments.hpp"
 #include "copy_report.hpp"
+#include "data_report.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "net/transport/local_server.hpp"
 #include "node_client.hpp"
@@ -61,20 +62,24 @@ void confirm(const arguments& asked, const std::string& plan) {
   }
 }
 
-/// Repeats a request until the change has happened.
-json::object change(const tool::node_client& node, const std::string& request,
-                    const std::function<bool(const json::object&)>& has_happened) {
+json::object poll(const std::function<json::object()>& ask, json::object status,
+                  const std::function<bool(const json::object&)>& has_happened) {
   const auto deadline = std::chrono::steady_clock::now() + change_timeout;
-  json::object status = node.send(request);
   while (!has_happened(status)) {
     if (std::chrono::steady_clock::now() > deadline) {
       throw std::runtime_error("this takes longer than " + std::to_string(change_timeout.count()) +
                                " s; watch it with casty cluster members");
     }
     std::this_thread::sleep_for(poll_interval);
-    status = node.status();
+    status = ask();
   }
   return status;
+}
+
+/// Repeats a request until the change has happened.
+json::object change(const tool::node_client& node, const std::string& request,
+                    const std::function<bool(const json::object&)>& has_happened) {
+  return poll([&] { return node.status(); }, node.send(request), has_happened);
 }
 
 bool is_member(const json::object& status) { return status.at("is_member").as_bool(); }
@@ -100,6 +105,17 @@ int show_shards(const arguments& asked, const json::object& status) {
   print(asked.is_json ? json::serialize(json::object{{"shards", status.at("shards")}}) + "\n"
                       : tool::shards_text(status));
   return exit_done;
+}
+
+int show_data(const arguments& asked, const tool::node_client& node) {
+  const std::string request = "data " + json::serialize(node.send("data").at("survey"));
+  const json::object reply =
+      poll([&] { return node.send(request); }, node.send(request),
+           [](const json::object& current) { return !current.at("data").is_null(); });
+  const json::array& objects = reply.at("data").as_array();
+  print(asked.is_json ? json::serialize(json::object{{"data", objects}}) + "\n"
+                      : tool::data_text(objects));
+  return tool::has_silent_shards(objects) ? exit_failed : exit_done;
 }
 
 int leave(const arguments& asked, const tool::node_client& node) {
@@ -271,9 +287,9 @@ int backup(const arguments& asked, const tool::node_client& node) {
 }
 
 int execute(const arguments& asked) {
-  const bool only_shows = asked.asked == tool::command::members ||
-                          asked.asked == tool::command::leader ||
-                          asked.asked == tool::command::shards;
+  const bool only_shows =
+      asked.asked == tool::command::members || asked.asked == tool::command::leader ||
+      asked.asked == tool::command::shards || asked.asked == tool::command::data;
   const tool::node_client node(asked.node, only_shows);
   switch (asked.asked) {
     case tool::command::members:
@@ -282,6 +298,8 @@ int execute(const arguments& asked) {
       return show_leader(asked, node.status());
     case tool::command::shards:
       return show_shards(asked, node.status());
+    case tool::command::data:
+      return show_data(asked, node);
     case tool::command::leave:
       return leave(asked, node);
     case tool::command::remove:

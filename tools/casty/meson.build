@@ -4,6 +4,7 @@ casty_tool = executable(
   'main.cpp',
   'arguments.cpp',
   'copy_report.cpp',
+  'data_report.cpp',
   'json.cpp',
   'node_client.cpp',
   'report.cpp',

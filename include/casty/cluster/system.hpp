@@ -209,6 +209,10 @@ template <class Protocol>
 struct sharded_behavior;
 template <class Protocol>
 struct singleton_behavior;
+// See casty/ddata.hpp.
+class distributed_data;
+struct distributed_options;
+class journal;
 
 /// A node: an actor system whose actors exchange messages with the actors of other nodes. Messages
 /// may contain refs and reply_to fields, which remain valid between nodes. Messages between actors
@@ -301,6 +305,12 @@ class clustered_actor_system : public actor_system {
   /// Sends a request to the actors of all members, and collects their replies.
   template <class Message, class Protocol, class... Fields>
   broadcast_ask<reply_of<Message>> ask(const broadcast_ref<Protocol>& everywhere, Fields... fields);
+
+  /// Opens distributed data: in memory, in a journal, or as the options say. These functions are in
+  /// the library casty-ddata; see `casty/ddata.hpp`.
+  [[nodiscard]] distributed_data distributed();
+  [[nodiscard]] distributed_data distributed(const journal& store);
+  [[nodiscard]] distributed_data distributed(const distributed_options& options);
 
   /// HOST:PORT by which other nodes reach this node.
   [[nodiscard]] const std::string& address() const noexcept;

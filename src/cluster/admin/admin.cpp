@@ -168,6 +168,11 @@ std::string admin::execute(duration now, const std::vector<std::string>& words) 
     copies_.drain(words[0] == "drain");
   } else if (words[0] == "backup" && words.size() == 3) {
     copies_.backup(words[1], words[2]);
+  } else if (words[0] == "data" && words.size() == 1) {
+    return json_object(
+        {{"version", std::string(version)}, {"survey", std::to_string(data_.begin())}});
+  } else if (words[0] == "data" && words.size() == 2) {
+    return json_object({{"version", std::string(version)}, {"data", data_.result_of(words[1])}});
   } else if (words[0] != "status" || words.size() != 1) {
     refuse("unknown request '" + words[0] + "' with " + std::to_string(words.size() - 1) +
            " arguments");

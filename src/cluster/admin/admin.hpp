@@ -19,6 +19,8 @@
 ///                other stores replace the copies of this node
 ///   backup TYPE PATH
 ///                this node copies its store; `backups` in the status has the result
+///   data         begins to list the distributed data; the reply has the number of that `survey`
+///   data SURVEY  `data` in the reply has the list, or null until it is complete
 ///
 /// Requests return at once. Clients repeat `status` until the change has happened.
 #pragma once
@@ -30,6 +32,7 @@
 #include <vector>
 
 #include "cluster/admin/copy_admin.hpp"
+#include "cluster/admin/data_admin.hpp"
 #include "cluster/driver/membership_driver.hpp"
 #include "cluster/services/node_journals.hpp"
 #include "cluster/services/shard_allocator.hpp"
@@ -47,13 +50,15 @@ class admin {
 
   /// @param seeds   Outlives this object, like the other references.
   admin(settings chosen, const seed_names& seeds, membership_driver& driver,
-        node_journals& journals, const shard_strategies& strategies, copy_admin copies)
+        node_journals& journals, const shard_strategies& strategies, copy_admin copies,
+        data_admin data)
       : settings_(std::move(chosen)),
         seeds_(seeds),
         driver_(driver),
         journals_(journals),
         strategies_(strategies),
-        copies_(std::move(copies)) {}
+        copies_(std::move(copies)),
+        data_(std::move(data)) {}
 
   void state_changed(duration now);
   /// This node is not a member any more.
@@ -100,6 +105,7 @@ class admin {
   node_journals& journals_;
   const shard_strategies& strategies_;
   copy_admin copies_;
+  data_admin data_;
   std::map<member_id, observation> observations_;
   std::map<std::string, duration> heard_at_;  // by address
   bool has_met_quorum_ = false;

@@ -55,11 +55,10 @@ node_membership::node_membership(actor_system& system, remote::node& node,
       address_(settings.address),
       own_timing_(settings.first.timing),
       events_(system),
-      services_(
-          {.core = [this] { return driver_.core(); },
-           .has_left = [this] { return driver_.has_left(); },
-           .request_change = std::bind_front(&membership_driver::request_change, &driver_),
-           .write_record = std::bind_front(&membership_driver::write_record, &driver_)}),
+      services_({.core = [this] { return driver_.core(); },
+                 .has_left = [this] { return driver_.has_left(); },
+                 .request_change = std::bind_front(&membership_driver::request_change, &driver_),
+                 .write_record = std::bind_front(&membership_driver::write_record, &driver_)}),
       barriers_(system.log(), transport, services_),
       copies_(system.log(), transport, services_, std::move(zone)),
       losses_(system.log(), transport, services_,
@@ -70,7 +69,7 @@ node_membership::node_membership(actor_system& system, remote::node& node,
               .address = settings.address,
               .required_quorum = settings.first.required_quorum},
              seeds_, driver_, shards_.journals(), shards_.strategies(),
-             copy_admin(services_, copies_)),
+             copy_admin(services_, copies_), data_admin(shards_.data())),
       driver_(with_duties(std::move(settings), shards_.strategies()), *this) {}
 
 bool node_membership::start() {
@@ -85,6 +84,7 @@ bool node_membership::start() {
   services_.attach(*receptionist_);
   services_.attach(copies_);
   services_.attach(losses_);
+  services_.attach(shards_.sessions());  // before the shards deliver messages of a new member
   services_.attach(shards_);
   services_.attach(barriers_);
   if (const std::string problem = seeds_.loopback_problem(true); !problem.empty()) {

@@ -17,8 +17,10 @@
 
 #include "casty/cluster/detail/shard_directory.hpp"
 #include "casty/runtime/log.hpp"
+#include "cluster/services/data_objects.hpp"
 #include "cluster/services/node_copies.hpp"
 #include "cluster/services/node_journals.hpp"
+#include "cluster/services/node_sessions.hpp"
 #include "cluster/services/shard_allocator.hpp"
 #include "cluster/state/cluster_service.hpp"
 #include "net/transport/transport.hpp"
@@ -35,7 +37,8 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
         roles_(std::move(roles)),
         host_(host),
         copies_(copies),
-        journals_(log_, transport, host) {
+        journals_(log_, transport, host),
+        sessions_(transport, host) {
     copies_.on_obstacle([this] { report_obstacles(); });
   }
 
@@ -61,6 +64,8 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   [[nodiscard]] node_journals& journals() noexcept { return journals_; }
   /// @thread  Any.
   [[nodiscard]] copy_directory& copies() noexcept { return copies_; }
+  [[nodiscard]] node_sessions& sessions() noexcept { return sessions_; }
+  [[nodiscard]] data_objects& data() noexcept { return data_; }
 
   [[nodiscard]] const shard_strategies& strategies() const noexcept { return strategies_; }
   /// @thread  Any.
@@ -111,6 +116,8 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   node_copies& copies_;
   std::atomic<std::int64_t> acts_until_ = 0;
   node_journals journals_;
+  node_sessions sessions_;
+  data_objects data_;
 
   member_id self_ = 0;
   bool has_lapsed_ = false;  // the member lease; stays set after a removal, until the next join

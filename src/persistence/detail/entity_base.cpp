@@ -180,6 +180,9 @@ bool entity_base::replay_page(const event_page& page) {
   if (page.events.empty() && page.last != sequence_) {
     throw_gone(id, sequence_, page.last);
   }
+  if (!page.events.empty() && sequence_ == 0 && begins_at_oldest_event()) {
+    sequence_ = page.first - 1;
+  }
   if (!page.events.empty() && page.first != sequence_ + 1) {
     throw_gap(id, sequence_ + 1, page.first);
   }
@@ -246,6 +249,13 @@ void entity_base::end_write(result<journal_status>&& reply, deferred_replies& re
     replies.refuse(errc::persist_failed);
     (void)settled(std::move(reply), "persisting events");
   }
+  sequence_ += records_in_flight_;
+  is_current_ = true;
+}
+
+void entity_base::end_persist(result<journal_status>&& reply) {
+  is_current_ = false;
+  (void)settled(std::move(reply), "persisting events");
   sequence_ += records_in_flight_;
   is_current_ = true;
 }

@@ -134,7 +134,10 @@ inline void add_holder(ask_state* block) noexcept {
   __atomic_fetch_add(&block->holders, 1, __ATOMIC_RELAXED);
 }
 void release_holder(ask_state* block) noexcept;
-void complete_future(ask_state* block) noexcept;
+// False if the future has expired or was destroyed.
+bool complete_future(ask_state* block) noexcept;
+// True if `complete_future` would return false.
+[[nodiscard]] bool is_future_abandoned(const ask_state* block) noexcept;
 void release_future(ask_state* block) noexcept;
 void destroy_reply(ask_state* block) noexcept;
 // A late reply, reported by a thread that runs no actors.

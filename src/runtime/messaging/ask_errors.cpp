@@ -156,6 +156,15 @@ void describe_entity(const ask_state* block, ask_failure& failure) noexcept {
   return block->of_thread && block->head.actor == nullptr && block->head.generation != 0;
 }
 
+// The replier may still write the reason while a future expires.
+std::uint32_t add_described(const ask_state* block) noexcept {
+  const char* const text = reinterpret_cast<const char*>(block) + block->head.generation;
+  const char* const reason = is_ask_complete(block) ? text + std::strlen(text) + 1 : "";
+  std::array<char, 2 * std::size_t{lookup_target_bytes}> both = {};
+  (void)std::snprintf(both.data(), both.size(), "%s\n%s", text, reason);
+  return last_failed_requests.add(both.data());
+}
+
 std::string text_of(const ask_failure& failure) {
   std::string text(failure.operations->request);
   std::string reason;
@@ -198,8 +207,16 @@ std::string path_text_of(const actor_handle& actor) {
 void describe_request(ask_state* block, std::string_view text) noexcept {
   const std::uint32_t position = block->head.operations->bytes - lookup_target_bytes;
   char* const written = reinterpret_cast<char*>(block) + position;
-  written[text.copy(written, lookup_target_bytes - 1)] = '\0';
+  const std::size_t size = text.copy(written, lookup_target_bytes - 2);
+  written[size] = '\0';
+  written[size + 1] = '\0';  // the reason
   block->head.generation = position;
+}
+
+void explain_failure(ask_state* block, std::string_view reason) noexcept {
+  char* const text = reinterpret_cast<char*>(block) + block->head.generation;
+  const std::size_t used = std::strlen(text) + 1;
+  text[used + reason.copy(text + used, lookup_target_bytes - used - 1)] = '\0';
 }
 
 // A call of `memcpy` would add 4 % to the instructions of an ask. So an id of up to 16 bytes is
@@ -230,6 +247,12 @@ void describe_receiver(const actor_handle& actor, std::function<receiver_text()>
   receivers().set(actor, std::move(describe));
 }
 
+receiver_text description_of_receiver(const actor_handle& actor) {
+  return receivers()
+      .find({.generation = actor.generation, .receiver = actor.actor})
+      .value_or(receiver_text());
+}
+
 void note_unreachable(std::string_view node, std::string_view reason) {
   unreachable().set(node, reason);
 }
@@ -250,8 +273,7 @@ ask_failure failure_of(const ask_state* block, errc code) noexcept {
       .receiver = of_thread ? block->head.actor : block->receiver,
       .operations = static_cast<const reply_operations*>(block->head.operations)};
   if (is_described(block)) {
-    const char* text = reinterpret_cast<const char*>(block) + block->head.generation;
-    failure.generation = code == errc{} ? 0 : last_failed_requests.add(text);
+    failure.generation = code == errc{} ? 0 : add_described(block);
   } else if (failure.operations->has_entity_id && code != errc{}) {
     describe_entity(block, failure);
   }

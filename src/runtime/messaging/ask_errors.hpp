@@ -17,6 +17,9 @@ namespace casty::detail {
 /// Writes a text into the block of an ask. Errors contain it after the name of the request. The
 /// operations of the ask have `lookup_target_bytes` more for it; a longer text is cut.
 void describe_request(ask_state* block, std::string_view text) noexcept;
+/// Adds the reason of a failure to that text, as far as it fits. Only the replier may call it,
+/// before it fails the future.
+void explain_failure(ask_state* block, std::string_view reason) noexcept;
 
 /// Stores the reason why another node cannot be reached. Errors of lookups that time out contain
 /// the reason, until an empty one is stored.
@@ -32,5 +35,7 @@ struct receiver_text {
 /// until an empty function is stored.
 /// @thread  Any. That also applies to `describe`.
 void describe_receiver(const actor_handle& actor, std::function<receiver_text()> describe);
+/// Empty texts if the actor has no description.
+[[nodiscard]] receiver_text description_of_receiver(const actor_handle& actor);
 
 }  // namespace casty::detail

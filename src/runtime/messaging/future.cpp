@@ -123,13 +123,18 @@ errc future_error(const ask_state* block) noexcept {
   return state_of(block) == done ? block->failure : errc::timeout;
 }
 
-void complete_future(ask_state* block) noexcept {
+bool is_future_abandoned(const ask_state* block) noexcept {
+  const std::uint32_t seen = state_of(block);
+  return seen == expired || seen == left;
+}
+
+bool complete_future(ask_state* block) noexcept {
   const errc failure = block->failure;
   for (std::uint32_t seen = state_of(block);; seen = state_of(block)) {
     if (seen == expired || seen == left) {
       reply_to_dead_letters(block);
       destroy_reply(block);
-      return;
+      return false;
     }
     // When the future is done, its owner may terminate the system. `wakers` delays that.
     worker_inbox& home = *block->home;
@@ -148,7 +153,7 @@ void complete_future(ask_state* block) noexcept {
     if (seen == called) {
       call_then(block, failure);
     }
-    return;
+    return true;
   }
 }
 

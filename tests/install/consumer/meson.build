@@ -2,3 +2,4 @@
 project('consumer', 'cpp', meson_version: '>=1.0.1', default_options: ['cpp_std=c++20'])
 executable('hello', 'hello.cpp', dependencies: dependency('casty-core'))
 executable('node', 'node.cpp', dependencies: dependency('casty-cluster'))
+executable('data', 'data.cpp', dependencies: dependency('casty-ddata'))

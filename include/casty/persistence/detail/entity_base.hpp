@@ -91,6 +91,8 @@ class entity_base {
   /// @param records  Receives the encoded events.
   [[nodiscard]] virtual behavior_base decide(plain_command command,
                                              std::vector<stored_value>& records) = 0;
+  /// Whether events replace deleted ones, so that recovery begins at the oldest event that is left.
+  [[nodiscard]] virtual bool begins_at_oldest_event() const noexcept { return false; }
 
   [[nodiscard]] cell* self() const noexcept { return self_; }
   [[nodiscard]] bool is_sharded() const noexcept { return token_ != nullptr; }
@@ -115,6 +117,13 @@ class entity_base {
   /// If saving fails, the entity continues: all its events are in the journal.
   [[nodiscard]] task<void> save_snapshot();
 
+  // For an entity that handles messages while it writes.
+  [[nodiscard]] pending<journal_status> persist(std::vector<stored_value>& records);
+  /// @throws  `casty::error` if the journal has failed.
+  void end_persist(result<journal_status>&& reply);
+  [[nodiscard]] const casty::journal& store() const noexcept;
+  [[nodiscard]] std::uint64_t admitted_epoch() const noexcept { return admitted_epoch_; }
+
   // With `commands_per_write` above 1: see command_batch.hpp.
   void use_batches(std::uint32_t commands_max, std::uint16_t end_tag);
   [[nodiscard]] bool has_batches() const noexcept { return batch_ != nullptr; }
@@ -133,9 +142,7 @@ class entity_base {
                                             const deferred_replies& replies);
   template <class Reply>
   [[nodiscard]] Reply settled(result<Reply>&& reply, std::string_view activity) const;
-  [[nodiscard]] pending<journal_status> persist(std::vector<stored_value>& records);
   [[nodiscard]] pending<event_page> load(std::uint64_t previous, std::size_t count_max) const;
-  [[nodiscard]] const casty::journal& store() const noexcept;
   [[nodiscard]] journal_writer writer() const;
   [[nodiscard]] bool has_admitted_epoch() const noexcept;
   [[nodiscard]] task<void> become_writer(unsigned& own_outages);

@@ -48,6 +48,11 @@ void write_entity(wire::output_archive& to, const actor_handle& shard, const std
 
 // Lets messages contain entity refs.
 struct entity_access {
+  // An entity whose shard does not follow from its id. Such a ref cannot be sent.
+  template <class Protocol>
+  [[nodiscard]] static entity_ref<Protocol> in_shard(const actor_handle& shard, std::string id) {
+    return entity_ref<Protocol>(shard, std::move(id));
+  }
   template <class Protocol>
   static void write(wire::output_archive& to, const entity_ref<Protocol>& entity) {
     detail::write_entity(to, entity.shard_, entity.id_);

@@ -1,0 +1,78 @@
+/// @file
+/// `distributed_map`: a map that all nodes share.
+///
+/// Includes cereal.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "casty/ddata/page.hpp"  // IWYU pragma: export
+
+namespace casty {
+
+/// An operation on one key is linearizable. See `distributed_data` for the errors of operations.
+///
+/// The first operation defines the type of the keys, and `structure_options::shards`. Operations of
+/// a handle with another definition fail with schema_mismatch or bad_argument.
+///
+/// @tparam Key    Compared by its encoded bytes, of which it has up to 64 KiB.
+/// @tparam Value  Up to 1 MiB. Its type may change like that of an event: see `casty::schema`.
+/// @thread        Any.
+template <class Key, class Value>
+class distributed_map {
+ public:
+  using page = data_page<std::pair<Key, Value>>;
+
+  [[nodiscard]] std::string_view name() const noexcept { return handle_.name(); }
+
+  /// Adds or replaces an entry. Returns whether the key is new.
+  future<bool> put(const Key& key, const Value& value) const {
+    return handle_.call<bool>(detail::data_call::put, {.key = &key, .value = &value});
+  }
+  future<std::optional<Value>> get(const Key& key) const {
+    return handle_.call<std::optional<Value>, &detail::value_in<Value>>(detail::data_call::get,
+                                                                        {.key = &key});
+  }
+  future<bool> contains(const Key& key) const {
+    return handle_.call<bool>(detail::data_call::contains, {.key = &key});
+  }
+  /// Returns whether the key existed.
+  future<bool> erase(const Key& key) const {
+    return handle_.call<bool>(detail::data_call::erase, {.key = &key});
+  }
+  /// Stores `desired` if the encoded value equals `expected`, and returns whether it did.
+  /// `std::nullopt` stands for an absent key, in both arguments.
+  future<bool> compare_and_set(const Key& key, const std::optional<Value>& expected,
+                               const std::optional<Value>& desired) const {
+    return handle_.call<bool>(detail::data_call::compare_and_set,
+                              {.key = &key,
+                               .value = desired ? &*desired : nullptr,
+                               .expected = expected ? &*expected : nullptr});
+  }
+
+  // The next three functions visit several shards, each at another moment.
+
+  future<std::uint64_t> size() const {
+    return handle_.call<std::uint64_t>(detail::data_call::size);
+  }
+  /// Returns the page at a cursor. A key that exists from the first page to the last is on exactly
+  /// one of them.
+  future<page> pages(const page_cursor& from = {}) const {
+    return handle_.call<page, &detail::entries_in<Key, Value>>(detail::data_call::pages,
+                                                               {.cursor = &from});
+  }
+  /// Deletes the entries and the definition. Returns whether there was an entry.
+  future<bool> destroy() const { return handle_.call<bool>(detail::data_call::destroy); }
+
+ private:
+  friend class distributed_data;
+
+  explicit distributed_map(detail::data_handle handle) noexcept : handle_(std::move(handle)) {}
+
+  detail::data_handle handle_;
+};
+
+}  // namespace casty

@@ -1,0 +1,34 @@
+/// @file
+/// Carries out `casty cluster data`: surveys of the structures of distributed data.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "cluster/services/data_objects.hpp"
+
+namespace casty::cluster {
+
+/// @thread  The event loop.
+class data_admin {
+ public:
+  explicit data_admin(data_objects& objects) noexcept : objects_(objects) {}
+
+  /// Begins a survey, and returns its number.
+  [[nodiscard]] std::uint64_t begin();
+  /// A JSON array with an element for each object; `null` while the survey lasts.
+  ///
+  /// @throws  `request_refusal` if the survey is unknown.
+  [[nodiscard]] std::string result_of(const std::string& number) const;
+
+ private:
+  struct survey;
+
+  data_objects& objects_;
+  std::map<std::uint64_t, std::shared_ptr<survey>> surveys_;  // the last ones
+  std::uint64_t last_number_ = 0;
+};
+
+}  // namespace casty::cluster

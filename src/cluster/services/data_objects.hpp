@@ -1,0 +1,59 @@
+/// @file
+/// The objects of distributed data that a node has opened. Operators list their structures.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+namespace casty::cluster {
+
+/// The library casty-ddata implements it.
+///
+/// @thread  Any.
+class data_object {
+ public:
+  virtual ~data_object() = default;
+  /// Calls `done` with the structures in JSON, from any thread. A node that terminates may drop it.
+  virtual void describe(std::function<void(std::string)> done) = 0;
+};
+
+/// @thread  Any.
+class data_objects {
+ public:
+  using object_ptr = std::shared_ptr<data_object>;
+
+  /// Calls `open` if the name is new. Two threads never open objects at the same time.
+  [[nodiscard]] object_ptr find_or_open(const std::string& name,
+                                        const std::function<object_ptr()>& open) {
+    const std::lock_guard opening(opening_mutex_);
+    if (const auto found = objects_.find(name); found != objects_.end()) {
+      return found->second;
+    }
+    object_ptr opened = open();
+    const std::lock_guard lock(mutex_);
+    return objects_[name] = std::move(opened);
+  }
+
+  /// In the order of their names. It does not wait for an object that is being opened.
+  [[nodiscard]] std::vector<object_ptr> list() {
+    const std::lock_guard lock(mutex_);
+    std::vector<object_ptr> listed;
+    listed.reserve(objects_.size());
+    for (const auto& [name, each] : objects_) {
+      listed.push_back(each);
+    }
+    return listed;
+  }
+
+ private:
+  // A change of `objects_` needs both mutexes.
+  std::mutex opening_mutex_;
+  std::mutex mutex_;
+  std::map<std::string, object_ptr> objects_;
+};
+
+}  // namespace casty::cluster

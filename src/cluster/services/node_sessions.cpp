@@ -1,0 +1,79 @@
+#include "cluster/services/node_sessions.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace casty::cluster {
+
+// A member is removed after the end of its lease, and gives up its grants one lease after that end.
+// The lease of an earlier cluster's member may have lasted when this node joined.
+std::optional<duration> session_view::end_of(std::uint64_t cluster, member_id member) const {
+  if (cluster != cluster_id) {
+    return joined_at + member_lease + member_lease;
+  }
+  if (member > newest_member || members.contains(member)) {
+    return std::nullopt;
+  }
+  const auto removed = removed_at.find(member);
+  return (removed == removed_at.end() ? joined_at : removed->second) + member_lease;
+}
+
+std::shared_ptr<const session_view> node_sessions::view() {
+  const std::lock_guard lock(mutex_);
+  return view_;
+}
+
+void node_sessions::publish(session_view next) {
+  auto shared = std::make_shared<const session_view>(std::move(next));
+  const std::lock_guard lock(mutex_);
+  view_ = std::move(shared);
+}
+
+void node_sessions::state_changed(const cluster_state& state, member_id self) {
+  const bool is_same_member = view_->self == self && view_->cluster_id == state.get().cluster_id;
+  const auto have_same_id = [](const auto& left, const auto& right) {
+    return left.first == right.first;
+  };
+  if (is_same_member && std::ranges::equal(view_->members, state.members(), have_same_id)) {
+    return;
+  }
+  const duration time = transport_.boot_time();
+  session_view next = is_same_member ? *view_
+                                     : session_view{.cluster_id = state.get().cluster_id,
+                                                    .self = self,
+                                                    .member_lease = state.get().timing.member_lease,
+                                                    .joined_at = time};
+  std::erase_if(next.removed_at,
+                [&](const auto& each) { return each.second + next.member_lease < time; });
+  for (const auto& [id, address] : std::exchange(next.members, {})) {
+    if (state.find(id) == nullptr) {
+      next.removed_at[id] = time;
+    }
+  }
+  for (const auto& [id, each] : state.members()) {
+    next.members[id] = each.node.address;
+    next.newest_member = std::max(next.newest_member, id);
+  }
+  publish(std::move(next));
+}
+
+void node_sessions::lease_extended(duration until) {
+  lease_end_.store(until.count(), std::memory_order_release);
+  const std::uint64_t applied = host_.applied_by_all();
+  if (applied > (unsettled_.empty() ? settled_index() : unsettled_.back().index) &&
+      view_->self != 0) {
+    unsettled_.push_back({applied, transport_.boot_time() + view_->member_lease});
+  }
+  for (; !unsettled_.empty() && unsettled_.front().settles_at <= now(); unsettled_.pop_front()) {
+    settled_index_.store(unsettled_.front().index, std::memory_order_release);
+  }
+}
+
+void node_sessions::member_ended(const member_ending& ending) {
+  lease_end_.store(0, std::memory_order_release);
+  unsettled_.clear();
+  settled_index_.store(0, std::memory_order_release);
+  publish({.has_left = ending.is_terminating || host_.has_left()});
+}
+
+}  // namespace casty::cluster

@@ -1,0 +1,147 @@
+// Opens the objects of distributed data on a node.
+#include "casty/ddata/distributed.hpp"
+
+#include <charconv>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "casty/sharding/sharded.hpp"
+#include "config/resolving.hpp"
+#include "ddata/client.hpp"
+#include "ddata/data_shard.hpp"
+#include "ddata/messages.hpp"
+#include "persistence/admission.hpp"
+#include "persistence/streams/stream_store.hpp"
+#include "runtime/services/system_services.hpp"
+
+namespace casty {
+
+namespace {
+
+using detail::journal_access;
+
+constexpr std::uint32_t default_replicas = 2;
+
+bool is_in_memory(const distributed_options& options) noexcept {
+  const streams::stream_source* const source =
+      options.journal ? journal_access::streams_of(*options.journal) : nullptr;
+  return !options.journal ||
+         (source != nullptr && source->medium() == streams::store_medium::memory);
+}
+
+// Each value comes from the code, the entry of the name in the configuration, or its defaults.
+replication_options replication_of(const configuration* config, const std::string& name,
+                                   replication_options options) {
+  const replication_settings own = config == nullptr
+                                       ? replication_settings()
+                                       : detail::own_settings_for(*config, name).replication;
+  const replication_settings defaults =
+      config == nullptr ? replication_settings() : config->defaults.replication;
+  options.replicas = options.replicas ? options.replicas : own.replicas;
+  if (options.replicas == 0U) {
+    throw error(errc::bad_argument,
+                "replication.replicas of '" + name +
+                    "' is 0, but data in memory or SQLite moves with its copies; set 1 or more, "
+                    "which also works on a single node");
+  }
+  if (!options.replicas) {
+    options.replicas = defaults.replicas.value_or(0) == 0 ? default_replicas : defaults.replicas;
+  }
+  options.min_acks = options.min_acks ? options.min_acks
+                     : own.min_acks   ? own.min_acks
+                                      : defaults.min_acks;
+  return options;
+}
+
+std::shared_ptr<ddata::client_port> open_object(clustered_actor_system& node,
+                                                cluster::node_shards& shards,
+                                                const std::string& name,
+                                                const distributed_options& options) {
+  detail::system_services* const system = detail::services_of(node);
+  const journal store = options.journal ? *options.journal : in_memory_journal();
+  const bool is_replicated = journal_access::streams_of(store) != nullptr;
+  const replication_options replication =
+      is_replicated ? replication_of(system->config.get(), name, options.replication)
+                    : options.replication;
+  std::uint32_t num_shards = options.num_shards;
+  if (system->config.get() != nullptr && num_shards == distributed_options().num_shards) {
+    num_shards = settings_for(*system->config.get(), name).sharding.num_shards.value_or(num_shards);
+  }
+  // Clusters with different names may share a database.
+  const auto settings = std::make_shared<const ddata::shard_settings>(ddata::shard_settings{
+      name, num_shards, store, is_replicated,
+      "casty.data/" + (is_replicated ? "" : system->name + '/') + name, &shards});
+  const detail::entity_factory make_shard(
+      [settings](const std::string& id, const detail::shard_actors& /*shards*/) {
+        std::uint32_t number = 0;
+        (void)std::from_chars(id.data() + (id.empty() ? 0 : 1), id.data() + id.size(), number);
+        return ddata::data_shard_behavior(settings, number);
+      });
+  const detail::shard_actors shard_actors =
+      detail::open_shards(node, name, detail::shard_protocol_of<ddata::data_protocol>(), make_shard,
+                          {.num_shards = num_shards,
+                           .role = options.role,
+                           .passivate_after = {},
+                           .mailbox = {},
+                           .dispatcher = dispatcher::shared,
+                           .journal = store,
+                           .replication = replication});
+  auto port = std::make_shared<ddata::client_port>(
+      ddata::port_settings{name, node.address(), static_cast<std::uint32_t>(shard_actors->size()),
+                           replication.min_acks != 0U, system->first_inbox, is_in_memory(options),
+                           journal_access::weak(store), replication, options.role});
+  ddata::spawn_client(node, {port, shard_actors, &shards});
+  return port;
+}
+
+// An option with its default value does not count, so a name alone finds the object.
+void check_same(const ddata::port_settings& open, const distributed_options& options) {
+  const auto differs = [](const auto& wanted, const auto& used) {
+    return wanted && wanted != used;
+  };
+  const replication_options& replication = options.replication;
+  const char* option = nullptr;
+  if (options.journal &&
+      (is_in_memory(options) ? !open.is_in_memory
+                             : open.journal.lock().get() != &**options.journal)) {
+    option = "journal";
+  } else if (options.num_shards != distributed_options().num_shards &&
+             options.num_shards != open.num_shards) {
+    option = "num_shards";
+  } else if (differs(replication.replicas, open.replication.replicas) ||
+             differs(replication.min_acks, open.replication.min_acks) ||
+             differs(replication.ack_timeout, open.replication.ack_timeout)) {
+    option = "replication";
+  } else if (!options.role.empty() && options.role != open.role) {
+    option = "role";
+  }
+  if (option != nullptr) {
+    throw error(errc::bad_argument, "this node has opened the distributed data '" + open.type +
+                                        "' with another " + option +
+                                        "; keep that object, or choose another name");
+  }
+}
+
+}  // namespace
+
+distributed_data clustered_actor_system::distributed() {
+  return distributed(distributed_options());
+}
+
+distributed_data clustered_actor_system::distributed(const journal& store) {
+  return distributed(distributed_options{.journal = store});
+}
+
+distributed_data clustered_actor_system::distributed(const distributed_options& options) {
+  const std::string name = !options.name.empty() ? options.name
+                           : options.journal     ? "journaled-data"
+                                                 : "data";
+  auto& shards = static_cast<cluster::node_shards&>(detail::shards_of(*this));
+  auto port = std::static_pointer_cast<ddata::client_port>(
+      shards.data().find_or_open(name, [&] { return open_object(*this, shards, name, options); }));
+  check_same(port->settings(), options);
+  return distributed_data(std::move(port));
+}
+
+}  // namespace casty

@@ -1,0 +1,54 @@
+/// @file
+/// The messages between clients and data shards. They are a part of the protocol between nodes.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "casty/actor.hpp"
+#include "casty/wire/schema.hpp"
+
+namespace casty::ddata {
+
+enum class request_kind : std::uint8_t {
+  batch,   ///< the reply has a record for each operation
+  watch,   ///< the reply has notices above `notices_seen`, or none after some time
+  survey,  ///< the reply is an encoded `shard_summary`
+};
+
+struct data_replies {
+  /// errc{}, or the reason why the request had no effect. After unavailable, the client repeats it.
+  std::uint8_t refusal = 0;
+  std::string bytes = {};  // for a refusal: its text
+};
+
+/// See `batch_view` for the fields.
+struct data_request {
+  request_kind kind;
+  std::uint64_t cluster_id;
+  std::uint64_t member;
+  std::uint64_t number;
+  std::uint64_t open_from;
+  std::uint64_t notices_seen;
+  std::string operations;
+  casty::reply_to<data_replies> reply_to;
+};
+
+/// The cluster state has the name of this type.
+struct data_protocol : protocol<data_request> {};
+
+}  // namespace casty::ddata
+
+template <>
+struct casty::schema<casty::ddata::data_replies> {
+  static constexpr std::string_view name = "casty.data_replies";
+};
+template <>
+struct casty::schema<casty::ddata::data_request> {
+  static constexpr std::string_view name = "casty.data_request";
+};
+template <>
+struct casty::schema<casty::ddata::data_protocol> {
+  static constexpr std::string_view name = "casty.data_shard";
+};

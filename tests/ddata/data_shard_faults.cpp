@@ -1,0 +1,67 @@
+// Distributed data under random faults and settings, with the code that users run.
+#include <cstdint>
+#include <exception>
+#include <map>
+#include <string>
+
+#include <doctest/doctest.h>
+
+#include "support/data_scenarios.hpp"
+#include "support/seed_range.hpp"
+
+namespace {
+
+using namespace support::data;
+
+void explore(simulation::report (*run)(std::uint64_t seed), const char* rare_state = nullptr) {
+  const support::seed_range seeds = support::chosen_seeds();
+  std::map<std::string, unsigned> reached;
+  for (std::uint64_t seed = seeds.first; seed <= seeds.last; ++seed) {
+    try {
+      for (const auto& [state, runs] : run(seed).reached) {
+        reached[state] += runs;
+      }
+    } catch (const std::exception& broken) {
+      FAIL_CHECK(std::string(broken.what()));
+    }
+  }
+  CHECK((rare_state == nullptr || !seeds.is_long() || reached[rare_state] != 0));
+  for (const auto& each : reached) {
+    CAPTURE(each.first);
+    CHECK((each.second != 0 || !seeds.is_long()));
+  }
+}
+
+TEST_CASE("ddata/data_shard: no reply is taken back when the owner dies, pauses or leaves") {
+  explore(run_failing_owners, "an owner fails while others wait for a lock");
+}
+
+TEST_CASE("ddata/data_shard: the grants of a holder that dies or pauses go to others") {
+  explore(run_failing_holders, "a consumer fails with a reservation");
+}
+
+TEST_CASE("ddata/data_shard: a lock has one holder while the link to its owner fails") {
+  explore(run_failing_link);
+}
+
+TEST_CASE("ddata/data_shard: a grant that crosses a timeout is returned") {
+  explore(run_delayed_links);
+}
+
+TEST_CASE("ddata/data_shard: repeated batches are applied once, and in order") {
+  explore(run_broken_connections);
+}
+
+TEST_CASE("ddata/data_shard: data survives failures of disks and of the database") {
+  explore(run_failing_storage);
+}
+
+TEST_CASE("ddata/data_shard: a lost shard grants no lock that somebody still holds") {
+  explore(run_lost_shard);
+}
+
+TEST_CASE("ddata/data_shard: data survives the restart of all nodes, also of one or two") {
+  explore(run_restarts);
+}
+
+}  // namespace

@@ -1,0 +1,87 @@
+#!/usr/bin/env python3
+"""Copies the sources of distributed data, with bugs that a test can switch on.
+
+usage: ddata_planted_bugs.py SOURCE... OUTPUT
+"""
+
+import planted_bugs
+
+TICKET = "  last_ticket_ = std::max(last_ticket_ + 1, epoch_ << ticket_bits);"
+UNKNOWN_END = "    reply_with(replies, reply_code::done, code_of(claim_state::unknown));"
+CONFIRMED = "    reply_when_confirmed(std::move(request.reply_to), std::move(replies));"
+REPEATED = "  if (batch.number < next) {"
+
+BUGS = {
+    "tokens begin again after a failover": [
+        (
+            TICKET,
+            "if (BUG) return last_ticket_ = last_ticket_ % 1024 == epoch_ % 1024"
+            " ? last_ticket_ + 1024 : 1024 + epoch_ % 1024;\n" + TICKET,
+        ),
+    ],
+    "a timeout does not send end": [
+        (
+            "    withdraw(claim).reply.fail(errc::timeout,",
+            "    (BUG ? close(claim) : withdraw(claim)).reply.fail(errc::timeout,",
+        ),
+    ],
+    "a late release returns a permit again": [
+        (
+            UNKNOWN_END,
+            "if (const auto lock = structures_.find(selection.key);"
+            " BUG && lock != structures_.end() && !lock->second.holders.empty()) {"
+            " remove(claims_.find(lock->second.holders.begin()->second), true); serve(lock); }\n"
+            + UNKNOWN_END,
+        ),
+    ],
+    "a read leaves before the change that it saw is confirmed": [
+        (
+            CONFIRMED,
+            "if (BUG && !check_operations(request.operations))"
+            " { request.reply_to.tell({0, std::move(replies)}); return; }\n" + CONFIRMED,
+        ),
+        ("struct write_due {};", "struct write_due {};\nbool check_operations(std::string_view);"),
+    ],
+    "replies are dropped before the client has them": [
+        (REPEATED, "  if (batch.number < next && !(BUG && batch.number + 1 < next)) {"),
+    ],
+    "a batch overtakes a lost one": [
+        ("  if (batch.number > next ||", "  if ((!BUG && batch.number > next) ||"),
+    ],
+    "a batch of a removed session is applied": [
+        ("known->second.is_removed)", "known->second.is_removed && !BUG)"),
+    ],
+    "an element returns to the end of the queue": [
+        ("emplace(removed.grant,", "emplace(BUG ? ++last_position_ : removed.grant,"),
+    ],
+    "on_lost is called after the end of the session": [
+        ("member_lease.count() / 10 * 9", "member_lease.count() / 10 * (BUG ? 50 : 9)"),
+    ],
+    "a lost shard grants locks at once": [
+        ("while (has_unsettled_loss()) {", "while (!BUG && has_unsettled_loss()) {"),
+    ],
+    "barrier parties are released one by one": [
+        (
+            "    remove(released, false);\n",
+            "    remove(released, false);\n    if (BUG) break;\n",
+        ),
+    ],
+    "the cursor counts positions instead of keys": [
+        (
+            " : entries.upper_bound(operation.key);",
+            " : BUG ? std::next(entries.begin(), std::min<std::size_t>(entries.size(), 1000))"
+            " : entries.upper_bound(operation.key);",
+        ),
+    ],
+    "events are deleted before the checkpoint is complete": [
+        ("< checkpoint_last_", "< (BUG ? checkpoint_first_ : checkpoint_last_)"),
+    ],
+    "a checkpoint omits the sessions": [
+        (
+            "  for (const auto& [id, session] : sessions_) {\n",
+            "  for (const auto& [id, session] : sessions_) {\n    if (BUG) break;\n",
+        ),
+    ],
+}
+
+planted_bugs.main("ddata", BUGS)
