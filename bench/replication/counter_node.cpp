@@ -1,13 +1,5 @@
-// A node with replicated counters, or their client:
+// A node with replicated counters, or their client. host_node.hpp has the arguments. Its commands:
 //
-//   bench_counter_node ROLE ADDRESS JOURNAL PROFILE SHARDS MIN_ACKS WORKERS SEED...
-//
-// ROLE is host or client, JOURNAL a SQLite file or "memory", and MIN_ACKS "-" if it is not set.
-//
-// Reads commands from its standard input, and prints a line of JSON for each. At the end of the
-// input, the node leaves its cluster.
-//
-//   ping               does nothing; like all commands, it waits until the node is a member
 //   open               spawns the counters; the other commands need it
 //   status             the leader, the owners of shards, and the fewest in-sync copies of a shard
 //   load PLAN          runs a `load_plan`
@@ -17,12 +9,8 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <exception>
 #include <future>
-#include <iostream>
-#include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <sstream>
 #include <stdexcept>
@@ -30,10 +18,8 @@
 #include <utility>
 #include <vector>
 
-#include "casty/persistence/sqlite_journal.hpp"
-#include "cluster/services/copy_directory.hpp"
-#include "cluster/services/node_shards.hpp"
 #include "replication/counters.hpp"
+#include "replication/host_node.hpp"
 
 namespace {
 
@@ -42,51 +28,9 @@ using bench::Counter;
 constexpr const char* type_name = "counters";
 constexpr std::size_t reads_in_flight = 256;
 
-struct node_settings {
-  casty::cluster_options cluster;
-  std::string journal;
-  casty::sharding_options sharding;
-};
-
-node_settings parse(const std::vector<std::string>& words) {
-  if (words.size() < 8) {
-    throw std::runtime_error(
-        "usage: bench_counter_node ROLE ADDRESS JOURNAL PROFILE SHARDS MIN_ACKS WORKERS SEED...");
-  }
-  const std::size_t colon = words[1].find(':');
-  const auto number = [](const std::string& text) {
-    return static_cast<std::uint32_t>(std::stoul(text));
-  };
-  return {
-      .cluster = {.name = "bench",
-                  .host = words[1].substr(0, colon),
-                  .port = static_cast<std::uint16_t>(number(words[1].substr(colon + 1))),
-                  .seed_nodes = {words.begin() + 7, words.end()},
-                  .roles = {words[0]},
-                  .required_quorum = static_cast<std::uint32_t>(words.size() - 7),
-                  .profile = words[3] == "fast" ? casty::cluster_profile::fast
-                                                : casty::cluster_profile::standard,
-                  .workers = number(words[6]),
-                  .log = casty::log_level::warning},
-      .journal = words[2],
-      .sharding = {.num_shards = number(words[4]),
-                   .role = "host",
-                   .passivate_after = {},
-                   .replication = {.replicas = 2,
-                                   .min_acks = words[5] == "-" ? std::nullopt
-                                                               : std::optional(number(words[5]))}}};
-}
-
 class counter_node {
  public:
-  explicit counter_node(node_settings settings)
-      : settings_(std::move(settings)), node_(settings_.cluster) {
-    address_ = node_.address();
-    (void)node_.subscribe_members([this](const casty::leader_changed& event) {
-      const std::scoped_lock lock(leader_mutex_);
-      leader_ = event.leader.address;
-    });
-  }
+  explicit counter_node(bench::host_node& host) : host_(host), node_(host.system()) {}
 
   std::string execute(const std::string& command) {
     std::istringstream words(command);
@@ -94,14 +38,11 @@ class counter_node {
     std::string prefix;
     std::size_t keys = 0;
     words >> verb;
-    if (verb == "ping") {
-      return "{}";
-    }
     if (verb == "open") {
       return open();
     }
     if (verb == "status") {
-      return status();
+      return host_.status(type_name);
     }
     if (verb == "load") {
       return run_load(bench::read_plan(words));
@@ -117,14 +58,13 @@ class counter_node {
 
  private:
   std::string open() {
-    const casty::journal journal = settings_.journal == "memory"
-                                       ? casty::in_memory_journal()
-                                       : casty::sqlite_journal(settings_.journal);
-    settings_.sharding.journal = journal;
+    const casty::journal journal = host_.open_journal();
     const auto factory = [journal, this](const std::string& id) {
-      return bench::counter(id, journal, &address_);
+      return bench::counter(id, journal, &host_.address());
     };
-    counters_ = node_.spawn(casty::behaviors::sharded(factory, settings_.sharding), type_name);
+    casty::sharding_options options = host_.sharding();
+    options.journal = journal;
+    counters_ = node_.spawn(casty::behaviors::sharded(factory, options), type_name);
     return "{}";
   }
 
@@ -134,27 +74,6 @@ class counter_node {
       throw std::runtime_error("the command open must come first");
     }
     return (*counters_)[bench::key_name(prefix, number)];
-  }
-
-  // `casty cluster shards` has the same facts, but starting it would disturb a measurement.
-  std::string status() {
-    auto& shards = static_cast<casty::cluster::node_shards&>(casty::detail::shards_of(node_));
-    std::map<std::string, std::size_t> owned;
-    std::optional<std::size_t> copies;
-    if (const auto view = shards.copies().view_of(type_name)) {
-      for (const casty::cluster::shard_copies& each : view->shards) {
-        copies = std::min(copies.value_or(SIZE_MAX), each.copies.in_sync.size());
-        const auto owner = view->users.find(each.owner);
-        ++owned[owner == view->users.end() ? "" : owner->second];
-      }
-    }
-    std::string owners;
-    for (const auto& [address, count] : owned) {
-      owners += (owners.empty() ? "\"" : ",\"") + address + "\":" + std::to_string(count);
-    }
-    const std::scoped_lock lock(leader_mutex_);
-    return R"({"leader":")" + leader_ + R"(","owners":{)" + owners + R"(},"copies":)" +
-           std::to_string(copies.value_or(0)) + "}";
   }
 
   std::string run_load(const bench::load_plan& plan) {
@@ -208,11 +127,8 @@ class counter_node {
     return "{}";
   }
 
-  node_settings settings_;
-  std::string address_;
-  std::mutex leader_mutex_;
-  std::string leader_;
-  casty::clustered_actor_system node_;
+  bench::host_node& host_;
+  casty::clustered_actor_system& node_;
   casty::actor_ref<bench::Loader> loader_ = node_.spawn(bench::loader());
   std::optional<casty::sharded_ref<Counter>> counters_;
 };
@@ -220,14 +136,5 @@ class counter_node {
 }  // namespace
 
 int main(int argument_count, char** arguments) {
-  try {
-    counter_node node(parse({arguments + 1, arguments + argument_count}));
-    for (std::string command; std::getline(std::cin, command);) {
-      std::cout << node.execute(command) << '\n' << std::flush;
-    }
-    return 0;
-  } catch (const std::exception& failed) {
-    std::cerr << failed.what() << '\n';
-    return 1;
-  }
+  return bench::serve_commands<counter_node>({arguments + 1, arguments + argument_count});
 }

@@ -1,7 +1,9 @@
 /// @file
-/// Calls `Put` of etcd: gRPC on one HTTP/2 connection, with a stream for each call.
+/// Calls etcd: gRPC on one HTTP/2 connection, with a stream for each call.
 #pragma once
 
+#include <array>
+#include <charconv>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -9,6 +11,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <utility>
 
 #include "replication/connections.hpp"
 
@@ -17,7 +20,9 @@ namespace bench {
 /// Ignores the server's flow control, because the open calls never fill its window of 64 KiB.
 class etcd_client {
  public:
-  explicit etcd_client(const std::string& address) : connection_(address, 1) {
+  /// @param operation  "get" reads linearizably, "lock" takes and releases a lock; others put.
+  etcd_client(const std::string& address, std::string operation)
+      : connection_(address, 1), operation_(std::move(operation)) {
     connection_.write(0, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
     write_frame(frame_type::settings, 0, 0, "");
     write_frame(frame_type::window_update, 0, 0, network_order(reply_bytes_max, 4));
@@ -25,15 +30,16 @@ class etcd_client {
 
   /// @param key  Less than 128 bytes.
   void write(std::size_t slot, const std::string& key) {
-    const std::uint32_t stream = next_stream_;
-    next_stream_ += 2;
-    calls_[stream] = {.slot = slot};
-    write_frame(frame_type::headers, end_headers, stream,
-                stream == 1 ? first_headers() : std::string(later_headers));
-    // A PutRequest: the key is field 1, and the value field 2.
-    const std::string request = '\x0a' + with_size(key) + '\x12' + with_size("12345678");
-    write_frame(frame_type::data, end_stream, stream,
-                '\0' + network_order(request.size(), 4) + request);
+    if (operation_ == "get") {
+      begin({slot}, "/etcdserverpb.KV/Range", text_field(1, "put" + key.substr(key.find(':'))));
+    } else if (operation_ != "lock") {
+      begin({slot}, "/etcdserverpb.KV/Put", text_field(1, key) + text_field(2, "12345678"));
+    } else if (leases_.try_emplace(slot, first_lease_ + slot).second) {
+      begin({slot, step::lease}, "/etcdserverpb.Lease/LeaseGrant",
+            number_field(1, 600) + number_field(2, leases_[slot]));
+    } else {
+      lock(slot);
+    }
   }
 
   /// @param ended  (std::size_t slot, bool is_acknowledged) -> void
@@ -68,8 +74,10 @@ class etcd_client {
     std::uint32_t stream;
     std::string_view payload;
   };
+  enum class step : std::uint8_t { last, lease, lock };
   struct call {
     std::size_t slot = 0;
+    step purpose = step::last;
     bool has_reply = false;  // a call that fails gets headers only
   };
 
@@ -81,14 +89,50 @@ class etcd_client {
 
   // HPACK: `POST` and `http` are in the static table. The first call adds four headers to the
   // dynamic table, where they have the indexes 65 to 62.
-  static constexpr std::string_view later_headers = "\x83\x86\xc1\xc0\xbf\xbe";
-  static std::string first_headers() {
+  std::string headers_for(std::string_view path) {
+    if (path == first_path_) {
+      return "\x83\x86\xc1\xc0\xbf\xbe";
+    }
+    if (!first_path_.empty()) {  // a literal with the name at index 4, which is not stored
+      return "\x83\x86\x04" + with_size(path) + "\xc0\xbf\xbe";
+    }
+    first_path_ = path;
     const auto header = [](std::string_view name, std::string_view value) {
       return '\x40' + with_size(name) + with_size(value);
     };
-    return "\x83\x86" + header(":path", "/etcdserverpb.KV/Put") +
-           header(":authority", "localhost") + header("content-type", "application/grpc") +
-           header("te", "trailers");
+    return "\x83\x86" + header(":path", path) + header(":authority", "localhost") +
+           header("content-type", "application/grpc") + header("te", "trailers");
+  }
+
+  // Fields of Protocol Buffers.
+  static std::string text_field(unsigned field, std::string_view text) {
+    return static_cast<char>((field << 3U) | 2U) + with_size(text);
+  }
+  static std::string number_field(unsigned field, std::uint64_t value) {
+    std::string bytes(1, static_cast<char>(field << 3U));
+    for (; value >= 0x80; value >>= 7U) {
+      bytes += static_cast<char>(value | 0x80U);
+    }
+    return bytes += static_cast<char>(value);
+  }
+
+  void begin(const call& begun, std::string_view path, const std::string& request) {
+    const std::uint32_t stream = std::exchange(next_stream_, next_stream_ + 2);
+    calls_[stream] = begun;
+    write_frame(frame_type::headers, end_headers, stream, headers_for(path));
+    write_frame(frame_type::data, end_stream, stream,
+                '\0' + network_order(request.size(), 4) + request);
+  }
+  void lock(std::size_t slot) {
+    begin({slot, step::lock}, "/v3lockpb.Lock/Lock",
+          text_field(1, "lock") + number_field(2, leases_[slot]));
+  }
+  // The key of a holder is the name of the lock, and its lease in hexadecimal.
+  void unlock(std::size_t slot) {
+    std::array<char, 16> digits = {};
+    char* const end = std::to_chars(digits.begin(), digits.end(), leases_[slot], 16).ptr;
+    begin({slot}, "/v3lockpb.Lock/Unlock",
+          text_field(1, "lock/" + std::string(digits.data(), end)));
   }
 
   static std::string with_size(std::string_view text) {
@@ -130,12 +174,22 @@ class etcd_client {
       if (received.is_last || received.type == frame_type::reset_stream) {
         const call closed = open->second;
         calls_.erase(open);
-        ended(closed.slot, closed.has_reply);
+        if (!closed.has_reply || closed.purpose == step::last) {
+          ended(closed.slot, closed.has_reply);
+        } else {
+          closed.purpose == step::lease ? lock(closed.slot) : unlock(closed.slot);
+        }
       }
     }
   }
 
   connections connection_;
+  std::string operation_;
+  std::string first_path_;
+  // Each client has its own leases.
+  std::uint64_t first_lease_ =
+      static_cast<std::uint64_t>(std::chrono::steady_clock::now().time_since_epoch().count());
+  std::unordered_map<std::size_t, std::uint64_t> leases_;  // by slot
   std::unordered_map<std::uint32_t, call> calls_;
   std::uint32_t next_stream_ = 1;
 };

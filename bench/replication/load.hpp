@@ -30,17 +30,20 @@ struct load_plan {
   std::string prefix;
   std::size_t keys = 0;
   std::size_t in_flight = 0;
-  double seconds = 0;       ///< no write begins after this time
-  std::uint64_t count = 0;  ///< or after this number of writes
-  std::size_t bytes = 0;    ///< of padding in each event; only for casty
+  double seconds = 0;        ///< no write begins after this time
+  std::uint64_t count = 0;   ///< or after this number of writes
+  std::size_t bytes = 0;     ///< of padding in each event; only for casty
+  std::size_t pipeline = 1;  ///< writes that share a `WAIT`; only for Redis
 };
 
-/// Reads "PREFIX KEYS IN_FLIGHT SECONDS COUNT BYTES".
+/// Reads "PREFIX KEYS IN_FLIGHT SECONDS COUNT BYTES PIPELINE".
 [[nodiscard]] inline load_plan read_plan(std::istream& words) {
   load_plan plan;
-  words >> plan.prefix >> plan.keys >> plan.in_flight >> plan.seconds >> plan.count >> plan.bytes;
-  if (!words || plan.keys == 0 || plan.in_flight == 0 || plan.count == 0 || plan.seconds <= 0) {
-    throw std::runtime_error("a load needs PREFIX KEYS IN_FLIGHT SECONDS COUNT BYTES");
+  words >> plan.prefix >> plan.keys >> plan.in_flight >> plan.seconds >> plan.count >> plan.bytes >>
+      plan.pipeline;
+  if (!words || plan.keys == 0 || plan.in_flight == 0 || plan.count == 0 || plan.seconds <= 0 ||
+      plan.pipeline == 0) {
+    throw std::runtime_error("a load needs PREFIX KEYS IN_FLIGHT SECONDS COUNT BYTES PIPELINE");
   }
   return plan;
 }

@@ -1,5 +1,5 @@
 /// @file
-/// Increments keys of Redis, and waits until a replica has each increment.
+/// Increments or sets keys of Redis, and waits until a replica has each write.
 #pragma once
 
 #include <algorithm>
@@ -8,18 +8,25 @@
 #include <stdexcept>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "replication/connections.hpp"
+#include "replication/load.hpp"
 
 namespace bench {
 
-/// `WAIT` blocks its connection, so each slot has its own.
+/// `WAIT` blocks its connection. So only the slots of one pipeline share a connection, and a
+/// `WAIT`.
 class redis_client {
  public:
   /// @param waits_for_disk  The primary and a replica must have synced their append-only files.
-  redis_client(const std::string& address, std::size_t slots, bool waits_for_disk)
-      : connections_(address, slots),
-        reply_lines_(waits_for_disk ? 5 : 2),
+  redis_client(const std::string& address, const load_plan& plan, bool waits_for_disk)
+      : pipeline_(plan.pipeline),
+        open_((plan.in_flight + pipeline_ - 1) / pipeline_),
+        connections_(address, open_.size()),
+        sets_(plan.prefix == "put"),
+        wait_lines_(waits_for_disk ? 4 : 1),
         waits_("*3\r\n" + bulk("WAIT") + bulk("1") + bulk("60000")) {
     // `WAIT` stays in front. With `WAITAOF` alone, a replica may report its sync a second late.
     if (waits_for_disk) {
@@ -28,23 +35,37 @@ class redis_client {
   }
 
   void write(std::size_t slot, const std::string& key) {
-    connections_.write(slot, "*2\r\n$4\r\nINCR\r\n");
-    connections_.write(slot, bulk(key));
-    connections_.write(slot, waits_);
+    const std::size_t connection = slot / pipeline_;
+    if (open_[connection]++ == 0) {
+      without_wait_.push_back(connection);
+    }
+    connections_.write(connection, sets_ ? "*3\r\n$3\r\nSET\r\n" : "*2\r\n$4\r\nINCR\r\n");
+    connections_.write(connection, bulk(key));
+    if (sets_) {
+      connections_.write(connection, "$8\r\n12345678\r\n");
+    }
   }
 
   /// @param ended  (std::size_t slot, bool is_acknowledged) -> void
   template <class Ended>
   bool exchange(std::chrono::milliseconds timeout, Ended ended) {
-    return connections_.exchange(timeout, [&](std::size_t slot, std::string_view input) {
+    for (const std::size_t each : without_wait_) {
+      connections_.write(each, waits_);
+    }
+    without_wait_.clear();
+    return connections_.exchange(timeout, [&](std::size_t connection, std::string_view input) {
       if (input.find('-') != std::string_view::npos) {
         throw std::runtime_error("Redis has replied " + std::string(input));
       }
-      if (std::ranges::count(input, '\n') < reply_lines_) {
+      if (std::cmp_less(std::ranges::count(input, '\n'), open_[connection] + wait_lines_)) {
         return std::size_t{0};
       }
-      // The numbers are the new value, and counts of copies.
-      ended(slot, input.find(":0\r") == std::string_view::npos);
+      // The numbers are new values, and counts of copies.
+      const bool is_acknowledged = input.find(":0\r") == std::string_view::npos;
+      const std::size_t count = std::exchange(open_[connection], 0);
+      for (std::size_t at = 0; at < count; ++at) {
+        ended((connection * pipeline_) + at, is_acknowledged);
+      }
       return input.size();
     });
   }
@@ -54,8 +75,12 @@ class redis_client {
     return '$' + std::to_string(word.size()) + "\r\n" + word + "\r\n";
   }
 
+  std::size_t pipeline_;
+  std::vector<std::size_t> open_;  // writes, by connection
+  std::vector<std::size_t> without_wait_;
   connections connections_;
-  std::ptrdiff_t reply_lines_;
+  bool sets_;
+  std::size_t wait_lines_;
   std::string waits_;
 };
 

@@ -2,7 +2,7 @@
 //
 // Reads commands from its standard input, and prints a line of JSON for each:
 //
-//   load ADDRESS PLAN     runs a `load_plan`
+//   load ADDRESS PLAN     runs a `load_plan`; the prefixes put, get and lock choose the operation
 //   probe ADDRESS PREFIX  etcd only: writes to the first key until a write is acknowledged
 #include <cstddef>
 #include <exception>
@@ -65,16 +65,17 @@ std::string execute(const std::string& store, const std::string& command) {
   std::string address;
   words >> verb >> address;
   if (verb == "load" && store == "etcd") {
-    bench::etcd_client client(address);
-    return run_load(client, bench::read_plan(words));
+    const bench::load_plan plan = bench::read_plan(words);
+    bench::etcd_client client(address, plan.prefix);
+    return run_load(client, plan);
   }
   if (verb == "load" && (store == "redis" || store == "redis_on_disk")) {
     const bench::load_plan plan = bench::read_plan(words);
-    bench::redis_client client(address, plan.in_flight, store == "redis_on_disk");
+    bench::redis_client client(address, plan, store == "redis_on_disk");
     return run_load(client, plan);
   }
   if (std::string prefix; verb == "probe" && store == "etcd" && words >> prefix) {
-    bench::etcd_client client(address);
+    bench::etcd_client client(address, prefix);
     return probe(client, bench::key_name(prefix, 0));
   }
   throw std::runtime_error("'" + command + "' is not a command for '" + store + "'");

@@ -18,6 +18,8 @@ ATTACKED = "A well-behaved peer of a node under attack"
 FAILURES = "Failures of processes and links"
 REPLICATED = "Replicated entities, beside other stores; the factors state how much faster casty is"
 REPLIES = "Time of a reply from a replicated store, 99th percentile"
+DATA = "Distributed data, beside other stores; the factors state how much faster casty is"
+LARGE_DATA = "Much distributed data, in SQLite"
 CATCH_UP = "A new node copies a shard, under load"
 
 
@@ -224,6 +226,27 @@ def replication():
         ("SQLite: the owner is killed, and was the leader", "sqlite/kill_leading_owner"),
     ):
         yield Goal(REPLICATED, what, bench, rates={"etcd": 1 / 1.5}, **milliseconds)
+
+
+def data():
+    for label, medium, more in (("memory", "memory", {}), ("SQLite", "sqlite", {"etcd": 1})):
+        for what, name, rates in (
+            ("one counter, 1 in flight", "increment_1", {}),
+            ("one counter, 64 in flight", "increment_64", {"redis": 1.5}),
+            ("one counter, 512 in flight", "increment_512", {"redis": 1.5}),
+            ("put of 10,000 keys, 512 in flight", "put", {"redis": 1, **dict.fromkeys(more, 8)}),
+            ("get, 64 in flight", "get", {"etcd": 20}),
+            ("cycles of a free lock", "free_lock", dict.fromkeys(more, 2)),
+            ("cycles of a lock with 8 contenders", "busy_lock", dict.fromkeys(more, 20)),
+        ):
+            yield Goal(DATA, f"{label}: {what}", f"data/{medium}/{name}", unit="/s", rates=rates,
+                       is_rate=True)
+    yield Goal(LARGE_DATA, "files of a node after 10 million increments", "data/file", 20,
+               scale=1e-6, unit="MB")
+    yield Goal(LARGE_DATA, "map of a million: memory per entry", "data/entry", unit="B")
+    yield Goal(LARGE_DATA, "map of a million: failover", "data/failover", 10, scale=1e-9, unit="s")
+    yield Goal(LARGE_DATA, "map of a million: of that, after the removal", "data/recovery",
+               scale=1e-6, unit="ms")
 
 
 def catch_up():

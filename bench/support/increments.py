@@ -23,6 +23,7 @@ LOADS = {
 }
 KILLS = {"kill_owner": False, "kill_leading_owner": True}  # whether the owner is the leader
 WAITAOF_SINCE = (7, 2)
+BYTES = {"data/file", "data/entry"}  # the other figures are times
 
 
 @dataclasses.dataclass(frozen=True)
@@ -107,12 +108,17 @@ def steps(options: argparse.Namespace, redis: tuple[str, str] | None,
 
 def take(options: argparse.Namespace) -> tuple[list[Figure], dict[str, Any], list[str]]:
     """Returns casty's figures, {store: {name: values}} or None for the others, and the failures."""
+    return run_steps(options, "replication", steps)
+
+
+def run_steps(options: argparse.Namespace, suite: str, plan: Callable[..., Iterator[Step]]
+              ) -> tuple[list[Figure], dict[str, Any], list[str]]:
     programs = {"redis": options.redis, "etcd": options.etcd}
     rivals = {store: None if options.no_rivals else installed(program)
               for store, program in programs.items()}
     values: dict[str, dict[str, list[float]]] = {"casty": {}, "redis": {}, "etcd": {}}
     failed = []
-    planned = list(steps(options, rivals["redis"], rivals["etcd"]))
+    planned = list(plan(options, rivals["redis"], rivals["etcd"]))
     for repetition in range(1, options.repeat + 1):
         for step in planned:
             names = [name for name in step.names if re.search(options.filter or "", name)]
@@ -126,7 +132,7 @@ def take(options: argparse.Namespace) -> tuple[list[Figure], dict[str, Any], lis
             except RuntimeError as problem:
                 say(f"bench/run: {step.store}: {problem}")
                 failed.append(step.store)
-    figures = [Figure(suite="replication", name=name, unit="ns", values=measured)
+    figures = [Figure(suite=suite, name=name, unit="B" if name in BYTES else "ns", values=measured)
                for name, measured in values["casty"].items()]
     others = {store: dict[str, Any](values[store], version=found[1]) if found else None
               for store, found in rivals.items()}

@@ -25,6 +25,7 @@ class Load:
     seconds: float = UNLIMITED
     count: int = UNLIMITED
     padding: int = 0
+    pipeline: int = 1
 
 
 class Store(abc.ABC):
@@ -73,6 +74,8 @@ class NodeOptions:
 class Casty(Store):
     """Hosts of counters with two replicas, and a member that only sends them commands."""
 
+    PROGRAM = "bench/bench_counter_node"
+
     def __init__(self, servers: Servers, options: NodeOptions, host_count: int = 3) -> None:
         self.servers, self.options = servers, options
         self.seeds = free_addresses(host_count)
@@ -87,7 +90,7 @@ class Casty(Store):
     def start(self, role: str, address: str) -> Process:
         options, name = self.options, f"{role}-{port_of(address)}"
         return self.servers.start(
-            name, options.build.resolve() / "bench/bench_counter_node", role, address,
+            name, options.build.resolve() / self.PROGRAM, role, address,
             f"{name}.db" if options.is_on_disk and role == "host" else "memory", options.profile,
             options.shards, "-" if options.min_acks is None else options.min_acks,
             options.workers if role == "host" else 1, *self.seeds)
