@@ -1,5 +1,5 @@
 /// @file
-/// What the simulated users of distributed data have observed, and the promises that it must keep.
+/// The history of a simulated run: the observations of the actors that use distributed data.
 #pragma once
 
 #include <algorithm>
