@@ -26,6 +26,7 @@ core_sources = [
   'persistence/detail/journal_client.cpp',
   'persistence/detail/request_records.cpp',
   'persistence/memory_journal.cpp',
+  'persistence/projection.cpp',
   'persistence/sqlite/database.cpp',
   'persistence/sqlite/file_backup.cpp',
   'persistence/sqlite/file_journal.cpp',

@@ -15,7 +15,7 @@ library_packages=(g++ meson ninja-build pkg-config "$boost_package" libcereal-de
 demo_packages=("${library_packages[@]}" libcli11-dev libpq-dev)
 # Meson needs cmake to find doctest and rapidcheck, which have no pkg-config files.
 test_packages=("${demo_packages[@]}" cmake doctest-dev iproute2 librapidcheck-dev
-  libbenchmark-dev nftables openssl postgresql)
+  libbenchmark-dev nftables openssl pgbouncer postgresql)
 
 # The Meson of Debian, also if another one comes first in PATH.
 meson=/usr/bin/meson

@@ -13,11 +13,11 @@ std::uint32_t output_archive::registerSharedPointer(const std::shared_ptr<const 
   const std::uint32_t number = OutputArchive::registerSharedPointer(object);
   const bool is_new = (number & cereal::detail::msb_32bit) != 0;
   const bool fits = is_new ? shared_->add(number & ~cereal::detail::msb_32bit, nullptr)
-                           : number == 0 || shared_->find(number) != nullptr;
+                           : number == 0 || shared_->find(number, value_.is_stored) != nullptr;
   if (!fits) {
     detail::throw_not_shareable();
   }
-  if (shared_->deepest() > nesting_max) {
+  if (!value_.is_stored && shared_->deepest() > nesting_max) {
     detail::throw_too_deep();
   }
   return number;
@@ -36,11 +36,11 @@ std::shared_ptr<void> input_archive::getSharedPointer(std::uint32_t number) {
   if (number == 0) {
     return nullptr;
   }
-  const std::shared_ptr<void>* const found = shared_->find(number);
+  const std::shared_ptr<void>* const found = shared_->find(number, value_.is_stored);
   if (found == nullptr) {
     value_.from.throw_bad("a shared_ptr refers to no object of its type that was read before");
   }
-  if (shared_->deepest() > nesting_max) {
+  if (!value_.is_stored && shared_->deepest() > nesting_max) {
     value_.from.throw_bad("nested too deep");
   }
   return *found;

@@ -33,9 +33,9 @@ bool shared_objects::add(std::uint32_t number, std::shared_ptr<void> pointer) {
   return is_new;
 }
 
-const std::shared_ptr<void>* shared_objects::find(std::uint32_t number) {
+const std::shared_ptr<void>* shared_objects::find(std::uint32_t number, bool allows_cycle) {
   const auto found = objects_.find(number);
-  const bool fits = found != objects_.end() && found->second.is_complete &&
+  const bool fits = found != objects_.end() && (allows_cycle || found->second.is_complete) &&
                     found->second.type == open_.back().type;
   if (!fits) {
     return nullptr;

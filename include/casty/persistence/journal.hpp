@@ -230,7 +230,7 @@ template <class Type>
 stored_value stored_value::of(const Type& value) {
   thread_local wire::byte_buffer buffer;
   buffer.clear();
-  wire::encode(buffer, value);
+  wire::encode_stored(buffer, value);
   const byte_view bytes = buffer.view();
   return {stored_type::of<Type>(), std::vector<std::byte>(bytes.begin(), bytes.end())};
 }

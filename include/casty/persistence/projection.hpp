@@ -69,6 +69,20 @@ struct projection {
 
 namespace detail {
 
+/// Decides when a projection reads again after a failure. The delay doubles each time.
+class projection_retries {
+ public:
+  /// True if the journal was unavailable, and the actor has no strategy that could handle that.
+  /// Logs the begin and the end of such an outage.
+  [[nodiscard]] bool waits_for_journal(const result<event_stream_page>& reply, cell* actor);
+  [[nodiscard]] duration next_delay(duration every) noexcept;
+  void reset() noexcept { delay_ = {}; }
+
+ private:
+  duration delay_ = {};
+  bool is_waiting_ = false;
+};
+
 template <class OnEvent>
 class projector {
   using events = typename OnEvent::protocol;
@@ -85,9 +99,13 @@ class projector {
             parts_->journal->read(position_, events_a_page, std::move(done));
           });
       result<event_stream_page> reply = co_await pending_reply;
+      if (retries_.waits_for_journal(reply, self_)) {
+        ctx.timers().once("more", projection_step{}, retries_.next_delay(parts_->every));
+        co_return outcome::same;
+      }
       const bool is_all =
           take_page(settled_reply(std::move(reply), {"", position_, "reading events"}));
-      wait_ = {};
+      retries_.reset();
       if (is_all) {
         ctx.timers().once("more", projection_step{}, parts_->every);
       } else {
@@ -95,17 +113,13 @@ class projector {
       }
     } catch (...) {
       // Nothing else would continue after `directive::resume`. A restart cancels the timer.
-      wait_ = std::max(parts_->every, std::clamp(wait_ + wait_, wait_least, wait_most));
-      ctx.timers().once("more", projection_step{}, wait_);
+      ctx.timers().once("more", projection_step{}, retries_.next_delay(parts_->every));
       throw;
     }
     co_return outcome::same;
   }
 
  private:
-  static constexpr duration wait_least = duration::milliseconds(100);
-  static constexpr duration wait_most = duration::seconds(60);
-
   // Returns true if there were no more events.
   [[nodiscard]] bool take_page(const event_stream_page& page) {
     for (const positioned_event& each : page.events) {
@@ -147,7 +161,7 @@ class projector {
   cell* self_;
   std::uint64_t position_;
   std::uint64_t stored_;  // by `on_page`, unless it has thrown
-  duration wait_ = {};    // delay after the last failure
+  projection_retries retries_;
 };
 
 }  // namespace detail
@@ -157,6 +171,8 @@ namespace behaviors {
 /// An actor that reads all events of a journal in order, beginning after the stored position. It
 /// passes those of its protocol to the handlers, and continues when new events arrive.
 ///
+/// - An unavailable journal is a failure for the actor's strategy. Without a strategy, the actor
+///   logs one warning, and reads again after a delay that grows from `every` to 5 s.
 /// - An event that cannot be read, or a handler that throws, fails the actor.
 /// - A restart continues from the stored position. Each event is therefore handled at least once;
 ///   exactly once if position and results are stored together.

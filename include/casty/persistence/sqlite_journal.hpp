@@ -35,4 +35,14 @@ struct sqlite_options {
 ///          Each error names the path. `std::system_error` if a thread cannot be created.
 [[nodiscard]] journal sqlite_journal(const std::string& path, const sqlite_options& options = {});
 
+/// Copies an open SQLite journal to a new file at `path`, while actors go on writing. The copy has
+/// every operation that was acknowledged before the call, and `sqlite_journal` opens it. It gets
+/// its name only when it is complete and durable.
+///
+/// The function blocks until then, so an actor needs a dedicated thread to call it.
+///
+/// @throws  `casty::error` with bad_argument if `path` exists, or if `source` is not a SQLite
+///          journal. With full or unavailable if the copy cannot be written.
+void back_up_sqlite_journal(const journal& source, const std::string& path);
+
 }  // namespace casty

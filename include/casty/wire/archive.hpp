@@ -70,6 +70,7 @@ class output_archive : public cereal::OutputArchive<output_archive> {
     byte_buffer* to = nullptr;
     message_writer* message = nullptr;
     unsigned depth = 0;
+    bool is_stored = false;  // see `encode_stored`
   };
   [[nodiscard]] value_state& value() noexcept { return value_; }
   [[nodiscard]] byte_buffer& bytes() noexcept { return *value_.to; }
@@ -111,6 +112,7 @@ class input_archive : public cereal::InputArchive<input_archive> {
     ref_resolver* refs = nullptr;
     unsigned depth = 0;
     missing_fields missing = missing_fields::refused;
+    bool is_stored = false;  // see `decode_stored`
   };
   [[nodiscard]] value_state& value() noexcept { return value_; }
   [[nodiscard]] byte_reader& bytes() noexcept { return value_.from; }

@@ -82,13 +82,34 @@ class outer_value {
   typename Archive::value_state value_;
 };
 
+enum class origin : bool { peer, storage };
+
 template <class Type>
-[[nodiscard]] Type decode_with(byte_view from, missing_fields missing) {
+void encode_with(byte_buffer& to, const Type& value, origin read_from) {
+  const std::size_t start = to.size();
+  try {
+    auto&& archive = detail::archive_for<output_archive, Type>();
+    const outer_value outer(archive);
+    archive.begin(to);
+    archive.value().is_stored = read_from == origin::storage;
+    archive(value);
+  } catch (const cereal::Exception& failed) {
+    to.truncate(start);
+    detail::throw_not_encoded(label_name_of<Type>, failed.what());
+  } catch (...) {
+    to.truncate(start);
+    throw;
+  }
+}
+
+template <class Type>
+[[nodiscard]] Type decode_with(byte_view from, missing_fields missing, origin read_from) {
   Type value{};
   try {
     auto&& archive = detail::archive_for<input_archive, Type>();
     const outer_value outer(archive);
     archive.begin(from, missing);
+    archive.value().is_stored = read_from == origin::storage;
     archive(value);
     if (archive.bytes().left() != 0) [[unlikely]] {
       detail::throw_left_over(detail::label_name_of<Type>, archive.bytes().position(),
@@ -141,19 +162,19 @@ void encode(byte_buffer& to, const Type& value) {
   if constexpr (!serializable<Type>) {
     decltype(explain(detail::flaw<Type>{}))::see();
   } else {
-    const std::size_t start = to.size();
-    try {
-      auto&& archive = detail::archive_for<output_archive, Type>();
-      const detail::outer_value outer(archive);
-      archive.begin(to);
-      archive(value);
-    } catch (const cereal::Exception& failed) {
-      to.truncate(start);
-      detail::throw_not_encoded(detail::label_name_of<Type>, failed.what());
-    } catch (...) {
-      to.truncate(start);
-      throw;
-    }
+    detail::encode_with(to, value, detail::origin::peer);
+  }
+}
+
+/// Like `encode`, for bytes that `decode_stored` will read. The limits that protect a node from its
+/// peers do not apply: a hash table may have any number of equal keys, and shared objects may form
+/// cycles and long chains.
+template <class Type>
+void encode_stored(byte_buffer& to, const Type& value) {
+  if constexpr (!serializable<Type>) {
+    decltype(explain(detail::flaw<Type>{}))::see();
+  } else {
+    detail::encode_with(to, value, detail::origin::storage);
   }
 }
 
@@ -167,12 +188,13 @@ template <class Type>
     decltype(explain(detail::flaw<Type>{}))::see();
     casty::detail::throw_error(errc::bad_argument);
   } else {
-    return detail::decode_with<Type>(from, missing_fields::refused);
+    return detail::decode_with<Type>(from, missing_fields::refused, detail::origin::peer);
   }
 }
 
 /// Like `decode`, for bytes that may be older than `Type`. Fields may be missing at the end of
-/// structs. Bytes of a lower version are converted by the upcasters in `casty::schema`.
+/// structs. Bytes of a lower version are converted by the upcasters in `casty::schema`. It reads
+/// all that `encode_stored` writes, so it is not meant for bytes of strangers.
 ///
 /// @throws  `casty::error` with `errc::schema_mismatch`, and both schemas, if the bytes cannot be
 ///          converted. With `errc::corrupt` if they are invalid.
@@ -180,10 +202,10 @@ template <serializable Type>
 [[nodiscard]] Type decode_stored(const type_label& stored, byte_view from) {
   if (stored.version == version_of<Type>) {
     if (stored.description == description_of<Type>) [[likely]] {
-      return detail::decode_with<Type>(from, missing_fields::refused);
+      return detail::decode_with<Type>(from, missing_fields::refused, detail::origin::storage);
     }
     if (wire::extends(description_of<Type>, stored.description)) {
-      return detail::decode_with<Type>(from, missing_fields::defaulted);
+      return detail::decode_with<Type>(from, missing_fields::defaulted, detail::origin::storage);
     }
   } else if constexpr (upcasted<Type>) {
     using older = older_of<Type>;

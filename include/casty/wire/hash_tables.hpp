@@ -2,6 +2,7 @@
 /// Limits how many keys of a hash table may collide, so that hostile bytes cannot make it slow.
 ///
 /// Each new key is compared with all keys of its bucket: 200,000 keys in one bucket take seconds.
+/// The limits protect a node from its peers. They do not apply to stored values.
 #pragma once
 
 #include <algorithm>
@@ -40,7 +41,7 @@ const typename Table::key_type& key_of(const typename Table::value_type& element
   }
 }
 
-// A writer refuses what no reader takes: events would be stored, and never be read again.
+// A sender refuses what no receiver takes.
 template <class Table>
 void check_collisions(const Table& table) {
   if (table.size() <= colliding_keys_max) {
@@ -118,15 +119,26 @@ template <class Table>
 }
 
 template <class Archive, class Table>
+void save_table(Archive& archive, const Table& table) {
+  if (!archive.value().is_stored) {
+    detail::check_collisions(table);
+  }
+  wire::save_elements(archive, table);
+}
+
+template <class Archive, class Table>
 void load_table(Archive& archive, Table& table) {
   table.clear();
+  const bool has_limits = !archive.value().is_stored;
   const std::size_t count = byte_reader(archive.bytes()).read_count();
   collision_budget budget{free_collisions + collisions_a_key_max * count};
   wire::load_each(archive, [&] {
     const std::size_t size = table.size();
     typename Table::key_type key;
     archive(key);
-    detail::limit_collisions(archive.bytes(), table, key, budget);
+    if (has_limits) {
+      detail::limit_collisions(archive.bytes(), table, key, budget);
+    }
     if constexpr (requires { typename Table::mapped_type; }) {
       typename Table::mapped_type value;
       archive(value);
@@ -134,12 +146,12 @@ void load_table(Archive& archive, Table& table) {
     } else {
       table.insert(std::move(key));
     }
-    if (table.size() == size) {
+    if (has_limits && table.size() == size) {
       archive.bytes().throw_bad("a hash table repeats a key");
     }
   });
   // The last growth of the table may have moved earlier keys into one bucket.
-  while (table.size() > bucket_keys_max && detail::has_long_bucket(table)) {
+  while (has_limits && table.size() > bucket_keys_max && detail::has_long_bucket(table)) {
     detail::add_buckets(archive.bytes(), table);
   }
 }
@@ -153,14 +165,12 @@ class output_archive;
 template <class Key, class Hash, class Equal, class Allocator>
 void save(output_archive& archive,
           const std::unordered_set<Key, Hash, Equal, Allocator>& elements) {
-  detail::check_collisions(elements);
-  wire::save_elements(archive, elements);
+  detail::save_table(archive, elements);
 }
 template <class Key, class Value, class Hash, class Equal, class Allocator>
 void save(output_archive& archive,
           const std::unordered_map<Key, Value, Hash, Equal, Allocator>& elements) {
-  detail::check_collisions(elements);
-  wire::save_elements(archive, elements);
+  detail::save_table(archive, elements);
 }
 template <class Key, class Hash, class Equal, class Allocator>
 void load(input_archive& archive, std::unordered_set<Key, Hash, Equal, Allocator>& elements) {
@@ -174,8 +184,7 @@ void load(input_archive& archive,
 template <class Key, class Hash, class Equal, class Allocator>
 void save(output_archive& archive,
           const std::unordered_multiset<Key, Hash, Equal, Allocator>& elements) {
-  detail::check_collisions(elements);
-  wire::save_elements(archive, elements);
+  detail::save_table(archive, elements);
 }
 template <class Key, class Hash, class Equal, class Allocator>
 void load(input_archive& archive, std::unordered_multiset<Key, Hash, Equal, Allocator>& elements) {
@@ -184,8 +193,7 @@ void load(input_archive& archive, std::unordered_multiset<Key, Hash, Equal, Allo
 template <class Key, class Value, class Hash, class Equal, class Allocator>
 void save(output_archive& archive,
           const std::unordered_multimap<Key, Value, Hash, Equal, Allocator>& elements) {
-  detail::check_collisions(elements);
-  wire::save_elements(archive, elements);
+  detail::save_table(archive, elements);
 }
 template <class Key, class Value, class Hash, class Equal, class Allocator>
 void load(input_archive& archive,

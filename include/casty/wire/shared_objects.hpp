@@ -3,7 +3,8 @@
 ///
 /// cereal numbers these objects by their addresses. When the bytes refer to an earlier object,
 /// cereal casts it to the expected type without a check. Therefore each object is stored with its
-/// type here. It can be referred to only when it is complete, so an object cannot contain itself.
+/// type here. In a message, it can be referred to only when it is complete, so an object cannot
+/// contain itself.
 #pragma once
 
 #include <cstdint>
@@ -36,8 +37,9 @@ class shared_objects {
 
   // Called before the content of an object. Returns false if the number is already in use.
   [[nodiscard]] bool add(std::uint32_t number, std::shared_ptr<void> pointer);
-  // Returns null unless a complete object with this number exists, and has the expected type.
-  [[nodiscard]] const std::shared_ptr<void>* find(std::uint32_t number);
+  // Returns null unless an object with this number exists, and has the expected type. Without
+  // `allows_cycle`, the object must also be complete.
+  [[nodiscard]] const std::shared_ptr<void>* find(std::uint32_t number, bool allows_cycle);
 
  private:
   void begin(const void* type, unsigned depth);

@@ -41,4 +41,13 @@ bool run_stop_hook(cell* self);
                                          : operations->strategy(interceptor.behavior.slot());
 }
 
+// The innermost interceptor with a strategy; null if there is none.
+[[nodiscard]] inline interceptor* supervising_interceptor(const cell* actor) noexcept {
+  interceptor* each = actor->rare == nullptr ? nullptr : actor->rare->interceptors;
+  while (each != nullptr && strategy_of(*each) == nullptr) {
+    each = each->outer;
+  }
+  return each;
+}
+
 }  // namespace casty::detail

@@ -45,15 +45,6 @@ duration next_delay(interceptor& interceptor, const restart_backoff& backoff,
   return duration::nanoseconds(static_cast<std::int64_t>(std::min(wait, 9e18)));
 }
 
-// The innermost interceptor with a strategy; null if there is none.
-interceptor* supervising_interceptor(const cell* actor) noexcept {
-  interceptor* each = actor->rare == nullptr ? nullptr : actor->rare->interceptors;
-  while (each != nullptr && strategy_of(*each) == nullptr) {
-    each = each->outer;
-  }
-  return each;
-}
-
 // True for a strategy from the configuration, if the code has a strategy, too: code has precedence.
 bool is_overruled(const cell* actor, const supervision& strategy) noexcept {
   return strategy.as_configured && !strategy_of(*supervising_interceptor(actor))->as_configured;

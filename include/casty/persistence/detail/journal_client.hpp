@@ -102,7 +102,8 @@ template <class Value>
                                  std::uint64_t sequence) {
   try {
     if (stored.type == stored_type::of<Value>()) {
-      return wire::decode<Value>(stored.bytes);
+      return wire::detail::decode_with<Value>(stored.bytes, wire::missing_fields::refused,
+                                              wire::detail::origin::storage);
     }
     if (!wire::is_titled<Value>(stored.type.label().name)) {
       detail::throw_other_type(stored.type, wire::label_of<Value>);
