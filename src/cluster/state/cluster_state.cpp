@@ -14,7 +14,8 @@ namespace {
 // Logs in a `data_dir` may be from an earlier version, whose structs had fewer fields.
 template <class Type>
 Type decode_stored(byte_view bytes) {
-  return wire::detail::decode_with<Type>(bytes, wire::missing_fields::defaulted);
+  return wire::detail::decode_with<Type>(bytes, wire::missing_fields::defaulted,
+                                         wire::detail::origin::peer);
 }
 
 template <class Value>
