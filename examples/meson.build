@@ -19,6 +19,7 @@ example_programs = [
   '16_blocking.cpp',
   '17_event_sourcing.cpp',
   '21_http.cpp',
+  '32_projection.cpp',
 ]
 
 # The small programs run for a moment, so optimizing them would only slow down the build.

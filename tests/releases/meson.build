@@ -24,6 +24,7 @@ test(
     'levels.cpp',
     'node_protocol.cpp',
     'stored_data.cpp',
+    'stored_values.cpp',
     link_with: [doctest_main, release_bank, protocol_samples],
     kwargs: release_options,
   ),
@@ -42,7 +43,7 @@ if is_variable('ledger')
 endif
 
 # record.py builds these with the libraries of a release. The targets serve editors and linters.
-foreach source : ['write_journal.cpp', 'write_node.cpp', 'write_protocol.cpp']
+foreach source : ['write_journal.cpp', 'write_node.cpp', 'write_protocol.cpp', 'write_values.cpp']
   executable(
     fs.stem(source),
     source,

@@ -3,7 +3,7 @@
 
 usage: record.py COMMIT FOLDER_OF_POSTGRES_PROGRAMS PART...
 
-The parts are journal, node, protocol and ledger. Existing files are never replaced.
+The parts are journal, values, node, protocol and ledger. Existing files are never replaced.
 """
 
 import contextlib
@@ -40,6 +40,10 @@ def journal(release, programs, folder):
     write_postgres([writer], programs, folder / "journal.sql")
 
 
+def values(release, programs, folder):
+    run([release.program(["write_values.cpp"], CORE), folder / "values.sqlite"])
+
+
 def node(release, programs, folder):
     writer = release.program(["write_node.cpp", "bank.cpp"], CLUSTER)
     pinned, moving = folder / "sqlite_node", folder / "postgres_node"
@@ -68,7 +72,7 @@ def ledger(release, programs, folder):
 
 
 def main():
-    parts = {each.__name__: each for each in (journal, node, protocol, ledger)}
+    parts = {each.__name__: each for each in (journal, values, node, protocol, ledger)}
     if len(sys.argv) < 4 or not set(sys.argv[3:]) <= set(parts):
         sys.exit(__doc__)
     commit, programs, *chosen = sys.argv[1:]
