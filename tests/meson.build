@@ -309,6 +309,7 @@ unit_tests = {
     'persistence/streams/memory_streams.cpp',
   ],
   'persistence': [
+    'persistence/detail/unreadable_snapshot.cpp',
     'persistence/effect.cpp',
     'persistence/event_sourcing.cpp',
     'persistence/event_sourcing_batches.cpp',

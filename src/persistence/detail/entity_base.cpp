@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <atomic>
+#include <optional>
 #include <utility>
 
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/persistence/event_sourcing.hpp"
 #include "persistence/admission.hpp"
 #include "persistence/detail/command_batch.hpp"
+#include "persistence/detail/unreadable_snapshot.hpp"
 
 namespace casty::detail {
 
@@ -18,6 +20,14 @@ constexpr unsigned own_outages_max = 3;
 constexpr duration outage_pause = duration::milliseconds(50);
 
 logger log_of(cell* actor) { return actor_context<protocol<recovery>>(actor).log(); }
+
+bool has_all_events(const event_page& first_page, std::uint64_t snapshot) noexcept {
+  return first_page.first == 1 && !first_page.events.empty() && first_page.last >= snapshot;
+}
+
+// In `snapshots_`, the initial state stands for an unreadable snapshot. Later snapshots may be
+// unreadable, too. So no event is deleted until a recovery has read one of them.
+constexpr std::uint64_t initial_state_only = 0;
 
 }  // namespace
 
@@ -156,10 +166,28 @@ task<void> entity_base::replay_journal() {
       store()->load_snapshot(settings().id, std::move(done));
     });
     result<snapshot_result> reply = co_await loading;
-    const snapshot_result found = settled(std::move(reply), "loading a snapshot");
-    if (found.newest) {
-      auto restoring = restore(*found.newest);
-      co_await restoring;
+    std::optional<unreadable_snapshot> unreadable;
+    if (reply && reply->status.failure == errc::corrupt) {
+      unreadable = unreadable_snapshot{.reason = reply->status.detail};
+    } else if (const snapshot_result found = settled(std::move(reply), "loading a snapshot");
+               found.newest) {
+      try {
+        auto restoring = restore(*found.newest);
+        co_await restoring;
+      } catch (const unreadable_snapshot& failed) {
+        unreadable = failed;
+      }
+    }
+    if (unreadable) {
+      auto checking = load(0, 1).outcome();
+      result<event_page> first = co_await checking;
+      if (!has_all_events(settled(std::move(first), "loading the first event"),
+                          unreadable->sequence)) {
+        unreadable->throw_without_events(settings().id);
+      }
+      unreadable->log_ignored(log_of(self_), settings().id);
+      reset_state();  // it may be partly assigned
+      snapshots_.assign(1, initial_state_only);
     }
   }
   if (snapshots_.empty() || snapshots_.back() != sequence_) {
@@ -195,7 +223,8 @@ bool entity_base::replay_page(const event_page& page) {
   return sequence_ != page.last;
 }
 
-// A snapshot with an outdated schema is ignored if all events still exist.
+// A snapshot with an outdated schema is ignored if all events still exist. Throws
+// `unreadable_snapshot` if decoding fails for another reason.
 task<void> entity_base::restore(const stored_snapshot& snapshot) {
   const outdated_snapshot outdated{settings().id, snapshot.sequence, snapshot.state.type.label(),
                                    codec()->type().label()};
@@ -204,7 +233,7 @@ task<void> entity_base::restore(const stored_snapshot& snapshot) {
     auto loading = load(0, 1).outcome();
     result<event_page> reply = co_await loading;
     const event_page page = settled(std::move(reply), "loading the first event");
-    if (page.first == 1 && !page.events.empty() && page.last >= snapshot.sequence) {
+    if (has_all_events(page, snapshot.sequence)) {
       log_ignored(log_of(self_), outdated);
       co_return;
     }
@@ -212,10 +241,12 @@ task<void> entity_base::restore(const stored_snapshot& snapshot) {
   try {
     codec()->load(state(), snapshot, outdated.entity);
   } catch (const error& failed) {
-    if (failed.code() == errc::schema_mismatch) {
+    if (is_outdated && failed.code() == errc::schema_mismatch) {
       throw_without_events(outdated);
     }
-    throw;
+    throw unreadable_snapshot::from_current_exception(snapshot.sequence);
+  } catch (...) {
+    throw unreadable_snapshot::from_current_exception(snapshot.sequence);
   }
   sequence_ = snapshot.sequence;
   if (is_outdated) {
@@ -311,6 +342,9 @@ void entity_base::after_snapshot(const result<journal_status>& reply, std::uint6
   if (!reply || reply->failed()) {
     log_snapshot_failure(log_of(self_), {entity.id, sequence_, "saving a snapshot"},
                          reply ? reply->detail : to_string(reply.error()));
+    return;
+  }
+  if (!snapshots_.empty() && snapshots_.front() == initial_state_only) {
     return;
   }
   // Other processes may have saved older snapshots, whose number is unknown. So only the newest
