@@ -56,11 +56,12 @@ database::database(std::string path, const char* vfs)
   if (vfs == nullptr) {
     create_private_file(path_);
   }
+  const placed_file opened = file_at(path_.c_str());
   sqlite3* open = nullptr;
   const int code = ::sqlite3_open_v2(
       path_.c_str(), &open,
       SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE,
-      vfs);
+      vfs == nullptr ? "unix-none" : vfs);  // without SQLite's locks
   open_.reset(open);
   if (code != SQLITE_OK) {
     fail(code);
@@ -69,6 +70,24 @@ database::database(std::string path, const char* vfs)
   if (::sqlite3_db_readonly(open, "main") == 1) {
     throw failure(errc::unavailable, path_ + ": the file cannot be written", true);
   }
+  if (vfs == nullptr) {
+    lock_file(opened);
+  }
+}
+
+// SQLite has not used the content of the file yet.
+void database::lock_file(const placed_file& opened) {
+  // The name is empty for a database in memory.
+  if (const char* const file = ::sqlite3_db_filename(open_.get(), "main"); *file != '\0') {
+    lock_.emplace(file, path_);
+  }
+  // Otherwise the connection and the lock might have different files.
+  if (opened.inode != 0 && opened != file_at(path_.c_str())) {
+    throw failure(errc::unavailable,
+                  path_ + ": it was moved or replaced while it was being opened; try again", false);
+  }
+  // Without locks, SQLite supports a write-ahead log only in this mode.
+  execute("PRAGMA locking_mode = EXCLUSIVE");
 }
 
 void database::fail(int code) const {

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -12,6 +13,7 @@
 #include "casty/core/error.hpp"
 #include "casty/wire/bytes.hpp"
 #include "persistence/grouped_journal.hpp"
+#include "persistence/sqlite/file_lock.hpp"
 
 struct sqlite3;
 struct sqlite3_stmt;
@@ -27,7 +29,8 @@ class statement;
 /// @thread  One at a time.
 class database {
  public:
-  /// Opens the file at `path`, or creates it. Only its owner may read a new file.
+  /// Opens the file at `path`, or creates it. Only its owner may read a new file. Without a
+  /// `vfs`, no other connection can use the file while this one exists.
   database(std::string path, const char* vfs);
   database(const database&) = delete;
   database& operator=(const database&) = delete;
@@ -77,11 +80,13 @@ class database {
   };
   // The inode is 0 if there is no file.
   [[nodiscard]] static placed_file file_at(const char* path);
+  void lock_file(const placed_file& opened);
 
   std::string path_;
   bool is_on_this_machine_;
   std::vector<placed_file> files_;
   int log_pages_ = 0;
+  std::optional<file_lock> lock_;  // outlives the connection, which writes when it closes
   std::unique_ptr<sqlite3, closer> open_;
 };
 

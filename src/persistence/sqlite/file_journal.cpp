@@ -82,4 +82,9 @@ std::shared_ptr<streams::stream_store> file_journal::open(std::string_view type,
   return std::make_shared<opened_store>(shared_from_this(), type, num_shards);
 }
 
+void file_journal::back_up(const std::string& path, streams::store_id new_id,
+                           reply_to<journal_status> done) {
+  writer().put(std::move(done), back_up_store{{}, path, new_id});
+}
+
 }  // namespace casty::sqlite

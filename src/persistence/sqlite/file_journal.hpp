@@ -26,6 +26,8 @@ class file_journal final : public detail::grouped_journal<store>,
   [[nodiscard]] streams::store_medium medium() const noexcept override { return medium_; }
   [[nodiscard]] std::shared_ptr<streams::stream_store> open(std::string_view type,
                                                             std::uint32_t num_shards) override;
+  /// Like `stream_store::backup`, but the file needs no store.
+  void back_up(const std::string& path, streams::store_id new_id, reply_to<journal_status> done);
 
  private:
   class opened_store;

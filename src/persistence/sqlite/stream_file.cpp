@@ -19,6 +19,9 @@ std::string without_code(const error& failed) {
 }
 
 void replace_store_ids(database& copy, const back_up_store& request) {
+  if (!stream_catalog::exists_in(copy)) {
+    return;
+  }
   copy.execute("BEGIN");
   stream_catalog catalog(copy);
   for (auto& [id, row] : catalog.read()) {
@@ -191,6 +194,9 @@ event_stream_page stream_file::run(const copy_request<detail::read_request>& req
 }
 
 journal_status stream_file::run(const back_up_store& request) {
+  if (request.type.empty()) {
+    return {};
+  }
   return naming_file([&] {
     const bool has_id = tables() != nullptr && tables_->find_store(request.type) != nullptr;
     return has_id && request.new_id != 0 ? journal_status() : streams::store_without_id();

@@ -31,7 +31,7 @@ struct write_store {
   streams::store_write write;
 };
 struct back_up_store {
-  std::string type;
+  std::string type;  // empty: the file needs no store
   std::string path;
   streams::store_id new_id;
 };

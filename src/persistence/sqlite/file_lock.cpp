@@ -1,0 +1,77 @@
+#include "persistence/sqlite/file_lock.hpp"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <system_error>
+
+#include "persistence/sqlite/database.hpp"
+
+namespace casty::sqlite {
+
+namespace {
+
+// https://www.sqlite.org/fileformat2.html#the_lock_byte_page
+constexpr off_t first_lock_byte = 0x4000'0000;
+constexpr off_t lock_bytes = 512;
+
+// Returns 0, or the error.
+int set_file_lock(int descriptor, short type) noexcept {
+  struct flock range = {};
+  range.l_type = type;
+  range.l_whence = SEEK_SET;
+  range.l_start = first_lock_byte;
+  range.l_len = lock_bytes;
+  return ::fcntl(descriptor, F_OFD_SETLK, &range) == 0 ? 0 : errno;
+}
+
+[[noreturn]] void fail_to_lock(const std::string& name, int code) {
+  throw failure(errc::unavailable,
+                name + ": the file cannot be locked: " + std::generic_category().message(code),
+                false);
+}
+
+// Like SQLite, it avoids the numbers of closed standard streams: their output would go to the file.
+int open_for_lock(const char* path, const std::string& name) {
+  const int opened = ::open(path, O_RDWR | O_CLOEXEC);
+  if (opened < 0) {
+    fail_to_lock(name, errno);
+  }
+  if (opened > STDERR_FILENO) {
+    return opened;
+  }
+  const int moved = ::fcntl(opened, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+  const int code = errno;
+  ::close(opened);
+  if (moved < 0) {
+    fail_to_lock(name, code);
+  }
+  return moved;
+}
+
+}  // namespace
+
+file_lock::file_lock(const char* path, const std::string& name)
+    : descriptor_(open_for_lock(path, name)), owner_(::getpid()) {
+  const int code = set_file_lock(descriptor_, F_WRLCK);
+  if (code == 0) {
+    return;
+  }
+  ::close(descriptor_);
+  if (code != EAGAIN && code != EACCES) {
+    fail_to_lock(name, code);
+  }
+  throw failure(errc::unavailable, name + ": database is locked: another process has it open",
+                false);
+}
+
+// A child of `fork` shares the lock. It must neither prolong the lock, nor end it.
+file_lock::~file_lock() {
+  if (::getpid() == owner_) {
+    (void)set_file_lock(descriptor_, F_UNLCK);
+  }
+  ::close(descriptor_);
+}
+
+}  // namespace casty::sqlite
