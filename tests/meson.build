@@ -207,6 +207,7 @@ unit_tests = {
     'replication/history.cpp',
     'replication/notes.cpp',
     'replication/replicated_type.cpp',
+    'replication/replicated_type_recovery.cpp',
     'replication/replicator_faults.cpp',
     'replication/set_rules.cpp',
     'replication/shard_journal.cpp',

@@ -13,6 +13,7 @@ ledger_tests = [
   'journal/place.cpp',
   'journal/shard_projections.cpp',
   'journal/statement.cpp',
+  'journal/stop_at_failure.cpp',
   'line_parser.cpp',
   'line_parser_fuzz.cpp',
   'line_reader.cpp',

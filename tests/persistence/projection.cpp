@@ -165,6 +165,65 @@ TEST_CASE("persistence/projection: after a failure it continues at the stored po
   }
 }
 
+TEST_CASE("persistence/projection: without a strategy it waits for an unavailable journal") {
+  const auto inner = casty::in_memory_journal();
+  store(*inner, "a", 0, {casty::stored_value::of(Deposited{10})});
+  const auto away = std::make_shared<journal_away>(inner, 8);
+  Totals state;
+  std::vector<std::string> log;
+  const auto record = [&log](const casty::log_line& line) {
+    log.emplace_back(line.text);
+    for (const casty::log_field& each : line.fields) {
+      log.back() += ": " + std::string(each.value.text());
+    }
+  };
+  casty::testkit::test_system system(1, {.log_to = record});
+
+  system.spawn(totals(casty::journal(away), state));
+  system.advance(duration::seconds(30));  // reads after 0, 1, 3, 7, 12, 17, 22 and 27 seconds
+
+  CHECK(away->reads == 8);
+  CHECK(state.position == 0);
+  system.advance(duration::seconds(3));
+  CHECK(state.balance["a"] == 10);
+  CHECK(log == std::vector<std::string>{
+                   "the journal is unavailable; the projection keeps trying: it is away",
+                   "the journal is available again; the projection continues"});
+}
+
+TEST_CASE("persistence/projection: an unavailable journal is a failure for its strategy") {
+  const auto away = std::make_shared<journal_away>(casty::in_memory_journal(), 1);
+  Totals state;
+  std::vector<errc> failures;
+  const casty::one_for_one_strategy stopping{
+      .decider = casty::decide([&failures](const casty::error& failed) {
+        failures.push_back(failed.code());
+        return casty::directive::stop;
+      })};
+  casty::testkit::test_system system(1, {.log = casty::log_level::off});
+
+  system.spawn(behaviors::supervise(totals(casty::journal(away), state), stopping));
+  system.advance(duration::seconds(60));
+
+  CHECK(failures == std::vector<errc>{errc::unavailable});
+  CHECK(away->reads == 1);
+}
+
+TEST_CASE("persistence/projection: without a strategy, an exception of a handler stops it") {
+  const auto journal = casty::in_memory_journal();
+  store(*journal, "a", 0, {casty::stored_value::of(Deposited{3})});
+  Totals state;
+  state.poison = 3;
+  casty::testkit::test_system system(1, {.log = casty::log_level::off});
+
+  system.spawn(totals(journal, state));
+  system.run();
+  state.poison = -1;
+  system.advance(duration::seconds(60));
+
+  CHECK(state.position == 0);
+}
+
 TEST_CASE(
     "persistence/projection: a resumed projection retries the failed event with growing pauses") {
   const auto inner = casty::in_memory_journal();

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "ledger/journal/stop_at_failure.hpp"
+
 namespace ledger {
 
 namespace {
@@ -104,7 +106,7 @@ casty::behavior<casty::projection_step> go_through(casty::journal journal,
       result->add(place, event);
     }
   };
-  return behaviors::project(casty::projection{
+  return stop_at_failure(behaviors::project(casty::projection{
       .journal = std::move(journal),
       .offset = [] { return std::uint64_t{0}; },
       .on_event = casty::on_positioned_event<AuditedEvents>(
@@ -118,7 +120,7 @@ casty::behavior<casty::projection_step> go_through(casty::journal journal,
             result->add(event);
           }),
       .on_page = [result, reached](std::uint64_t) { reached.tell(Reached{result->batches()}); },
-  });
+  }));
 }
 
 }  // namespace ledger

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "ledger/journal/stop_at_failure.hpp"
 #include "ledger/waiting.hpp"
 
 namespace ledger {
@@ -98,7 +99,7 @@ casty::behavior<ShardReader> shard_reader(const shard_source& shard) {
       [shard](context& ctx, asker& waiting, const ReadToEnd& asked) {
         waiting = asked.reply_to;
         shard.journal->read(shard.funnel->offset(shard.number), 1, ctx.self());
-        ctx.watch(ctx.spawn(shard_projection(shard, ctx.self())));
+        ctx.watch(ctx.spawn(stop_at_failure(shard_projection(shard, ctx.self()))));
         return behaviors::same;
       },
       [shard](context& ctx, PageHandled handled) {
