@@ -20,15 +20,15 @@ namespace {
 namespace behaviors = casty::behaviors;
 using lines = std::vector<std::string>;
 
-enum class Fault : std::uint8_t { none, more_bytes, exception, number, assignment };
-Fault fault = Fault::none;  // of the code that reads a `Total`
+enum class fault_kind : std::uint8_t { none, more_bytes, exception, number, assignment };
+fault_kind fault = fault_kind::none;  // of the code that reads a `Total`
 
 struct Total {
   Total() = default;
   Total(const Total&) = default;
   Total& operator=(const Total& other) {
     sum = other.sum;
-    if (fault == Fault::assignment && other.was_read) {
+    if (fault == fault_kind::assignment && other.was_read) {
       throw std::runtime_error("half assigned");
     }
     return *this;
@@ -42,11 +42,11 @@ struct Total {
   void load(Archive& archive) {
     archive(sum);
     was_read = true;
-    if (fault == Fault::more_bytes) {
+    if (fault == fault_kind::more_bytes) {
       archive(sum);
-    } else if (fault == Fault::exception) {
+    } else if (fault == fault_kind::exception) {
       throw std::runtime_error("not a total");
-    } else if (fault == Fault::number) {
+    } else if (fault == fault_kind::number) {
       throw 1;
     }
   }
@@ -84,8 +84,8 @@ struct counter_run {
 
 // One incarnation of the counter, which gets so many commands.
 template <class System = casty::testkit::test_system, class... Seed>
-counter_run count(const casty::journal& journal, Fault reading, int commands, bool deletes_events,
-                  Seed... seed) {
+counter_run count(const casty::journal& journal, fault_kind reading, int commands,
+                  bool deletes_events, Seed... seed) {
   fault = reading;
   counter_run run;
   const auto record = [&run](const casty::log_line& line) {
@@ -112,10 +112,11 @@ counter_run count(const casty::journal& journal, Fault reading, int commands, bo
 const lines ignored_snapshot = {"snapshot cannot be read; replaying all events instead"};
 
 TEST_CASE("persistence/detail/unreadable_snapshot: the state is computed from the events") {
-  for (const Fault each : {Fault::more_bytes, Fault::exception, Fault::number, Fault::assignment}) {
+  for (const fault_kind each : {fault_kind::more_bytes, fault_kind::exception, fault_kind::number,
+                                fault_kind::assignment}) {
     INFO(static_cast<int>(each));
     const casty::journal journal = casty::in_memory_journal();
-    (void)count(journal, Fault::none, 4, false, 1U);
+    (void)count(journal, fault_kind::none, 4, false, 1U);
 
     const counter_run run = count(journal, each, 1, false, 1U);
 
@@ -126,27 +127,27 @@ TEST_CASE("persistence/detail/unreadable_snapshot: the state is computed from th
 
 TEST_CASE("persistence/detail/unreadable_snapshot: without events, the error has the remedy") {
   const casty::journal journal = casty::in_memory_journal();
-  (void)count(journal, Fault::none, 4, true, 1U);
+  (void)count(journal, fault_kind::none, 4, true, 1U);
 
-  const counter_run run = count(journal, Fault::exception, 1, true, 1U);
+  const counter_run run = count(journal, fault_kind::exception, 1, true, 1U);
 
   CHECK(run.last_reply == 0);
   CHECK(run.error ==
         "casty: corrupt: 'a': the snapshot after event 3 cannot be read, and its events were "
         "deleted; if the state type has changed, add a version and an upcaster, or else restore a "
         "backup: not a total");
-  CHECK(count(journal, Fault::none, 1, true, 1U).last_reply == 5);
+  CHECK(count(journal, fault_kind::none, 1, true, 1U).last_reply == 5);
 }
 
 TEST_CASE("persistence/detail/unreadable_snapshot: events are kept until a snapshot was read") {
   const casty::journal journal = casty::in_memory_journal();
   casty::testkit::blocking_journal stored(journal);
-  (void)count(journal, Fault::none, 4, false, 1U);
+  (void)count(journal, fault_kind::none, 4, false, 1U);
 
-  CHECK(count(journal, Fault::exception, 7, true, 1U).last_reply == 11);
+  CHECK(count(journal, fault_kind::exception, 7, true, 1U).last_reply == 11);
   CHECK(stored.load("a", 0).first == 1);
 
-  const counter_run repaired = count(journal, Fault::none, 4, true, 1U);
+  const counter_run repaired = count(journal, fault_kind::none, 4, true, 1U);
   CHECK(repaired.last_reply == 15);
   CHECK(repaired.warnings.empty());
   CHECK(stored.load("a", 0).first == 15);
@@ -156,11 +157,12 @@ TEST_CASE("persistence/detail/unreadable_snapshot: the journal may report it as 
   for (const bool deletes_events : {false, true}) {
     const support::folder folder;
     const std::string path = folder.file("journal.sqlite");
-    (void)count<casty::actor_system>(casty::sqlite_journal(path), Fault::none, 4, deletes_events);
+    (void)count<casty::actor_system>(casty::sqlite_journal(path), fault_kind::none, 4,
+                                     deletes_events);
     casty::sqlite::database(path, nullptr).execute("UPDATE snapshots SET type = 1000");
 
-    const counter_run run =
-        count<casty::actor_system>(casty::sqlite_journal(path), Fault::none, 1, deletes_events);
+    const counter_run run = count<casty::actor_system>(casty::sqlite_journal(path),
+                                                       fault_kind::none, 1, deletes_events);
 
     CHECK(run.last_reply == (deletes_events ? 0 : 5));
     CHECK(run.warnings == (deletes_events ? lines() : ignored_snapshot));
