@@ -1,36 +1,13 @@
 // Distributed data under random faults and settings, with the code that users run.
-#include <cstdint>
-#include <exception>
-#include <map>
-#include <string>
-
 #include <doctest/doctest.h>
 
 #include "support/data_scenarios.hpp"
-#include "support/seed_range.hpp"
+#include "support/seed_search.hpp"
 
 namespace {
 
 using namespace support::data;
-
-void explore(simulation::report (*run)(std::uint64_t seed), const char* rare_state = nullptr) {
-  const support::seed_range seeds = support::chosen_seeds();
-  std::map<std::string, unsigned> reached;
-  for (std::uint64_t seed = seeds.first; seed <= seeds.last; ++seed) {
-    try {
-      for (const auto& [state, runs] : run(seed).reached) {
-        reached[state] += runs;
-      }
-    } catch (const std::exception& broken) {
-      FAIL_CHECK(std::string(broken.what()));
-    }
-  }
-  CHECK((rare_state == nullptr || !seeds.is_long() || reached[rare_state] != 0));
-  for (const auto& each : reached) {
-    CAPTURE(each.first);
-    CHECK((each.second != 0 || !seeds.is_long()));
-  }
-}
+using support::explore;
 
 TEST_CASE("ddata/data_shard: no reply is taken back when the owner dies, pauses or leaves") {
   explore(run_failing_owners, "an owner fails while others wait for a lock");
