@@ -77,6 +77,9 @@ std::string refusal_text(store_refusal refusal, const cluster_state& state,
       return "the member " + find_store(state.get().copies.at(opened.type), opened.id)->address +
              " has a store with the same id; if the journal file was copied, give this node an "
              "empty one";
+    case store_refusal::not_replicated:
+      return "other members host the type without replication; give all nodes the same kind of "
+             "journal, and the same options";
     case store_refusal::durability_differs:
       return std::string(
                  opened.is_durable

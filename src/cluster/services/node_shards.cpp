@@ -292,6 +292,13 @@ void node_shards::update(const cluster_state& state, const std::string& name, op
   if (changed_at <= type.seen || found->second.definition != definition_of(type.options)) {
     return;
   }
+  if (copies != nullptr && type.options.checks_journal &&
+      !std::exchange(type.has_reported_copies, true)) {
+    log_.error(
+        "other members replicate a type, so its entities do not use this node's shared journal; "
+        "give all nodes the same kind of journal",
+        {{"type", name}});
+  }
   type.seen = changed_at;
   for (std::uint32_t shard = 0; shard < type.rows.size(); ++shard) {
     const shard_row& row = found->second.rows[shard];

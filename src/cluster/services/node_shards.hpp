@@ -93,6 +93,7 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
         0;  // of the change after which the use of the type was refused; 0: never
     std::vector<shard_row> rows = {};
     std::vector<bool> is_tentative = {};
+    bool has_reported_copies = false;
     bool has_journal_change = false;  // a `host` or `raise_epochs` is open
     std::string table_obstacle = {};  // the part of `obstacle` that follows from the shard table
     std::string obstacle = {};

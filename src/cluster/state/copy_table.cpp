@@ -137,7 +137,11 @@ store_refusal refusal_of(const copy_table& copies, const shard_table& shards, me
   }
   const replicated_type* const type = find_copies(copies, opened.type);
   if (type == nullptr) {
-    return store_refusal::none;
+    // The first store would take all shards from hosts that have their events in another journal.
+    const std::vector<member_id>& hosts = used->second.hosts;
+    return hosts.empty() || std::ranges::binary_search(hosts, proposer)
+               ? store_refusal::none
+               : store_refusal::not_replicated;
   }
   for (const store_row& each : type->stores) {
     if (each.member == 0 || each.member == proposer) {

@@ -123,7 +123,14 @@ struct copy_command {
 };
 
 /// The reason why `open_store` has no effect.
-enum class store_refusal : std::uint8_t { none, invalid, not_a_user, in_use, durability_differs };
+enum class store_refusal : std::uint8_t {
+  none,
+  invalid,
+  not_a_user,
+  in_use,
+  durability_differs,
+  not_replicated
+};
 
 [[nodiscard]] store_refusal refusal_of(const copy_table& copies, const shard_table& shards,
                                        member_id proposer, const open_store& opened);

@@ -60,6 +60,15 @@ TEST_CASE("cluster/state/copy_table: a store is refused with its reason") {
   CHECK(cluster.state().get().copies == before);
 }
 
+TEST_CASE("cluster/state/copy_table: a store is refused while others host the type without one") {
+  copied_state cluster(2);
+  REQUIRE(cluster.apply(1, host_first{"accounts"}) == applied);
+
+  CHECK(cluster.open(2, 50) == unchanged);
+  cluster.remove(1);
+  CHECK(cluster.open(2, 50) == applied);
+}
+
 TEST_CASE(
     "cluster/state/copy_table: a closed store stays while a set has it, and keeps its shards") {
   copied_state cluster = with_one_set();
