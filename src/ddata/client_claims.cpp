@@ -62,9 +62,11 @@ duration client_claims::begin(submission&& request, duration now) {
         .first->second.open.insert(id);
   }
   // Only the shard knows whether a queue is empty, so a short wait does not end before its reply.
+  // The same holds for a permit or a barrier without any time to wait.
   const duration wait_until = now + wanted.wait;
-  const duration deadline =
-      has_own_limit ? wait_until : std::max(wait_until, now + target->timeout);
+  const duration deadline = has_own_limit && wanted.wait > duration()
+                                ? wait_until
+                                : std::max(wait_until, now + target->timeout);
   open_.emplace_hint(open_.end(), id,
                      open_claim{target, std::move(*request.claim), std::move(request.content.reply),
                                 step::unsent, wait_until, deadline});

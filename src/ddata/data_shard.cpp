@@ -1,5 +1,6 @@
 #include "ddata/data_shard.hpp"
 
+#include <algorithm>
 #include <deque>
 #include <map>
 #include <optional>
@@ -117,6 +118,7 @@ class data_shard final : public detail::entity_base {
   struct incarnation {
     shard_state state;
     shard_log log{state};
+    std::uint64_t ticket_epoch = 0;
     bool has_started = false;
     std::deque<held_reply> held;
     std::map<session_id, open_watch> watches;
@@ -157,7 +159,8 @@ class data_shard final : public detail::entity_base {
       auto recovering = recover();
       co_await recovering;
       detail::set_recovering(self(), true);
-      current_->log.end_replay(admitted_epoch());
+      current_->ticket_epoch = choose_ticket_epoch();
+      current_->log.end_replay(current_->ticket_epoch);
       if (!settings_->is_replicated) {
         auto checking = check_layout(self(), *settings_);
         co_await checking;
@@ -171,12 +174,24 @@ class data_shard final : public detail::entity_base {
     current_->has_started = true;
   }
 
+  // The index of the last loss of all copies; 0: none.
+  [[nodiscard]] std::uint64_t lost_at() const {
+    const auto view = settings_->shards->copies().view_of(settings_->type);
+    return view != nullptr && number_ < view->shards.size() ? view->shards[number_].copies.lost_at
+                                                            : 0;
+  }
+
   // A lost shard must not grant a lock that somebody still holds. A holder gives it up when it
   // learns of the loss, or one member lease after it has been cut off.
-  [[nodiscard]] bool has_unsettled_loss() const {
-    const auto view = settings_->shards->copies().view_of(settings_->type);
-    return view != nullptr && number_ < view->shards.size() &&
-           view->shards[number_].copies.lost_at > sessions().settled_index();
+  [[nodiscard]] bool has_unsettled_loss() const { return lost_at() > sessions().settled_index(); }
+
+  // Journals and take-overs raise epochs beyond the wall clock, from which the next cluster begins.
+  // Data in memory ends with its cluster, so its tickets stay behind that clock. Only after a loss
+  // must they pass all earlier ones without the state, and without trust in a clock.
+  [[nodiscard]] std::uint64_t choose_ticket_epoch() const {
+    return settings_->is_in_memory && lost_at() == 0
+               ? std::min(admitted_epoch(), sessions().epoch_of_clock())
+               : admitted_epoch();
   }
 
   // The view of a later member of this node says nothing about the sessions of this owner.
@@ -202,11 +217,11 @@ class data_shard final : public detail::entity_base {
     // All waiters end first, so that none of these sessions gets a grant.
     for (const auto& [id, has_ended] : changed) {
       current_->watches.erase(id);
-      current_->state.remove_session(id, admitted_epoch(), current_->log.changes());
+      current_->state.remove_session(id, current_->ticket_epoch, current_->log.changes());
     }
     for (const auto& [id, has_ended] : changed) {
       if (has_ended) {
-        current_->state.end_session(id, admitted_epoch(), current_->log.changes());
+        current_->state.end_session(id, current_->ticket_epoch, current_->log.changes());
       }
     }
   }
@@ -235,7 +250,7 @@ class data_shard final : public detail::entity_base {
                            request.operations};
     std::string replies;
     try {
-      if (!current_->state.apply(batch, admitted_epoch(), replies, current_->log.changes())) {
+      if (!current_->state.apply(batch, current_->ticket_epoch, replies, current_->log.changes())) {
         request.reply_to.tell({code_of(errc::unavailable), "an earlier batch has not arrived"});
         return;
       }

@@ -22,6 +22,7 @@ struct shard_settings {
   std::uint32_t num_shards;
   casty::journal journal;
   bool is_replicated;
+  bool is_in_memory;
   std::string entity_prefix;  // of the names in the journal
   cluster::node_shards* shards;
 };

@@ -54,6 +54,16 @@ replication_options replication_of(const configuration* config, const std::strin
   return options;
 }
 
+// The name is a part of the type's definition. So the cluster refuses a node with the other kind of
+// journal, which would see other data and other locks.
+detail::shard_protocol protocol_of_shards(bool is_replicated) noexcept {
+  detail::shard_protocol protocol = detail::shard_protocol_of<ddata::data_protocol>();
+  if (!is_replicated) {
+    protocol.name = "casty.data_shard in a shared journal";
+  }
+  return protocol;
+}
+
 std::shared_ptr<ddata::client_port> open_object(clustered_actor_system& node,
                                                 cluster::node_shards& shards,
                                                 const std::string& name,
@@ -70,7 +80,7 @@ std::shared_ptr<ddata::client_port> open_object(clustered_actor_system& node,
   }
   // Clusters with different names may share a database.
   const auto settings = std::make_shared<const ddata::shard_settings>(ddata::shard_settings{
-      name, num_shards, store, is_replicated,
+      name, num_shards, store, is_replicated, is_in_memory(options),
       "casty.data/" + (is_replicated ? "" : system->name + '/') + name, &shards});
   const detail::entity_factory make_shard(
       [settings](const std::string& id, const detail::shard_actors& /*shards*/) {
@@ -79,7 +89,7 @@ std::shared_ptr<ddata::client_port> open_object(clustered_actor_system& node,
         return ddata::data_shard_behavior(settings, number);
       });
   const detail::shard_actors shard_actors =
-      detail::open_shards(node, name, detail::shard_protocol_of<ddata::data_protocol>(), make_shard,
+      detail::open_shards(node, name, protocol_of_shards(is_replicated), make_shard,
                           {.num_shards = num_shards,
                            .role = options.role,
                            .passivate_after = {},

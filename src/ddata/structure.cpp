@@ -92,7 +92,8 @@ structure::structure(std::shared_ptr<client_port> client, const detail::data_def
   }
   selection = encoded(selected);
   if (defined.kind == data_kind::barrier) {
-    party = defined.options->party.empty() ? port->settings().address : defined.options->party;
+    const party_name& chosen = defined.options->party;
+    party = chosen.empty() ? std::string_view(port->settings().address) : chosen.view();
   }
 }
 

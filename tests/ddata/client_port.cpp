@@ -22,9 +22,10 @@ struct Visit {
   casty::reply_to<std::int64_t> reply_to;
 };
 
-casty::task<casty::behavior<Visit>> count_visit(casty::distributed_counter visits, Visit visit) {
-  auto counting = visits.increment();
-  visit.reply_to.tell(co_await counting);
+// g++ 12 destroys the options of the handle twice, so they must not have a destructor.
+casty::task<casty::behavior<Visit>> count_visit(casty::distributed_data data, Visit visit) {
+  const std::int64_t count = co_await data.counter("visits").increment();
+  visit.reply_to.tell(count);
   co_return casty::behaviors::same;
 }
 
@@ -54,10 +55,10 @@ TEST_CASE("ddata/client_port: threads share handles, and a lock orders their cha
 
 TEST_CASE("ddata/client_port: coroutine handlers and completion tokens wait for operations") {
   casty::clustered_actor_system node({.log = casty::log_level::warning});
-  const auto visits = node.distributed({.num_shards = 2}).counter("visits");
-  const auto page = node.spawn(casty::behaviors::receive<Visit>(
-      [visits](casty::actor_context<Visit>& /*ctx*/, Visit&& visit) {
-        return count_visit(visits, std::move(visit));
+  const casty::distributed_data data = node.distributed({.num_shards = 2});
+  const auto page = node.spawn(
+      casty::behaviors::receive<Visit>([data](casty::actor_context<Visit>& /*ctx*/, Visit&& visit) {
+        return count_visit(data, std::move(visit));
       }));
   boost::asio::io_context loop;
   std::uint64_t token = 0;

@@ -122,6 +122,8 @@ TEST_CASE("ddata/distributed: impossible options and names are refused, and name
     CHECK(has(handle("c", {.shards = 0}), "shards of counter 'c' is 0"));
     CHECK(has(handle("c", {.timeout = 0s}), "timeout of counter 'c' must be positive"));
     CHECK(has(handle("c", {.party = "p"}), "only a barrier has parties"));
+    CHECK(has(thrown_by([&] { (void)nodes[0].barrier("b", {.party = std::string(257, 'p')}); }),
+              "party of barrier 'b' has 257 bytes"));
     CHECK(has(thrown_by([&] { (void)nodes[0].semaphore("s", 0); }), "permits of semaphore 's'"));
   });
 }
@@ -188,6 +190,25 @@ TEST_CASE("ddata/distributed: a shared journal refuses another number of shards"
             {.journal = node.shared_journal("db"), .num_shards = num_shards});
       },
       data_nodes(1));
+}
+
+TEST_CASE("ddata/distributed: a node with another kind of journal is refused") {
+  for (const bool is_shared : {true, false}) {
+    const auto open = [](simulation::node& node, bool shares) {
+      return node.system().distributed(
+          {.name = "kept", .journal = shares ? node.shared_journal("db") : node.journal("file")});
+    };
+    with_data([&](data_cluster& nodes) {
+      const casty::distributed_data first = open(nodes.c[0], is_shared);
+      (void)open(nodes.c[1], is_shared);
+      CHECK(first.counter("c").increment().get() == 1);
+
+      CHECK(has(thrown_by([&] { (void)open(nodes.c[2], !is_shared); }), "in a shared journal"));
+
+      nodes.c.run_for(5s);
+      CHECK(first.counter("c").increment().get() == 2);
+    });
+  }
 }
 
 TEST_CASE("ddata/distributed: open operations are bounded, and a release still gets through") {

@@ -9,6 +9,7 @@
 
 #include <doctest/doctest.h>
 
+#include "cluster/services/node_shards.hpp"
 #include "support/data_cluster.hpp"
 #include "support/recorded_log.hpp"
 
@@ -173,6 +174,52 @@ TEST_CASE("ddata/lock: tokens grow although all data in memory is lost") {
     nodes.c.heal();
 
     CHECK(nodes[0].lock("l").hold().get().token() > token);
+  });
+}
+
+TEST_CASE("ddata/lock: tokens in memory grow after a cluster whose epochs were raised") {
+  with_data([](data_cluster& nodes) {
+    casty::cluster::node_shards& shards =
+        static_cast<casty::cluster::node_shards&>(casty::detail::shards_of(nodes.c[0].system()));
+    const std::uint64_t first = nodes[0].lock("l").hold().get().token();
+    shards.raise_epochs("data", (first >> 20U) + (1U << 20U));  // as another journal would
+    nodes.c.run_for(1s);
+    const std::uint64_t raised = nodes[0].lock("l").hold().get().token();
+
+    for (unsigned node = 0; node < 3; ++node) {
+      nodes.c[node].kill();
+    }
+    nodes.c.heal();
+
+    CHECK(raised > first);
+    CHECK(nodes[0].lock("l").hold().get().token() > raised);
+  });
+}
+
+TEST_CASE("ddata/lock: tokens in memory grow when a single node restarts within a second") {
+  with_data(
+      [](data_cluster& nodes) {
+        for (std::uint64_t last = 0, restarts = 0; restarts < 10; ++restarts) {
+          nodes.c[0].kill();
+          nodes.c[0].start();
+          const std::uint64_t token = nodes[0].lock("l").hold().get().token();
+          CHECK(token > std::exchange(last, token));
+        }
+      },
+      open_in_memory, data_nodes(1));
+}
+
+TEST_CASE("ddata/lock: without any time to wait, a claim gets only what is free") {
+  with_data([](data_cluster& nodes) {
+    const auto first = nodes[0].lock("l");
+    const auto second = nodes[1].lock("l");
+
+    CHECK(first.acquire(0s).get() != 0);
+    CHECK(has(failure_of(second.acquire(0s)), "others hold it"));
+    CHECK(first.release().get());
+    CHECK(second.hold(0s).get().is_held());
+    CHECK(nodes[2].barrier("b").arrive(1, 0s).wait().has_value());
+    CHECK(nodes[2].barrier("b").arrive(2, 0s).wait().error() == errc::timeout);
   });
 }
 

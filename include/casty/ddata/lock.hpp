@@ -61,7 +61,8 @@ class distributed_semaphore {
  public:
   [[nodiscard]] std::string_view name() const noexcept { return handle_.name(); }
 
-  /// Waits for a permit. Returns the fencing token of the grant.
+  /// Waits for a permit. Returns the fencing token of the grant. With a `timeout` of 0, it takes
+  /// only a permit that is free.
   future<std::uint64_t> acquire(duration timeout = duration::max()) const&;
   /// Takes a permit if one is free.
   future<bool> try_acquire() const&;

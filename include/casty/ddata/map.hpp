@@ -32,6 +32,12 @@ class distributed_map {
   future<bool> put(const Key& key, const Value& value) const {
     return handle_.call<bool>(detail::data_call::put, {.key = &key, .value = &value});
   }
+  /// For a temporary that g++ 12 would destroy twice within a `co_await`; it gives a warning there.
+  auto put(const Key& key, Value&& value) const -> detail::await_separately<future<bool>>
+    requires detail::is_destroyed_twice<Value>
+  {
+    return put(key, std::as_const(value));
+  }
   future<std::optional<Value>> get(const Key& key) const {
     return handle_.call<std::optional<Value>, &detail::value_in<Value>>(detail::data_call::get,
                                                                         {.key = &key});

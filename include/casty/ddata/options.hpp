@@ -4,9 +4,13 @@
 /// Includes cereal.
 #pragma once
 
+#include <array>
+#include <concepts>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "casty/core/duration.hpp"
 #include "casty/persistence/journal.hpp"
@@ -32,6 +36,28 @@ struct distributed_options {
   std::string role = {};
 };
 
+/// A text of up to 256 bytes. Unlike a `std::string`, it has no destructor, so g++ 12 compiles
+/// `structure_options` correctly within a `co_await`.
+class party_name {
+ public:
+  party_name() = default;
+  template <std::convertible_to<std::string_view> Text>
+  party_name(const Text& text) : size_(std::string_view(text).size()) {
+    std::string_view(text).copy(bytes_.data(), bytes_.size());
+  }
+
+  /// Of the whole text. A handle refuses a longer one than it can keep.
+  [[nodiscard]] std::size_t size() const noexcept { return size_; }
+  [[nodiscard]] bool empty() const noexcept { return size_ == 0; }
+  [[nodiscard]] std::string_view view() const noexcept {
+    return std::string_view(bytes_.data(), bytes_.size()).substr(0, size_);
+  }
+
+ private:
+  std::array<char, 256> bytes_ = {};
+  std::size_t size_ = 0;
+};
+
 struct structure_options {
   /// A map or set is spread over so many shards, or over all if there are fewer. With 1, its `size`
   /// and `destroy` are linearizable, too. All nodes must give the same number. Other structures are
@@ -40,7 +66,7 @@ struct structure_options {
   /// For each operation that does not wait for others. The default is longer than a failover.
   duration timeout = duration::seconds(15);
   /// The name under which this handle arrives at a barrier. Empty: the address of the node.
-  std::string party = {};
+  party_name party = {};
 };
 
 }  // namespace casty

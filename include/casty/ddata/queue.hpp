@@ -72,8 +72,15 @@ class distributed_queue {
   future<std::uint64_t> enqueue(const Element& element) const {
     return handle_.call<std::uint64_t>(detail::data_call::enqueue, {.value = &element});
   }
+  /// For a temporary that g++ 12 would destroy twice within a `co_await`; it gives a warning there.
+  auto enqueue(Element&& element) const -> detail::await_separately<future<std::uint64_t>>
+    requires detail::is_destroyed_twice<Element>
+  {
+    return enqueue(std::as_const(element));
+  }
   /// Removes the first element. If the queue is empty, it waits for up to `wait`; consumers that
-  /// wait are served in order. The element is lost if the consumer dies, or drops the future.
+  /// wait are served in order. The element is lost if the consumer dies or drops the future, and
+  /// may be lost if the future fails with timeout or unavailable.
   future<std::optional<Element>> dequeue(duration wait = {}) const {
     return handle_.call<std::optional<Element>, &detail::value_in<Element>>(
         detail::data_call::dequeue, {.wait = wait});

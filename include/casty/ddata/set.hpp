@@ -26,6 +26,12 @@ class distributed_set {
   future<bool> add(const Element& element) const {
     return handle_.call<bool>(detail::data_call::add, {.key = &element});
   }
+  /// For a temporary that g++ 12 would destroy twice within a `co_await`; it gives a warning there.
+  auto add(Element&& element) const -> detail::await_separately<future<bool>>
+    requires detail::is_destroyed_twice<Element>
+  {
+    return add(std::as_const(element));
+  }
   /// Returns whether the element existed.
   future<bool> remove(const Element& element) const {
     return handle_.call<bool>(detail::data_call::remove, {.key = &element});

@@ -157,16 +157,6 @@ system_options system_options_of(const cluster_options& options) {
           .config = options.config};
 }
 
-// Epochs of shards must grow from one cluster to the next. So the base is computed from the
-// incarnation of the node, which is the wall clock in microseconds since 1970. The base counts
-// seconds since 2020.
-std::uint64_t epoch_base(std::uint64_t incarnation) {
-  constexpr std::uint64_t year_2020 = 1'577'836'800;
-  constexpr std::uint64_t epochs_per_second = 1024;
-  const std::uint64_t seconds = incarnation / 1'000'000;
-  return seconds > year_2020 ? (seconds - year_2020) * epochs_per_second : 0;
-}
-
 cluster::configured_timing timing_in(const cluster_options& options) {
   const configuration* const config = options.config.get();
   return cluster::timing_of(config == nullptr ? cluster_settings() : config->cluster,
@@ -180,7 +170,7 @@ cluster::membership_driver_settings membership_of(const cluster_options& options
           .process_incarnation = self.incarnation,
           .roles = options.roles,
           .version = options.version,
-          .first = {.epoch_base = epoch_base(self.incarnation),
+          .first = {.epoch_base = cluster::epoch_at(self.incarnation),
                     .timing = configured.timing,
                     .required_quorum = options.required_quorum},
           .gossip = configured.gossip,

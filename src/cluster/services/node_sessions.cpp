@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/driver/membership_driver.hpp"
+
 namespace casty::cluster {
 
 // A member is removed after the end of its lease, and gives up its grants one lease after that end.
@@ -29,7 +31,15 @@ void node_sessions::publish(session_view next) {
   view_ = std::move(shared);
 }
 
+std::uint64_t node_sessions::epoch_of_clock() const {
+  const duration running = std::max(now() - started_at_, duration());
+  return epoch_at(incarnation_.load() + static_cast<std::uint64_t>(running.count() / 1000));
+}
+
 void node_sessions::state_changed(const cluster_state& state, member_id self) {
+  if (const member* const own = state.find(self)) {
+    incarnation_.store(own->node.incarnation / incarnations_per_process);
+  }
   const bool is_same_member = view_->self == self && view_->cluster_id == state.get().cluster_id;
   const auto have_same_id = [](const auto& left, const auto& right) {
     return left.first == right.first;

@@ -36,8 +36,8 @@ struct session_view {
 /// @thread  Any. The functions of `cluster_service`: the network's.
 class node_sessions final : public cluster_service {
  public:
-  node_sessions(net::transport& transport, service_host& host) noexcept
-      : transport_(transport), host_(host) {}
+  node_sessions(net::transport& transport, service_host& host)
+      : transport_(transport), host_(host), started_at_(transport.boot_time()) {}
 
   [[nodiscard]] std::shared_ptr<const session_view> view();
   /// A clock that also counts while the machine is suspended.
@@ -50,6 +50,8 @@ class node_sessions final : public cluster_service {
   [[nodiscard]] std::uint64_t settled_index() const noexcept {
     return settled_index_.load(std::memory_order_acquire);
   }
+  /// The `epoch_at` of this node's wall clock. Only for a member.
+  [[nodiscard]] std::uint64_t epoch_of_clock() const;
 
   // cluster_service
   void state_changed(const cluster_state& state, member_id self) override;
@@ -66,6 +68,8 @@ class node_sessions final : public cluster_service {
 
   net::transport& transport_;
   service_host& host_;
+  duration started_at_;
+  std::atomic<std::uint64_t> incarnation_ = 0;  // the wall clock at `started_at_`
   std::atomic<std::int64_t> lease_end_ = 0;
   std::atomic<std::uint64_t> settled_index_ = 0;
   std::deque<applied_index> unsettled_;

@@ -95,6 +95,17 @@ struct host_first {
 /// Numbers of requests shift an epoch by 20 bits.
 inline constexpr std::uint64_t epoch_max = (std::uint64_t{1} << 44U) - 1;
 
+/// The epoch with which a new cluster begins, so that epochs grow from one cluster to the next. It
+/// counts 1,024 for each second since 2020.
+///
+/// @param wall_clock_us  Since 1970. The incarnation of a node is this time at its start.
+[[nodiscard]] constexpr std::uint64_t epoch_at(std::uint64_t wall_clock_us) noexcept {
+  constexpr std::uint64_t second = 1'000'000;
+  constexpr std::uint64_t year_2020 = 1'577'836'800 * second;
+  const std::uint64_t elapsed = wall_clock_us > year_2020 ? wall_clock_us - year_2020 : 0;
+  return (elapsed / second * 1024) + (elapsed % second * 1024 / second);
+}
+
 /// @param index  Of the command.
 /// @returns      False if the type is in use with another definition, or beyond a limit.
 [[nodiscard]] bool apply(shard_table& table, std::uint64_t index, member_id proposer,
