@@ -2,9 +2,26 @@ postgres_sources = []
 if libpq.found()
   postgres_sources += [
     'persistence/postgres/connection.cpp',
+    'persistence/postgres/connector.cpp',
+    'persistence/postgres/exclusive_lock.cpp',
+    'persistence/postgres/layout.cpp',
+    'persistence/postgres/lookups.cpp',
+    'persistence/postgres/position_reader.cpp',
+    'persistence/postgres/session.cpp',
+    'persistence/postgres/sql_text.cpp',
     'persistence/postgres/store.cpp',
+    'persistence/postgres/type_table.cpp',
+    'persistence/postgres/wait_limit.cpp',
+    'persistence/postgres/write_batch.cpp',
     'persistence/postgres_journal.cpp',
   ]
+  # The library runs the same script as an administrator.
+  configure_file(
+    input: 'persistence/postgres/journal_sql.hpp.in',
+    output: '@BASENAME@',
+    configuration: {'SQL': import('fs').read('persistence/postgres/journal.sql')},
+  )
+  install_data('persistence/postgres/journal.sql', install_dir: get_option('datadir') / 'casty')
 endif
 core_sources = [
   postgres_sources,

@@ -345,7 +345,17 @@ postgres_tools = find_program(
   required: false,
 )
 if libpq.found() and postgres_tools.found()
-  unit_tests += {'postgres': ['persistence/postgres_journal.cpp']}
+  unit_tests += {
+    'postgres': [
+      'persistence/postgres/layout.cpp',
+      'persistence/postgres/position_reader.cpp',
+      'persistence/postgres/session.cpp',
+      'persistence/postgres/session_poolers.cpp',
+      'persistence/postgres/session_standbys.cpp',
+      'persistence/postgres/write_batch.cpp',
+      'persistence/postgres_journal.cpp',
+    ],
+  }
 endif
 
 postgres_args = postgres_tools.found() ? [
@@ -429,8 +439,8 @@ foreach suite, listed : unit_tests
       override_options: is_simulation ? simulation_level : unoptimized,
     ),
     suite: suite,
-    priority: is_simulation ? 1 : 0,  # the longest tests start first
-    timeout: is_simulation ? 600 : 300,
+    priority: is_simulation or suite == 'postgres' ? 1 : 0,  # the longest tests start first
+    timeout: is_simulation or suite == 'postgres' ? 600 : 300,
   )
 endforeach
 

@@ -140,6 +140,11 @@ def bytes_and_journals():
                "postgres_hundred_entities", over="postgres_bare/a_transaction:100", unit="x")
     yield Goal(KEPT, "libpq alone, one event per transaction",
                "postgres_bare/a_transaction:1", scale=1e-3, unit="us")
+    yield Goal(KEPT, "PostgreSQL, eight writers, commits of 10 ms: time with `concurrent_appends`",
+               "postgres_eight_writers/concurrent:1", 0.25,
+               over="postgres_eight_writers/concurrent:0", unit="x")
+    yield Goal(KEPT, "PostgreSQL, from a crash to a write on the promoted standby",
+               "postgres_failover", 5, scale=1e-9, unit="s")
     yield Goal(KEPT, "replay an event from memory", "from_memory", 500)
     yield Goal(KEPT, "replay an event from SQLite", "from_sqlite", 2000)
 

@@ -7,7 +7,9 @@
 #include <algorithm>
 #include <condition_variable>
 #include <cstddef>
+#include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -19,54 +21,9 @@
 
 #include "casty/persistence/journal.hpp"
 #include "persistence/numbers.hpp"
+#include "persistence/store_requests.hpp"
 
 namespace casty::detail {
-
-// A failure of a store. After a final failure, the store is not used again.
-class store_failure : public error {
- public:
-  store_failure(errc code, std::string_view detail, bool is_final) noexcept
-      : error(code, detail), is_final_(is_final) {}
-  [[nodiscard]] bool is_final() const noexcept { return is_final_; }
-
- private:
-  bool is_final_;
-};
-
-struct append_request {
-  std::string entity;
-  std::uint64_t previous;
-  std::vector<stored_value> events;
-  std::optional<journal_writer> writer = {};  // of a sharded entity
-};
-struct admit_request {
-  journal_writer writer;
-};
-struct load_request {
-  std::string entity;
-  std::uint64_t previous;
-  std::size_t count_max;
-};
-struct save_request {
-  std::string entity;
-  stored_snapshot snapshot;
-  std::uint32_t keep;
-};
-struct find_request {
-  std::string entity;
-};
-struct delete_request {
-  std::string entity;
-  std::uint64_t sequence;
-};
-struct list_request {
-  std::string previous;
-  std::size_t count_max;
-};
-struct read_request {
-  std::uint64_t previous;
-  std::size_t count_max;
-};
 
 /// The queue of operations, and the loop of the thread that empties it. The thread shares
 /// ownership, because it may outlive the journal.
@@ -74,8 +31,12 @@ struct read_request {
 /// @tparam Store  Used only by the writer's thread, once it is constructed. `run(request)` returns
 ///                the reply to each kind of request, and is called between `begin()` and
 ///                `commit()`. If one of them throws, `roll_back()` undoes the transaction. It
-///                returns false if it is not certain that nothing was committed. Optional
-///                functions:
+///                returns false if the operations must not run again one by one, for example
+///                because they may have been committed. Optional functions:
+///                - `transaction_of(request)` is called for each request of a group, after
+///                  `begin_group()`. Requests with the same number share a transaction, and lower
+///                  numbers run first.
+///                - `end()` is called on any thread, when the journal is being destroyed.
 ///                - `prepare(request)` is called before `begin()`.
 ///                - `run(admit_request)`, if several processes may use the store at the same time.
 ///                - `send(request)` for each request, then `sent()`, are called before the first
@@ -115,14 +76,17 @@ class group_writer {
       const std::lock_guard lock(mutex_);
       ends_ = true;
     }
+    if constexpr (requires { store_.end(); }) {
+      store_.end();
+    }
     changed_.notify_one();
   }
 
   void write() {
     for (bool is_busy = work_in_background();; is_busy = work_in_background()) {
-      const batch taken = take(!is_busy);
+      batch taken = take(!is_busy);
       if (!taken.empty()) {
-        run_group(taken);
+        run_transactions(taken);
       } else if (!is_busy) {
         return;
       }
@@ -140,6 +104,7 @@ class group_writer {
     operation& operator=(const operation&) = delete;
     virtual ~operation() = default;
 
+    [[nodiscard]] virtual std::uint64_t transaction(Store& store) const = 0;
     // These functions are called again if another operation of the transaction has failed.
     virtual void prepare(Store& store) = 0;
     virtual void send(Store& store) = 0;
@@ -155,6 +120,12 @@ class group_writer {
     operation_of(reply_to<Reply> done, Request request)
         : done_(std::move(done)), request_(std::move(request)) {}
 
+    [[nodiscard]] std::uint64_t transaction(Store& store) const override {
+      if constexpr (requires { store.transaction_of(request_); }) {
+        return store.transaction_of(request_);
+      }
+      return 0;
+    }
     void prepare(Store& store) override {
       if constexpr (requires { store.prepare(request_); }) {
         store.prepare(request_);
@@ -181,6 +152,22 @@ class group_writer {
     Reply reply_;
   };
   using batch = std::vector<std::unique_ptr<operation>>;
+
+  void run_transactions(batch& taken) {
+    if constexpr (requires { store_.begin_group(); }) {
+      store_.begin_group();
+      std::map<std::uint64_t, batch> transactions;
+      for (auto& each : taken) {
+        const std::uint64_t number = each->transaction(store_);
+        transactions[number].push_back(std::move(each));
+      }
+      for (const auto& [number, operations] : transactions) {
+        run_group(operations);
+      }
+    } else {
+      run_group(taken);
+    }
+  }
 
   void run_group(const batch& taken) {
     const auto failed = commit_all(taken);

@@ -22,7 +22,8 @@ namespace support {
 /// The macro `CASTY_POSTGRES_BIN` is the folder of `initdb` and `pg_ctl`.
 class postgres_server {
  public:
-  postgres_server() {
+  /// With a primary, the server is its standby.
+  explicit postgres_server(const postgres_server* primary = nullptr) {
     if (::getuid() == 0) {
       // PostgreSQL does not run as root.
       user_ = ::getpwnam("postgres");
@@ -33,7 +34,11 @@ class postgres_server {
         throw std::runtime_error("the folder of the server cannot be given to its user");
       }
     }
-    run({"initdb", "-D", data(), "-U", "casty", "-A", "trust", "--no-sync", "-E", "UTF8"});
+    if (primary == nullptr) {
+      run({"initdb", "-D", data(), "-U", "casty", "-A", "trust", "--no-sync", "-E", "UTF8"});
+    } else {
+      run({"pg_basebackup", "-D", data(), "-d", primary->conninfo(), "-R", "-N", "-c", "fast"});
+    }
     start();
   }
   postgres_server(const postgres_server&) = delete;
@@ -54,8 +59,12 @@ class postgres_server {
   /// Stops the server like a crash.
   void stop() { run({"pg_ctl", "-D", data(), "-m", "immediate", "-w", "stop"}); }
 
+  /// Makes a standby a primary.
+  void promote() { run({"pg_ctl", "-D", data(), "-w", "promote"}); }
+
+  [[nodiscard]] std::string host() const { return folder_.file(""); }
   [[nodiscard]] std::string conninfo() const {
-    return "host=" + folder_.file("") + " user=casty dbname=postgres";
+    return "host=" + host() + " user=casty dbname=postgres";
   }
 
  private:
@@ -66,7 +75,7 @@ class postgres_server {
   void run(std::vector<std::string> command) {
     // `argv[0]` needs the full path: initdb and pg_ctl search for the server next to themselves.
     std::string& program = command.front();
-    program.insert(0, CASTY_POSTGRES_BIN "/");
+    program = std::filesystem::canonical(CASTY_POSTGRES_BIN "/pg_ctl").replace_filename(program);
     const pid_t child = ::fork();
     if (child == 0) {
       if (user_ != nullptr && (::setgid(user_->pw_gid) != 0 || ::setuid(user_->pw_uid) != 0)) {

@@ -2,13 +2,10 @@
 
 #include <poll.h>
 
-#include <algorithm>
 #include <cerrno>
-#include <chrono>
-#include <climits>
+#include <charconv>
 #include <cstring>
-#include <exception>
-#include <memory>
+#include <utility>
 
 #include <libpq-fe.h>
 #include <boost/endian/conversion.hpp>
@@ -20,60 +17,15 @@ namespace {
 // Type numbers of the server's catalogue, where they are fixed.
 constexpr unsigned type_bytea = 17;
 constexpr unsigned type_int8 = 20;
-constexpr unsigned type_int4 = 23;
-constexpr unsigned type_int4_array = 1007;
-constexpr unsigned type_int8_array = 1016;
-constexpr unsigned type_bytea_array = 1001;
-
-template <class Number>
-void append(std::string& to, Number number) {
-  boost::endian::native_to_big_inplace(number);
-  to.append(reinterpret_cast<const char*>(&number), sizeof(Number));
-}
-
-// The header of an array in binary format: one dimension, no nulls, indices from 1.
-[[nodiscard]] std::string array_of(unsigned type, std::size_t count) {
-  std::string head;
-  append(head, std::int32_t{1});
-  append(head, std::int32_t{0});
-  append(head, static_cast<std::int32_t>(type));
-  append(head, static_cast<std::int32_t>(count));
-  append(head, std::int32_t{1});
-  return head;
-}
-
-template <class Number>
-[[nodiscard]] std::string array_of(unsigned type, const std::vector<Number>& numbers) {
-  std::string made = array_of(type, numbers.size());
-  for (const Number each : numbers) {
-    append(made, std::int32_t{sizeof(each)});
-    append(made, each);
-  }
-  return made;
-}
 
 constexpr int binary = 1;
-// Statements are sent when libpq has buffered about so many bytes.
-constexpr std::size_t unflushed_bytes_max = 256 * 1024;
-
-// The parameters of a statement as libpq expects them: one array per attribute.
-struct arrays {
-  explicit arrays(const std::vector<std::string>& texts) : formats(texts.size(), binary) {
-    for (const std::string& each : texts) {
-      values.push_back(each.data());
-      lengths.push_back(static_cast<int>(each.size()));
-    }
-  }
-  [[nodiscard]] int count() const noexcept { return static_cast<int>(values.size()); }
-
-  std::vector<const char*> values;
-  std::vector<int> lengths;
-  std::vector<int> formats;
-};
 
 [[nodiscard]] errc meaning_of(std::string_view state) noexcept {
   if (state == "53100") {
     return errc::full;
+  }
+  if (state == "54000") {  // a limit, such as the size of a name in an index
+    return errc::bad_argument;
   }
   if (state == "XX001" || state == "XX002") {
     return errc::corrupt;
@@ -89,54 +41,34 @@ struct arrays {
   return std::string(text);
 }
 
-constexpr std::int64_t millisecond = 1'000'000;
-
-// In seconds, as libpq expects it, rounded up. libpq waits at least two seconds.
-[[nodiscard]] std::string whole_seconds(duration timeout) {
-  return std::to_string(
-      std::min<std::int64_t>((timeout.count() - 1) / (1000 * millisecond) + 1, INT_MAX / 1000));
+[[nodiscard]] std::string field_of(const pg_result* response, int field) {
+  return trimmed(::PQresultErrorField(response, field));
 }
 
-struct option_deleter {
-  void operator()(PQconninfoOption* parsed) const noexcept { ::PQconninfoFree(parsed); }
-};
-
-constexpr std::string_view mistyped_conninfo =
-    "the connection string is not valid: write 'host=... dbname=...' or a postgresql:// URI, with "
-    "%40 for @ and %2F for / in a password; it is not shown here, as it may contain one";
-
-// libpq quotes what it cannot use. In `postgresql://user:p@ss@host` or `user:p/ss@host` this is a
-// part of the password, which libpq takes for a host, a port or a database.
-[[nodiscard]] bool may_quote_password(const std::string& conninfo) {
-  const std::unique_ptr<PQconninfoOption, option_deleter> parsed(
-      ::PQconninfoParse(conninfo.c_str(), nullptr));
-  if (parsed == nullptr) {
-    throw error(errc::bad_argument, mistyped_conninfo);
+// After a cancellation, the server reports a successful commit with only a warning.
+void note_warning(void* is_unreplicated, const pg_result* notice) noexcept {
+  const char* const function = ::PQresultErrorField(notice, PG_DIAG_SOURCE_FUNCTION);
+  if (function != nullptr && std::string_view(function) == "SyncRepWaitForLSN") {
+    *static_cast<bool*>(is_unreplicated) = true;
   }
-  const auto is_suspicious = [](std::string_view name, std::string_view value) {
-    return name == "port" ? value.find_first_not_of("0123456789,") != std::string_view::npos
-                          : (name == "host" || name == "dbname") && value.find('@') < value.size();
-  };
-  const PQconninfoOption* each = parsed.get();
-  while (each->keyword != nullptr &&
-         (each->val == nullptr || !is_suspicious(each->keyword, each->val))) {
-    ++each;
-  }
-  return each->keyword != nullptr;
-}
-
-[[nodiscard]] pg_conn* connect(const std::string& conninfo, duration timeout) {
-  const std::string seconds = whole_seconds(timeout);
-  // The later value counts: a timeout in `conninfo` has precedence.
-  const char* const names[] = {"connect_timeout", "dbname", nullptr};
-  const char* const values[] = {seconds.c_str(), conninfo.c_str(), nullptr};
-  return ::PQconnectdbParams(names, values, 1);
 }
 
 }  // namespace
 
+refusal::refusal(std::string_view state, std::string_view reason) noexcept
+    : failure(meaning_of(state), reason, false) {
+  state.copy(state_.data(), state_.size());
+}
+
+std::string reason_of(const error& failed) {
+  const std::string text = failed.what();
+  const std::string prefix = "casty: " + std::string(to_string(failed.code())) + ": ";
+  return text.starts_with(prefix) ? text.substr(prefix.size()) : text;
+}
+
 parameters& parameters::add(std::int64_t value) {
-  append(values_.emplace_back(), value);
+  boost::endian::native_to_big_inplace(value);
+  values_.emplace_back(reinterpret_cast<const char*>(&value), sizeof(value));
   types_.push_back(type_int8);
   return *this;
 }
@@ -144,32 +76,6 @@ parameters& parameters::add(std::int64_t value) {
 parameters& parameters::add(std::string_view bytes) {
   values_.emplace_back(bytes);
   types_.push_back(type_bytea);
-  return *this;
-}
-
-parameters& parameters::add(byte_view bytes) {
-  return add(std::string_view(reinterpret_cast<const char*>(bytes.data()), bytes.size()));
-}
-
-parameters& parameters::add(const std::vector<std::int32_t>& values) {
-  values_.push_back(array_of(type_int4, values));
-  types_.push_back(type_int4_array);
-  return *this;
-}
-
-parameters& parameters::add(const std::vector<std::int64_t>& values) {
-  values_.push_back(array_of(type_int8, values));
-  types_.push_back(type_int8_array);
-  return *this;
-}
-
-parameters& parameters::add(const std::vector<byte_view>& values) {
-  std::string& made = values_.emplace_back(array_of(type_bytea, values.size()));
-  for (const byte_view each : values) {
-    append(made, static_cast<std::int32_t>(each.size()));
-    made.append(reinterpret_cast<const char*>(each.data()), each.size());
-  }
-  types_.push_back(type_bytea_array);
   return *this;
 }
 
@@ -182,83 +88,91 @@ bool rows::is_null(int row, int column) const noexcept {
 }
 
 std::int64_t rows::number(int row, int column) const noexcept {
-  const char* text = ::PQgetvalue(result_.get(), row, column);
-  if (::PQgetlength(result_.get(), row, column) == sizeof(std::int32_t)) {
-    std::int32_t small = 0;
-    std::memcpy(&small, text, sizeof(small));
+  const std::string_view value = text(row, column);
+  std::int64_t number = 0;
+  if (::PQfformat(result_.get(), column) != binary) {
+    std::from_chars(value.data(), value.data() + value.size(), number);
+    return number;
+  }
+  if (std::int32_t small = 0; value.size() == sizeof(small)) {
+    std::memcpy(&small, value.data(), sizeof(small));
     return boost::endian::big_to_native(small);
   }
-  std::int64_t number = 0;
-  std::memcpy(&number, text, sizeof(number));
+  if (value.size() == sizeof(number)) {
+    std::memcpy(&number, value.data(), sizeof(number));
+  }
   return boost::endian::big_to_native(number);
 }
 
 bool rows::truth(int row, int column) const noexcept {
-  return *::PQgetvalue(result_.get(), row, column) != 0;
+  return text(row, column) == "t" || text(row, column) == "\1";
 }
 
 byte_view rows::bytes(int row, int column) const noexcept {
-  return {reinterpret_cast<const std::byte*>(::PQgetvalue(result_.get(), row, column)),
-          static_cast<std::size_t>(::PQgetlength(result_.get(), row, column))};
+  return std::as_bytes(std::span(text(row, column)));
 }
 
 std::string_view rows::text(int row, int column) const noexcept {
-  const byte_view value = bytes(row, column);
-  return {reinterpret_cast<const char*>(value.data()), value.size()};
+  return {::PQgetvalue(result_.get(), row, column),
+          static_cast<std::size_t>(::PQgetlength(result_.get(), row, column))};
 }
 
-std::string_view rows::command() const noexcept { return ::PQcmdStatus(result_.get()); }
+/// The results of a transaction, and its first error.
+struct connection::outcome {
+  std::vector<rows> results;
+  bool has_error = false;
+  bool is_fatal = false;
+  std::string state;
+  std::string reason;
+};
 
-void connection::closer::operator()(pg_conn* handle) const noexcept { ::PQfinish(handle); }
-
-connection::connection(const std::string& conninfo, duration timeout) : timeout_(timeout) {
-  const bool hides_reason = may_quote_password(conninfo);
-  handle_.reset(connect(conninfo, timeout));
-  if (hides_reason && !is_good()) {
-    throw failure(errc::unavailable, mistyped_conninfo, false);
-  }
+connection::connection(const std::string& conninfo, wait_limit limit, wanted_host wanted)
+    : limit_(std::move(limit)), handle_(open_connection(conninfo, limit_, wanted)) {
   if (!is_good() || ::PQsetnonblocking(handle_.get(), 1) != 0) {
     fail();
   }
-  ::PQsetNoticeProcessor(handle_.get(), [](void*, const char*) {}, nullptr);
+  ::PQsetNoticeReceiver(handle_.get(), note_warning, &is_unreplicated_);
 }
 
 bool connection::is_good() const noexcept {
-  return !has_timed_out_ && ::PQstatus(handle_.get()) == CONNECTION_OK;
+  return !has_failed_ && ::PQstatus(handle_.get()) == CONNECTION_OK;
 }
 
-void connection::fail() const {
-  throw failure(errc::unavailable, trimmed(::PQerrorMessage(handle_.get())), false);
-}
-
-// Waits until the socket is ready for `events`.
-void connection::wait_for(short events) {
-  using std::chrono::steady_clock;
-  const auto start = steady_clock::now();
-  for (duration left = timeout_; left > duration();
-       left = timeout_ - duration(steady_clock::now() - start)) {
-    pollfd socket{::PQsocket(handle_.get()), events, 0};
-    const std::int64_t rounded_up = (left.count() - 1) / millisecond + 1;
-    const int found =
-        ::poll(&socket, 1, static_cast<int>(std::min<std::int64_t>(rounded_up, INT_MAX)));
-    if (found > 0 || (found < 0 && errno != EINTR)) {
-      return;  // libpq reports an error, if there is one
-    }
+// The server sends a reason before it closes a connection, so one read is not enough.
+bool connection::is_closed() {
+  pollfd socket{::PQsocket(handle_.get()), POLLIN, 0};
+  while (is_good() && ::poll(&socket, 1, 0) > 0) {
+    has_failed_ = ::PQconsumeInput(handle_.get()) == 0;
   }
-  has_timed_out_ = true;
-  throw failure(
-      errc::unavailable,
-      "the server has not responded for " + std::to_string(timeout_.count() / millisecond) + " ms",
-      false);
+  return !is_good();
+}
+
+std::int64_t connection::announced_pid() const noexcept { return ::PQbackendPID(handle_.get()); }
+
+void connection::fail(std::string_view reason) {
+  has_failed_ = true;
+  throw failure(errc::unavailable,
+                reason.empty() ? trimmed(::PQerrorMessage(handle_.get())) : std::string(reason),
+                false);
+}
+
+// Waits until the socket is ready for `events`, or has an error, which libpq then reports.
+void connection::wait_for(short events) {
+  try {
+    limit_.wait([&](int milliseconds) {
+      pollfd socket{::PQsocket(handle_.get()), events, 0};
+      const int found = ::poll(&socket, 1, milliseconds);
+      return found > 0 || (found < 0 && errno != EINTR);
+    });
+  } catch (const failure&) {
+    has_failed_ = true;
+    has_timed_out_ = true;
+    throw;
+  }
 }
 
 void connection::flush() {
-  unflushed_bytes_ = 0;
-  for (;;) {
-    const int left = ::PQflush(handle_.get());
-    if (left == 0) {
-      return;
-    }
+  for (int left = ::PQflush(handle_.get()); left != 0; left = ::PQflush(handle_.get())) {
     if (left < 0) {
       fail();
     }
@@ -272,9 +186,6 @@ void connection::flush() {
 
 // Returns null after the last result of a statement.
 pg_result* connection::next_result() {
-  if (has_timed_out_) {
-    throw failure(errc::unavailable, "the server has not responded to an earlier statement", false);
-  }
   while (::PQisBusy(handle_.get()) == 1) {
     wait_for(POLLIN);
     if (::PQconsumeInput(handle_.get()) == 0) {
@@ -284,154 +195,97 @@ pg_result* connection::next_result() {
   return ::PQgetResult(handle_.get());
 }
 
-rows connection::checked(pg_result* response) {
-  rows made(response);
-  switch (::PQresultStatus(response)) {
-    case PGRES_COMMAND_OK:
-    case PGRES_TUPLES_OK:
-      return made;
-    case PGRES_PIPELINE_ABORTED:
-      throw failure(errc::unavailable, "an earlier statement has failed", false);
-    default: {
-      const char* state =
-          response == nullptr ? nullptr : ::PQresultErrorField(response, PG_DIAG_SQLSTATE);
-      const char* reason = response == nullptr ? nullptr : ::PQresultErrorMessage(response);
-      throw failure(
-          meaning_of(state == nullptr ? "" : state),
-          trimmed(reason != nullptr && *reason != '\0' ? reason : ::PQerrorMessage(handle_.get())),
-          false);
+// Of one message, or of one statement of a pipeline.
+void connection::receive_results(outcome& to) {
+  while (pg_result* const response = next_result()) {
+    rows result(response);
+    const ExecStatusType status = ::PQresultStatus(response);
+    if (status == PGRES_TUPLES_OK) {
+      to.results.push_back(std::move(result));
+    } else if (status == PGRES_PIPELINE_SYNC) {
+      return;
+    } else if (status != PGRES_COMMAND_OK && !std::exchange(to.has_error, true)) {
+      to.state = field_of(response, PG_DIAG_SQLSTATE);
+      to.is_fatal = field_of(response, PG_DIAG_SEVERITY_NONLOCALIZED) != "ERROR";
+      // The whole message would quote the statement, with its events.
+      to.reason = to.state.empty() ? trimmed(::PQresultErrorMessage(response))
+                                   : field_of(response, PG_DIAG_MESSAGE_PRIMARY);
+    }
+    if (!is_good()) {
+      fail(to.reason);
     }
   }
 }
 
-// Returns the last of several results. If statements have failed, throws the first error, after the
-// server has finished all of them.
-rows connection::only_result() {
-  flush();
-  rows last(nullptr);
-  std::exception_ptr failed;
-  while (pg_result* response = next_result()) {
-    try {
-      last = checked(response);
-    } catch (const failure&) {
-      failed = failed == nullptr ? std::current_exception() : failed;
-    }
+// A pooler reports the loss of its server with a state of the class 08.
+std::vector<rows> connection::finish(outcome& ended) {
+  if (!is_good() || ended.is_fatal || ended.state.starts_with("08")) {
+    fail(ended.reason);
   }
-  if (failed != nullptr) {
-    std::rethrow_exception(failed);
+  if (is_unreplicated_) {
+    fail("the server has committed without its synchronous standby, because its wait was canceled");
   }
-  return last;
+  if (!ended.has_error) {
+    return std::move(ended.results);
+  }
+  if (::PQtransactionStatus(handle_.get()) != PQTRANS_IDLE) {
+    execute("ROLLBACK");
+  }
+  throw refusal(ended.state, ended.reason);
 }
 
-void connection::execute(const char* sql) {
-  if (::PQsendQuery(handle_.get(), sql) == 0) {
+std::vector<rows> connection::execute(const std::string& sql) {
+  if (::PQsendQuery(handle_.get(), sql.c_str()) == 0) {
     fail();
   }
-  (void)only_result();
+  flush();
+  outcome ended;
+  receive_results(ended);
+  return finish(ended);
 }
 
-rows connection::ask(const char* sql, const parameters& values) {
-  const arrays sent(values.values_);
-  if (::PQsendQueryParams(handle_.get(), sql, sent.count(), values.types_.data(),
-                          sent.values.data(), sent.lengths.data(), sent.formats.data(),
+// The statement has no name, because a named one would stay in the session.
+void connection::send(const statement& sent) {
+  std::vector<const char*> values;
+  std::vector<int> lengths;
+  for (const std::string& each : sent.values.values_) {
+    values.push_back(each.data());
+    lengths.push_back(static_cast<int>(each.size()));
+  }
+  const std::vector<int> formats(values.size(), binary);
+  if (::PQsendQueryParams(handle_.get(), sent.sql, static_cast<int>(values.size()),
+                          sent.values.types_.data(), values.data(), lengths.data(), formats.data(),
                           binary) == 0) {
     fail();
   }
-  return only_result();
 }
 
-void connection::prepare(const char* name, const char* sql) {
-  if (::PQsendPrepare(handle_.get(), name, sql, 0, nullptr) == 0) {
-    fail();
-  }
-  (void)only_result();
-}
-
-void connection::begin_pipeline() {
+std::vector<rows> connection::read(std::span<const statement> statements) {
   if (::PQenterPipelineMode(handle_.get()) == 0) {
     fail();
   }
-  is_synced_ = false;
-  has_committed_ = false;
-}
-
-void connection::send(const char* sql) {
-  if (::PQsendQueryParams(handle_.get(), sql, 0, nullptr, nullptr, nullptr, nullptr, binary) == 0) {
-    fail();
+  send({"BEGIN ISOLATION LEVEL READ COMMITTED"});
+  for (const statement& each : statements) {
+    send(each);
   }
-}
-
-void connection::send_prepared(const char* name, const parameters& values) {
-  const arrays sent(values.values_);
-  if (::PQsendQueryPrepared(handle_.get(), name, sent.count(), sent.values.data(),
-                            sent.lengths.data(), sent.formats.data(), binary) == 0) {
-    fail();
-  }
-  for (const std::string& each : values.values_) {
-    unflushed_bytes_ += each.size();
-  }
-  if (unflushed_bytes_ > unflushed_bytes_max) {
-    flush();
-  }
-}
-
-void connection::sync() {
+  send({"COMMIT"});
   if (::PQpipelineSync(handle_.get()) == 0) {
     fail();
   }
-  is_synced_ = true;
   flush();
+  outcome ended;
+  for (std::size_t left = statements.size() + 3; left != 0; --left) {  // BEGIN, COMMIT and the sync
+    receive_results(ended);
+  }
+  if (::PQexitPipelineMode(handle_.get()) == 0) {
+    fail(ended.reason);
+  }
+  return finish(ended);
 }
 
-rows connection::receive() {
-  rows response = checked(next_result());
-  // A null ends the results of each statement.
-  while (pg_result* result = next_result()) {
-    const rows dropped(result);
-  }
-  return response;
-}
-
-bool connection::end_pipeline() noexcept {
-  if (!is_good()) {
-    return false;
-  }
-  if (::PQpipelineStatus(handle_.get()) == PQ_PIPELINE_OFF) {
-    return true;
-  }
-  try {
-    drop_pipeline();
-  } catch (const std::exception&) {  // the connection cannot be used any more
-    return false;
-  }
-  return is_good() && ::PQexitPipelineMode(handle_.get()) == 1;
-}
-
-void connection::drop_pipeline() {
-  if (!is_synced_) {
-    sync();
-  }
-  for (int nulls = 0; nulls < 2 && is_good();) {
-    pg_result* response = next_result();
-    nulls = response == nullptr ? nulls + 1 : 0;
-    const bool is_end = response != nullptr && ::PQresultStatus(response) == PGRES_PIPELINE_SYNC;
-    const rows dropped(response);
-    has_committed_ = has_committed_ || (response != nullptr && dropped.command() == "COMMIT");
-    if (is_end) {
-      break;
-    }
-  }
-}
-
-// After an error, the server skips all statements, even a COMMIT, until a ROLLBACK.
-bool connection::leave_transaction() noexcept {
-  try {
-    if (::PQtransactionStatus(handle_.get()) != PQTRANS_IDLE) {
-      execute("ROLLBACK");
-    }
-  } catch (const std::exception&) {  // checked below
-  }
-  return is_good() && ::PQtransactionStatus(handle_.get()) == PQTRANS_IDLE;
+rows connection::ask(const char* sql, const parameters& values) {
+  const statement only{sql, values};
+  return std::move(read({&only, 1}).at(0));
 }
 
 }  // namespace casty::postgres

@@ -2,33 +2,47 @@
 /// A connection to PostgreSQL, its parameters and its results, with errors as `casty::error`.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "casty/core/duration.hpp"
 #include "casty/wire/bytes.hpp"
-#include "persistence/grouped_journal.hpp"
+#include "persistence/postgres/connector.hpp"
+#include "persistence/store_requests.hpp"
 
-struct pg_conn;
 struct pg_result;
 
 namespace casty::postgres {
 
 using failure = detail::store_failure;
 
+/// The server has refused a statement, and has rolled back its transaction.
+class refusal : public failure {
+ public:
+  refusal(std::string_view state, std::string_view reason) noexcept;
+
+  /// Whether the SQLSTATE begins with this class or code.
+  [[nodiscard]] bool has_state(std::string_view prefix) const noexcept {
+    return std::string_view(state_.data(), state_.size()).starts_with(prefix);
+  }
+
+ private:
+  std::array<char, 5> state_ = {};
+};
+
+/// The text of an error without its code, for use in another error.
+[[nodiscard]] std::string reason_of(const error& failed);
+
 // Values of a statement, in PostgreSQL's binary format.
 class parameters {
  public:
   parameters& add(std::int64_t value);
   parameters& add(std::string_view bytes);
-  parameters& add(byte_view bytes);
-  parameters& add(const std::vector<std::int32_t>& values);
-  parameters& add(const std::vector<std::int64_t>& values);
-  parameters& add(const std::vector<byte_view>& values);
 
  private:
   friend class connection;
@@ -37,17 +51,23 @@ class parameters {
   std::vector<unsigned> types_;
 };
 
+struct statement {
+  const char* sql;
+  parameters values = {};
+};
+
+/// The result of a statement. `bytes` is only for those with `parameters`.
 class rows {
  public:
   explicit rows(pg_result* handle) noexcept : result_(handle) {}
 
   [[nodiscard]] int count() const noexcept;
   [[nodiscard]] bool is_null(int row, int column) const noexcept;
+  /// 0 for null.
   [[nodiscard]] std::int64_t number(int row, int column) const noexcept;
   [[nodiscard]] bool truth(int row, int column) const noexcept;
   [[nodiscard]] byte_view bytes(int row, int column) const noexcept;
   [[nodiscard]] std::string_view text(int row, int column) const noexcept;
-  [[nodiscard]] std::string_view command() const noexcept;
 
  private:
   struct closer {
@@ -56,55 +76,50 @@ class rows {
   std::unique_ptr<pg_result, closer> result_;
 };
 
-/// Waits at most `timeout` for data from the server. After that it throws, and the connection
-/// cannot be used any more.
+/// Leaves no state in its session, so a pooler may give each transaction to another one.
+///
+/// The functions throw `refusal`, after which the connection can be used again. After any other
+/// `failure` it is not good any more, and the transaction may or may not be committed.
 ///
 /// @thread  One at a time.
 class connection {
  public:
-  connection(const std::string& conninfo, duration timeout);
+  connection(const std::string& conninfo, wait_limit limit, wanted_host wanted = wanted_host::any);
+  connection(const connection&) = delete;
+  connection& operator=(const connection&) = delete;
 
   [[nodiscard]] bool is_good() const noexcept;
-  /// True after such a timeout. The connection may still be open.
+  /// True after the server has been silent for too long.
   [[nodiscard]] bool has_timed_out() const noexcept { return has_timed_out_; }
-  /// Runs statements without parameters, one after the other.
-  void execute(const char* sql);
-  [[nodiscard]] rows ask(const char* sql, const parameters& values = {});
-  /// Has the server parse a statement once, for `send_prepared`. The types of its parameters follow
-  /// from their use.
-  void prepare(const char* name, const char* sql);
+  /// Whether the server has closed the connection while it was idle. It does not wait.
+  [[nodiscard]] bool is_closed();
+  /// The process that the server has named at the start. A pooler invents one.
+  [[nodiscard]] std::int64_t announced_pid() const noexcept;
 
-  // A pipeline: all statements are sent, then their results are received in the same order.
-  void begin_pipeline();
-  void send(const char* sql);
-  void send_prepared(const char* name, const parameters& values);
-  void sync();
-  [[nodiscard]] rows receive();
-  /// Drops results that were not received. False if the connection cannot be used any more.
-  [[nodiscard]] bool end_pipeline() noexcept;
-  /// Rolls back an open transaction. False if the connection cannot be used any more.
-  [[nodiscard]] bool leave_transaction() noexcept;
-  /// True if the results that `end_pipeline` has dropped contain a successful COMMIT.
-  [[nodiscard]] bool has_committed() const noexcept { return has_committed_; }
+  /// Sends statements as one message, and returns their results. The server begins when it has the
+  /// whole message, and runs it as one transaction. It commits without the client, as long as the
+  /// results fit into its buffer of 8 KiB.
+  std::vector<rows> execute(const std::string& sql);
+  /// Runs statements that only read, in one transaction and one round trip.
+  [[nodiscard]] std::vector<rows> read(std::span<const statement> statements);
+  [[nodiscard]] rows ask(const char* sql, const parameters& values = {});
 
  private:
-  struct closer {
-    void operator()(pg_conn* handle) const noexcept;
-  };
+  struct outcome;
+
+  void send(const statement& sent);
   void flush();
   void wait_for(short events);
   [[nodiscard]] pg_result* next_result();
-  [[nodiscard]] rows only_result();
-  [[nodiscard]] rows checked(pg_result* response);
-  void drop_pipeline();
-  [[noreturn]] void fail() const;
+  void receive_results(outcome& to);
+  [[nodiscard]] std::vector<rows> finish(outcome& ended);
+  [[noreturn]] void fail(std::string_view reason = {});
 
-  std::unique_ptr<pg_conn, closer> handle_;
-  duration timeout_;
-  std::size_t unflushed_bytes_ = 0;
+  wait_limit limit_;
+  connection_handle handle_;
+  bool has_failed_ = false;
   bool has_timed_out_ = false;
-  bool is_synced_ = true;
-  bool has_committed_ = false;
+  bool is_unreplicated_ = false;  // the server has given up the wait for a synchronous standby
 };
 
 }  // namespace casty::postgres

@@ -1,0 +1,98 @@
+#include "persistence/postgres/connector.hpp"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <climits>
+#include <future>
+#include <string_view>
+#include <thread>
+#include <utility>
+
+#include <libpq-fe.h>
+
+#include "persistence/store_requests.hpp"
+
+namespace casty::postgres {
+
+namespace {
+
+// In seconds, as libpq expects it, rounded up. libpq waits at least two seconds.
+[[nodiscard]] std::string whole_seconds(duration timeout) {
+  return std::to_string(
+      std::min<std::int64_t>(((timeout.count() - 1) / 1'000'000'000) + 1, INT_MAX / 1000));
+}
+
+struct option_deleter {
+  void operator()(PQconninfoOption* parsed) const noexcept { ::PQconninfoFree(parsed); }
+};
+
+constexpr std::string_view mistyped_conninfo =
+    "the connection string is not valid: write 'host=... dbname=...' or a postgresql:// URI, with "
+    "%40 for @ and %2F for / in a password; it is not shown here, as it may contain one";
+
+// libpq quotes what it cannot use. In `postgresql://user:p@ss@host` or `user:p/ss@host` this is a
+// part of the password, which libpq takes for a host, a port or a database.
+[[nodiscard]] bool may_quote_password(const std::string& conninfo) {
+  const std::unique_ptr<PQconninfoOption, option_deleter> parsed(
+      ::PQconninfoParse(conninfo.c_str(), nullptr));
+  if (parsed == nullptr) {
+    throw error(errc::bad_argument, mistyped_conninfo);
+  }
+  const auto is_suspicious = [](std::string_view name, std::string_view value) {
+    return name == "port" ? value.find_first_not_of("0123456789,") != std::string_view::npos
+                          : (name == "host" || name == "dbname") && value.find('@') < value.size();
+  };
+  const PQconninfoOption* each = parsed.get();
+  while (each->keyword != nullptr &&
+         (each->val == nullptr || !is_suspicious(each->keyword, each->val))) {
+    ++each;
+  }
+  return each->keyword != nullptr;
+}
+
+// A later value counts, so `conninfo` has precedence. Keepalives keep firewalls from dropping an
+// idle connection silently.
+[[nodiscard]] connection_handle connect_blocking(const std::string& conninfo, duration timeout,
+                                                 wanted_host wanted) {
+  const std::string seconds = whole_seconds(timeout);
+  const std::array<const char*, 6> names{"connect_timeout", "fallback_application_name",
+                                         "keepalives_idle", "target_session_attrs",
+                                         "dbname",          nullptr};
+  const std::array<const char*, 6> values{
+      seconds.c_str(),  "casty", "30", wanted == wanted_host::writable ? "read-write" : nullptr,
+      conninfo.c_str(), nullptr};
+  return connection_handle(::PQconnectdbParams(names.data(), values.data(), 1));
+}
+
+}  // namespace
+
+void connection_closer::operator()(pg_conn* handle) const noexcept { ::PQfinish(handle); }
+
+// Only the blocking function of libpq goes on to the next host after a timeout, and it cannot be
+// interrupted. So it runs on a thread that a journal can leave behind at its end.
+connection_handle open_connection(const std::string& conninfo, const wait_limit& limit,
+                                  wanted_host wanted) {
+  const bool hides_reason = may_quote_password(conninfo);
+  std::packaged_task<connection_handle()> attempt([conninfo, timeout = limit.timeout(), wanted] {
+    return connect_blocking(conninfo, timeout, wanted);
+  });
+  std::future<connection_handle> opened = attempt.get_future();
+  std::thread connecting(std::move(attempt));
+  try {
+    limit.with_timeout(duration::max()).wait([&](int milliseconds) {
+      return opened.wait_for(std::chrono::milliseconds(milliseconds)) == std::future_status::ready;
+    });
+  } catch (...) {
+    connecting.detach();
+    throw;
+  }
+  connecting.join();
+  connection_handle handle = opened.get();
+  if (hides_reason && ::PQstatus(handle.get()) != CONNECTION_OK) {
+    throw detail::store_failure(errc::unavailable, mistyped_conninfo, false);
+  }
+  return handle;
+}
+
+}  // namespace casty::postgres

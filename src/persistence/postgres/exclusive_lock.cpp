@@ -1,0 +1,82 @@
+#include "persistence/postgres/exclusive_lock.hpp"
+
+#include <algorithm>
+
+namespace casty::postgres {
+
+namespace {
+
+[[nodiscard]] std::int64_t serving_pid(connection& server) {
+  return server.ask("SELECT pg_backend_pid()").number(0, 0);
+}
+
+// A pooler in transaction mode gives the same session to another client, or another one to this
+// client.
+[[nodiscard]] bool shares_sessions(connection& server, const std::string& conninfo,
+                                   const wait_limit& limit) {
+  const std::int64_t first = serving_pid(server);
+  if (first == server.announced_pid()) {
+    return false;
+  }
+  try {
+    connection other(conninfo, limit.with_timeout(std::min(limit.timeout(), duration::seconds(2))));
+    for (int each = 0; each < 8; ++each) {
+      if (serving_pid(other) == first || serving_pid(server) != first) {
+        return true;
+      }
+    }
+  } catch (const failure&) {
+    if (!server.is_good()) {  // otherwise, the pool has no second session
+      throw;
+    }
+  }
+  return false;
+}
+
+}  // namespace
+
+void exclusive_lock::take(connection& server, const std::string& conninfo,
+                          const wait_limit& limit) {
+  if (shares_sessions(server, conninfo, limit)) {
+    throw failure(errc::bad_argument,
+                  "postgres_options.exclusive needs a session of its own, but a pooler shares the "
+                  "sessions; connect directly, or use pool_mode = session",
+                  false);
+  }
+  end_former_holders(server);
+  // The server must notice a machine that has failed, to release its lock.
+  server.execute(
+      "SET tcp_keepalives_idle = 5; SET tcp_keepalives_interval = 2; SET tcp_keepalives_count = 3; "
+      "SELECT set_config(name, '0', false) FROM pg_settings WHERE name = 'idle_session_timeout'");
+  // Shorter than the timeout of the journal, which would end the connection.
+  const std::int64_t timeout_ms =
+      std::min<std::int64_t>(5000, (limit.timeout().count() / 1'000'000 * 3 / 4) + 1);
+  try {
+    server.execute("SET LOCAL lock_timeout = " + std::to_string(timeout_ms) +
+                   "; SELECT pg_advisory_lock(7161121870144)");
+  } catch (const refusal&) {
+    throw failure(errc::unavailable, "another process has the journal in the schema casty", false);
+  }
+}
+
+// The server may not have noticed that a connection was lost. Its process then keeps the lock of
+// this journal, or waits for it. The lock, the process number and the start time together prove
+// that the process has served this journal.
+void exclusive_lock::end_former_holders(connection& server) {
+  constexpr const char* find =
+      "SELECT pid IN (SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND "
+      "(classid::bigint << 32) + objid::bigint = 7161121870144) AND pg_terminate_backend(pid) "
+      "FROM pg_stat_activity WHERE pid = $1 AND pid <> pg_backend_pid() AND "
+      "(extract(epoch FROM backend_start) * 1000000)::bigint = $2";
+  std::erase_if(holders_, [&](const holder& each) {
+    return server.ask(find, parameters().add(each.pid).add(each.started_us)).count() == 0;
+  });
+  const rows own = server.ask(
+      "SELECT pid, (extract(epoch FROM backend_start) * 1000000)::bigint FROM pg_stat_activity "
+      "WHERE pid = pg_backend_pid()");
+  if (own.count() == 1) {
+    holders_.push_back({own.number(0, 0), own.number(0, 1)});
+  }
+}
+
+}  // namespace casty::postgres

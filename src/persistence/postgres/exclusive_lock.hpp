@@ -1,0 +1,34 @@
+/// @file
+/// The lock of `postgres_options::exclusive`. It belongs to a session of the server.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "persistence/postgres/connection.hpp"
+
+namespace casty::postgres {
+
+class exclusive_lock {
+ public:
+  /// Takes the lock on the connection that writes. If this process dies, the server releases the
+  /// lock only after it has run or dropped the last statements of the process.
+  ///
+  /// @throws  `failure`; with bad_argument behind a pooler that changes sessions.
+  void take(connection& server, const std::string& conninfo, const wait_limit& limit);
+
+ private:
+  // A server process that has served this journal. Process numbers are used again, start times are
+  // not.
+  struct holder {
+    std::int64_t pid;
+    std::int64_t started_us;
+  };
+
+  void end_former_holders(connection& server);
+
+  std::vector<holder> holders_;  // the current one, and earlier ones that may still run
+};
+
+}  // namespace casty::postgres

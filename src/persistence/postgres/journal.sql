@@ -1,0 +1,137 @@
+-- Creates the tables and functions of casty's journal, or upgrades them from layout 1 to layout 2.
+-- It keeps all data, and may run again:
+--
+--   psql -v ON_ERROR_STOP=1 -f journal.sql DATABASE
+--
+-- Names are stored as bytes, so any name is valid, and names are sorted by their bytes.
+BEGIN ISOLATION LEVEL READ COMMITTED;
+SET LOCAL client_min_messages = warning;
+SELECT pg_advisory_xact_lock(7161121870142);
+
+-- CREATE SCHEMA IF NOT EXISTS needs a right on the database, even if the schema exists.
+DO $$
+  BEGIN
+    IF NOT EXISTS (SELECT FROM pg_namespace WHERE nspname = 'casty') THEN
+      CREATE SCHEMA casty;
+    END IF;
+  END
+$$;
+
+CREATE TABLE IF NOT EXISTS casty.layout(version bigint NOT NULL);
+-- A publication allows no change of a table without a replica identity.
+ALTER TABLE casty.layout REPLICA IDENTITY FULL;
+INSERT INTO casty.layout VALUES(2);
+DELETE FROM casty.layout
+  WHERE ctid <> (SELECT ctid FROM casty.layout ORDER BY version DESC LIMIT 1);
+
+CREATE TABLE IF NOT EXISTS casty.types(
+  id serial PRIMARY KEY,
+  name bytea NOT NULL,
+  version bigint NOT NULL,
+  description bytea NOT NULL);
+-- An entry of an index has at most 2,704 bytes, and the description of a type may have more.
+CREATE UNIQUE INDEX IF NOT EXISTS types_key ON casty.types(name, version, sha256(description));
+ALTER TABLE casty.types DROP CONSTRAINT IF EXISTS types_name_version_description_key;
+CREATE TABLE IF NOT EXISTS casty.entities(
+  id bigserial PRIMARY KEY,
+  name bytea NOT NULL UNIQUE,
+  last bigint NOT NULL);
+CREATE TABLE IF NOT EXISTS casty.events(
+  position bigserial PRIMARY KEY,
+  entity bigint NOT NULL REFERENCES casty.entities(id),
+  sequence bigint NOT NULL,
+  type integer NOT NULL REFERENCES casty.types(id),
+  bytes bytea NOT NULL,
+  UNIQUE(entity, sequence));
+CREATE TABLE IF NOT EXISTS casty.snapshots(
+  entity bigint NOT NULL REFERENCES casty.entities(id),
+  sequence bigint NOT NULL,
+  type integer NOT NULL REFERENCES casty.types(id),
+  bytes bytea NOT NULL,
+  PRIMARY KEY(entity, sequence));
+CREATE TABLE IF NOT EXISTS casty.writers(
+  name bytea PRIMARY KEY,
+  epoch bigint NOT NULL);
+
+-- The users of the events also need the table of the writers, which layout 1 lacks.
+DO $$
+  DECLARE
+    held record;
+  BEGIN
+    FOR held IN SELECT privilege_type, grantee FROM pg_class, aclexplode(relacl)
+                  WHERE oid = 'casty.events'::regclass LOOP
+      EXECUTE format('GRANT %s ON casty.writers TO %s', held.privilege_type,
+                     CASE held.grantee WHEN 0 THEN 'PUBLIC' ELSE held.grantee::regrole::text END);
+    END LOOP;
+  END
+$$;
+
+-- Stores events of several entities, each named once. The result has a number for each: 0 if its
+-- events are stored, 1 if it has another last event, 2 if its writer has been replaced.
+CREATE OR REPLACE FUNCTION casty.append(
+    writers bytea[], epochs bigint[], names bytea[], last_known bigint[], counts bigint[],
+    places integer[], sequences bigint[], types integer[], payloads bytea[])
+  RETURNS integer[] AS $$
+  DECLARE
+    asked record;
+    found_id bigint;
+    ids bigint[];
+    results integer[];
+  BEGIN
+    PERFORM pg_advisory_xact_lock(7161121870143);
+    FOR asked IN SELECT * FROM unnest(writers, epochs, names, last_known, counts)
+                   AS each(writer, epoch, name, after, added) LOOP
+      found_id := NULL;
+      IF EXISTS (SELECT FROM casty.writers AS known
+                   WHERE known.name = asked.writer AND known.epoch > asked.epoch) THEN
+        results := results || 2;
+      ELSE
+        UPDATE casty.entities SET last = last + asked.added
+          WHERE name = asked.name AND last = asked.after RETURNING id INTO found_id;
+        IF found_id IS NULL AND asked.after = 0 THEN
+          INSERT INTO casty.entities(name, last) VALUES(asked.name, asked.added)
+            ON CONFLICT DO NOTHING RETURNING id INTO found_id;
+        END IF;
+        results := results || (found_id IS NULL)::integer;
+      END IF;
+      ids := ids || coalesce(found_id, 0);
+    END LOOP;
+    INSERT INTO casty.events(entity, sequence, type, bytes)
+      SELECT ids[place], sequence, type, payload
+        FROM unnest(places, sequences, types, payloads) WITH ORDINALITY
+          AS event(place, sequence, type, payload, number)
+        WHERE ids[place] <> 0 ORDER BY number;
+    RETURN results;
+  END
+$$ LANGUAGE plpgsql;
+
+CREATE OR REPLACE FUNCTION casty.admit(writer bytea, new_epoch bigint) RETURNS boolean AS $$
+  BEGIN
+    PERFORM pg_advisory_xact_lock(7161121870143);
+    INSERT INTO casty.writers VALUES(writer, new_epoch)
+      ON CONFLICT(name) DO UPDATE SET epoch = new_epoch WHERE writers.epoch < new_epoch;
+    RETURN (SELECT epoch FROM casty.writers WHERE name = writer) = new_epoch;
+  END
+$$ LANGUAGE plpgsql;
+
+CREATE OR REPLACE FUNCTION casty.delete_events(named bytea, up_to bigint) RETURNS void AS $$
+  DELETE FROM casty.events
+    WHERE entity = (SELECT id FROM casty.entities WHERE name = named) AND sequence <= up_to
+$$ LANGUAGE sql;
+
+CREATE OR REPLACE FUNCTION casty.save_snapshot(named bytea, number bigint, of_type integer,
+                                               state bytea, keep bigint) RETURNS void AS $$
+  DECLARE
+    found_id bigint;
+  BEGIN
+    INSERT INTO casty.entities(name, last) VALUES(named, 0) ON CONFLICT DO NOTHING;
+    SELECT id INTO found_id FROM casty.entities WHERE name = named;
+    INSERT INTO casty.snapshots(entity, sequence, type, bytes)
+      VALUES(found_id, number, of_type, state)
+      ON CONFLICT(entity, sequence) DO UPDATE SET type = of_type, bytes = state;
+    DELETE FROM casty.snapshots WHERE entity = found_id AND sequence NOT IN
+      (SELECT sequence FROM casty.snapshots WHERE entity = found_id
+         ORDER BY sequence DESC LIMIT keep);
+  END
+$$ LANGUAGE plpgsql;
+COMMIT;

@@ -1,0 +1,61 @@
+#include "persistence/postgres/layout.hpp"
+
+#include <string>
+
+#include "journal_sql.hpp"
+#include "persistence/postgres/sql_text.hpp"
+
+namespace casty::postgres {
+
+layout layout_of(std::int64_t stored) {
+  if (stored < 0 || stored > static_cast<std::int64_t>(layout::shared_appends)) {
+    throw failure(errc::unavailable,
+                  "the journal in the schema casty was written by a newer version of casty", true);
+  }
+  return static_cast<layout>(stored);
+}
+
+// All tables are created in one transaction. If they exist, the user needs no right to create them.
+layout find_layout(connection& server) {
+  if (!server.ask("SELECT to_regclass('casty.layout') IS NOT NULL").truth(0, 0)) {
+    return layout::none;
+  }
+  return layout_of(server.ask(("SELECT " + std::string(stored_layout)).c_str()).number(0, 0));
+}
+
+layout create_tables(connection& server, layout found) {
+  try {
+    server.execute(journal_sql);
+  } catch (const refusal& refused) {
+    if (find_layout(server) == found) {  // otherwise, another user was faster
+      throw failure(
+          refused.code(),
+          std::string(found == layout::none
+                          ? "the tables of the journal do not exist, and cannot be created"
+                          : "sharding and concurrent_appends need layout 2 of the journal, and the "
+                            "upgrade from layout 1 has failed") +
+              "; as the owner of the schema casty, run on the primary server: psql -f "
+              "PREFIX/share/casty/journal.sql; the reason: " +
+              reason_of(refused),
+          false);
+    }
+  }
+  return find_layout(server);
+}
+
+// The lock waits for the appends that follow the former layout.
+void switch_layout(connection& server, layout wanted, duration timeout) {
+  const std::string update =
+      "UPDATE casty.layout SET version = " + std::to_string(static_cast<int>(wanted));
+  try {
+    server.execute(begin_write(timeout, lock_appends) + update);
+  } catch (const refusal& refused) {
+    throw failure(refused.code(),
+                  "concurrent_appends cannot be changed; as the owner of the schema casty, run on "
+                  "the primary server: ALTER TABLE casty.layout REPLICA IDENTITY FULL; " +
+                      update + "; the reason: " + reason_of(refused),
+                  false);
+  }
+}
+
+}  // namespace casty::postgres

@@ -1,0 +1,32 @@
+/// @file
+/// The layout of a journal: the number in `casty.layout`, and the steps from one to another.
+#pragma once
+
+#include <cstdint>
+
+#include "persistence/postgres/connection.hpp"
+
+namespace casty::postgres {
+
+enum class layout : std::uint8_t {
+  none = 0,               ///< the tables do not exist
+  without_writers = 1,    ///< of 1bf866f
+  exclusive_appends = 2,  ///< what journal.sql creates
+  shared_appends = 3,     ///< the same tables; positions become visible out of their order
+};
+
+/// An expression with the number. Concurrent first opens of earlier releases have left several
+/// rows.
+inline constexpr std::string_view stored_layout = "(SELECT max(version) FROM casty.layout)";
+
+/// @throws  `failure` for a layout of a later release.
+[[nodiscard]] layout layout_of(std::int64_t stored);
+[[nodiscard]] layout find_layout(connection& server);
+
+/// Runs journal.sql, and returns the layout after that. The errors of this function and the next
+/// one state what an administrator can do instead.
+[[nodiscard]] layout create_tables(connection& server, layout found);
+/// Changes between the layouts 2 and 3.
+void switch_layout(connection& server, layout wanted, duration timeout);
+
+}  // namespace casty::postgres

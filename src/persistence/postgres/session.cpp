@@ -1,0 +1,206 @@
+#include "persistence/postgres/session.hpp"
+
+#include <algorithm>
+#include <random>
+#include <utility>
+
+#include "persistence/postgres/sql_text.hpp"
+
+namespace casty::postgres {
+
+namespace {
+
+constexpr std::chrono::milliseconds reconnect_pause_min{100};
+constexpr std::chrono::milliseconds reconnect_pause_max{1000};
+constexpr std::string_view read_only_state = "25006";
+
+[[nodiscard]] std::string new_fence() {
+  std::random_device random;
+  std::string name = "casty.fence/";
+  for (int each = 0; each < 3; ++each) {
+    name += (each == 0 ? "" : "-") + std::to_string(random());
+  }
+  return literal_of(name);
+}
+
+[[nodiscard]] bool is_read_only(connection& server) {
+  return server.ask("SELECT current_setting('transaction_read_only')::boolean").truth(0, 0);
+}
+
+// A read-only server remains if there is no other, so that a program can read from a standby.
+[[nodiscard]] std::unique_ptr<connection> connect_to_best(const std::string& conninfo,
+                                                          const wait_limit& limit) {
+  auto first = std::make_unique<connection>(conninfo, limit);
+  if (!is_read_only(*first)) {
+    return first;
+  }
+  try {
+    return std::make_unique<connection>(conninfo, limit, wanted_host::writable);
+  } catch (const failure&) {
+    return first;
+  }
+}
+
+[[nodiscard]] std::vector<rows> without_first(std::vector<rows> results) {
+  results.erase(results.begin());
+  return results;
+}
+
+}  // namespace
+
+session::session(std::string conninfo, const postgres_options& options)
+    : conninfo_(std::move(conninfo)),
+      options_(options),
+      limit_(options.timeout),
+      fence_(new_fence()) {
+  connect();
+  if (layout_ == layout::none) {
+    layout_ = create_tables(*server_, layout_);
+  }
+  const bool is_shared = layout_ == layout::shared_appends;
+  if (options.concurrent_appends.value_or(is_shared) != is_shared) {
+    need_writers();
+    layout_ = is_shared ? layout::exclusive_appends : layout::shared_appends;
+    switch_layout(*server_, layout_, options.timeout);
+  }
+}
+
+void session::connect() {
+  ++generation_;
+  server_.reset();
+  server_ = connect_to_best(conninfo_, limit_);
+  if (options_.exclusive) {
+    lock_.take(*server_, conninfo_, limit_);
+  }
+  layout_ = find_layout(*server_);
+}
+
+// Attempts are limited while the server cannot be reached, because each one may take long.
+bool session::need_connection() {
+  if (server_ != nullptr && !server_->is_closed()) {
+    return false;
+  }
+  if (std::chrono::steady_clock::now() < reconnect_at_) {
+    throw failure(errc::unavailable, "the connection is lost: " + loss_reason_, false);
+  }
+  try {
+    connect();
+    if (layout_ == layout::none) {  // new tables would let all entities begin again
+      throw failure(errc::unavailable, "the database has no journal any more", false);
+    }
+  } catch (const error& failed) {
+    lose(failed);
+    throw;
+  } catch (...) {
+    server_.reset();
+    throw;
+  }
+  return true;
+}
+
+void session::lose(const error& failed) {
+  server_.reset();
+  loss_reason_ = reason_of(failed);
+  pause_ = std::clamp(pause_ * 2, reconnect_pause_min, reconnect_pause_max);
+  reconnect_at_ = std::chrono::steady_clock::now() + pause_;
+}
+
+void session::use(const std::function<void()>& work) {
+  for (;;) {
+    const bool is_new = need_connection();
+    try {
+      end_lost_write();
+      work();
+      pause_ = {};
+      return;
+    } catch (const failure& failed) {
+      ++generation_;  // behind a pooler, the server may change without a new connection
+      const auto* const refused = dynamic_cast<const refusal*>(&failed);
+      if (server_->is_good() && (refused == nullptr || !refused->has_state(read_only_state))) {
+        throw;
+      }
+      if (is_new || server_->has_timed_out()) {
+        lose(failed);
+        throw;
+      }
+      server_.reset();
+    } catch (...) {
+      server_.reset();  // it may be in the middle of a transaction
+      throw;
+    }
+  }
+}
+
+// Layout 1 has no place for the epoch. The lock alone waits for a write that has begun.
+void session::end_lost_write() {
+  if (has_lost_write_) {
+    (void)write(layout_ == layout::without_writers
+                    ? "SELECT " + std::string(lock_appends)
+                    : "SELECT casty.admit(" + fence_ + ", " + std::to_string(write_epoch_) + ')');
+    has_lost_write_ = false;
+  }
+}
+
+std::string session::is_current_write() const {
+  return layout_ == layout::without_writers
+             ? "true"
+             : "NOT EXISTS (SELECT FROM casty.writers WHERE name = " + fence_ + " AND epoch > " +
+                   std::to_string(write_epoch_) + ')';
+}
+
+// A page consists of the next rows of an index. For a table that was not analyzed yet, the server
+// would instead collect and sort all rows for each page.
+std::vector<rows> session::read(std::vector<statement> statements) {
+  statements.insert(statements.begin(),
+                    {"SELECT pg_is_in_recovery(), set_config('enable_bitmapscan', 'off', true)"});
+  std::vector<rows> results = server_->read(statements);
+  if (is_writer_ && results.front().truth(0, 0)) {
+    throw refusal(read_only_state, "the server is a standby, and no other one accepts writes");
+  }
+  return without_first(std::move(results));
+}
+
+std::vector<rows> session::write(const std::string& statements) {
+  is_writer_ = true;
+  return without_first(server_->execute(begin_write(options_.timeout) + statements));
+}
+
+// The statements of the layouts 1 and 2 need the exclusive lock. Those of layout 3 work with both.
+std::vector<rows> session::append(const std::string& statements) {
+  std::string columns = std::string(stored_layout) + ", ";
+  if (layout_ == layout::shared_appends) {
+    columns += "CASE " + std::string(stored_layout) + " WHEN 3 THEN " + std::string(share_appends) +
+               " ELSE " + std::string(lock_appends) + " END";
+  } else {
+    columns += lock_appends;
+  }
+  is_writer_ = true;
+  std::vector<rows> results;
+  try {
+    results = server_->execute(begin_write(options_.timeout, columns) + statements);
+  } catch (const refusal&) {
+    throw;
+  } catch (...) {
+    ++write_epoch_;
+    has_lost_write_ = true;
+    throw;
+  }
+  layout_ = layout_of(results.front().number(0, first_own_column));
+  return without_first(std::move(results));
+}
+
+std::vector<rows> session::read_between_appends(const std::string& statements, duration timeout) {
+  return without_first(server_->execute(
+      begin_write(std::min(timeout, options_.timeout), lock_appends) + statements));
+}
+
+void session::need_writers() {
+  if (layout_ == layout::without_writers) {
+    layout_ = find_layout(*server_);
+  }
+  if (layout_ == layout::without_writers) {
+    layout_ = create_tables(*server_, layout_);
+  }
+}
+
+}  // namespace casty::postgres

@@ -1,0 +1,60 @@
+#include "persistence/postgres/sql_text.hpp"
+
+#include <algorithm>
+#include <climits>
+#include <cstddef>
+#include <span>
+
+namespace casty::postgres {
+
+namespace {
+
+void append_hex(std::string& to, byte_view bytes) {
+  constexpr std::string_view digits = "0123456789abcdef";
+  std::size_t at = to.size();
+  to.resize(at + (2 * bytes.size()));
+  for (const std::byte each : bytes) {
+    to[at++] = digits[std::to_integer<unsigned>(each) >> 4U];
+    to[at++] = digits[std::to_integer<unsigned>(each) & 15U];
+  }
+}
+
+}  // namespace
+
+// - The statements after a lock must see what its former holder has committed.
+// - A reply means that events are on the disk, also if a reload turns `synchronous_commit` off.
+// - Only a warning shows that the wait for a synchronous standby was canceled.
+std::string begin_write(duration timeout, std::string_view columns) {
+  const std::int64_t lock_ms =
+      std::clamp<std::int64_t>(timeout.count() / 1'000'000 * 9 / 10, 1, INT_MAX);
+  return "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SELECT set_config('synchronous_commit', "
+         "replace(current_setting('synchronous_commit'), 'off', 'on'), true), "
+         "set_config('client_min_messages', 'warning', true), set_config('lock_timeout', '" +
+         std::to_string(lock_ms) + "', true)" + (columns.empty() ? "" : ", ") +
+         std::string(columns) + ';';
+}
+
+// Between dollar signs, a backslash does not depend on `standard_conforming_strings`.
+std::string literal_of(std::string_view bytes) {
+  std::string text = R"($$\x)";
+  append_hex(text, std::as_bytes(std::span(bytes)));
+  return text + "$$::bytea";
+}
+
+void array_text::add(std::int64_t number) {
+  elements_ += empty() ? "" : ",";
+  elements_ += std::to_string(number);
+}
+
+void array_text::add(byte_view bytes) {
+  elements_ += empty() ? R"(\\x)" : R"(,\\x)";
+  append_hex(elements_, bytes);
+}
+
+void array_text::add(std::string_view bytes) { add(std::as_bytes(std::span(bytes))); }
+
+std::string array_text::literal(std::string_view type) const {
+  return "$${" + elements_ + "}$$::" + std::string(type) + "[]";
+}
+
+}  // namespace casty::postgres

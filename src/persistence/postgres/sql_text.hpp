@@ -1,0 +1,43 @@
+/// @file
+/// The parts of the messages that write. They are text, because only a message without parameters
+/// can contain a whole transaction. Names and events become hexadecimal digits.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "casty/core/duration.hpp"
+#include "casty/wire/bytes.hpp"
+
+namespace casty::postgres {
+
+/// The advisory lock of appends, until the end of the transaction. All releases use this number.
+inline constexpr std::string_view lock_appends = "pg_advisory_xact_lock(7161121870143)";
+inline constexpr std::string_view share_appends = "pg_advisory_xact_lock_shared(7161121870143)";
+
+/// The settings of a transaction that writes. Its result has one row, and `columns` begin at
+/// `first_own_column`.
+///
+/// @param timeout  Of the client. The server gives up its waits for locks a little earlier.
+[[nodiscard]] std::string begin_write(duration timeout, std::string_view columns = {});
+inline constexpr int first_own_column = 3;
+
+[[nodiscard]] std::string literal_of(std::string_view bytes);
+
+/// Builds the literal of an array.
+class array_text {
+ public:
+  void add(std::int64_t number);
+  void add(byte_view bytes);
+  void add(std::string_view bytes);
+
+  [[nodiscard]] bool empty() const noexcept { return elements_.empty(); }
+  /// @param type  Of the elements.
+  [[nodiscard]] std::string literal(std::string_view type) const;
+
+ private:
+  std::string elements_;
+};
+
+}  // namespace casty::postgres

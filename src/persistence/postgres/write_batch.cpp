@@ -1,0 +1,224 @@
+#include "persistence/postgres/write_batch.hpp"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "persistence/numbers.hpp"
+#include "persistence/postgres/sql_text.hpp"
+
+namespace casty::postgres {
+
+namespace {
+
+using detail::stored_bound;
+
+constexpr std::size_t transaction_bytes_max = 4'000'000;  // unless one write has more
+// The server takes a literal of up to 512 MiB, and each byte needs two digits.
+constexpr std::size_t write_bytes_max = 250'000'000;
+
+[[nodiscard]] std::string_view entity_of(const write_request& request) {
+  return std::visit([](const auto* each) { return std::string_view(each->entity); }, request);
+}
+
+[[nodiscard]] std::size_t bytes_of(const write_request& request) {
+  std::size_t bytes = entity_of(request).size();
+  if (const auto* const append = std::get_if<const detail::append_request*>(&request)) {
+    for (const stored_value& each : (*append)->events) {
+      bytes += each.bytes.size() + 2;  // with its separator
+    }
+  } else if (const auto* const save = std::get_if<const detail::save_request*>(&request)) {
+    bytes += (*save)->snapshot.state.bytes.size();
+  }
+  return bytes;
+}
+
+// The statements of one round.
+class write_round {
+ public:
+  explicit write_round(type_table& types) noexcept : types_(&types) {}
+
+  void add(const detail::append_request& request) {
+    writers_.add(request.writer ? std::string_view(request.writer->group) : std::string_view());
+    epochs_.add(request.writer ? stored_bound(request.writer->epoch) : 0);
+    names_.add(request.entity);
+    previous_.add(stored_bound(request.previous));
+    counts_.add(std::ssize(request.events));
+    ++appends_;
+    std::uint64_t sequence = std::min(request.previous, detail::number_max);
+    for (const stored_value& each : request.events) {
+      places_.add(appends_);
+      sequences_.add(stored_bound(++sequence));
+      event_types_.add(types_->id_of(each.type));
+      payloads_.add(each.bytes);
+    }
+  }
+  void add(const detail::save_request& request) {
+    saved_names_.add(request.entity);
+    saved_sequences_.add(stored_bound(request.snapshot.sequence));
+    saved_types_.add(types_->id_of(request.snapshot.state.type));
+    states_.add(request.snapshot.state.bytes);
+    kept_.add(std::int64_t{request.keep});
+  }
+  void add(const detail::delete_request& request) {
+    deleted_names_.add(request.entity);
+    deleted_sequences_.add(stored_bound(request.sequence));
+  }
+
+  // Each result has one text: the digits of the appends, or an empty one.
+  [[nodiscard]] std::string statements(const session& database) const {
+    std::string sql;
+    if (appends_ != 0) {
+      sql = database.known_layout() == layout::exclusive_appends ? call_of_append(database)
+                                                                 : own_append(database);
+    }
+    if (!saved_names_.empty()) {
+      sql +=
+          "SELECT string_agg(casty.save_snapshot(name, sequence, type, state, keep)::text, '') "
+          "FROM unnest(" +
+          saved_names_.literal("bytea") + ',' + saved_sequences_.literal("bigint") + ',' +
+          saved_types_.literal("integer") + ',' + states_.literal("bytea") + ',' +
+          kept_.literal("bigint") + ") AS saved(name, sequence, type, state, keep);";
+    }
+    if (!deleted_names_.empty()) {
+      sql += "DELETE FROM casty.events USING casty.entities, unnest(" +
+             deleted_names_.literal("bytea") + ',' + deleted_sequences_.literal("bigint") +
+             ") AS deleted(name, up_to) WHERE entities.name = deleted.name AND entity = id AND "
+             "sequence <= up_to;";
+    }
+    return sql;
+  }
+
+ private:
+  [[nodiscard]] std::string append_arrays() const {
+    return writers_.literal("bytea") + ',' + epochs_.literal("bigint") + ',' +
+           names_.literal("bytea") + ',' + previous_.literal("bigint") + ',' +
+           counts_.literal("bigint");
+  }
+  [[nodiscard]] std::string event_arrays() const {
+    return places_.literal("integer") + ',' + sequences_.literal("bigint") + ',' +
+           event_types_.literal("integer") + ',' + payloads_.literal("bytea");
+  }
+
+  // The server keeps the plans of a function, so this is the faster way for few events.
+  [[nodiscard]] std::string call_of_append(const session& database) const {
+    return "SELECT array_to_string(casty.append(" + append_arrays() + ',' + event_arrays() +
+           "), '') WHERE " + database.is_current_write() + ';';
+  }
+
+  // The same as `casty.append`, which takes the exclusive lock, and which layout 1 lacks. An event
+  // gets its position after its predecessor has been committed, so each entity keeps its order.
+  [[nodiscard]] std::string own_append(const session& database) const {
+    const char* const is_admitted =
+        database.known_layout() == layout::without_writers
+            ? ""
+            : " AND NOT EXISTS (SELECT FROM casty.writers AS known "
+              "WHERE known.name = writer AND known.epoch > asked.epoch)";
+    return "WITH asked AS (SELECT * FROM unnest(" + append_arrays() +
+           ") WITH ORDINALITY AS each(writer, epoch, name, previous, added, place)), "
+           "admitted AS (SELECT * FROM asked WHERE " +
+           database.is_current_write() + is_admitted +
+           "), continued AS (UPDATE casty.entities SET last = last + added FROM admitted "
+           "WHERE entities.name = admitted.name AND last = previous RETURNING id, place), "
+           "created AS (INSERT INTO casty.entities(name, last) SELECT name, added FROM admitted "
+           "WHERE previous = 0 AND place NOT IN (SELECT place FROM continued) ORDER BY place "
+           "ON CONFLICT DO NOTHING RETURNING id, name), "
+           "accepted AS (SELECT id, place FROM continued "
+           "UNION ALL SELECT id, place FROM created JOIN admitted USING(name)), "
+           "inserted AS (INSERT INTO casty.events(entity, sequence, type, bytes) "
+           "SELECT id, sequence, type, payload FROM unnest(" +
+           event_arrays() +
+           ") WITH ORDINALITY AS event(place, sequence, type, payload, number) "
+           "JOIN accepted USING(place) ORDER BY number) "
+           "SELECT string_agg(CASE WHEN place IN (SELECT place FROM accepted) THEN '0' "
+           "WHEN place IN (SELECT place FROM admitted) THEN '1' ELSE '2' END, '' ORDER BY place) "
+           "FROM asked;";
+  }
+
+  type_table* types_;
+  std::int64_t appends_ = 0;
+  array_text writers_, epochs_, names_, previous_, counts_;
+  array_text places_, sequences_, event_types_, payloads_;  // a place is an append, from 1
+  array_text saved_names_, saved_sequences_, saved_types_, states_, kept_;
+  array_text deleted_names_, deleted_sequences_;
+};
+
+[[nodiscard]] std::vector<write_result> results_in(const std::vector<rows>& results,
+                                                   std::size_t expected) {
+  std::vector<write_result> digits;
+  for (const rows& each : results) {
+    for (const char digit : each.count() == 0 ? std::string_view() : each.text(0, 0)) {
+      digits.push_back(static_cast<write_result>(digit));
+    }
+  }
+  if (digits.size() != expected) {
+    throw failure(errc::unavailable, "the server has not returned a result for each write", false);
+  }
+  return digits;
+}
+
+}  // namespace
+
+std::uint64_t write_planner::transaction_of(const write_request& request) {
+  const std::size_t bytes = bytes_of(request);
+  const bool begins_round = entities_.contains(entity_of(request));
+  if (writes_ == writes_max || (begins_round && rounds_ == rounds_max) ||
+      (writes_ != 0 && bytes_ + bytes > transaction_bytes_max)) {
+    const std::uint64_t next = transaction_ + 1;
+    *this = {};
+    transaction_ = next;
+  } else if (begins_round) {
+    ++rounds_;
+    entities_.clear();
+  }
+  ++writes_;
+  bytes_ += bytes;
+  entities_.insert(entity_of(request));
+  return transaction_;
+}
+
+std::vector<write_result> run_writes(session& database, type_table& types,
+                                     std::span<const write_request> requests) {
+  std::string sql;
+  write_round round(types);
+  std::unordered_set<std::string_view> entities;
+  std::size_t appends = 0;
+  for (const write_request& each : requests) {
+    if (const std::size_t bytes = bytes_of(each); bytes > write_bytes_max) {
+      throw failure(errc::bad_argument,
+                    "a write has " + std::to_string(bytes) + " bytes; PostgreSQL takes up to " +
+                        std::to_string(write_bytes_max),
+                    false);
+    }
+    if (!entities.insert(entity_of(each)).second) {
+      sql += std::exchange(round, write_round(types)).statements(database);
+      entities = {entity_of(each)};
+    }
+    std::visit([&](const auto* request) { round.add(*request); }, each);
+    appends += std::holds_alternative<const detail::append_request*>(each) ? 1U : 0U;
+  }
+  sql += round.statements(database);
+  return results_in(database.append(sql), appends);
+}
+
+// Only a new epoch needs the lock, with which `casty.admit` waits for the former writer.
+std::vector<write_result> run_admissions(session& database,
+                                         std::span<const journal_writer* const> writers) {
+  database.need_writers();
+  array_text groups;
+  array_text epochs;
+  for (const journal_writer* each : writers) {
+    groups.add(each->group);
+    epochs.add(stored_bound(each->epoch));
+  }
+  return results_in(
+      database.write("SELECT string_agg(CASE WHEN epoch = wanted THEN '0' WHEN epoch > wanted THEN "
+                     "'2' WHEN casty.admit(name, wanted) THEN '0' ELSE '2' END, '' ORDER BY place) "
+                     "FROM unnest(" +
+                     groups.literal("bytea") + ',' + epochs.literal("bigint") +
+                     ") WITH ORDINALITY AS asked(name, wanted, place) "
+                     "LEFT JOIN casty.writers USING(name)"),
+      writers.size());
+}
+
+}  // namespace casty::postgres

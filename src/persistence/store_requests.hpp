@@ -1,0 +1,62 @@
+/// @file
+/// The operations that a `grouped_journal` gives to its store, and the failures of a store.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "casty/persistence/journal.hpp"
+
+namespace casty::detail {
+
+// A failure of a store. After a final failure, the store is not used again.
+class store_failure : public error {
+ public:
+  store_failure(errc code, std::string_view detail, bool is_final) noexcept
+      : error(code, detail), is_final_(is_final) {}
+  [[nodiscard]] bool is_final() const noexcept { return is_final_; }
+
+ private:
+  bool is_final_;
+};
+
+struct append_request {
+  std::string entity;
+  std::uint64_t previous;
+  std::vector<stored_value> events;
+  std::optional<journal_writer> writer = {};  // of a sharded entity
+};
+struct admit_request {
+  journal_writer writer;
+};
+struct load_request {
+  std::string entity;
+  std::uint64_t previous;
+  std::size_t count_max;
+};
+struct save_request {
+  std::string entity;
+  stored_snapshot snapshot;
+  std::uint32_t keep;
+};
+struct find_request {
+  std::string entity;
+};
+struct delete_request {
+  std::string entity;
+  std::uint64_t sequence;
+};
+struct list_request {
+  std::string previous;
+  std::size_t count_max;
+};
+struct read_request {
+  std::uint64_t previous;
+  std::size_t count_max;
+};
+
+}  // namespace casty::detail

@@ -1,0 +1,70 @@
+// The journal behind a real PgBouncer.
+#include "persistence/postgres/session.hpp"
+
+#include <string>
+
+#include <doctest/doctest.h>
+
+#include "support/pgbouncer.hpp"
+
+namespace {
+
+using namespace support::pg;
+
+TEST_CASE("persistence/postgres/session: both layouts conform through a pooler of transactions") {
+  const pgbouncer pooler(database::server(), "transaction");
+  for (const bool is_concurrent : {false, true}) {
+    database db;
+    (void)casty::postgres_journal(pooler.route(db.conninfo));
+    db.admin.grant_documented_rights();
+
+    check_conformance(pooler.route(db.of_teller), {.concurrent_appends = is_concurrent});
+  }
+}
+
+TEST_CASE("persistence/postgres/session: it leaves nothing in the sessions of a pool") {
+  const pgbouncer pooler(database::server(), "transaction");
+  database db;
+  db.admin.run("ALTER DATABASE " + db.name + " SET synchronous_commit = off");
+  administrator other(pooler.route(db.conninfo) + " application_name=casty");
+  const std::string state =
+      "SELECT concat(pg_backend_pid(), (SELECT string_agg(name, ',') FROM pg_settings "
+      "WHERE source = 'session'), current_setting('synchronous_commit'), "
+      "(SELECT count(*) FROM pg_prepared_statements), "
+      "(SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'))";
+  const std::string before = other.run(state);
+
+  blocking_journal journal = journal_at(pooler.route(db.conninfo));
+  CHECK(journal.admit({"shard", 1}).detail == "");
+  CHECK(journal.persist("a", 0, entry(1)).detail == "");
+  CHECK(journal.load("a", 0).last == 1);
+  CHECK(journal.read(0, 10).events.size() == 1);
+
+  CHECK(other.run(state) == before);
+}
+
+TEST_CASE("persistence/postgres/session: exclusive works only with a pooler of sessions") {
+  const pgbouncer transactions(database::server(), "transaction");
+  const pgbouncer sessions(database::server(), "session");
+  const database db;
+  const casty::postgres_options alone{.exclusive = true, .timeout = casty::duration::seconds(3)};
+
+  CHECK(has(refusal_at(transactions.route(db.conninfo), alone), "pool_mode = session"));
+
+  const casty::journal first = casty::postgres_journal(sessions.route(db.conninfo), alone);
+  CHECK(has(refusal_at(sessions.route(db.conninfo), alone), "another process has the journal"));
+}
+
+TEST_CASE("persistence/postgres/session: behind a pooler, it continues after a restart") {
+  support::postgres_server server;
+  const pgbouncer pooler(server, "transaction");
+  blocking_journal journal = journal_at(pooler.route(server.conninfo()));
+  REQUIRE_FALSE(journal.persist("a", 0, entry(1)).failed());
+
+  server.stop();
+  server.start();
+
+  CHECK(journal.persist("a", 1, entry(2)).detail == "");
+}
+
+}  // namespace
