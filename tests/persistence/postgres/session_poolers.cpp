@@ -29,7 +29,7 @@ TEST_CASE("persistence/postgres/session: it leaves nothing in the sessions of a 
   administrator other(pooler.route(db.conninfo) + " application_name=casty");
   const std::string state =
       "SELECT concat(pg_backend_pid(), (SELECT string_agg(name, ',') FROM pg_settings "
-      "WHERE source = 'session'), current_setting('synchronous_commit'), "
+      "WHERE source = 'session' AND setting <> reset_val), current_setting('synchronous_commit'), "
       "(SELECT count(*) FROM pg_prepared_statements), "
       "(SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'))";
   const std::string before = other.run(state);
