@@ -36,6 +36,7 @@ unit_tests = {
     'config/dump.cpp',
     'config/load.cpp',
     'config/load_broken.cpp',
+    'config/name_pattern.cpp',
     'config/settings.cpp',
     'config/shared_configuration.cpp',
   ],

@@ -13,8 +13,12 @@
 
 #include <toml++/toml.h>
 
+#include "config/name_pattern.hpp"
+#include "config/old_keys.hpp"
+#include "config/problems.hpp"
 #include "config/resolving.hpp"
 #include "config/schema.hpp"
+#include "config/toml_depth.hpp"
 #include "config/unknown_key.hpp"
 
 namespace casty {
@@ -32,12 +36,12 @@ namespace detail {
 
 namespace {
 
-struct problem {
-  toml::source_position position;
-  std::string text;
-};
+constexpr std::size_t patterns_max = 1000;
 
-std::string in_quotes(std::string_view word) { return "'" + std::string(word) + "'"; }
+std::string in_quotes(std::string_view word) {
+  return "'" + std::string(word.substr(0, shown_bytes_max)) +
+         (word.size() > shown_bytes_max ? "...'" : "'");
+}
 
 template <class Words>
 std::string listed(const Words& words) {
@@ -73,7 +77,20 @@ std::string kind_of(const toml::node& node) {
   }
 }
 
+// The reason why a host or an address has a letter that it must not have; empty if there is none.
+std::string stray_letter_in(std::string_view text) {
+  if (text.find_first_of(",;") != std::string_view::npos) {
+    return "it has several addresses, or a stray separator";
+  }
+  const bool has_space = text.find("\xC2\xA0") != std::string_view::npos ||  // no-break space
+                         std::ranges::any_of(text, [](unsigned char each) { return each <= ' '; });
+  return has_space ? "it contains a space or a control character" : "";
+}
+
 bool is_address(std::string_view text) {
+  if (!stray_letter_in(text).empty()) {
+    return false;
+  }
   const std::size_t colon = text.rfind(':');
   if (colon == std::string_view::npos || colon == 0 || text.size() - colon > 6) {
     return false;
@@ -93,15 +110,13 @@ class reader {
 
   template <class Value>
   void value(std::string_view key, Value& field, const limits& limits) {
-    known_.push_back(key);
-    if (const toml::node* node = from_.get(key)) {
+    if (const toml::node* node = find(key)) {
       read(key, *node, field, limits);
     }
   }
   template <class Value>
   void value(std::string_view key, std::optional<Value>& field, const limits& limits) {
-    known_.push_back(key);
-    if (const toml::node* node = from_.get(key)) {
+    if (const toml::node* node = find(key)) {
       read(key, *node, field.emplace(), limits);
     }
   }
@@ -128,10 +143,18 @@ class reader {
   }
   void refuse_unknown() {
     for (const auto& [key, node] : from_) {
-      if (std::find(known_.begin(), known_.end(), key.str()) != known_.end()) {
+      const std::string_view name = key.str();
+      if (std::ranges::count(known_, name) != 0 || std::ranges::count(renamed_, name) != 0) {
         continue;
       }
-      problems_.push_back({key.source().begin, unknown_key(path_, key.str(), known_)});
+      const auto ignored = std::ranges::find(ignored_keys, name, &ignored_key::key);
+      if (ignored != ignored_keys.end() && ignored->table == path_) {
+        problems_.push_back(
+            {key.source().begin,
+             in_quotes(name) + place() + " has no effect; " + std::string(ignored->reason), true});
+      } else {
+        problems_.push_back({key.source().begin, unknown_key(path_, name, known_)});
+      }
     }
   }
   void report_problem(const toml::node& node, std::string text) {
@@ -140,7 +163,23 @@ class reader {
 
  private:
   [[nodiscard]] std::string place() const {
-    return path_.empty() ? std::string() : " in [" + path_ + "]";
+    return path_.empty() ? std::string() : " in [" + path_.substr(0, shown_bytes_max) + "]";
+  }
+  // The value of a key, which may have its old name. `key` becomes the name in the file.
+  const toml::node* find(std::string_view& key) {
+    known_.push_back(key);
+    const auto renamed = std::ranges::find(renamed_keys, key, &renamed_key::key);
+    const toml::node* old = renamed == renamed_keys.end() ? nullptr : from_.get(renamed->old_key);
+    if (old == nullptr) {
+      return from_.get(key);
+    }
+    renamed_.push_back(renamed->old_key);
+    if (from_.contains(key)) {
+      report_problem(*old, in_quotes(renamed->old_key) + place() + " is the old name of " +
+                               in_quotes(key) + ", which is set, too; remove one of them");
+    }
+    key = renamed->old_key;
+    return old;
   }
   void complain_of_type(std::string_view key, const toml::node& node, const std::string& text) {
     report_problem(node,
@@ -157,7 +196,10 @@ class reader {
   }
   // The error for a string that should be "host:port".
   static std::string bad_address(std::string_view key, std::string_view text) {
-    return in_quotes(text) + " is not a valid address; " + in_quotes(key) + " needs \"host:port\"";
+    const std::string reason = stray_letter_in(text);
+    return in_quotes(text) + " is not a valid address" + (reason.empty() ? "" : ": " + reason) +
+           "; " + in_quotes(key) + " needs \"host:port\"" +
+           (key == "seed_nodes" && !reason.empty() ? ", in a string of its own for each node" : "");
   }
 
   void read(std::string_view key, const toml::node& node, std::uint32_t& field,
@@ -199,6 +241,8 @@ class reader {
       report_problem(node, in_quotes(key) + place() + " is empty");
     } else if (key == "advertise" && !is_address(*text)) {
       report_problem(node, bad_address(key, *text));
+    } else if (key == "host" && !stray_letter_in(*text).empty()) {
+      report_problem(node, in_quotes(*text) + " is not a valid host: " + stray_letter_in(*text));
     } else if (key == "name" && (text->size() > 127 || !is_system_name(*text))) {
       report_problem(
           node, in_quotes(key) + place() + " must be at most 127 letters, digits, '-', '_', '.'");
@@ -271,6 +315,7 @@ class reader {
   std::string path_;
   std::vector<problem>& problems_;
   std::vector<std::string_view> known_;
+  std::vector<std::string_view> renamed_;  // old names that the table has
 };
 
 // Checks relations between keys. `settings` include inherited values.
@@ -303,7 +348,11 @@ std::shared_ptr<const void> read_name(const toml::key& key, std::vector<problem>
   } else if (name.front() == '_') {
     problems.push_back(
         {position, in_quotes(name) + " never applies: names that begin with '_' belong to casty"});
-  } else if (!is_exact(name)) {
+  } else if (is_exact(name)) {
+    return {};
+  } else if (const std::string excess = excess_of_pattern(name); !excess.empty()) {
+    problems.push_back({position, "the regular expression " + in_quotes(name) + " " + excess});
+  } else {
     try {
       return make_pattern(name);
     } catch (const std::regex_error&) {
@@ -322,6 +371,13 @@ void read_actors(const toml::table& from, configuration& config, std::vector<pro
   std::sort(entries.begin(), entries.end(), [](const auto& left, const auto& right) {
     return left.first->source().begin < right.first->source().begin;
   });
+  std::size_t patterns = 0;
+  for (const auto& [key, node] : entries) {
+    if (!is_exact(key->str()) && ++patterns > patterns_max) {
+      problems.push_back({key->source().begin, "[actors] has more than 1000 regular expressions"});
+      return;
+    }
+  }
   for (const auto& [key, node] : entries) {
     named_actor_settings made{std::string(key->str()), {}, read_name(*key, problems)};
     if (!node->is_table()) {
@@ -368,6 +424,7 @@ std::string read_file(const std::string& path) {
 
 configuration parse_config(std::string_view text, std::string_view file) {
   using detail::problem;
+  detail::check_depth(text, file);
   toml::table whole;
   try {
     whole = toml::parse(text);
@@ -395,12 +452,7 @@ configuration parse_config(std::string_view text, std::string_view file) {
     detail::read_actors(*actors, made, problems);
   }
   top.refuse_unknown();
-  if (!problems.empty()) {
-    const problem& first = *std::min_element(
-        problems.begin(), problems.end(),
-        [](const problem& left, const problem& right) { return left.position < right.position; });
-    throw config_error(file, first.position.line, first.position.column, first.text);
-  }
+  made.warnings = detail::warnings_or_throw(std::move(problems), file);
   return made;
 }
 

@@ -2,8 +2,6 @@
 /// Finds the entry of `[actors]` for a name, and adds the defaults to it.
 #pragma once
 
-#include <memory>
-#include <string>
 #include <string_view>
 
 #include "casty/config/settings.hpp"
@@ -12,8 +10,6 @@ namespace casty::detail {
 
 // Whether the name must match exactly. Other names are regular expressions.
 [[nodiscard]] bool is_exact(std::string_view name) noexcept;
-/// @throws  std::regex_error
-[[nodiscard]] std::shared_ptr<const void> make_pattern(const std::string& name);
 // The entry for a name, without the defaults.
 [[nodiscard]] actor_settings own_settings_for(const configuration& from, std::string_view name);
 // Values that `settings` lack come from `below`.

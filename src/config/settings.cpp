@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <chrono>
-#include <regex>
 
+#include "config/name_pattern.hpp"
 #include "config/resolving.hpp"
 
 namespace casty {
@@ -17,18 +17,11 @@ bool is_exact(std::string_view name) noexcept {
   });
 }
 
-std::shared_ptr<const void> make_pattern(const std::string& name) {
-  return std::make_shared<const std::regex>(name, std::regex::ECMAScript | std::regex::optimize);
-}
-
 namespace {
 
 bool matches(const named_actor_settings& entry, std::string_view name) {
-  if (entry.pattern != nullptr) {
-    return std::regex_match(name.begin(), name.end(),
-                            *static_cast<const std::regex*>(entry.pattern.get()));
-  }
-  return std::regex_match(name.begin(), name.end(), std::regex(entry.name));
+  return matches_pattern(
+      entry.pattern != nullptr ? entry.pattern.get() : make_pattern(entry.name).get(), name);
 }
 
 const named_actor_settings* entry_for(const configuration& from, std::string_view name) {

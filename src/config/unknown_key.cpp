@@ -1,7 +1,6 @@
 #include "config/unknown_key.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
@@ -10,20 +9,6 @@
 namespace casty::detail {
 
 namespace {
-
-// A key of earlier versions, or of the Python library, whose successor has another name.
-struct old_key {
-  std::string_view table;  // the last part of its path; empty: any
-  std::string_view key;
-  std::string_view remedy;
-};
-constexpr old_key old_keys[] = {
-    {"mailbox", "strategy", "its new name is 'overflow'"},
-    {"cluster", "unreachable_seconds", "its new name is 'unreachable_timeout_seconds'"},
-    {"heartbeat", "availability_check_interval",
-     "remove it: 'interval_seconds' and [cluster.failure_detector] are sufficient"},
-    {"replication", "ack_timeout", "its name is 'ack_timeout_seconds'"},
-};
 
 // Levenshtein 1966: the number of letters to add, drop or change.
 std::size_t distance(std::string_view left, std::string_view right) {
@@ -52,14 +37,7 @@ std::string_view without_unit(std::string_view key) {
   return key;
 }
 
-std::string remedy_for(std::string_view path, std::string_view key,
-                       std::span<const std::string_view> known) {
-  const std::string_view table = path.substr(path.rfind('.') + 1);
-  for (const old_key& old : old_keys) {
-    if (old.key == key && (old.table.empty() || old.table == table)) {
-      return std::string(old.remedy);
-    }
-  }
+std::string remedy_for(std::string_view key, std::span<const std::string_view> known) {
   std::string key_list = "known keys: ";
   std::string_view nearest;
   std::size_t fewest = SIZE_MAX;
@@ -79,11 +57,12 @@ std::string remedy_for(std::string_view path, std::string_view key,
 
 std::string unknown_key(std::string_view path, std::string_view key,
                         std::span<const std::string_view> known) {
+  key = key.substr(0, shown_bytes_max);
   std::string text = "unknown key '" + std::string(key) + "'";
   if (!path.empty()) {
-    text.append(" in [").append(path).append("]");
+    text.append(" in [").append(path.substr(0, shown_bytes_max)).append("]");
   }
-  return text + "; " + remedy_for(path, key, known);
+  return text + "; " + remedy_for(key, known);
 }
 
 }  // namespace casty::detail

@@ -57,6 +57,43 @@ TEST_CASE("config/load: all values of an example file are read") {
         casty::mailbox_settings{100, casty::overflow::drop_oldest});
 }
 
+TEST_CASE("config/load: the keys of 1bf866f and of the Python library set their successors") {
+  const configuration old = parse_config(R"(
+    actors.a.mailbox = { capacity = 1, strategy = "drop_oldest" }
+    defaults.replication.ack_timeout = 7.0
+    cluster = { unreachable_seconds = 3, gossip.interval = 4.0, heartbeat.interval = 0.25 }
+  )");
+
+  CHECK(old == parse_config(R"(
+    actors.a.mailbox = { capacity = 1, overflow = "drop_oldest" }
+    defaults.replication.ack_timeout_seconds = 7.0
+    cluster.unreachable_timeout_seconds = 3
+    cluster.gossip.interval_seconds = 4.0
+    cluster.heartbeat.interval_seconds = 0.25
+  )"));
+  CHECK(old.warnings.empty());
+}
+
+TEST_CASE("config/load: the reference of 1bf866f loads, and its system logs the ignored key") {
+  const configuration old = load_config(source_file("tests/releases/1bf866f/reference.toml"));
+  std::string logged;
+
+  {
+    const casty::actor_system system(
+        {.workers = 1,
+         .log = casty::log_level::warning,
+         .log_to =
+             [&](const casty::log_line& line) { logged += line.fields.begin()->value.text(); },
+         .config = old});
+  }
+
+  REQUIRE(old.warnings.size() == 1);
+  CHECK(old.warnings[0].find("1: 'availability_check_interval' in [cluster.heartbeat] has no "
+                             "effect") != std::string::npos);
+  CHECK(logged.find(old.warnings[0]) != std::string::npos);
+  CHECK(parse_config(casty::to_toml(old)) == old);
+}
+
 TEST_CASE("config/load: an empty file gives the defaults") {
   CHECK(parse_config("") == configuration{});
   CHECK(parse_config("# nothing\n\n") == configuration{});

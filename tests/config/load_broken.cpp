@@ -129,25 +129,52 @@ constexpr Broken broken[] = {
      "'backoff_min_seconds' is more than 'backoff_max_seconds'"},
 };
 
-// Keys of earlier versions and of the Python library.
+// An error uses the name that the file has.
 constexpr Broken outdated[] = {
-    {"[defaults.mailbox]\nstrategy = \"drop_new\"\n", 2, 1,
-     "unknown key 'strategy' in [defaults.mailbox]; its new name is 'overflow'"},
-    {"[actors.orders]\nmailbox = { capacity = 1, strategy = \"drop_new\" }\n", 2, 27,
-     "unknown key 'strategy' in [actors.orders.mailbox]; its new name is 'overflow'"},
-    {"[cluster]\nunreachable_seconds = 1\n", 2, 1,
-     "unknown key 'unreachable_seconds' in [cluster]; its new name is "
-     "'unreachable_timeout_seconds'"},
-    {"[cluster.gossip]\ninterval = 1\n", 2, 1,
-     "unknown key 'interval' in [cluster.gossip]; the nearest is 'interval_seconds'"},
-    {"[cluster.heartbeat]\ninterval = 1\n", 2, 1,
-     "unknown key 'interval' in [cluster.heartbeat]; the nearest is 'interval_seconds'"},
-    {"[cluster.heartbeat]\navailability_check_interval = 2.0\n", 2, 1,
-     "unknown key 'availability_check_interval' in [cluster.heartbeat]; remove it: "
-     "'interval_seconds' and [cluster.failure_detector] are sufficient"},
-    {"[defaults.replication]\nack_timeout = 5.0\n", 2, 1,
-     "unknown key 'ack_timeout' in [defaults.replication]; its name is 'ack_timeout_seconds'"},
+    {"[defaults.mailbox]\nstrategy = \"drop\"\n", 2, 12,
+     "'drop' is not a valid strategy in [defaults.mailbox]; it must be one of drop_new, "
+     "drop_oldest, backpressure"},
+    {"[cluster.gossip]\ninterval = 1\ninterval_seconds = 2\n", 2, 12,
+     "'interval' in [cluster.gossip] is the old name of 'interval_seconds', which is set, too; "
+     "remove one of them"},
+    {"[cluster.gossip]\navailability_check_interval = 2.0\n", 2, 1,
+     "unknown key 'availability_check_interval' in [cluster.gossip]; known keys: interval_seconds, "
+     "fanout"},
 };
+
+constexpr Broken stray_letters[] = {
+    {"[cluster]\nseed_nodes = ['a:1, b:2']\n", 2, 15,
+     "'a:1, b:2' is not a valid address: it has several addresses, or a stray separator; "
+     "'seed_nodes' needs \"host:port\", in a string of its own for each node"},
+    {"[cluster]\nseed_nodes = [' a:1']\n", 2, 15,
+     "' a:1' is not a valid address: it contains a space or a control character; 'seed_nodes' "
+     "needs "
+     "\"host:port\", in a string of its own for each node"},
+    {"[cluster]\nadvertise = 'a:1;b:2'\n", 2, 13,
+     "'a:1;b:2' is not a valid address: it has several addresses, or a stray separator; "
+     "'advertise' needs \"host:port\""},
+    {"[cluster]\nhost = 'a '\n", 2, 8,
+     "'a ' is not a valid host: it contains a space or a control character"},
+    {"[cluster]\nhost = 'a\u00A0'\n", 2, 8,
+     "'a\u00A0' is not a valid host: it contains a space or a control character"},
+};
+
+std::string error_in(const std::string& text) {
+  try {
+    (void)casty::parse_config(text);
+  } catch (const casty::config_error& error) {
+    return error.what();
+  }
+  return {};
+}
+
+std::string repeated(std::string_view text, int count) {
+  std::string whole;
+  for (int each = 0; each < count; ++each) {
+    whole += text;
+  }
+  return whole;
+}
 
 void check_errors(std::span<const Broken> files) {
   for (const Broken& each : files) {
@@ -171,8 +198,49 @@ TEST_CASE("config/load_broken: an error has the place of the mistake and its rem
   check_errors(broken);
 }
 
-TEST_CASE("config/load_broken: the error for a key of earlier versions names the new key") {
+TEST_CASE("config/load_broken: a key of earlier versions is checked like its successor") {
   check_errors(outdated);
+}
+
+TEST_CASE("config/load_broken: an address with a space or a comma is refused, with the cause") {
+  check_errors(stray_letters);
+}
+
+TEST_CASE("config/load_broken: deep nesting is refused before the parser sees it") {
+  const std::string too_deep =
+      ": a key has more than 16 parts, or a value more than 16 open brackets";
+  const std::string key = "a" + repeated(".a", 50'000);
+
+  CHECK(error_in("# \"\n" + key + " = 1") == "casty.toml:2:32" + too_deep);
+  CHECK(error_in("[" + key + "]") == "casty.toml:1:33" + too_deep);
+  CHECK(error_in("x = " + repeated("{a.a=", 50'000)).ends_with(too_deep));
+  CHECK(error_in("x = " + repeated("[\n", 50'000)).ends_with(too_deep));
+  CHECK(error_in(repeated("'a' . ", 50'000) + "a = 1").ends_with(too_deep));
+  for (const char* const text : {R"("\\")", R"('\')", R"("")", R"("""a"""")", "'''\n\"''''''"}) {
+    CAPTURE(text);
+    CHECK(error_in("x = " + std::string(text) + "\n" + key + " = 1").ends_with(too_deep));
+  }
+  const std::string noise = repeated(".[{", 100);
+  CHECK(error_in("# " + noise + "\n[cluster]\nsecret = \"\\\"" + noise + "\"\nzone = '''\n'" +
+                 noise + "'''") == "");
+}
+
+TEST_CASE("config/load_broken: a regular expression beyond a limit is refused, with the limit") {
+  const auto error_with = [](const std::string& name) {
+    return error_in("[actors.'" + name + "']");
+  };
+  std::string many;
+  for (int each = 0; each <= 1000; ++each) {
+    many += "[actors.'" + std::to_string(each) + ".']\n";
+  }
+
+  CHECK(error_with(repeated("(", 20'000) + repeated(")", 20'000))
+            .ends_with("...' has 40000 bytes; the limit is 4096"));
+  CHECK(error_with(repeated("(", 65) + repeated(")", 65)).ends_with("groups; the limit is 64"));
+  CHECK(error_with("((a?){100}){100}").ends_with("are written out; use * or +"));
+  CHECK(error_with("a{99999999999999999999}").ends_with("are written out; use * or +"));
+  CHECK(error_with(repeated("(", 64) + repeated("[(]\\(", 100) + repeated(")", 64)) == "");
+  CHECK(error_in(many) == "casty.toml:1001:9: [actors] has more than 1000 regular expressions");
 }
 
 // Errors of toml++, in its words.
@@ -209,13 +277,17 @@ TEST_CASE("config/load_broken: invalid TOML is refused, with its place") {
   }
 }
 
-TEST_CASE("config/load_broken: of several mistakes, the first in the file is reported") {
-  try {
-    (void)casty::parse_config("[cluster]\nport = -1\n[actors.a]\nb = 1\n[system]\nnam = 2\n");
-    FAIL("it is read");
-  } catch (const casty::config_error& wrong) {
-    CHECK(wrong.line() == 2);
+TEST_CASE("config/load_broken: all mistakes are reported at once, in the order of the file") {
+  std::string many;
+  for (int each = 0; each < 60; ++each) {
+    many += "x" + std::to_string(each) + " = 1\n";
   }
+
+  CHECK(error_in("[cluster]\nport = -1\n[actors.a]\nthread = 1\n[system]\nnam = 2\n") ==
+        "casty.toml:2:8: 'port' in [cluster] must be from 0 to 65535 (is -1)\n"
+        "casty.toml:4:1: unknown key 'thread' in [actors.a]; the nearest is 'threads'\n"
+        "casty.toml:6:1: unknown key 'nam' in [system]; the nearest is 'name'");
+  CHECK(error_in(many).ends_with("\nand 10 more"));
 }
 
 }  // namespace

@@ -12,8 +12,8 @@
 
 namespace casty {
 
-/// An error in a configuration, with its position: `casty.toml:3:5: …`. If there are several, the
-/// first one in the file is reported.
+/// An error in a configuration, with its position: `casty.toml:3:5: …`. If there are several,
+/// `what` has a line for each, and the position is that of the first.
 class config_error : public std::exception {
  public:
   /// `line` 0 means the file as a whole.

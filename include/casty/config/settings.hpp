@@ -178,8 +178,15 @@ struct configuration {
   actor_settings defaults = {};
   std::vector<named_actor_settings> actors = {};  ///< in the order of the file
   cluster_settings cluster = {};
+  /// About keys that have no effect, with their places. A system logs them at its start.
+  std::vector<std::string> warnings = {};
 
-  friend bool operator==(const configuration&, const configuration&) = default;
+  /// Compares the settings, not the warnings.
+  friend bool operator==(const configuration& left, const configuration& right) {
+    return left.system == right.system && left.log == right.log &&
+           left.defaults == right.defaults && left.actors == right.actors &&
+           left.cluster == right.cluster;
+  }
 };
 
 /// Returns the settings for the actor with this name. For each key, the actor's own entry takes

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "casty/config/settings.hpp"
 #include "runtime/memory/brief_wait.hpp"
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/scheduler/suspended_handlers.hpp"
@@ -33,6 +34,12 @@ engine::engine(const system_options& options, const casty::platform& requested,
   } else if (options.workers != 0) {
     throw error(errc::bad_argument,
                 "system_options.workers must be 0: the given scheduler determines the number");
+  }
+  if (const configuration* const file = options.config.get()) {
+    for (const std::string& each : file->warnings) {
+      log.write(log_level::warning, "the configuration has a key without an effect",
+                {{"reason", each}});
+    }
   }
   start_workers();
 }

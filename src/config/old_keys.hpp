@@ -1,0 +1,32 @@
+/// @file
+/// The keys of 1bf866f and of the Python library that have another name today, or no counterpart.
+#pragma once
+
+#include <array>
+#include <string_view>
+
+namespace casty::detail {
+
+struct renamed_key {
+  std::string_view key;
+  std::string_view old_key;
+};
+inline constexpr std::array renamed_keys{
+    renamed_key{"overflow", "strategy"},
+    renamed_key{"unreachable_timeout_seconds", "unreachable_seconds"},
+    renamed_key{"interval_seconds", "interval"},
+    renamed_key{"ack_timeout_seconds", "ack_timeout"},
+};
+
+/// Such a key gives a warning.
+struct ignored_key {
+  std::string_view table;
+  std::string_view key;
+  std::string_view reason;
+};
+inline constexpr std::array ignored_keys{
+    ignored_key{"cluster.heartbeat", "availability_check_interval",
+                "'interval_seconds' and [cluster.failure_detector] determine the detection"},
+};
+
+}  // namespace casty::detail

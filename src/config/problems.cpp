@@ -1,0 +1,38 @@
+#include "config/problems.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+
+#include "casty/config/load.hpp"
+
+namespace casty::detail {
+
+std::vector<std::string> warnings_or_throw(std::vector<problem> problems, std::string_view file) {
+  constexpr std::size_t reported_problems_max = 50;
+  const auto line_of = [file](const problem& each) {
+    return std::string(
+        config_error(file, each.position.line, each.position.column, each.text).what());
+  };
+  std::ranges::stable_sort(problems, [](const problem& left, const problem& right) {
+    return left.position < right.position;
+  });
+  std::vector<std::string> warnings;
+  std::vector<problem> mistakes;
+  for (problem& each : problems) {
+    each.is_warning ? warnings.push_back(line_of(each)) : mistakes.push_back(std::move(each));
+  }
+  if (mistakes.empty()) {
+    return warnings;
+  }
+  std::string text = mistakes.front().text;
+  for (std::size_t at = 1; at < std::min(mistakes.size(), reported_problems_max); ++at) {
+    text += '\n' + line_of(mistakes[at]);
+  }
+  if (mistakes.size() > reported_problems_max) {
+    text += "\nand " + std::to_string(mistakes.size() - reported_problems_max) + " more";
+  }
+  throw config_error(file, mistakes.front().position.line, mistakes.front().position.column, text);
+}
+
+}  // namespace casty::detail
