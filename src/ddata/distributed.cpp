@@ -58,9 +58,8 @@ replication_options replication_of(const configuration* config, const std::strin
 // journal, which would see other data and other locks.
 detail::shard_protocol protocol_of_shards(bool is_replicated) noexcept {
   detail::shard_protocol protocol = detail::shard_protocol_of<ddata::data_protocol>();
-  if (!is_replicated) {
-    protocol.name = "casty.data_shard in a shared journal";
-  }
+  protocol.name =
+      is_replicated ? "distributed data with replicas" : "distributed data in a shared journal";
   return protocol;
 }
 

@@ -35,7 +35,6 @@ struct data_request {
   casty::reply_to<data_replies> reply_to;
 };
 
-/// The cluster state has the name of this type.
 struct data_protocol : protocol<data_request> {};
 
 }  // namespace casty::ddata

@@ -1,10 +1,15 @@
 #include "persistence/postgres/connection.hpp"
 
+#include <fcntl.h>
 #include <poll.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <charconv>
+#include <chrono>
 #include <cstring>
+#include <future>
 #include <utility>
 
 #include <libpq-fe.h>
@@ -19,6 +24,7 @@ constexpr unsigned type_bytea = 17;
 constexpr unsigned type_int8 = 20;
 
 constexpr int binary = 1;
+constexpr std::size_t large_message_bytes = 10'000'000;
 
 [[nodiscard]] errc meaning_of(std::string_view state) noexcept {
   if (state == "53100") {
@@ -52,6 +58,16 @@ void note_warning(void* is_unreplicated, const pg_result* notice) noexcept {
     *static_cast<bool*>(is_unreplicated) = true;
   }
 }
+
+struct duplicate_descriptor {
+  explicit duplicate_descriptor(int original) noexcept
+      : number(::fcntl(original, F_DUPFD_CLOEXEC, 0)) {}
+  duplicate_descriptor(const duplicate_descriptor&) = delete;
+  duplicate_descriptor& operator=(const duplicate_descriptor&) = delete;
+  ~duplicate_descriptor() { ::close(number); }
+
+  int number;
+};
 
 }  // namespace
 
@@ -234,8 +250,35 @@ std::vector<rows> connection::finish(outcome& ended) {
   throw refusal(ended.state, ended.reason);
 }
 
+// Without blocking, libpq moves the rest of its buffer after each part, which takes quadratic time.
+// So a thread sends with blocking, and this one ends it after a timeout. libpq closes its
+// descriptor after an error, hence the duplicate. The timeout allows one second for each megabyte.
+void connection::send_large(const std::string& sql) {
+  const duplicate_descriptor socket(::PQsocket(handle_.get()));
+  if (socket.number < 0 || ::PQsetnonblocking(handle_.get(), 0) != 0) {
+    fail("the socket cannot be prepared for a large write");
+  }
+  std::future<int> sent = std::async(std::launch::async, ::PQsendQuery, handle_.get(), sql.c_str());
+  const duration transfer = duration::seconds(std::ssize(sql) / 1'000'000);
+  try {
+    limit_.with_timeout(limit_.timeout() + transfer).wait([&](int milliseconds) {
+      return sent.wait_for(std::chrono::milliseconds(milliseconds)) == std::future_status::ready;
+    });
+  } catch (const failure&) {
+    ::shutdown(socket.number, SHUT_RDWR);
+    has_failed_ = true;
+    has_timed_out_ = true;
+    throw;
+  }
+  if (sent.get() == 0 || ::PQsetnonblocking(handle_.get(), 1) != 0) {
+    fail();
+  }
+}
+
 std::vector<rows> connection::execute(const std::string& sql) {
-  if (::PQsendQuery(handle_.get(), sql.c_str()) == 0) {
+  if (sql.size() >= large_message_bytes) {
+    send_large(sql);
+  } else if (::PQsendQuery(handle_.get(), sql.c_str()) == 0) {
     fail();
   }
   flush();

@@ -108,6 +108,7 @@ class connection {
   struct outcome;
 
   void send(const statement& sent);
+  void send_large(const std::string& sql);
   void flush();
   void wait_for(short events);
   [[nodiscard]] pg_result* next_result();

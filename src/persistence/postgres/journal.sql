@@ -7,6 +7,8 @@
 BEGIN ISOLATION LEVEL READ COMMITTED;
 SET LOCAL client_min_messages = warning;
 SELECT pg_advisory_xact_lock(7161121870142);
+-- A change that waits for a table, for example behind pg_dump, would stop all programs.
+SET LOCAL lock_timeout = '1s';
 
 -- CREATE SCHEMA IF NOT EXISTS needs a right on the database, even if the schema exists.
 DO $$
@@ -19,7 +21,13 @@ $$;
 
 CREATE TABLE IF NOT EXISTS casty.layout(version bigint NOT NULL);
 -- A publication allows no change of a table without a replica identity.
-ALTER TABLE casty.layout REPLICA IDENTITY FULL;
+DO $$
+  BEGIN
+    IF (SELECT relreplident FROM pg_class WHERE oid = 'casty.layout'::regclass) <> 'f' THEN
+      ALTER TABLE casty.layout REPLICA IDENTITY FULL;
+    END IF;
+  END
+$$;
 INSERT INTO casty.layout VALUES(2);
 DELETE FROM casty.layout
   WHERE ctid <> (SELECT ctid FROM casty.layout ORDER BY version DESC LIMIT 1);
@@ -30,8 +38,14 @@ CREATE TABLE IF NOT EXISTS casty.types(
   version bigint NOT NULL,
   description bytea NOT NULL);
 -- An entry of an index has at most 2,704 bytes, and the description of a type may have more.
-CREATE UNIQUE INDEX IF NOT EXISTS types_key ON casty.types(name, version, sha256(description));
-ALTER TABLE casty.types DROP CONSTRAINT IF EXISTS types_name_version_description_key;
+DO $$
+  BEGIN
+    IF to_regclass('casty.types_key') IS NULL THEN
+      CREATE UNIQUE INDEX types_key ON casty.types(name, version, sha256(description));
+      ALTER TABLE casty.types DROP CONSTRAINT IF EXISTS types_name_version_description_key;
+    END IF;
+  END
+$$;
 CREATE TABLE IF NOT EXISTS casty.entities(
   id bigserial PRIMARY KEY,
   name bytea NOT NULL UNIQUE,
@@ -52,19 +66,6 @@ CREATE TABLE IF NOT EXISTS casty.snapshots(
 CREATE TABLE IF NOT EXISTS casty.writers(
   name bytea PRIMARY KEY,
   epoch bigint NOT NULL);
-
--- The users of the events also need the table of the writers, which layout 1 lacks.
-DO $$
-  DECLARE
-    held record;
-  BEGIN
-    FOR held IN SELECT privilege_type, grantee FROM pg_class, aclexplode(relacl)
-                  WHERE oid = 'casty.events'::regclass LOOP
-      EXECUTE format('GRANT %s ON casty.writers TO %s', held.privilege_type,
-                     CASE held.grantee WHEN 0 THEN 'PUBLIC' ELSE held.grantee::regrole::text END);
-    END LOOP;
-  END
-$$;
 
 -- Stores events of several entities, each named once. The result has a number for each: 0 if its
 -- events are stored, 1 if it has another last event, 2 if its writer has been replaced.
@@ -134,4 +135,27 @@ CREATE OR REPLACE FUNCTION casty.save_snapshot(named bytea, number bigint, of_ty
          ORDER BY sequence DESC LIMIT keep);
   END
 $$ LANGUAGE plpgsql;
+
+-- What an upgrade adds gets the owner and the users of the events, whoever runs this script.
+DO $$
+  DECLARE
+    owner_id oid := (SELECT relowner FROM pg_class WHERE oid = 'casty.events'::regclass);
+    found_row record;
+  BEGIN
+    FOR found_row IN
+        SELECT 'TABLE' AS kind, oid::regclass::text AS name FROM pg_class
+          WHERE oid = 'casty.writers'::regclass AND relowner <> owner_id
+        UNION ALL SELECT 'FUNCTION', oid::regprocedure::text FROM pg_proc
+          WHERE pronamespace = 'casty'::regnamespace AND proowner <> owner_id
+            AND proname IN ('append', 'admit', 'delete_events') LOOP
+      EXECUTE format('ALTER %s %s OWNER TO %s', found_row.kind, found_row.name, owner_id::regrole);
+    END LOOP;
+    FOR found_row IN SELECT privilege_type, grantee FROM pg_class, aclexplode(relacl)
+                       WHERE oid = 'casty.events'::regclass LOOP
+      EXECUTE format('GRANT %s ON casty.writers TO %s', found_row.privilege_type,
+                     CASE found_row.grantee WHEN 0 THEN 'PUBLIC'
+                       ELSE found_row.grantee::regrole::text END);
+    END LOOP;
+  END
+$$;
 COMMIT;

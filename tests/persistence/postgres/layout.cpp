@@ -17,8 +17,11 @@ using namespace support::pg;
 
 std::string layout_in(database& db) { return db.admin.run("SELECT version FROM casty.layout"); }
 
-void run_file(const database& db, const std::string& path) {
-  administrator(db.conninfo).run(support::folder::text_of(support::source_path(path)));
+const std::string script = "src/persistence/postgres/journal.sql";
+const std::string dump_of_layout_1 = "tests/releases/1bf866f/journal.sql";
+
+void run_file(const std::string& conninfo, const std::string& path) {
+  administrator(conninfo).run(support::folder::text_of(support::source_path(path)));
 }
 
 // The server cannot compress it.
@@ -34,7 +37,7 @@ std::string noise(std::size_t bytes) {
 TEST_CASE("persistence/postgres/layout: both layouts conform, with only the documented rights") {
   for (const bool is_concurrent : {false, true}) {
     database db;
-    run_file(db, "src/persistence/postgres/journal.sql");
+    run_file(db.conninfo, script);
     db.admin.grant_documented_rights();
 
     check_conformance(db.of_teller, {.concurrent_appends = is_concurrent});
@@ -94,7 +97,7 @@ TEST_CASE("persistence/postgres/layout: a user who cannot create the tables gets
 
 TEST_CASE("persistence/postgres/layout: layout 1 opens unchanged, until sharding needs layout 2") {
   database db;
-  run_file(db, "tests/releases/1bf866f/journal.sql");
+  run_file(db.conninfo, dump_of_layout_1);
   db.admin.grant_documented_rights();
   blocking_journal journal = journal_at(db.of_teller);
 
@@ -109,12 +112,39 @@ TEST_CASE("persistence/postgres/layout: layout 1 opens unchanged, until sharding
   CHECK(has(journal.admit({"shard", 1}).detail, "share/casty/journal.sql"));
   CHECK(has(refusal_at(db.of_teller, {.concurrent_appends = true}), "share/casty/journal.sql"));
 
-  run_file(db, "src/persistence/postgres/journal.sql");
+  run_file(db.conninfo, script);
 
   CHECK(journal.admit({"shard", 2}).detail == "");
   CHECK(journal.persist_as({"shard", 1}, "bob", 3, entry(4)).failure == errc::conflict);
   CHECK(journal.persist_as({"shard", 2}, "bob", 3, entry(4)).detail == "");
   CHECK(layout_in(db) == "2");
+}
+
+TEST_CASE("persistence/postgres/layout: the owner keeps its journal if a superuser upgrades it") {
+  database db;
+  db.admin.run("GRANT CREATE ON DATABASE " + db.name + " TO teller");
+  run_file(db.of_teller, dump_of_layout_1);
+
+  run_file(db.conninfo, script);
+
+  blocking_journal journal = journal_at(db.of_teller);
+  CHECK(journal.admit({"shard", 1}).detail == "");
+  CHECK(journal.persist_as({"shard", 1}, "bob", 2, entry(3)).detail == "");
+  CHECK_NOTHROW(run_file(db.of_teller, script));
+}
+
+TEST_CASE("persistence/postgres/layout: the script does not wait behind a dump") {
+  const std::string dump =
+      "BEGIN; LOCK casty.layout, casty.types, casty.events IN ACCESS SHARE MODE";
+  database db;
+  run_file(db.conninfo, dump_of_layout_1);
+
+  db.admin.run(dump);
+  CHECK_THROWS_AS(run_file(db.conninfo, script), casty::error);
+  db.admin.run("COMMIT");
+  run_file(db.conninfo, script);
+  db.admin.run(dump);
+  CHECK_NOTHROW(run_file(db.conninfo, script));
 }
 
 TEST_CASE(

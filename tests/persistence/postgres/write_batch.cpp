@@ -6,6 +6,7 @@
 #include <csignal>
 #include <cstdint>
 #include <cstdlib>
+#include <optional>
 #include <random>
 #include <string>
 #include <vector>
@@ -128,6 +129,27 @@ TEST_CASE(
   CHECK(status.failure == errc::bad_argument);
   CHECK(has(status.detail, "PostgreSQL takes up to 250000000"));
   CHECK(journal.persist("a", 0, entry(1)).detail == "");
+}
+
+TEST_CASE("persistence/postgres/write_batch: a large write is stored, and does not delay the end") {
+  database db;
+  std::optional journal =
+      casty::postgres_journal(db.conninfo, {.timeout = casty::duration::seconds(3600)});
+  blocking_journal caller(casty::in_memory_journal());
+  const std::vector<casty::stored_value> large = entry(1, 6'000'000);
+  const auto write = [&](const char* entity) {
+    return caller.begin<casty::journal_status>(
+        [&](auto done) { (*journal)->persist(entity, 0, large, std::move(done)); });
+  };
+  CHECK(write("a").get().detail == "");
+  {
+    const suspension silent(db.admin.journal_pid());
+    auto stuck = write("b");
+    journal.reset();
+    CHECK(stuck.get().failure == errc::unavailable);
+  }
+
+  CHECK((journal_at(db.conninfo).load("a", 0).events.at(0).bytes == large.front().bytes));
 }
 
 TEST_CASE("persistence/postgres/write_batch: a transaction has few results and few bytes") {
