@@ -66,7 +66,7 @@ std::string input_digest::value() const {
 
 void input_digest::watch(std::uint64_t bytes) {
   watched_.reset();
-  place_ = bytes;
+  place_ = bytes >= added_ ? std::optional(bytes) : std::nullopt;
 }
 
 }  // namespace ledger

@@ -22,7 +22,7 @@ class input_digest {
   /// The digest of all added bytes, in hex.
   [[nodiscard]] std::string value() const;
 
-  /// Requests the digest of the first `bytes` bytes. Not all of them may have been added yet.
+  /// Requests the digest of the first `bytes` bytes. There is none if more were added already.
   void watch(std::uint64_t bytes);
   /// The requested digest. Empty until enough bytes were added.
   [[nodiscard]] const std::optional<std::string>& watched() const noexcept { return watched_; }

@@ -1,20 +1,22 @@
 #include "ledger/line_parser.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <optional>
+#include <span>
 
+#include "ledger/csv/normal_text.hpp"
 #include "ledger/utf8.hpp"
 
 namespace ledger {
 
 namespace {
 
-constexpr std::size_t column_count = 5;
-using columns = std::array<std::string_view, column_count>;
+using verbatim_cells = std::array<std::string_view, column_count>;
 
-std::optional<columns> split(std::string_view text) noexcept {
-  columns parts;
+std::optional<verbatim_cells> split(std::string_view text) noexcept {
+  verbatim_cells parts;
   for (std::size_t index = 0; index + 1 < column_count; ++index) {
     const std::size_t comma = text.find(',');
     if (comma == std::string_view::npos) {
@@ -58,20 +60,130 @@ std::optional<transaction_kind> kind_of(std::string_view text) noexcept {
   return std::nullopt;
 }
 
-// Commas and invalid UTF-8 were excluded before.
+// Spreadsheets and data frames write 12 as 12.0 or 12,00. Three zeros stay, and make the number
+// invalid: 12.000 may be twelve or twelve thousand.
+std::string_view without_zero_fraction(std::string_view number) noexcept {
+  const std::size_t zeros = number.ends_with("00") ? 2 : number.ends_with('0') ? 1 : 0;
+  if (zeros == 0 || number.size() == zeros) {
+    return number;
+  }
+  const std::size_t point = number.size() - zeros - 1;
+  return number[point] == '.' || number[point] == ',' ? number.substr(0, point) : number;
+}
+
+// The name of a kind in lower case; any other text unchanged.
+std::string_view in_lower_case(std::string_view kind) noexcept {
+  if (kind_of(kind)) {
+    return kind;
+  }
+  const auto is_same_letter = [](char given, char lower) {
+    return given == lower || given == lower - 'a' + 'A';
+  };
+  for (const std::string_view name : {"deposit", "withdraw", "transfer"}) {
+    if (std::ranges::equal(kind, name, is_same_letter)) {
+      return name;
+    }
+  }
+  return kind;
+}
+
+bool is_blank(std::string_view cell) {
+  return cell.empty() || (static_cast<unsigned char>(cell[0]) >= 0x80 && normal_text(cell) == "");
+}
+
+struct reason_text {
+  std::string_view name;
+  std::string_view rule;
+};
+
+constexpr std::array<reason_text, 11> reason_texts = {{
+    {"too_long", "a line can have 65536 bytes"},
+    {"not_utf8", "the text must be Unicode; save the file as CSV UTF-8"},
+    {"bad_quotes", "a cell that begins with a quote must end with one, within 100 lines"},
+    {"column_count",
+     "a line must have the cells of the header; put a name with a separator in quotes"},
+    {"bad_id", "id must be a whole number from 1, without thousands separators or exponent"},
+    {"id_not_increasing", "each id must be greater than the one before"},
+    {"unknown_kind", "kind must be deposit, withdraw or transfer"},
+    {"bad_account", "account must be a name without line breaks or other control characters"},
+    {"bad_amount",
+     "amount_cents must be a whole number from 1, without thousands separators, exponent or unit"},
+    {"bad_other_account",
+     "other_account must be a name without control characters in a transfer, and otherwise empty"},
+    {"same_account", "a transfer needs two different accounts"},
+}};
+
+// Invalid UTF-8 was excluded before.
 bool is_account(std::string_view text) noexcept { return !text.empty() && !contains_control(text); }
 
 }  // namespace
 
 std::string_view to_string(reject_reason reason) noexcept {
-  constexpr std::array<std::string_view, 10> names = {
-      "too_long",          "not_utf8",     "column_count", "bad_id",
-      "id_not_increasing", "unknown_kind", "bad_account",  "bad_amount",
-      "bad_other_account", "same_account"};
-  return names[static_cast<std::size_t>(reason)];
+  return reason_texts[static_cast<std::size_t>(reason)].name;
 }
 
-parsed_line line_parser::parse(const line& read) noexcept {
+std::string_view rule_of(reject_reason reason) noexcept {
+  return reason_texts[static_cast<std::size_t>(reason)].rule;
+}
+
+parsed_line line_parser::parse(const line& read) {
+  relied_on_line_end_ = false;
+  if (read.too_long) {
+    return reject_reason::too_long;
+  }
+  const bool is_normal = is_ascii(read.text) || is_surely_normal(read.text);
+  if (!is_normal && !is_utf8(read.text)) {
+    return reject_reason::not_utf8;
+  }
+  if (!splitter_.split(read.text, layout_.separator)) {
+    return reject_reason::bad_quotes;
+  }
+  const std::span<const std::string_view> cells = splitter_.cells();
+  if (std::ranges::all_of(cells, is_blank)) {
+    return blank_line{};
+  }
+  if (!has_all_cells(read)) {
+    return reject_reason::column_count;
+  }
+  columns parts;
+  for (std::size_t column = 0; column < column_count; ++column) {
+    const std::size_t position = layout_.positions[column];
+    parts[column] = position < cells.size() ? cells[position] : std::string_view();
+    if (!is_normal && !is_surely_normal(parts[column])) {
+      // A control character is invalid in each column.
+      normal_cells_[column] = normal_text(parts[column]).value_or("\x7F");
+      parts[column] = normal_cells_[column];
+    }
+  }
+  auto& [id, kind, account, amount, other_account] = parts;
+  id = without_zero_fraction(id);
+  kind = in_lower_case(kind);
+  amount = without_zero_fraction(amount);
+  return transaction_in(parts);
+}
+
+// A wrong number of cells may mean that cells have moved into other columns. It is accepted only
+// after a last column other_account, because a moved cell there makes a deposit invalid.
+bool line_parser::has_all_cells(const line& read) noexcept {
+  const std::span<const std::string_view> cells = splitter_.cells();
+  if (cells.size() >= layout_.named_cells && cells.size() <= layout_.cells) {
+    return true;
+  }
+  if (layout_.positions.back() + 1 != layout_.named_cells) {
+    return false;
+  }
+  if (cells.size() > layout_.cells) {
+    return std::ranges::all_of(cells.subspan(layout_.named_cells), &std::string_view::empty);
+  }
+  // Without a line end, the file may have been cut off within the amount.
+  relied_on_line_end_ = cells.size() + 1 == layout_.named_cells && read.end_bytes != 0;
+  return relied_on_line_end_;
+}
+
+parsed_line line_parser::parse_verbatim(const line& read) noexcept {
+  if (read.text.empty()) {
+    return blank_line{};
+  }
   if (read.too_long) {
     return reject_reason::too_long;
   }
@@ -82,7 +194,11 @@ parsed_line line_parser::parse(const line& read) noexcept {
   if (!parts) {
     return reject_reason::column_count;
   }
-  const auto& [id_text, kind_text, account, amount_text, other_account] = *parts;
+  return transaction_in(*parts);
+}
+
+parsed_line line_parser::transaction_in(const columns& parts) noexcept {
+  const auto& [id_text, kind_text, account, amount_text, other_account] = parts;
   const auto id = static_cast<std::uint64_t>(positive_number(id_text));
   if (id == 0) {
     return reject_reason::bad_id;

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "ledger/bytes.hpp"
+#include "ledger/csv/normal_text.hpp"
 #include "ledger/output_file.hpp"
 #include "ledger/progress.hpp"
 #include "ledger/stored_journal.hpp"
@@ -19,7 +20,13 @@ std::vector<statement_row> rows_of(const account_options& options, signals& stop
   if (known.begun.batch != known.done.batch) {
     say("a run was cut short: what it had under way may be here in part; run it again");
   }
-  return journal->statement_of(options.account);
+  // Journals of earlier releases may have names that are not normal, so the exact name comes first.
+  std::vector<statement_row> rows = journal->statement_of(options.account);
+  const std::string normal = normal_text(options.account).value_or(options.account);
+  if (rows.empty() && normal != options.account) {
+    rows = journal->statement_of(normal);
+  }
+  return rows;
 }
 
 }  // namespace

@@ -1,4 +1,5 @@
 cli11 = dependency('CLI11', required: get_option('examples'))
+utf8proc = dependency('libutf8proc', required: get_option('examples'))
 
 # All sources except the program and its options. The tests link them, too.
 ledger_sources = [
@@ -13,6 +14,10 @@ ledger_sources = [
   'cluster/sharded_bank.cpp',
   'cluster/stored_cluster.cpp',
   'cluster/temporary_folder.cpp',
+  'csv/cells.cpp',
+  'csv/header.cpp',
+  'csv/normal_text.cpp',
+  'csv/text_decoder.cpp',
   'failure_note.cpp',
   'fold.cpp',
   'generate.cpp',
@@ -53,18 +58,18 @@ if unity_build
 endif
 
 ledger_include = include_directories('..')
-if cli11.found() and libcrypto.found() and libssl.found()
+if cli11.found() and utf8proc.found() and libcrypto.found() and libssl.found()
   ledger_core = static_library(
     'ledger_core',
     ledger_sources,
     cpp_args: casty_warnings,
     include_directories: ledger_include,
-    dependencies: [casty_cluster_dep, libcrypto, libpq, sqlite],
+    dependencies: [casty_cluster_dep, libcrypto, libpq, sqlite, utf8proc],
   )
   ledger_core_dep = declare_dependency(
     include_directories: ledger_include,
     link_with: ledger_core,
-    dependencies: [casty_cluster_dep, libcrypto, libpq, sqlite],
+    dependencies: [casty_cluster_dep, libcrypto, libpq, sqlite, utf8proc],
   )
   ledger = executable(
     'ledger',

@@ -22,11 +22,12 @@ constexpr const char* about =
     "\n"
     "Exit status: 0 done, also with refused transactions and rejected lines; 1 the\n"
     "verification failed, or the account is unknown; 2 bad usage, input, output or\n"
-    "journal, or a failed cluster; 130 and 143 stopped by SIGINT and SIGTERM (then no\n"
-    "file is written).";
+    "journal, a file whose lines are all rejected, or a failed cluster; 130 and 143\n"
+    "stopped by SIGINT and SIGTERM (then no file is written).";
 
 constexpr const char* about_run =
-    "Settles FILE.csv, whose first line is id,kind,account,amount_cents,other_account.\n"
+    "Settles FILE.csv, whose header has id,kind,account,amount_cents,other_account,\n"
+    "in any order. Commas, semicolons, tabs or | separate the cells.\n"
     "Lines that are not transactions go to FILE.csv.rejects.csv, with line number and\n"
     "reason (for standard input to stdin.rejects.csv in the working directory); without\n"
     "such lines there is no such file, and one of a former run is removed.\n"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "ledger/csv/cells.hpp"
 #include "ledger/utf8.hpp"
 
 namespace ledger {
@@ -45,13 +46,15 @@ void rejects::add(const line& rejected, reject_reason reason) {
   if (!file_) {
     file_.emplace(path_);
     file_->write("line,reason,text\n");
+    first_cause_ = "line " + std::to_string(rejected.number) + " is rejected as ";
+    first_cause_.append(to_string(reason)).append(": ").append(rule_of(reason));
   }
   ++count_;
   std::string row = std::to_string(rejected.number);
   row += ',';
   row += to_string(reason);
   row += ',';
-  row += reject_text(rejected.text);
+  row += csv_cell(reject_text(rejected.text));
   row += '\n';
   file_->write(row);
 }

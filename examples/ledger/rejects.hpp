@@ -28,6 +28,8 @@ class rejects {
   void add(const line& rejected, reject_reason reason);
 
   [[nodiscard]] std::uint64_t count() const noexcept { return count_; }
+  /// The number of the first rejected line, its reason, and the rule that it has broken.
+  [[nodiscard]] const std::string& first_cause() const noexcept { return first_cause_; }
   [[nodiscard]] const std::string& path() const noexcept { return path_; }
 
   /// See `output_file`.
@@ -40,6 +42,7 @@ class rejects {
   std::string path_;
   std::optional<output_file> file_;
   std::uint64_t count_ = 0;
+  std::string first_cause_;
 };
 
 }  // namespace ledger

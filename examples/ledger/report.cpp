@@ -6,6 +6,8 @@
 #include <cstdio>
 #include <vector>
 
+#include "ledger/csv/cells.hpp"
+
 namespace ledger {
 
 namespace {
@@ -37,7 +39,7 @@ std::string seconds_text(double seconds) {
 }
 
 std::string row_of(const account_balance& row) {
-  return std::string(row.account) + "," + std::to_string(row.cents);
+  return csv_cell(row.account) + "," + std::to_string(row.cents);
 }
 
 }  // namespace

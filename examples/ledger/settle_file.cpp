@@ -119,6 +119,9 @@ class settling {
     }
     publish();
     print_summary();
+    if (is_all_rejected()) {
+      throw file_error("cannot use " + input_.file().name() + ": all its lines are rejected");
+    }
     return is_wrong() ? exit_not_verified : exit_done;
   }
 
@@ -130,6 +133,7 @@ class settling {
     if (done.batch != 0) {
       say("the journal " + place_.name() + " has lines up to " + std::to_string(done.line));
     }
+    input_.continue_journal(begun);
     is_read_again_ = true;
     is_settled_ = true;
     read_up_to(done);
@@ -137,6 +141,9 @@ class settling {
     if (begun.batch != done.batch) {
       read_up_to(begun);
       mark_ = begun;
+    }
+    if (const std::string warning = input_.verbatim_warning(); !warning.empty()) {
+      say(warning);
     }
     // Before this point the batch is incomplete, and must not be settled, because it would differ
     // from the original one.
@@ -175,6 +182,7 @@ class settling {
     const bool read = input_.next(&rejects_);
     has_new_lines_ = has_new_lines_ || (read && !is_settled_);
     if (const std::optional<transaction>& next = input_.found()) {
+      has_transactions_ = true;
       if (!is_settled_) {
         batch_.add(*next);
       }
@@ -191,7 +199,8 @@ class settling {
 
   // If a signal has interrupted the function, the next call begins the batch again.
   void settle_batch() {
-    if (!has_new_lines_) {
+    // A file without a transaction leaves no mark, so the user can correct it without --fresh.
+    if (!has_new_lines_ || (!has_transactions_ && !mark_)) {
       return;
     }
     if (!mark_) {
@@ -238,9 +247,11 @@ class settling {
 
   [[nodiscard]] bool is_wrong() const { return summary_.verified == std::optional(false); }
 
+  [[nodiscard]] bool is_all_rejected() const { return !has_transactions_ && rejects_.count() > 0; }
+
   // Both files are complete before the first one is renamed. Wrong balances are not published.
   void publish() {
-    if (is_wrong()) {
+    if (is_wrong() || is_all_rejected()) {
       balances_file_.reset();
     }
     if (balances_file_) {
@@ -253,6 +264,7 @@ class settling {
       balances_file_->publish();
     }
     if (rejects_.count() > 0) {
+      say(rejects_.first_cause());
       say(std::to_string(rejects_.count()) + " lines rejected, see " + rejects_.path());
     }
   }
@@ -275,6 +287,7 @@ class settling {
   batch batch_;
   std::optional<input_mark> mark_;  // of the batch, when it is complete
   bool has_new_lines_ = false;
+  bool has_transactions_ = false;
   bool is_settled_ = false;     // an earlier run has settled the lines being read
   bool is_read_again_ = false;  // an earlier run has read the lines being read
   summary summary_;

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "ledger/csv/text_decoder.hpp"
 #include "ledger/input_digest.hpp"
 #include "ledger/input_file.hpp"
 #include "ledger/journal/events.hpp"
@@ -18,14 +19,20 @@
 
 namespace ledger {
 
+/// The releases up to 94109b0 read lines verbatim: quotes and spaces were part of a name. The lines
+/// in their journals are still read so. Later lines are read as CSV, unless the journal has a name
+/// that CSV would change. Then they are read verbatim too, so that a name keeps its account.
 class transaction_reader {
  public:
   /// @param path  "-" for standard input.
   transaction_reader(const std::string& path, signals& stopped);
 
-  /// @throws  file_error if the header is not the expected one; also if the input cannot be read,
+  /// @throws  file_error if there is no valid header; also if the input cannot be read,
   ///          like all other functions.
   void read_header();
+  /// Adopts the rules of a journal. Call it after `read_header`.
+  /// @param newest  The mark of the last batch that the journal has begun.
+  void continue_journal(const input_mark& newest);
 
   /// Reads a line. Returns false at the end.
   ///
@@ -35,8 +42,13 @@ class transaction_reader {
   /// read.
   [[nodiscard]] const std::optional<transaction>& found() const noexcept { return found_; }
 
-  [[nodiscard]] std::uint64_t line_number() const noexcept { return last_.number; }
-  [[nodiscard]] std::uint64_t bytes_taken() const noexcept { return lines_.bytes_taken(); }
+  [[nodiscard]] std::uint64_t line_number() const noexcept { return lines_.lines_taken(); }
+  /// The progress in the file, in its own bytes.
+  [[nodiscard]] std::uint64_t bytes_taken() const noexcept {
+    return text_.source_bytes(lines_.bytes_taken());
+  }
+  /// A warning if a line was read verbatim, and has another meaning as CSV. Otherwise empty.
+  [[nodiscard]] std::string verbatim_warning() const;
   [[nodiscard]] const input_file& file() const noexcept { return file_; }
 
   /// The position after the last line read. Also valid after an interrupted read.
@@ -44,15 +56,21 @@ class transaction_reader {
   /// Prepares for `is_at`. Call it before the bytes of the mark are read.
   void watch(const input_mark& known) { digest_.watch(known.bytes); }
   /// True if the reader is at the position of the mark, and the bytes before it are unchanged. A
-  /// last line without a line end may have got one since.
+  /// last line without a line end may have got one since, unless this has made it valid.
   [[nodiscard]] bool is_at(const input_mark& known) const;
 
  private:
+  [[nodiscard]] parsed_line parse_verbatim(const line& read);
+
   input_file file_;
+  text_decoder text_;
   input_digest digest_;
   line_reader lines_;
   line_parser parser_;
-  line last_;
+  line_format csv_format_;
+  std::uint64_t verbatim_lines_ = 0;  // the lines up to this one are read verbatim
+  std::optional<std::uint64_t> first_other_meaning_;
+  std::size_t last_end_bytes_ = 1;
   std::optional<transaction> found_;
   std::optional<input_mark> before_long_line_;  // while a long line is read in parts
 };

@@ -38,6 +38,8 @@ std::size_t character_bytes(std::string_view text) noexcept {
   return valid ? static_cast<std::size_t>(at - text.data()) : 0;
 }
 
+bool is_ascii(std::string_view text) noexcept { return ascii_bytes(text) == text.size(); }
+
 bool is_utf8(std::string_view text) noexcept {
   text.remove_prefix(ascii_bytes(text));
   while (!text.empty()) {

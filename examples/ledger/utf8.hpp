@@ -11,6 +11,8 @@ namespace ledger {
 /// UTF-8. Overlong forms, surrogates and values above U+10FFFF are invalid.
 [[nodiscard]] std::size_t character_bytes(std::string_view text) noexcept;
 
+[[nodiscard]] bool is_ascii(std::string_view text) noexcept;
+
 [[nodiscard]] bool is_utf8(std::string_view text) noexcept;
 
 /// True if the first character of `text` is in U+0000–U+001F, U+007F, or U+0080–U+009F. `text` must

@@ -38,7 +38,11 @@ class verifying {
     if (progress.done.batch != 0) {
       stored_->add_to(journal_, progress.done.batch);
     }
+    input_.continue_journal(progress.begun);
     fold_lines(progress.done);
+    if (const std::string warning = input_.verbatim_warning(); !warning.empty()) {
+      say(warning);
+    }
     std::string flaw = first_flaw();
     if (flaw.empty()) {
       flaw = flaw_of_table(progress, stored_->batch_id(progress.done.batch));

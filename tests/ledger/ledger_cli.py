@@ -119,20 +119,42 @@ def number(text):
     return int(text) if digits and 1 <= int(text) <= LARGEST else None
 
 
+QUOTED = rb'[ \t\r]*"((?:[^"]|"")*)"[ \t\r]*'
+CELL = rb'(?:%s|(?![ \t\r]*")([^,\n]*))' % QUOTED
+ROW = re.compile(rb"%s(?:,%s)*(?=\n|\Z)" % (CELL, CELL))
+
+
+def cells_in(row):
+    found = re.findall(CELL + b",", row + b",")
+    return [(quoted.replace(b'""', b'"') + plain).strip(b" \t\r\n").decode() for quoted, plain in found]
+
+
+def cell_of(text):
+    quote = b'"' if re.search(rb'[",;]|^ | $', text) else b""
+    return quote + (b"'" if re.match(rb"[' ]*[-=+@]", text) else b"") + text.replace(b'"', b'""') + quote
+
+
 class Reference:
     """A second implementation of the rules: computes balances and rejects from lines."""
 
     def __init__(self):
         self.balances, self.last_id, self.settled, self.refused, self.rejects = {}, 0, 0, 0, []
 
-    def reason(self, raw):
+    def reason(self, raw, has_end):
         if len(raw) > 65536:
             return "too_long"
         try:
-            fields = raw.decode("utf-8").split(",")
+            raw.decode("utf-8")
         except UnicodeDecodeError:
             return "not_utf8"
-        if len(fields) != 5:
+        if not ROW.fullmatch(raw):
+            return "bad_quotes"
+        fields = cells_in(raw)
+        if not any(fields):
+            return None
+        if len(fields) == 4 and has_end:
+            fields.append("")
+        if len(fields) < 5 or any(fields[5:]):
             return "column_count"
         if number(fields[0]) is None:
             return "bad_id"
@@ -178,20 +200,24 @@ class Reference:
         return text.encode()
 
     def read(self, content):
-        lines = content.removeprefix(b"\xef\xbb\xbf").split(b"\n")
-        last = lines.pop()
-        lines = [line.removesuffix(b"\r") for line in lines] + ([last] if last else [])
-        for position, raw in enumerate(lines[1:], start=2):
-            reason = self.reason(raw) if raw else None
-            if reason:
-                self.rejects.append(b"%d,%s,%s\n" % (position, reason.encode(), self.shown(raw)))
+        at, position = content.index(b"\n") + 1, 2
+        while at < len(content):
+            row = ROW.match(content, at)
+            fits = row and len(row[0].removesuffix(b"\r")) <= 65536 and row[0].count(b"\n") < 100
+            whole = row[0] if fits else content[at:].partition(b"\n")[0]
+            at += len(whole) + 1
+            has_end = at <= len(content)
+            raw = whole.removesuffix(b"\r") if has_end else whole
+            if reason := self.reason(raw, has_end):
+                self.rejects.append(b"%d,%s,%s\n" % (position, reason.encode(), cell_of(self.shown(raw))))
+            position += whole.count(b"\n") + 1
 
     def rejects_file(self):
         return b"line,reason,text\n" + b"".join(self.rejects)
 
     def balances_file(self):
         rows = sorted((account.encode(), cents) for account, cents in self.balances.items())
-        return b"account,balance_cents\n" + b"".join(b"%s,%d\n" % row for row in rows)
+        return b"account,balance_cents\n" + b"".join(b"%s,%d\n" % (cell_of(name), cents) for name, cents in rows)
 
 
 def garbage(generator, next_id):
@@ -303,7 +329,7 @@ class Input(LedgerTest):
         self.assert_error(self.ledger("run", "-", stdin=subprocess.DEVNULL), "standard input", "empty")
 
     def test_a_missing_header_is_an_error(self):
-        for content in (b"", b"\n", b"1,deposit,a,1,\n", HEADER[1:], b" " + HEADER, HEADER[:-1] + b",\n", b"x" * 99999):
+        for content in (b"", b"\n", b"1,deposit,a,1,\n", HEADER[1:], b"x" * 99999):
             with self.subTest(content=content[:50]):
                 self.assert_error(self.ledger("run", self.put("in.csv", content)), "in.csv", HEADER.decode().strip())
 
@@ -365,7 +391,7 @@ class Output(LedgerTest):
         )
 
     def test_rejects_of_an_earlier_run_are_removed(self):
-        source = self.put("in.csv", HEADER + b"wrong\n")
+        source = self.put("in.csv", HEADER + b"1,deposit,a,1,\nwrong\n")
         self.assert_exit(self.ledger("run", source), 0)
         self.assertEqual(self.files(), ["in.csv", "in.csv.rejects.csv"])
         self.put("in.csv", HEADER)

@@ -13,7 +13,8 @@ using ledger::transaction;
 using ledger::transaction_kind;
 
 ledger::parsed_line parse(std::string_view text) {
-  ledger::line_parser parser;
+  static ledger::line_parser parser;  // owns the texts of the transaction
+  parser = {};
   return parser.parse({1, text, false});
 }
 
@@ -49,9 +50,8 @@ TEST_CASE("ledger/line_parser: numbers may have leading zeros and reach 2^63 - 1
   CHECK(transaction_of("0001,deposit,a," + std::string(1000, '0') + "1,").amount_cents == 1);
 }
 
-TEST_CASE("ledger/line_parser: accounts are any UTF-8 but commas and control characters") {
-  CHECK(transaction_of("1,deposit, ,1,").account == " ");
-  CHECK(transaction_of("1,deposit,\"a\",1,").account == "\"a\"");
+TEST_CASE("ledger/line_parser: accounts are any UTF-8 but control characters") {
+  CHECK(transaction_of("1,deposit,\"a, \"\"b\"\"\",1,").account == "a, \"b\"");
   CHECK(transaction_of("1,deposit,J\xC3\xBCrgen \xF0\x9F\x98\x80,1,").account ==
         "J\xC3\xBCrgen \xF0\x9F\x98\x80");
   CHECK(transaction_of("1,transfer,a,1,A").other_account == "A");
@@ -62,25 +62,25 @@ TEST_CASE("ledger/line_parser: each error has its reject reason") {
   CHECK(parser.parse({1, "front of a long line", true}) ==
         ledger::parsed_line(reject_reason::too_long));
   CHECK(reason_of("1,deposit,\xFF,1,") == reject_reason::not_utf8);
-  for (const std::string_view text : {"1", "1,deposit,a,1", "1,deposit,a,1,,", "no comma", ",,,"}) {
+  for (const std::string_view text : {"1", "1,deposit,a", "1,deposit,a,1,,x", "no comma"}) {
     CHECK(reason_of(text) == reject_reason::column_count);
   }
   for (const std::string_view id :
-       {"", "0", "000", "-1", "+1", " 1", "1 ", "1.0", "0x1", "one", "9223372036854775808",
-        "18446744073709551617", "99999999999999999999999999"}) {
+       {"", "0", "000", "-1", "+1", "1 1", "1.5", "1.000", "0.0", "0x1", "one",
+        "9223372036854775808", "18446744073709551617", "99999999999999999999999999"}) {
     CHECK(reason_of(std::string(id) + ",deposit,a,1,") == reject_reason::bad_id);
     CHECK(reason_of("1,deposit,a," + std::string(id) + ",") == reject_reason::bad_amount);
   }
-  for (const std::string_view kind :
-       {"", "Deposit", "deposits", " deposit", "deposit ", "refund"}) {
+  for (const std::string_view kind : {"", "deposits", "refund"}) {
     CHECK(reason_of("1," + std::string(kind) + ",a,1,") == reject_reason::unknown_kind);
   }
-  for (const std::string_view account : {"", "a\tb", "\x7F", "\xC2\x85", "a\r"}) {
+  for (const std::string_view account : {"", " ", "a\tb", "\x7F", "\xC2\x85", "a\rb"}) {
     CHECK(reason_of("1,deposit," + std::string(account) + ",1,") == reject_reason::bad_account);
     CHECK(reason_of("1,transfer,a,1," + std::string(account)) == reject_reason::bad_other_account);
   }
   CHECK(reason_of("1,deposit,a,1,b") == reject_reason::bad_other_account);
-  CHECK(reason_of("1,withdraw,a,1, ") == reject_reason::bad_other_account);
+  CHECK(reason_of("1,withdraw,a,1,b") == reject_reason::bad_other_account);
+  CHECK(reason_of("1,deposit,\"a\"b,1,") == reject_reason::bad_quotes);
   CHECK(reason_of("1,transfer,a,1,a") == reject_reason::same_account);
 }
 
@@ -122,6 +122,7 @@ TEST_CASE("ledger/line_parser: ids must increase from one valid line to the next
 TEST_CASE("ledger/line_parser: every reason has its name") {
   CHECK(to_string(reject_reason::too_long) == "too_long");
   CHECK(to_string(reject_reason::not_utf8) == "not_utf8");
+  CHECK(to_string(reject_reason::bad_quotes) == "bad_quotes");
   CHECK(to_string(reject_reason::column_count) == "column_count");
   CHECK(to_string(reject_reason::bad_id) == "bad_id");
   CHECK(to_string(reject_reason::id_not_increasing) == "id_not_increasing");

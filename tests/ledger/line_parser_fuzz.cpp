@@ -1,4 +1,4 @@
-// Compares the parser with a simple and slow one, over mutated lines.
+// Compares the verbatim rules, on which earlier journals depend, with a simple second parser.
 #include "ledger/line_parser.hpp"
 
 #include <cstddef>
@@ -200,7 +200,7 @@ TEST_CASE("ledger/line_parser: mutated lines give the same result as in a simple
     }
     const std::string text = random_line(random, last_id + random.below(5));
     const std::string expected = parse_slowly(text, last_id);
-    const std::string actual = shown(parser.parse({1, text, text.size() > 65'536}));
+    const std::string actual = shown(parser.parse_verbatim({1, text, text.size() > 65'536}));
     accepted += expected.find('|') != std::string::npos ? 1 : 0;
     if (actual != expected) {
       CAPTURE(seed);

@@ -79,6 +79,44 @@ TEST_CASE("ledger/line_reader: a byte order mark is skipped at the front and now
   check_lines("\n" + mark, {{1, ""}, {2, mark}});
 }
 
+void check_csv_lines(const std::string& text, const std::vector<seen_line>& expected) {
+  for (const std::size_t bytes : {1U, 2U, 3U, 4096U, 1U << 20}) {
+    CAPTURE(bytes);
+    text_source source(text, bytes);
+    ledger::line_reader reader(source);
+    reader.set_format({.separators = ",", .carriage_ends_line = true});
+    std::vector<seen_line> seen;
+    while (const std::optional<ledger::line> next = reader.next()) {
+      seen.push_back({next->number, std::string(next->text), next->too_long});
+    }
+    CHECK(seen == expected);
+    CHECK(reader.bytes_taken() == text.size());
+  }
+}
+
+TEST_CASE("ledger/line_reader: a CR ends a line if the format allows it") {
+  check_csv_lines("a\rb\r\n\rc\nd\r", {{1, "a"}, {2, "b"}, {3, ""}, {4, "c"}, {5, "d"}});
+  check_csv_lines(std::string(70'000, 'x') + "\r\nb", {{1, std::string(256, 'x'), true}, {2, "b"}});
+}
+
+TEST_CASE("ledger/line_reader: quotes join lines, unless they are malformed or stay open") {
+  check_csv_lines("a,\"b\r\n\nc\",d\ne", {{1, "a,\"b\r\n\nc\",d"}, {4, "e"}});
+  check_csv_lines("\"a\n\"b\"\n\"c\nd", {{1, "\"a"}, {2, "\"b\""}, {3, "\"c"}, {4, "d"}});
+}
+
+TEST_CASE("ledger/line_reader: quotes join up to 100 lines and 65,536 bytes") {
+  const std::string most = "\"" + std::string(99, '\n') + "\"";
+  check_csv_lines(most, {{1, most}});
+  text_source source("\"" + std::string(100, '\n') + "\"");
+  ledger::line_reader reader(source);
+  reader.set_format({.separators = ","});
+  CHECK(reader.next() == std::optional(ledger::line{1, "\""}));
+
+  const std::string rest = std::string(65'533, 'x') + "\"";
+  check_csv_lines("\"\n" + rest + "\n", {{1, "\"\n" + rest}});
+  check_csv_lines("\"\nx" + rest + "\n", {{1, "\""}, {2, "x" + rest}});
+}
+
 TEST_CASE("ledger/line_reader: zero bytes are text") {
   using namespace std::string_literals;
   check_lines("a\0b\n\0"s, {{1, "a\0b"s}, {2, "\0"s}});

@@ -2,6 +2,9 @@
 ledger_tests = [
   'account.cpp',
   'bank.cpp',
+  'csv/cells.cpp',
+  'csv/normal_text.cpp',
+  'csv/text_decoder.cpp',
   'fold.cpp',
   'generate.cpp',
   'input_digest.cpp',
@@ -64,6 +67,13 @@ if is_variable('ledger_core_dep') and ledger_tests.length() > 0
     } : {},
     suite: 'ledger',
     timeout: 400,
+  )
+  test(
+    'ledger_csv_cli',
+    python,
+    args: [files('csv_cli.py'), ledger],
+    suite: 'ledger',
+    timeout: 300,
   )
   test(
     'ledger_replicated_cli',

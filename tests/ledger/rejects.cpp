@@ -62,7 +62,7 @@ TEST_CASE("ledger/rejects: the file exists only after publish") {
     rejects.publish();
   }
   CHECK(folder.text_of(path) ==
-        "line,reason,text\n3,column_count,a,b\n70000000000,too_long,\\xFFz\n");
+        "line,reason,text\n3,column_count,\"a,b\"\n70000000000,too_long,\\xFFz\n");
   CHECK(folder.file_count() == 1);
 }
 

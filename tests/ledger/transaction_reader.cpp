@@ -89,6 +89,18 @@ TEST_CASE(
   CHECK(!reaches(text + "\r\n", with_carriage));
 }
 
+TEST_CASE("ledger/transaction_reader: an LF may follow a mark after a CR that ends a line") {
+  const std::string text = std::string(ledger::header_text) + "\r1,deposit,a,5,\r";
+  const ledger::input_mark mark = marks_of(text).back();
+  CHECK(reaches(text + "\n2,deposit,a,5,\r", mark));
+  CHECK(!reaches(text.substr(0, text.size() - 1), mark));
+}
+
+TEST_CASE("ledger/transaction_reader: a mark does not match a file whose header ends after it") {
+  const std::string text = head + "1,deposit,a,5,\n";
+  CHECK(!reaches(std::string(200, 't') + "\n" + text, marks_of(text + "\n").back()));
+}
+
 TEST_CASE("ledger/transaction_reader: a long line lies between its marks") {
   const std::string text = head + std::string(1'000'000, 'x') + "\n1,deposit,a,5,\n";
   const auto marks = marks_of(text);

@@ -23,12 +23,12 @@
 #include "ledger/cluster/loopback.hpp"
 #include "ledger/cluster/node.hpp"
 #include "ledger/cluster/temporary_folder.hpp"
-#include "ledger/input_file.hpp"
 #include "ledger/journal/node_files.hpp"
 #include "ledger/journal/place.hpp"
 #include "ledger/output_file.hpp"
 #include "ledger/progress.hpp"
 #include "ledger/settle_file.hpp"
+#include "ledger/transaction_reader.hpp"
 #include "ledger/verify_file.hpp"
 
 namespace ledger {
@@ -88,9 +88,9 @@ class cluster_run {
       : options_(options),
         stopped_(stopped),
         journal_(options.journal.value_or(default_cluster_journal(options.input))) {
-    // A mistyped input must not create a journal, or put one aside. Opening it gives the error.
-    if (std::error_code failed; !std::filesystem::exists(options.input, failed)) {
-      (void)input_file(options.input, stopped);
+    // A wrong input must not create a journal, or put one aside. A pipe cannot be read twice.
+    if (std::error_code failed; !std::filesystem::is_other(options.input, failed)) {
+      transaction_reader(options.input, stopped).read_header();
     }
     if (journal_.kind == journal_kind::sqlite) {
       refuse_outputs_in(journal_.where, options);

@@ -5,6 +5,8 @@
 
 #include "casty/persistence.hpp"
 
+#include "ledger/csv/cells.hpp"
+
 namespace ledger {
 
 namespace {
@@ -75,7 +77,7 @@ std::string row_text(const statement_row& row) {
       .append(",")
       .append(std::to_string(row.amount_cents))
       .append(",")
-      .append(row.other_account)
+      .append(csv_cell(row.other_account))
       .append(row.settled ? ",settled," : ",refused,")
       .append(std::to_string(row.balance_cents));
 }
