@@ -166,8 +166,8 @@ bool matches_pattern(const void* pattern, std::string_view name) {
   backtracking_budget budget;
   backtracking_budget* const used = compiled.backtracks ? &budget : nullptr;
   try {
-    return std::regex_match(name_iterator{name.data(), used},
-                            name_iterator{name.data() + name.size(), used}, compiled.expression);
+    return std::regex_match(name_iterator{std::to_address(name.begin()), used},
+                            name_iterator{std::to_address(name.end()), used}, compiled.expression);
   } catch (const backtracking_exhausted&) {
     return false;
   }

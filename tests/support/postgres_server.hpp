@@ -17,6 +17,10 @@
 
 #include "support/folder.hpp"
 
+#ifndef CASTY_POSTGRES_BIN
+#define CASTY_POSTGRES_BIN "/usr/local/pgsql/bin"  // as PostgreSQL installs itself
+#endif
+
 namespace support {
 
 /// The macro `CASTY_POSTGRES_BIN` is the folder of `initdb` and `pg_ctl`.
