@@ -30,6 +30,7 @@ HEADERS = {
     "benchmark": "include/benchmark/benchmark.h",
     "CLI11": "include/CLI/CLI.hpp",
     "sqlite3": "sqlite3.h",
+    "libutf8proc": "utf8proc.h",
 }
 WITH_OWN_MESON = """project('{name}', 'cpp', version: '99')
 upstream_dep = declare_dependency(include_directories: include_directories('{include}'))
