@@ -25,6 +25,7 @@ if libpq.found()
 endif
 core_sources = [
   postgres_sources,
+  'config/deprecated.cpp',
   'config/dump.cpp',
   'config/load.cpp',
   'config/name_pattern.cpp',

@@ -85,6 +85,7 @@ std::string text_of(const toml::table& table) {
 // Writes actors one by one, because toml++ sorts tables by name, and the first match applies.
 std::string to_toml(const configuration& from) {
   configuration shown = from;
+  detail::join_names(shown);
   shown.cluster.secret.reset();  // the text ends up in logs and bug reports
   shown.cluster.previous_secret.reset();
   toml::table whole;
@@ -92,7 +93,7 @@ std::string to_toml(const configuration& from) {
   detail::visit_keys(top, shown);
   std::string text = from.cluster.secret ? "# cluster.secret is set, and left out here.\n" : "";
   text += detail::text_of(whole);
-  for (const named_actor_settings& each : from.actors) {
+  for (const named_actor_settings& each : shown.actors) {
     toml::table table;
     detail::writer section(table);
     detail::visit_keys(section, each.settings);

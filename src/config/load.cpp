@@ -307,7 +307,7 @@ class reader {
       report_problem(node, in_quotes(*text) + " is not a valid " + std::string(key) + place() +
                                "; it must be one of " + listed(entries));
     } else {
-      field = static_cast<Enum>(words<Enum>::first + (found - entries.begin()));
+      field = meaning_of(key, static_cast<Enum>(words<Enum>::first + (found - entries.begin())));
     }
   }
 
@@ -453,6 +453,7 @@ configuration parse_config(std::string_view text, std::string_view file) {
   }
   top.refuse_unknown();
   made.warnings = detail::warnings_or_throw(std::move(problems), file);
+  detail::join_names(made);
   return made;
 }
 

@@ -5,6 +5,8 @@
 #include <array>
 #include <string_view>
 
+#include "casty/core/mailbox.hpp"
+
 namespace casty::detail {
 
 struct renamed_key {
@@ -17,6 +19,15 @@ inline constexpr std::array renamed_keys{
     renamed_key{"interval_seconds", "interval"},
     renamed_key{"ack_timeout_seconds", "ack_timeout"},
 };
+
+/// Returns the meaning of a value under the name that its key has in the file.
+template <class Enum>
+constexpr Enum meaning_of(std::string_view /*key*/, Enum value) noexcept {
+  return value;
+}
+constexpr overflow meaning_of(std::string_view key, overflow value) noexcept {
+  return key == "strategy" && value == overflow::backpressure ? overflow::throw_error : value;
+}
 
 /// Such a key gives a warning.
 struct ignored_key {

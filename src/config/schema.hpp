@@ -37,7 +37,8 @@ struct words<log_level> {
 template <>
 struct words<overflow> {
   static constexpr unsigned first = 0;
-  static constexpr std::array<std::string_view, 3> texts{"drop_new", "drop_oldest", "backpressure"};
+  static constexpr std::array<std::string_view, 4> texts{"drop_new", "drop_oldest", "backpressure",
+                                                         "throw_error"};
 };
 template <>
 struct words<directive> {

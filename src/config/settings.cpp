@@ -45,6 +45,11 @@ void take(std::optional<Value>& value, const std::optional<Value>& below) {
   }
 }
 
+actor_settings joined(actor_settings settings) noexcept {
+  join_names(settings);
+  return settings;
+}
+
 duration seconds(double count) { return std::chrono::duration<double>(count); }
 
 }  // namespace
@@ -92,7 +97,11 @@ actor_settings settings_for(const configuration& from, std::string_view name) {
     return {};
   }
   const named_actor_settings* entry = name.empty() ? nullptr : detail::entry_for(from, name);
-  return entry == nullptr ? from.defaults : detail::inherit(entry->settings, from.defaults);
+  actor_settings settings = detail::joined(from.defaults);
+  if (entry != nullptr) {
+    settings = detail::joined(detail::inherit(detail::joined(entry->settings), settings));
+  }
+  return settings;
 }
 
 std::optional<mailbox> mailbox_of(const actor_settings& from) noexcept {
@@ -100,7 +109,7 @@ std::optional<mailbox> mailbox_of(const actor_settings& from) noexcept {
     return {};
   }
   return mailbox{.capacity = *from.mailbox.capacity,
-                 .overflow = from.mailbox.overflow.value_or(overflow::drop_new)};
+                 .overflow = detail::joined(from).mailbox.overflow.value_or(overflow::drop_new)};
 }
 
 std::optional<one_for_one_strategy> strategy_of(const actor_settings& from) {

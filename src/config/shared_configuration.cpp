@@ -10,7 +10,7 @@ namespace casty {
 namespace {
 
 struct counted : configuration {
-  explicit counted(const configuration& from) : configuration(from) {}
+  explicit counted(const configuration& from) : configuration(from) { detail::join_names(*this); }
   mutable std::atomic<std::uint32_t> ref_count{1};
 };
 

@@ -7,7 +7,14 @@
 
 namespace casty {
 
-journal postgres_journal(const std::string& conninfo, const postgres_options& options) {
+journal postgres_journal(const std::string& conninfo, const postgres_options& given) {
+  postgres_options options = given;
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+  if (given.patience != postgres_options().patience) {
+    options.timeout = given.patience;
+  }
+#pragma GCC diagnostic pop
   if (options.timeout <= duration()) {
     throw error(errc::bad_argument, "postgres_options.timeout must be positive");
   }

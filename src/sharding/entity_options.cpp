@@ -52,7 +52,7 @@ mailbox entity_options::mailbox_with(const actor_settings& entry_of_id) const {
   const actor_settings complete =
       detail::inherit(detail::inherit(own_, entry_of_id), defaults_of(config_));
   mailbox chosen = mailbox_of(complete).value_or(mailbox());
-  if (chosen.overflow == overflow::backpressure) {  // a shard actor cannot wait for one entity
+  if (chosen.overflow != overflow::drop_oldest) {  // a shard actor cannot wait for one entity
     chosen.overflow = overflow::drop_new;
   }
   return chosen;

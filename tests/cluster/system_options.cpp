@@ -82,6 +82,11 @@ TEST_CASE(
   CHECK(of_other.contains("not its own"));
 }
 
+TEST_CASE("cluster/system_options: two seeds in one string are refused with the cause") {
+  CHECK_THROWS_WITH(casty::clustered_actor_system({.seed_nodes = {"127.0.0.1:1, 127.0.0.1:2"}}),
+                    doctest::Contains("in seed_nodes contains a comma or a space"));
+}
+
 TEST_CASE("cluster/system_options: a node joins a node without seeds that has entities") {
   clustered_actor_system first({.workers = 1, .log = casty::log_level::error});
   const auto entities =

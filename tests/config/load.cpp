@@ -50,7 +50,7 @@ TEST_CASE("config/load: all values of an example file are read") {
   CHECK(made.actors[0].settings.dispatcher == casty::dispatcher::blocking);
   CHECK(made.actors[1].name == "my-worker");
   CHECK(made.actors[1].settings.mailbox ==
-        casty::mailbox_settings{5000, casty::overflow::backpressure});
+        casty::mailbox_settings{5000, casty::overflow::throw_error});
   CHECK(made.actors[1].settings.supervision.strategy == casty::directive::stop);
   CHECK(made.actors[2].name == "child-\\d+");
   CHECK(made.actors[2].settings.mailbox ==

@@ -107,7 +107,7 @@ constexpr Broken broken[] = {
     {"[defaults.mailbox]\noverflow = \"drop\"\n", 2, 12,
      "'drop' is not a valid overflow in [defaults.mailbox]; it must be one of drop_new, "
      "drop_oldest, "
-     "backpressure"},
+     "backpressure, throw_error"},
     {"[defaults.supervision]\nstrategy = \"explode\"\n", 2, 12,
      "'explode' is not a valid strategy in [defaults.supervision]; it must be one of restart, "
      "stop, "
@@ -133,7 +133,7 @@ constexpr Broken broken[] = {
 constexpr Broken outdated[] = {
     {"[defaults.mailbox]\nstrategy = \"drop\"\n", 2, 12,
      "'drop' is not a valid strategy in [defaults.mailbox]; it must be one of drop_new, "
-     "drop_oldest, backpressure"},
+     "drop_oldest, backpressure, throw_error"},
     {"[cluster.gossip]\ninterval = 1\ninterval_seconds = 2\n", 2, 12,
      "'interval' in [cluster.gossip] is the old name of 'interval_seconds', which is set, too; "
      "remove one of them"},

@@ -23,6 +23,7 @@ test(
     'test_releases',
     'levels.cpp',
     'node_protocol.cpp',
+    'old_spellings.cpp',
     'stored_data.cpp',
     'stored_values.cpp',
     link_with: [doctest_main, release_bank, protocol_samples],
@@ -74,5 +75,22 @@ if has_postgres_server
     suite: 'previous',
     is_parallel: false,
     timeout: 3600,  # the first run builds the earlier releases
+  )
+endif
+
+if has_postgres_server and is_variable('ledger')
+  test(
+    'old_examples',
+    python,
+    args: [
+      files('old_examples.py'),
+      meson.project_build_root(),
+      fs.parent(postgres_tools.full_path()),
+      cpp.cmd_array(),
+    ],
+    depends: cluster_lib,
+    suite: 'previous',
+    is_parallel: false,
+    timeout: 1800,
   )
 endif

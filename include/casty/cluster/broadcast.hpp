@@ -300,8 +300,11 @@ class broadcast_ref {
   template <class Message>
     requires accepts<Protocol, Message> && std::is_copy_constructible_v<Message>
   void tell(const Message& message) const {
-    broadcaster_.tell(detail::broadcast_tell<Protocol>{
-        [message](const actor_ref<Protocol>& actor) { actor.tell(Message(message)); }});
+    broadcaster_.tell(detail::broadcast_tell<Protocol>{[message](const actor_ref<Protocol>& actor) {
+      // Unlike `tell`, this never throws for a full mailbox.
+      detail::ref_access::reply(detail::ref_access::get(actor_ref<Message>(actor)),
+                                Message(message));
+    }});
   }
 
  private:

@@ -13,12 +13,18 @@
 #include <vector>
 
 #include "casty/config/cluster_profile.hpp"
+#include "casty/config/deprecated.hpp"
+#include "casty/core/deprecated.hpp"
 #include "casty/core/dispatcher.hpp"
 #include "casty/core/log_level.hpp"
 #include "casty/core/mailbox.hpp"
 #include "casty/core/supervision.hpp"
 
 namespace casty {
+
+// Implicit constructors and comparisons use the deprecated fields.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 
 /// `[system]`
 struct system_settings {
@@ -41,6 +47,7 @@ struct log_settings {
 struct mailbox_settings {
   std::optional<std::uint32_t> capacity = {};    ///< messages that may wait; 0, the default: any
   std::optional<casty::overflow> overflow = {};  ///< drop_new
+  CASTY_DEPRECATED_FIELD("use overflow") detail::old_optional<casty::overflow> strategy = {};
 
   friend bool operator==(const mailbox_settings&, const mailbox_settings&) = default;
 };
@@ -71,6 +78,7 @@ struct replication_settings {
   std::optional<std::uint32_t> replicas = {};      ///< 0
   std::optional<std::uint32_t> min_acks = {};      ///< not set: all replicas that are in sync
   std::optional<double> ack_timeout_seconds = {};  ///< 5
+  CASTY_DEPRECATED_FIELD("use ack_timeout_seconds") detail::old_optional<double> ack_timeout = {};
 
   friend bool operator==(const replication_settings&, const replication_settings&) = default;
 };
@@ -103,6 +111,8 @@ struct named_actor_settings {
 struct gossip_settings {
   double interval_seconds = 1;
   std::uint32_t fanout = 3;  ///< members that are contacted per interval
+  CASTY_DEPRECATED_FIELD("use interval_seconds")
+  detail::old_number interval = detail::old_number::copy_of(1);
 
   friend bool operator==(const gossip_settings&, const gossip_settings&) = default;
 };
@@ -111,6 +121,9 @@ struct gossip_settings {
 /// when the cluster formed.
 struct heartbeat_settings {
   double interval_seconds = 0.5;
+  CASTY_DEPRECATED_FIELD("has no effect") double availability_check_interval = 2;
+  CASTY_DEPRECATED_FIELD("use interval_seconds")
+  detail::old_number interval = detail::old_number::copy_of(0.5);
 
   friend bool operator==(const heartbeat_settings&, const heartbeat_settings&) = default;
 };
@@ -148,6 +161,8 @@ struct cluster_settings {
   std::optional<std::string> previous_secret = {};  ///< also accepted, while the secret changes
   bool insecure = false;  ///< allows other machines to connect without secret and certificates
   double unreachable_timeout_seconds = 10;  ///< a node that is unreachable for longer is lost
+  CASTY_DEPRECATED_FIELD("use unreachable_timeout_seconds")
+  detail::old_number unreachable_seconds = detail::old_number::copy_of(10);
   /// Addresses that other nodes advertise, and where this node reaches them instead.
   std::map<std::string, std::string> address_map = {};
   tls_settings tls = {};
@@ -188,6 +203,8 @@ struct configuration {
            left.cluster == right.cluster;
   }
 };
+
+#pragma GCC diagnostic pop
 
 /// Returns the settings for the actor with this name. For each key, the actor's own entry takes
 /// precedence over the defaults.

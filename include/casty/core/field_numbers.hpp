@@ -9,6 +9,8 @@
 /// - Any other number may be a constant. An `int` converts to all number types except `bool`, a
 ///   `double` to floating-point types, and other integers to types of at least their size. If the
 ///   value does not fit, the call throws.
+/// - All other conversions between numbers are deprecated. They also throw if the value does not
+///   fit.
 #pragma once
 
 #include <limits>
@@ -17,17 +19,12 @@
 #include <type_traits>
 #include <utility>
 
+#include "casty/core/deprecated.hpp"
 #include "casty/meta/initializers.hpp"
 #include "casty/meta/type_name.hpp"
 
 namespace casty {
 
-// diagnostic
-/// Diagnostic for a message that is built from a number which its field may not be able to hold,
-/// such as `tell<Add>(5'000'000'000)` for an `int`. Convert the number, or change the type of the
-/// field.
-template <class Message, class Number>
-struct number_may_not_fit_the_field_of;
 // diagnostic
 /// Diagnostic for a message that cannot be built from these arguments, as in `Message{…}`.
 template <class Message, class... Arguments>
@@ -61,13 +58,28 @@ inline constexpr bool is_for_constants =
 
 template <class Field, class Number>
 [[nodiscard]] constexpr bool keeps_value(Number number) noexcept {
-  const auto is_finite = [](auto value) { return value - value == 0; };
-  const auto made = static_cast<Field>(number);
-  if constexpr (std::is_floating_point_v<Number>) {
-    return is_finite(made) || !is_finite(number);
+  if constexpr (std::is_floating_point_v<Number> && std::is_floating_point_v<Field>) {
+    const auto is_finite = [](auto value) { return value - value == 0; };
+    return is_finite(static_cast<Field>(number)) || !is_finite(number);
   } else {
-    return static_cast<long double>(made) == static_cast<long double>(number);
+    const auto exact = static_cast<long double>(number);
+    // The cast of a floating-point number beyond the range of an integer would be undefined.
+    return exact >= static_cast<long double>(std::numeric_limits<Field>::lowest()) &&
+           exact <= static_cast<long double>(std::numeric_limits<Field>::max()) &&
+           static_cast<long double>(static_cast<Field>(number)) == exact;
   }
+}
+
+// Converts a number, or throws if this would change its value.
+template <class Message, class Field, class Number>
+[[nodiscard]] Field checked_number(Number number) {
+  if constexpr (!is_wider<Number, Field>) {
+    if (!detail::keeps_value<Field>(number)) [[unlikely]] {
+      detail::throw_unfit_number(meta::type_name<Message>, meta::type_name<Field>,
+                                 static_cast<double>(number));
+    }
+  }
+  return static_cast<Field>(number);
 }
 
 // Converts to the number type of the field that it initializes.
@@ -80,16 +92,22 @@ struct field_number {
              (is_wider<number, Field> ||
               (!is_variable<Argument> && is_for_constants<number, Field>))
   operator Field() const {
-    if constexpr (!is_wider<number, Field>) {
-      if (!detail::keeps_value<Field>(value)) [[unlikely]] {
-        detail::throw_unfit_number(meta::type_name<Message>, meta::type_name<Field>,
-                                   static_cast<double>(value));
-      }
-    }
-    return static_cast<Field>(value);
+    return detail::checked_number<Message, Field>(value);
   }
 
   number value;
+};
+
+// Converts to any number type.
+template <class Message, class Number>
+struct narrowed_number {
+  template <class Field>
+    requires std::is_arithmetic_v<Field>
+  operator Field() const {
+    return detail::checked_number<Message, Field>(value);
+  }
+
+  Number value;
 };
 
 // Placeholder for a number, used while another field is checked.
@@ -117,14 +135,15 @@ template <class Message, unsigned Position, class... Arguments, class Argument>
 constexpr decltype(auto) pass_field(Argument&& argument) {
   using positions = std::make_integer_sequence<unsigned, sizeof...(Arguments)>;
   using converted = field_number<Message, Argument>;
+  using narrowed = narrowed_number<Message, std::remove_cvref_t<Argument>>;
   if constexpr (!is_number<Argument> ||
                 fits_at<Message, Argument, Position, positions, Arguments...>) {
     return static_cast<Argument&&>(argument);
   } else if constexpr (fits_at<Message, converted, Position, positions, Arguments...>) {
     return converted{argument};
   } else {
-    number_may_not_fit_the_field_of<Message, std::remove_cvref_t<Argument>>::see();
-    return any_number{};
+    detail::narrow_number_for_field<Message, std::remove_cvref_t<Argument>>();
+    return narrowed{argument};
   }
 }
 

@@ -53,11 +53,6 @@ struct handler_must_return_same_or_a_behavior;
 template <class Message>
 struct handler_has_mutable_captures_use_with_state;
 // diagnostic
-/// Diagnostic for a handler that takes the state by value, but returns no new one. Changes of the
-/// copy would be lost: take the state by reference.
-template <class Message, class State>
-struct handler_changes_only_a_copy_of_the_state;
-// diagnostic
 /// Diagnostic for a handler that takes `Message&`. Take the message by value, `const&` or `&&`.
 template <class Message>
 struct handler_takes_message_by_mutable_reference;
@@ -93,7 +88,6 @@ enum class defect : std::uint8_t {
   is_auto,
   is_mutable,
   by_reference,
-  copies_state,
   arguments,
   result,
   rest_arguments,
@@ -166,7 +160,8 @@ template <class Type, class Result, class State>
 inline constexpr bool copies_state<Type, Result, State> =
     is_state<Type, State> && !std::is_reference_v<Type> && std::is_same_v<Result, outcome>;
 
-template <class Parameter, class Result, bool Context, bool State, defect Defect>
+template <class Parameter, class Result, bool Context, bool State, defect Defect,
+          bool CopiesState = false>
 struct shape {
   using parameter = Parameter;
   using message = std::remove_cvref_t<Parameter>;
@@ -174,6 +169,7 @@ struct shape {
   static constexpr bool takes_context = Context;
   static constexpr bool takes_state = State;
   static constexpr defect flaw = Defect;
+  static constexpr bool copies_state = CopiesState;
 };
 
 template <class Parameter, bool IsMutable, bool ArgumentsFit, bool ResultFits>
@@ -198,20 +194,18 @@ template <class Protocol, class State, class Signature, class First, class Messa
 struct shape_from<Protocol, State, Signature, meta::type_list<First, Message>>
     : shape<Message, typename Signature::result, is_context<First, Protocol>,
             is_state<First, State>,
-            copies_state<First, typename Signature::result, State>
-                ? defect::copies_state
-                : defect_of<Message, Signature::is_mutable,
-                            is_context<First, Protocol> || is_state<First, State>,
-                            is_result<typename Signature::result, Protocol, State>>> {};
+            defect_of<Message, Signature::is_mutable,
+                      is_context<First, Protocol> || is_state<First, State>,
+                      is_result<typename Signature::result, Protocol, State>>,
+            copies_state<First, typename Signature::result, State>> {};
 
 template <class Protocol, class State, class Signature, class First, class Second, class Message>
 struct shape_from<Protocol, State, Signature, meta::type_list<First, Second, Message>>
     : shape<Message, typename Signature::result, true, true,
-            copies_state<Second, typename Signature::result, State>
-                ? defect::copies_state
-                : defect_of<Message, Signature::is_mutable,
-                            is_context<First, Protocol> && is_state<Second, State>,
-                            is_result<typename Signature::result, Protocol, State>>> {};
+            defect_of<Message, Signature::is_mutable,
+                      is_context<First, Protocol> && is_state<Second, State>,
+                      is_result<typename Signature::result, Protocol, State>>,
+            copies_state<Second, typename Signature::result, State>> {};
 
 struct auto_shape : shape<void, void, false, false, defect::is_auto> {};
 

@@ -11,6 +11,7 @@ enum class overflow : std::uint8_t {
   drop_new,      ///< the new message becomes a dead letter
   drop_oldest,   ///< the oldest waiting message becomes a dead letter
   backpressure,  ///< like `drop_new` for `tell`, but `try_tell` returns false, and `send` waits
+  throw_error,   ///< like `backpressure`, but `tell` throws `errc::mailbox_full`
 };
 
 /// The capacity of a mailbox, and its overflow strategy. Timer messages, `terminated`, and the

@@ -10,6 +10,7 @@
 #include <new>
 #include <utility>
 
+#include "casty/core/deprecated.hpp"
 #include "casty/core/detail/envelope.hpp"
 
 namespace casty {
@@ -26,7 +27,8 @@ inline constexpr std::uint32_t may_be_full = 1U << 16;
 [[nodiscard]] bool try_acquire_permit(const actor_handle& to) noexcept;
 // Sets the tag of an envelope for a ref that translates positions, or whose mailbox may be full.
 // Also tries to acquire a permit. If there is none, the receiver checks again when the message
-// arrives, and makes it a dead letter if the mailbox is still full.
+// arrives, and makes it a dead letter if the mailbox is still full. With `overflow::throw_error`,
+// it frees the envelope and throws.
 void prepare_message(const actor_handle& to, envelope* open);
 // Undoes `prepare_message`, and frees the envelope, if constructing the message has failed.
 void withdraw_message(const actor_handle& to, envelope* open) noexcept;

@@ -66,8 +66,8 @@ class actor_ref {
   /// Sends `message`, from any thread. Messages from the same sender arrive in order. If the
   /// mailbox is full, the message becomes a dead letter; see `try_tell` and `send`.
   ///
-  /// @throws  Exceptions from moving or copying the message, or std::bad_alloc. Then nothing was
-  ///          sent.
+  /// @throws  Exceptions from moving or copying the message, or std::bad_alloc. `casty::error` with
+  ///          mailbox_full if the mailbox has `overflow::throw_error`. Then nothing was sent.
   /// @cost    One pooled block; no lock, and no allocation in the steady state.
   template <class Message, class Bare = std::remove_cvref_t<Message>>
     requires accepts<Protocol, Bare>

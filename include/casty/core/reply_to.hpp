@@ -17,13 +17,6 @@ struct reply_access;
 
 }  // namespace detail
 
-// diagnostic
-/// Diagnostic for a reply that its type may not be able to hold, such as an `std::int64_t` for a
-/// `reply_to<int>`, or a pointer for a `reply_to<bool>`. Convert the value, or change the type of
-/// the reply.
-template <class Reply, class Value>
-struct value_may_not_fit_the_reply;
-
 /// Takes the place of a `reply_to` when the sender of a request does not need the reply.
 struct ignored_t {
   explicit constexpr ignored_t() noexcept = default;
@@ -84,6 +77,9 @@ class reply_to {
   /// The replies of an event-sourced actor to a command are sent after the events of the command
   /// have become durable.
   void tell(Reply reply) const {
+    if constexpr (detail::has_old_names<Reply>) {
+      join_names(reply);
+    }
     if (table_ == of_ask) {
       table_ = spent;
       detail::ask_state* const asker = block();
@@ -109,7 +105,12 @@ class reply_to {
     } else if constexpr (!detail::is_number<Value> && requires { Reply{std::declval<Value>()}; }) {
       tell(Reply{std::forward<Value>(value)});
     } else {
-      value_may_not_fit_the_reply<Reply, std::remove_cvref_t<Value>>::see();
+      detail::narrow_value_for_reply<Reply, std::remove_cvref_t<Value>>();
+      if constexpr (detail::is_number<Value> || std::is_enum_v<std::remove_cvref_t<Value>>) {
+        tell(detail::checked_number<reply_to, Reply>(+value));
+      } else {
+        tell(static_cast<Reply>(std::forward<Value>(value)));
+      }
     }
   }
 

@@ -182,6 +182,9 @@ template <class Message, class Protocol>
 inline constexpr bool asks_no_request = accepts<Protocol, Message> && !can_ask<Message, Protocol>;
 template <class Make>
 inline constexpr bool takes_reply = std::is_invocable_v<Make&, any_reply>;
+// clang explains this in fewer lines than a constraint.
+template <class Make>
+using if_takes_reply = std::enable_if_t<takes_reply<Make>, int>;
 
 // The reply type of a refused ask. It converts to any type, so that the user gets one error about
 // the ask, and not another one about the use of the reply.

@@ -9,6 +9,7 @@
 
 #include <boost/pfr/core.hpp>
 
+#include "casty/meta/argument_pack.hpp"  // IWYU pragma: export
 #include "casty/meta/initializers.hpp"
 #include "casty/meta/type_list.hpp"
 

@@ -11,6 +11,9 @@
 
 namespace casty {
 
+// Implicit constructors use the deprecated fields.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 struct postgres_options {
   /// Maximum number of operations in one transaction.
   std::uint32_t group_max = 1024;
@@ -34,7 +37,10 @@ struct postgres_options {
   /// Update all processes before you set it: projections of 94109b0 would miss events, and that
   /// release cannot open the journal until it is false again.
   std::optional<bool> concurrent_appends = {};
+  /// Replaces `timeout`, if it is not 30 s.
+  CASTY_DEPRECATED_FIELD("use timeout") duration patience = duration::seconds(30);
 };
+#pragma GCC diagnostic pop
 
 /// Opens the journal in the schema `casty` of a PostgreSQL database, version 12 or later. Creates
 /// the schema if it does not exist.

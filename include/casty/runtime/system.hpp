@@ -107,9 +107,13 @@ class actor_system {
     return detail::ask_with_fields<future, Message>(services_, ref,
                                                     std::forward<Fields>(fields)...);
   }
+  template <class Message, class Protocol, class... Fields>
+  [[deprecated("leave out the protocol: ask<Request>(ref)")]] auto ask(
+      const std::type_identity_t<actor_ref<Protocol>>& ref, Fields&&... fields) {
+    return ask<Message>(ref, std::forward<Fields>(fields)...);
+  }
   /// Sends the request that `make` returns. `make` receives the `reply_to` as its argument.
-  template <class Protocol, class Make>
-    requires detail::takes_reply<Make>
+  template <class Protocol, class Make, detail::if_takes_reply<Make> = 0>
   auto ask(const actor_ref<Protocol>& ref, Make make) {
     return detail::ask_with_lambda<future>(services_, ref, make);
   }

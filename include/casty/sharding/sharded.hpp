@@ -44,7 +44,7 @@ struct sharding_options {
   /// The shards never move: while a node is down, its entities are unavailable. Neither this list
   /// nor `num_shards` may change later.
   std::vector<std::string> pinned_to = {};
-  /// Of each entity. `overflow::backpressure` acts like `drop_new`.
+  /// Of each entity. `backpressure` and `throw_error` act like `drop_new`.
   casty::mailbox mailbox = {.capacity = mailbox::as_configured};
   /// For entities without a strategy of their own. An entity that reaches its limit stops, and its
   /// next message starts it again.

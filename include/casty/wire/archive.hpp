@@ -59,6 +59,9 @@ class output_archive : public cereal::OutputArchive<output_archive> {
  public:
   // Not inline, because the containers of cereal would be compiled for each source file.
   output_archive();
+  [[deprecated("use begin")]] explicit output_archive(byte_buffer& to) : output_archive() {
+    begin(to);
+  }
   ~output_archive();
 
   /// Starts a value.
@@ -100,6 +103,11 @@ enum class missing_fields : bool { refused, defaulted };
 class input_archive : public cereal::InputArchive<input_archive> {
  public:
   input_archive();
+  [[deprecated("use begin")]] explicit input_archive(
+      byte_view from, missing_fields missing = missing_fields::refused)
+      : input_archive() {
+    begin(from, missing);
+  }
   ~input_archive();
 
   /// Starts a value.

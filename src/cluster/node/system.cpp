@@ -114,6 +114,15 @@ void check_config(const cluster_options& options) {
   }
 }
 
+void check_address(const std::string& option, const std::string& address) {
+  if (address.find_first_of(", \t") != std::string::npos) {
+    throw error(errc::bad_argument, "'" + address + "' in " + option +
+                                        " contains a comma or a space; a string holds one "
+                                        "HOST:PORT");
+  }
+  (void)net::parts_of(address);
+}
+
 void check(const cluster_options& options) {
   if (options.name.empty()) {
     throw error(errc::bad_argument, "a cluster without a name");
@@ -144,8 +153,12 @@ void check(const cluster_options& options) {
                                         " bytes; choose a name of at most " +
                                         std::to_string(cluster::zone_bytes_max));
   }
-  std::ranges::for_each(options.seed_nodes,
-                        [](const std::string& each) { (void)net::parts_of(each); });
+  for (const std::string& each : options.seed_nodes) {
+    check_address("seed_nodes", each);
+  }
+  if (!options.advertise.empty()) {
+    check_address("advertise", options.advertise);
+  }
   check_config(options);
 }
 
@@ -213,6 +226,14 @@ cluster_options cluster_options_of(const shared_configuration& from) {
   return made;
 }
 
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+static duration unreachable_timeout_in(const cluster_options& options) {
+  return options.unreachable_max != cluster_options().unreachable_max ? options.unreachable_max
+                                                                      : options.unreachable_timeout;
+}
+#pragma GCC diagnostic pop
+
 struct clustered_actor_system::parts {
   parts(actor_system& system, const cluster_options& options,
         std::unique_ptr<remote::node_platform> node_side)
@@ -224,7 +245,7 @@ struct clustered_actor_system::parts {
              {.credentials =
                   {{address, incarnation}, options.name, options.secret, options.previous_secret},
               .endpoint = endpoint_options_for(platform->descriptors_max()),
-              .unreachable_timeout = options.unreachable_timeout}) {
+              .unreachable_timeout = unreachable_timeout_in(options)}) {
     node.facade = ::new (facade) clustered_actor_system(detail::services_of(system), this);
     node.listen(platform->listens_at());
     membership.emplace(system, node, platform->transport(),

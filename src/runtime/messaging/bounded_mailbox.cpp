@@ -12,6 +12,7 @@
 #include "casty/runtime/ask.hpp"
 #include "core/assert.hpp"
 #include "runtime/messaging/ask.hpp"
+#include "runtime/messaging/ask_errors.hpp"
 #include "runtime/messaging/dead_letters.hpp"
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
@@ -35,6 +36,7 @@ namespace {
 struct permit_counter {
   std::atomic<std::uint64_t> state{0};
   std::atomic<std::uint32_t> capacity{0};
+  std::atomic<bool> throws{false};             // `overflow::throw_error`
   std::atomic<std::int64_t> logs_again_at{0};  // overflows after this time are logged again
 };
 
@@ -62,7 +64,7 @@ permit_counter& counter_at(std::uint32_t number) noexcept {
                          __ATOMIC_ACQUIRE)[number & (chunk_size - 1)];
 }
 
-std::uint32_t take_counter(std::uint32_t capacity) {
+std::uint32_t take_counter(std::uint32_t capacity, bool throws) {
   permit_table& table = permits();
   const std::lock_guard lock(table.mutex);
   std::uint32_t number = 0;
@@ -82,6 +84,7 @@ std::uint32_t take_counter(std::uint32_t capacity) {
   }
   permit_counter& word = counter_at(number);
   word.capacity.store(capacity, std::memory_order_relaxed);
+  word.throws.store(throws, std::memory_order_relaxed);
   word.logs_again_at.store(0, std::memory_order_relaxed);
   table.last_ticket += table.last_ticket == UINT32_MAX ? 2 : 1;
   word.state.store(std::uint64_t{table.last_ticket} << 32, std::memory_order_release);
@@ -125,6 +128,12 @@ permit_state reserve(const actor_handle& to) noexcept {
   } while (!word.state.compare_exchange_weak(seen, seen + 1, std::memory_order_acq_rel,
                                              std::memory_order_acquire));
   return permit_state::reserved;
+}
+
+bool throws_when_full(const actor_handle& actor) noexcept {
+  const std::uint32_t number = __atomic_load_n(&actor.actor->permits, __ATOMIC_ACQUIRE);
+  return number != 0 && counter_at(number).throws.load(std::memory_order_relaxed) &&
+         has_counter(actor, number);
 }
 
 void unreserve(const actor_handle& to) noexcept {
@@ -188,10 +197,11 @@ blocked_send::~blocked_send() {
 void bind_mailbox(cell* actor, const mailbox& to) {
   auto made = std::make_unique<mailbox_bound>();
   made->capacity = to.capacity & ~counts_handled;
-  made->overflow = to.overflow;
+  const bool throws = to.overflow == overflow::throw_error;
+  made->overflow = throws ? overflow::backpressure : to.overflow;
   made->counts_current = (to.capacity & counts_handled) != 0;
-  if (to.overflow == overflow::backpressure) {
-    made->record = take_counter(made->capacity);
+  if (made->overflow == overflow::backpressure) {
+    made->record = take_counter(made->capacity, throws);
     __atomic_store_n(&actor->permits, made->record, __ATOMIC_RELEASE);
   }
   rare_data_of(actor).bound = std::move(made);
@@ -352,6 +362,10 @@ void prepare_message(const actor_handle& to, envelope* open) {
   open->tag = translate(to.table, open->tag);
   if ((to.table & may_be_full) != 0) {
     open->flags = try_acquire_permit(to) ? envelope::has_permit : envelope::found_full;
+    if (open->flags == envelope::found_full && throws_when_full(to)) {
+      free_envelope(open);
+      throw error(errc::mailbox_full, path_text_of(to));
+    }
   }
 }
 

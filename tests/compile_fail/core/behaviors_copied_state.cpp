@@ -1,4 +1,6 @@
-// expect: handler_changes_only_a_copy_of_the_state<Deposit, long
+// expect: pass_copy_of_state*Deposit*long*take it by reference
+// lines: g++ 19 clang 25
+// flags: -Werror=deprecated-declarations
 #include "casty/actor.hpp"
 
 struct Deposit {

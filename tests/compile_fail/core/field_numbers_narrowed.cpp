@@ -1,5 +1,6 @@
-// expect(g++): number_may_not_fit_the_field_of<Deposit, long int>
-// expect(clang): number_may_not_fit_the_field_of<Deposit, long>
+// expect: narrow_number_for_field*Deposit*long*the number may not fit the field
+// lines: g++ 15 clang 25
+// flags: -Werror=deprecated-declarations
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

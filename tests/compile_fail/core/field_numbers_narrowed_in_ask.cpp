@@ -1,4 +1,6 @@
-// expect: number_may_not_fit_the_field_of<Withdraw, double>
+// expect: narrow_number_for_field*Withdraw*double*the number may not fit the field
+// lines: g++ 17 clang 25
+// flags: -Werror=deprecated-declarations
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

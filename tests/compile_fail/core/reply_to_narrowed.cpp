@@ -1,5 +1,6 @@
-// expect(g++): value_may_not_fit_the_reply<int, long int>
-// expect(clang): value_may_not_fit_the_reply<int, long>
+// expect: narrow_value_for_reply*int*long*the value may not fit the reply
+// lines: g++ 14 clang 25
+// flags: -Werror=deprecated-declarations
 #include "casty/actor.hpp"
 
 #ifdef CASTY_CONTROL

@@ -1,5 +1,6 @@
 // Slow receivers with backpressure: their senders go on, and the log names them.
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <semaphore>
 #include <string>
@@ -62,6 +63,45 @@ behavior<Item> frozen() {
         co_await ctx.sleep(casty::duration::seconds(3600));
         co_return behaviors::same;
       });
+}
+
+TEST_CASE(
+    "runtime/messaging/bounded_mailbox: with throw_error, tell throws and keeps the message") {
+  using Parcel = std::unique_ptr<int>;
+  casty::testkit::test_system system(1);
+  Numbers seen;
+  const auto receiver =
+      system.spawn(behaviors::receive<Parcel>([&seen](Parcel m) {
+                     seen.push_back(*m);
+                     return behaviors::same;
+                   }),
+                   "receiver", {.mailbox = {.capacity = 1, .overflow = overflow::throw_error}});
+  receiver.tell(std::make_unique<int>(1));
+  Parcel second = std::make_unique<int>(2);
+
+  CHECK_THROWS_WITH(receiver.tell(std::move(second)), doctest::Contains("/user/receiver"));
+  CHECK(!receiver.try_tell(std::move(second)));
+  system.drain();
+  receiver.tell(std::move(second));
+  system.drain();
+
+  CHECK(seen == Numbers{1, 2});
+  CHECK(system.counts().dead == 0);
+}
+
+TEST_CASE("runtime/messaging/bounded_mailbox: with throw_error, tell to a stopped actor is lost") {
+  casty::testkit::test_system system(1);
+  Numbers seen;
+  const auto receiver =
+      system.spawn(sink(seen), {}, {.mailbox = {.capacity = 1, .overflow = overflow::throw_error}});
+  system.stop(receiver);
+  system.drain();
+
+  receiver.tell(Item{1});
+  receiver.tell(Item{2});
+  system.drain();
+
+  CHECK(system.counts().dead == 2);
 }
 
 TEST_CASE("runtime/messaging/bounded_mailbox: a blocked subscriber does not stop its topic") {

@@ -6,6 +6,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "casty/core/deprecated.hpp"
 #include "casty/core/handlers.hpp"
 
 namespace casty::detail {
@@ -173,6 +174,9 @@ template <class Protocol, class Message, class State, class Handler>
   // A handler that takes the message by value or by `&&` gets it moved out of the envelope.
   using parameter = typename form::parameter;
   auto& message = detail::payload_of<Message>(now.message);
+  if constexpr (form::copies_state) {
+    detail::pass_copy_of_state<Message, State>();
+  }
   if constexpr (!form::takes_context && !form::takes_state) {
     return settles::settle(handler(static_cast<parameter&&>(message)), state, now, access);
   } else if constexpr (!form::takes_context) {

@@ -1,0 +1,63 @@
+/// @file
+/// Deprecated names and conversions of the core. See docs/upgrading.md.
+#pragma once
+
+// A warning from a template. g++ omits deprecations within installed headers, but not `warning`.
+#if defined(__clang__)
+#define CASTY_DEPRECATED_USE(text) [[deprecated(text)]]
+#else
+#define CASTY_DEPRECATED_USE(text) \
+  [[deprecated(text), gnu::warning("deprecated: " text), gnu::noipa]]
+#endif
+
+// g++ 12 would also warn about code that only initializes a struct which contains the field.
+#if defined(__clang__)
+#define CASTY_DEPRECATED_FIELD(text) [[deprecated(text)]]
+#else
+#define CASTY_DEPRECATED_FIELD(text)
+#endif
+
+namespace casty {
+
+class pending_send;
+
+namespace detail {
+
+template <class Message>
+struct reply_or_none;
+
+// True for a reply with a deprecated copy of a field. `join_names(reply)` makes both equal.
+template <class Reply>
+inline constexpr bool has_old_names = false;
+
+template <class Message, class Number>
+CASTY_DEPRECATED_USE("the number may not fit the field of the message; convert it explicitly")
+void narrow_number_for_field() noexcept {}
+
+template <class Reply, class Value>
+CASTY_DEPRECATED_USE("the value may not fit the reply; convert it explicitly")
+void narrow_value_for_reply() noexcept {}
+
+template <class Message, class State>
+CASTY_DEPRECATED_USE("the handler can change only a copy of the state; take it by reference")
+void pass_copy_of_state() noexcept {}
+
+}  // namespace detail
+
+// Diagnostics that are warnings today.
+template <class Message, class Number>
+struct number_may_not_fit_the_field_of;
+template <class Reply, class Value>
+struct value_may_not_fit_the_reply;
+template <class Message, class State>
+struct handler_changes_only_a_copy_of_the_state;
+
+using sending [[deprecated("use casty::pending_send")]] = pending_send;
+
+template <class Message>
+using answer_of [[deprecated("use casty::reply_of")]] =
+    typename detail::reply_or_none<Message>::type;
+
+}  // namespace casty
+
+#undef CASTY_DEPRECATED_USE

@@ -1,0 +1,13 @@
+/// @file
+/// Deprecated names of the runtime. See docs/upgrading.md.
+#pragma once
+
+namespace casty {
+
+class io_driver;
+struct platform;
+
+using event_source [[deprecated("use casty::io_driver")]] = io_driver;
+using seams [[deprecated("use casty::platform")]] = platform;
+
+}  // namespace casty
