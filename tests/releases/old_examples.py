@@ -22,6 +22,13 @@ FLAGS += run(["pkg-config", "--cflags", "libpq"]).split()
 LINKED = [f"-L{LIBRARIES}", f"-Wl,-rpath,{LIBRARIES}", "-lcasty-cluster", "-lcasty-core"]
 LINKED += ["-lcrypto", "-lpq", "-lsqlite3", "-pthread"]
 NEEDS_SERVER = ("18_", "25_", "26_")
+# With `overflow::backpressure`, `tell` threw in 1bf866f. The changelog names this difference.
+CHANGED_OUTPUT = {
+    ("1bf866f", "11_mailbox"): (
+        "// mailbox_full\n// try_tell: 0\n",
+        "// dead letter: Print, overflow\n",
+    ),
+}
 
 
 def extract(commit):
@@ -59,7 +66,10 @@ def check_ledger(program):
 def check(folder, name, sources):
     program = folder / name
     run([*COMPILER, *(each.with_suffix(".o") for each in sources), "-o", program, *LINKED])
-    compare = [sys.executable, folder / "tests/support/check_output.py", sources[0], program]
+    expected = folder / f"{name}.expected"
+    old_lines, new_lines = CHANGED_OUTPUT.get((folder.name, name), ("", ""))
+    expected.write_text(sources[0].read_text().replace(old_lines, new_lines))
+    compare = [sys.executable, folder / "tests/support/check_output.py", expected, program]
     if name == "ledger":
         check_ledger(program)
     elif name == "counter_test":
