@@ -50,7 +50,7 @@ TEST_CASE("config/load: all values of an example file are read") {
   CHECK(made.actors[0].settings.dispatcher == casty::dispatcher::blocking);
   CHECK(made.actors[1].name == "my-worker");
   CHECK(made.actors[1].settings.mailbox ==
-        casty::mailbox_settings{5000, casty::overflow::throw_error});
+        casty::mailbox_settings{5000, casty::overflow::backpressure});
   CHECK(made.actors[1].settings.supervision.strategy == casty::directive::stop);
   CHECK(made.actors[2].name == "child-\\d+");
   CHECK(made.actors[2].settings.mailbox ==
@@ -72,6 +72,14 @@ TEST_CASE("config/load: the keys of 1bf866f and of the Python library set their 
     cluster.heartbeat.interval_seconds = 0.25
   )"));
   CHECK(old.warnings.empty());
+}
+
+TEST_CASE("config/load: backpressure under the old key selects the policy that throws") {
+  const configuration old =
+      parse_config("defaults.mailbox = { capacity = 1, strategy = 'backpressure' }");
+
+  CHECK(old.defaults.mailbox.overflow == casty::overflow::throw_error);
+  CHECK(old == parse_config("defaults.mailbox = { capacity = 1, overflow = 'throw_error' }"));
 }
 
 TEST_CASE("config/load: the reference of 1bf866f loads, and its system logs the ignored key") {

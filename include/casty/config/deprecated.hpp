@@ -66,9 +66,11 @@ class old_optional : public std::optional<Value> {
     copied_ = static_cast<base&>(*this) = successor;
   }
 
-  friend bool operator==(const old_optional& left, const old_optional& right) noexcept {
-    return left.is_changed() == right.is_changed() &&
-           (!left.is_changed() || left.plain() == right.plain());
+  // A template, so that a plain value does not convert, and is compared as with any optional.
+  template <class Same>
+    requires std::is_same_v<Same, old_optional>
+  bool operator==(const Same& other) const noexcept {
+    return is_changed() == other.is_changed() && (!is_changed() || plain() == other.plain());
   }
 
  private:
