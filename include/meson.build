@@ -3,7 +3,6 @@ public_headers = [
   'casty/actor.hpp',
   'casty/asio.hpp',
   'casty/config/cluster_profile.hpp',
-  'casty/config/deprecated.hpp',
   'casty/config/load.hpp',
   'casty/config/settings.hpp',
   'casty/config/shared_configuration.hpp',

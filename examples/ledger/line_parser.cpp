@@ -99,9 +99,12 @@ struct reason_text {
 constexpr std::array<reason_text, 11> reason_texts = {{
     {"too_long", "a line can have 65536 bytes"},
     {"not_utf8", "the text must be Unicode; save the file as CSV UTF-8"},
-    {"bad_quotes", "a cell that begins with a quote must end with one, within 100 lines"},
+    {"bad_quotes",
+     "a cell that begins with a quote must end with one, within 100 lines and before the next "
+     "transaction"},
     {"column_count",
-     "a line must have the cells of the header; put a name with a separator in quotes"},
+     "a line must have the cells and the separator of the header; put a name with a separator in "
+     "quotes"},
     {"bad_id", "id must be a whole number from 1, without thousands separators or exponent"},
     {"id_not_increasing", "each id must be greater than the one before"},
     {"unknown_kind", "kind must be deposit, withdraw or transfer"},
@@ -145,6 +148,9 @@ parsed_line line_parser::parse(const line& read) {
   if (!has_all_cells(read)) {
     return reject_reason::column_count;
   }
+  if (layout_.cells > column_count && encloses_transaction(read.text)) {
+    return reject_reason::bad_quotes;
+  }
   columns parts;
   for (std::size_t column = 0; column < column_count; ++column) {
     const std::size_t position = layout_.positions[column];
@@ -162,12 +168,27 @@ parsed_line line_parser::parse(const line& read) {
   return transaction_in(parts);
 }
 
+// Two stray quotes in a further column, such as ditto marks, would hide the rows between them.
+bool line_parser::encloses_transaction(std::string_view row) const {
+  for (std::size_t end = row.find_first_of("\r\n"); end != std::string_view::npos;) {
+    row.remove_prefix(end + 1);
+    end = row.find_first_of("\r\n");
+    std::string text(row.substr(0, end));
+    std::erase(text, '"');
+    if (std::holds_alternative<transaction>(line_parser(layout_).parse({0, text}))) {
+      return true;
+    }
+  }
+  return false;
+}
+
 // A wrong number of cells may mean that cells have moved into other columns. It is accepted only
 // after a last column other_account, because a moved cell there makes a deposit invalid.
 bool line_parser::has_all_cells(const line& read) noexcept {
   const std::span<const std::string_view> cells = splitter_.cells();
   if (cells.size() >= layout_.named_cells && cells.size() <= layout_.cells) {
-    return true;
+    // Text without a column name may have moved there.
+    return std::ranges::all_of(cells.subspan(layout_.named_cells), &std::string_view::empty);
   }
   if (layout_.positions.back() + 1 != layout_.named_cells) {
     return false;

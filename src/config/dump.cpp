@@ -5,6 +5,7 @@
 #include <toml++/toml.h>
 
 #include "casty/config/load.hpp"
+#include "config/deprecated.hpp"
 #include "config/schema.hpp"
 
 namespace casty {

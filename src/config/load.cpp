@@ -13,6 +13,7 @@
 
 #include <toml++/toml.h>
 
+#include "config/deprecated.hpp"
 #include "config/name_pattern.hpp"
 #include "config/old_keys.hpp"
 #include "config/problems.hpp"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "config/deprecated.hpp"
 #include "config/name_pattern.hpp"
 #include "config/resolving.hpp"
 

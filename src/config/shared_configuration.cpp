@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "casty/config/settings.hpp"
+#include "config/deprecated.hpp"
 
 namespace casty {
 

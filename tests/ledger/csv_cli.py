@@ -145,6 +145,17 @@ class Refusals(CsvTest):
         self.settle(header + "2,deposit,,anna,1,500,\n3,deposit,,anna,1\n")
         self.assertEqual(self.reasons(), [(3, "column_count"), (4, "column_count")])
 
+    def test_text_without_a_column_name_rejects_its_row(self):
+        header = "id,kind,account,other_account,amount_cents,\n1,deposit,anna,,7,\n"
+        self.settle(header + "2,deposit,anna,,1,000\n")
+        self.assertEqual((self.balances(), self.reasons()), ({"anna": 7}, [(3, "column_count")]))
+
+    def test_ditto_marks_do_not_hide_a_transaction(self):
+        header = "id,kind,account,amount_cents,other_account,note\n1,deposit,a,5,,rent\n"
+        done = self.settle(header + '2,deposit,b,5,,"\n3,deposit,c,5,,"\n4,deposit,d,5,,\n')
+        self.assertEqual(self.reasons(), [(3, "bad_quotes")])
+        self.assertIn(b"before the next transaction", done.stderr)
+
     def test_a_file_that_is_cut_within_an_amount_does_not_book_it(self):
         self.settle(CLEAN + "5,deposit,anna,10")
         self.assertEqual((self.balances(), self.reasons()), (BALANCES, [(6, "column_count")]))

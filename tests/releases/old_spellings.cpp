@@ -138,7 +138,7 @@ TEST_CASE("releases/old_spellings: old fields of the settings show and replace t
   CHECK(config.cluster.gossip.interval == 5);
 
   config.defaults.mailbox.strategy = casty::overflow::backpressure;
-  config.cluster.unreachable_seconds = 6;
+  config.cluster.unreachable_seconds *= 1.5;
   config.cluster.heartbeat.interval = 0.25;
   config.cluster.gossip.interval_seconds = 7;
 
@@ -147,7 +147,7 @@ TEST_CASE("releases/old_spellings: old fields of the settings show and replace t
   CHECK(shared.get()->cluster.unreachable_timeout_seconds == 6);
   CHECK(shared.get()->cluster.heartbeat.interval_seconds == 0.25);
   CHECK(shared.get()->cluster.gossip.interval_seconds == 7);
-  CHECK(casty::parse_config(casty::to_toml(config)) == *shared.get());
+  CHECK(casty::parse_config(casty::to_toml(config)) == config);
 }
 
 #ifdef CASTY_HAS_POSTGRES

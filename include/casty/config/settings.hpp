@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "casty/config/cluster_profile.hpp"
-#include "casty/config/deprecated.hpp"
 #include "casty/core/deprecated.hpp"
 #include "casty/core/dispatcher.hpp"
 #include "casty/core/log_level.hpp"
@@ -22,7 +21,8 @@
 
 namespace casty {
 
-// Implicit constructors and comparisons use the deprecated fields.
+// A deprecated field is a copy of its successor, and replaces it if a program changes it. The field
+// `copied_...` tells casty whether that has happened. Implicit constructors use both.
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 
@@ -47,9 +47,10 @@ struct log_settings {
 struct mailbox_settings {
   std::optional<std::uint32_t> capacity = {};    ///< messages that may wait; 0, the default: any
   std::optional<casty::overflow> overflow = {};  ///< drop_new
-  CASTY_DEPRECATED_FIELD("use overflow") detail::old_optional<casty::overflow> strategy = {};
+  CASTY_DEPRECATED_FIELD("use overflow") std::optional<casty::overflow> strategy = {};
+  std::optional<casty::overflow> copied_strategy = {};
 
-  friend bool operator==(const mailbox_settings&, const mailbox_settings&) = default;
+  friend bool operator==(const mailbox_settings&, const mailbox_settings&);
 };
 
 /// `supervision`. If any key is set, the strategy applies to every actor whose code has no strategy
@@ -78,9 +79,10 @@ struct replication_settings {
   std::optional<std::uint32_t> replicas = {};      ///< 0
   std::optional<std::uint32_t> min_acks = {};      ///< not set: all replicas that are in sync
   std::optional<double> ack_timeout_seconds = {};  ///< 5
-  CASTY_DEPRECATED_FIELD("use ack_timeout_seconds") detail::old_optional<double> ack_timeout = {};
+  CASTY_DEPRECATED_FIELD("use ack_timeout_seconds") std::optional<double> ack_timeout = {};
+  std::optional<double> copied_ack_timeout = {};
 
-  friend bool operator==(const replication_settings&, const replication_settings&) = default;
+  friend bool operator==(const replication_settings&, const replication_settings&);
 };
 
 /// `[defaults]`, `[actors.NAME]`, and the result of `settings_for`.
@@ -111,10 +113,10 @@ struct named_actor_settings {
 struct gossip_settings {
   double interval_seconds = 1;
   std::uint32_t fanout = 3;  ///< members that are contacted per interval
-  CASTY_DEPRECATED_FIELD("use interval_seconds")
-  detail::old_number interval = detail::old_number::copy_of(1);
+  CASTY_DEPRECATED_FIELD("use interval_seconds") double interval = 1;
+  double copied_interval = 1;
 
-  friend bool operator==(const gossip_settings&, const gossip_settings&) = default;
+  friend bool operator==(const gossip_settings&, const gossip_settings&);
 };
 
 /// `[cluster.heartbeat]`. All members use the values that the founder with the first address had
@@ -122,10 +124,10 @@ struct gossip_settings {
 struct heartbeat_settings {
   double interval_seconds = 0.5;
   CASTY_DEPRECATED_FIELD("has no effect") double availability_check_interval = 2;
-  CASTY_DEPRECATED_FIELD("use interval_seconds")
-  detail::old_number interval = detail::old_number::copy_of(0.5);
+  CASTY_DEPRECATED_FIELD("use interval_seconds") double interval = 0.5;
+  double copied_interval = 0.5;
 
-  friend bool operator==(const heartbeat_settings&, const heartbeat_settings&) = default;
+  friend bool operator==(const heartbeat_settings&, const heartbeat_settings&);
 };
 
 /// `[cluster.failure_detector]`. All members use the values of one founder, as for `heartbeat`. A
@@ -161,8 +163,7 @@ struct cluster_settings {
   std::optional<std::string> previous_secret = {};  ///< also accepted, while the secret changes
   bool insecure = false;  ///< allows other machines to connect without secret and certificates
   double unreachable_timeout_seconds = 10;  ///< a node that is unreachable for longer is lost
-  CASTY_DEPRECATED_FIELD("use unreachable_timeout_seconds")
-  detail::old_number unreachable_seconds = detail::old_number::copy_of(10);
+  CASTY_DEPRECATED_FIELD("use unreachable_timeout_seconds") double unreachable_seconds = 10;
   /// Addresses that other nodes advertise, and where this node reaches them instead.
   std::map<std::string, std::string> address_map = {};
   tls_settings tls = {};
@@ -178,8 +179,9 @@ struct cluster_settings {
   heartbeat_settings heartbeat = {};
   failure_detector_settings failure_detector = {};
   std::optional<std::string> zone = {};  ///< for the placement of copies; without it, the host
+  double copied_unreachable_seconds = 10;
 
-  friend bool operator==(const cluster_settings&, const cluster_settings&) = default;
+  friend bool operator==(const cluster_settings&, const cluster_settings&);
 };
 
 /// The defaults of `[cluster]` for a profile. `profile = "fast"` in a file changes the defaults of
