@@ -148,9 +148,6 @@ parsed_line line_parser::parse(const line& read) {
   if (!has_all_cells(read)) {
     return reject_reason::column_count;
   }
-  if (layout_.cells > column_count && encloses_transaction(read.text)) {
-    return reject_reason::bad_quotes;
-  }
   columns parts;
   for (std::size_t column = 0; column < column_count; ++column) {
     const std::size_t position = layout_.positions[column];
@@ -165,17 +162,23 @@ parsed_line line_parser::parse(const line& read) {
   id = without_zero_fraction(id);
   kind = in_lower_case(kind);
   amount = without_zero_fraction(amount);
+  if (layout_.cells > column_count && encloses_transaction(read.text, id)) {
+    return reject_reason::bad_quotes;
+  }
   return transaction_in(parts);
 }
 
-// Two stray quotes in a further column, such as ditto marks, would hide the rows between them.
-bool line_parser::encloses_transaction(std::string_view row) const {
+// Two stray quotes in a further column, such as ditto marks, would hide the rows between them. A
+// line with the row's own id is the rest of the row.
+bool line_parser::encloses_transaction(std::string_view row, std::string_view id) const {
   for (std::size_t end = row.find_first_of("\r\n"); end != std::string_view::npos;) {
     row.remove_prefix(end + 1);
     end = row.find_first_of("\r\n");
     std::string text(row.substr(0, end));
     std::erase(text, '"');
-    if (std::holds_alternative<transaction>(line_parser(layout_).parse({0, text}))) {
+    line_parser parser(layout_);
+    if (std::holds_alternative<transaction>(parser.parse({0, text})) &&
+        parser.last_id_ != static_cast<std::uint64_t>(positive_number(id))) {
       return true;
     }
   }

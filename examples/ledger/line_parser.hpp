@@ -66,7 +66,7 @@ class line_parser {
  private:
   using columns = std::array<std::string_view, column_count>;
 
-  [[nodiscard]] bool encloses_transaction(std::string_view row) const;
+  [[nodiscard]] bool encloses_transaction(std::string_view row, std::string_view id) const;
   [[nodiscard]] bool has_all_cells(const line& read) noexcept;
   [[nodiscard]] parsed_line transaction_in(const columns& parts) noexcept;
 

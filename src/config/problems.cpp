@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <map>
 #include <utility>
 
 #include "casty/config/load.hpp"
@@ -14,12 +15,15 @@ std::vector<std::string> warnings_or_throw(std::vector<problem> problems, std::s
     return std::string(
         config_error(file, each.position.line, each.position.column, each.text).what());
   };
-  std::ranges::stable_sort(problems, [](const problem& left, const problem& right) {
-    return left.position < right.position;
-  });
+  // With clang, `stable_sort` of libstdc++ 12 gives a deprecation warning.
+  std::multimap<toml::source_position, problem> in_order;
+  for (problem& each : problems) {
+    const toml::source_position position = each.position;
+    in_order.emplace(position, std::move(each));
+  }
   std::vector<std::string> warnings;
   std::vector<problem> mistakes;
-  for (problem& each : problems) {
+  for (auto& [position, each] : in_order) {
     each.is_warning ? warnings.push_back(line_of(each)) : mistakes.push_back(std::move(each));
   }
   if (mistakes.empty()) {
