@@ -58,7 +58,8 @@ def compile_source(folder, source):
 
 def check_ledger(program):
     with tempfile.TemporaryDirectory() as work:
-        run([program, "generate", "--transactions=2000", "--accounts=50", "day.csv"], cwd=work)
+        options = ["--transactions=2000", "--accounts=50", "--seed=1"]
+        run([program, "generate", *options, "day.csv"], cwd=work)
         run([program, "run", "day.csv"], cwd=work)
         run([program, "verify", "day.csv"], cwd=work)
 

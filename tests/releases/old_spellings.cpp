@@ -85,7 +85,7 @@ TEST_CASE("releases/old_spellings: a number that narrows arrives if its value fi
 
 TEST_CASE("releases/old_spellings: a number that does not fit throws, and nothing is sent") {
   test_system system(1);
-  probe<Counter> received(system);
+  const probe<Counter> received(system);
   const auto ref = received.ref();
   const casty::reply_to<int> nobody = casty::ignored;
   int negative = -1;  // NOLINT(misc-const-correctness): a constant has other rules
