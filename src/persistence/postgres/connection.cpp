@@ -51,14 +51,6 @@ constexpr std::size_t large_message_bytes = 10'000'000;
   return trimmed(::PQresultErrorField(response, field));
 }
 
-// After a cancellation, the server reports a successful commit with only a warning.
-void note_warning(void* is_unreplicated, const pg_result* notice) noexcept {
-  const char* const function = ::PQresultErrorField(notice, PG_DIAG_SOURCE_FUNCTION);
-  if (function != nullptr && std::string_view(function) == "SyncRepWaitForLSN") {
-    *static_cast<bool*>(is_unreplicated) = true;
-  }
-}
-
 struct duplicate_descriptor {
   explicit duplicate_descriptor(int original) noexcept
       : number(::fcntl(original, F_DUPFD_CLOEXEC, 0)) {}
@@ -147,18 +139,33 @@ connection::connection(const std::string& conninfo, wait_limit limit, wanted_hos
   if (!is_good() || ::PQsetnonblocking(handle_.get(), 1) != 0) {
     fail();
   }
-  ::PQsetNoticeReceiver(handle_.get(), note_warning, &is_unreplicated_);
+  ::PQsetNoticeReceiver(handle_.get(), take_notice, this);
+}
+
+// After a cancellation, the server reports a successful commit with only a warning. libpq also
+// passes an error as a notice, if it arrives while no statement runs.
+void connection::take_notice(void* self, const pg_result* notice) noexcept {
+  const auto has = [notice](int field, std::string_view value) {
+    const char* const found = ::PQresultErrorField(notice, field);
+    return found != nullptr && found == value;
+  };
+  auto& to = *static_cast<connection*>(self);
+  to.is_unreplicated_ |= has(PG_DIAG_SOURCE_FUNCTION, "SyncRepWaitForLSN");
+  to.is_dismissed_ |= has(PG_DIAG_SEVERITY_NONLOCALIZED, "FATAL");
 }
 
 bool connection::is_good() const noexcept {
   return !has_failed_ && ::PQstatus(handle_.get()) == CONNECTION_OK;
 }
 
-// The server sends a reason before it closes a connection, so one read is not enough.
+// The server sends a reason, and closes the connection only when its process has ended. A write in
+// between would count as lost, although it cannot have run.
 bool connection::is_closed() {
   pollfd socket{::PQsocket(handle_.get()), POLLIN, 0};
   while (is_good() && ::poll(&socket, 1, 0) > 0) {
     has_failed_ = ::PQconsumeInput(handle_.get()) == 0;
+    (void)::PQisBusy(handle_.get());  // parses the input
+    has_failed_ |= is_dismissed_;
   }
   return !is_good();
 }

@@ -91,7 +91,7 @@ class connection {
   [[nodiscard]] bool is_good() const noexcept;
   /// True after the server has been silent for too long.
   [[nodiscard]] bool has_timed_out() const noexcept { return has_timed_out_; }
-  /// Whether the server has closed the connection while it was idle. It does not wait.
+  /// Whether the server has closed the idle connection, or has announced that. It does not wait.
   [[nodiscard]] bool is_closed();
   /// The process that the server has named at the start. A pooler invents one.
   [[nodiscard]] std::int64_t announced_pid() const noexcept;
@@ -107,6 +107,7 @@ class connection {
  private:
   struct outcome;
 
+  static void take_notice(void* self, const pg_result* notice) noexcept;
   void send(const statement& sent);
   void send_large(const std::string& sql);
   void flush();
@@ -120,6 +121,7 @@ class connection {
   connection_handle handle_;
   bool has_failed_ = false;
   bool has_timed_out_ = false;
+  bool is_dismissed_ = false;     // the server has sent the reason for which it closes
   bool is_unreplicated_ = false;  // the server has given up the wait for a synchronous standby
 };
 

@@ -27,6 +27,23 @@ TEST_CASE("persistence/postgres/session: no operation fails after the end of an 
   }
 }
 
+TEST_CASE("persistence/postgres/session: a connection is closed once the server announces that") {
+  database db;
+  casty::postgres::connection idle(db.conninfo, casty::duration::seconds(60));
+  const std::string schema(
+      idle.execute("CREATE TEMP TABLE kept(); SELECT pg_my_temp_schema()::regnamespace")
+          .back()
+          .text(0, 0));
+  CHECK_FALSE(idle.is_closed());
+
+  // The process cannot end before it has removed its temporary table.
+  db.admin.run("BEGIN; LOCK " + schema + ".kept; SELECT pg_terminate_backend(" +
+               std::to_string(idle.announced_pid()) + ")");
+  db.admin.await_true("count(*) = 1 FROM pg_locks WHERE NOT granted");
+
+  CHECK(idle.is_closed());
+}
+
 TEST_CASE("persistence/postgres/session: a write whose connection breaks is repeated, once") {
   database db;
   blocking_journal journal = journal_at(db.conninfo);
