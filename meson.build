@@ -74,9 +74,8 @@ endif
 
 # A project that uses casty gets the library and nothing else.
 if not meson.is_subproject()
-  if libcrypto.found() and libssl.found()
-    subdir('tools/casty')
-  endif
+  cli11 = dependency('CLI11')
+  subdir('tools/casty')
   if get_option('examples').allowed()
     subdir('examples')
   endif

@@ -199,3 +199,16 @@ if get_option('b_sanitize') == 'none'
     timeout: 240,
   )
 endif
+
+# For bench/instructions/count.
+bench_instructions = executable(
+  'bench_instructions',
+  'instructions/scenarios.cpp',
+  cpp_args: casty_warnings,
+  dependencies: casty_observe_dep,
+)
+if get_option('tests').allowed()
+  foreach scenario : ['ping-pong', 'ask', 'spawn']
+    test('instructions ' + scenario, bench_instructions, args: [scenario, '1000'], suite: 'bench')
+  endforeach
+endif

@@ -20,12 +20,13 @@ example_programs = [
   '17_event_sourcing.cpp',
   '21_http.cpp',
   '32_projection.cpp',
+  '34_traces.cpp',
 ]
 
 # The small programs run for a moment, so optimizing them would only slow down the build.
 unoptimized = ['optimization=0']
 
-example_dependencies = {}
+example_dependencies = {'33_observing.cpp': casty_observe_dep}
 foreach program : example_programs
   example_dependencies += {program: casty_core_dep}
 endforeach

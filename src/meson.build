@@ -74,18 +74,22 @@ core_sources = [
   'runtime/actor/death_watch.cpp',
   'runtime/actor/idle_stop.cpp',
   'runtime/actor/interceptors.cpp',
+  'runtime/actor/journal_times.cpp',
   'runtime/actor/lifecycle.cpp',
   'runtime/actor/reminder.cpp',
+  'runtime/actor/spans.cpp',
   'runtime/actor/subscriptions.cpp',
   'runtime/actor/supervision.cpp',
   'runtime/actor/system_messages.cpp',
   'runtime/actor/timers.cpp',
+  'runtime/actor/trace.cpp',
   'runtime/actor/turn.cpp',
   'runtime/memory/blocks.cpp',
   'runtime/memory/trim.cpp',
   'runtime/messaging/ask.cpp',
   'runtime/messaging/ask_errors.cpp',
   'runtime/messaging/ask_timeouts.cpp',
+  'runtime/messaging/ask_times.cpp',
   'runtime/messaging/bounded_mailbox.cpp',
   'runtime/messaging/dead_letters.cpp',
   'runtime/messaging/deferred_replies.cpp',
@@ -93,10 +97,14 @@ core_sources = [
   'runtime/messaging/future.cpp',
   'runtime/messaging/identified_requests.cpp',
   'runtime/messaging/inflight_sends.cpp',
+  'runtime/messaging/traced_messages.cpp',
   'runtime/routing/receptionist.cpp',
   'runtime/routing/routers.cpp',
+  'runtime/scheduler/census.cpp',
   'runtime/scheduler/migration.cpp',
+  'runtime/scheduler/sampler.cpp',
   'runtime/scheduler/suspended_handlers.cpp',
+  'runtime/scheduler/worker_checks.cpp',
   'runtime/scheduler/worker_idle.cpp',
   'runtime/scheduler/worker_loop.cpp',
   'runtime/scheduler/worker_pool.cpp',
@@ -104,12 +112,18 @@ core_sources = [
   'runtime/services/event_bus.cpp',
   'runtime/services/log_sink.cpp',
   'runtime/services/log_thread.cpp',
+  'runtime/services/loss_log.cpp',
+  'runtime/services/metric_list.cpp',
   'runtime/services/names.cpp',
   'runtime/services/printable_text.cpp',
   'runtime/services/processor_count.cpp',
+  'runtime/services/prometheus_text.cpp',
   'runtime/state/cell_allocator.cpp',
+  'runtime/state/message_tally.cpp',
   'runtime/state/timer_wheel.cpp',
+  'runtime/state/trace_context.cpp',
   'runtime/system/engine.cpp',
+  'runtime/system/metrics.cpp',
   'runtime/system/signal_wait.cpp',
   'runtime/system/spawn.cpp',
   'runtime/system/spawn_config.cpp',
@@ -185,14 +199,74 @@ casty_core_dep = declare_dependency(
 meson.override_dependency('casty-core', casty_core_dep)
 pkg.generate(core_lib, description: 'Actors whose protocols the compiler checks')
 
+observe_sources = [
+  'observe/access.cpp',
+  'observe/activity.cpp',
+  'observe/actor_rows.cpp',
+  'observe/actor_survey.cpp',
+  'observe/actor_tree.cpp',
+  'observe/event_text.cpp',
+  'observe/findings.cpp',
+  'observe/health.cpp',
+  'observe/http_server.cpp',
+  'observe/inspector.cpp',
+  'observe/io_threads.cpp',
+  'observe/journal_views.cpp',
+  'observe/json_text.cpp',
+  'observe/local_server.cpp',
+  'observe/observer.cpp',
+  'observe/query.cpp',
+  'observe/routes.cpp',
+  'observe/station.cpp',
+]
+page_files = {}
+foreach file : ['index.html', 'icon.svg', 'page.css', 'page.js', 'parts.js', 'views.js']
+  page_files += {file.underscorify(): import('fs').read('observe/page' / file)}
+endforeach
+configure_file(input: 'observe/page/page_files.hpp.in', output: '@BASENAME@', configuration: page_files)
+if unity_build
+  arguments = ['observe', meson.current_source_dir(), observe_sources]
+  observe_sources = custom_target(
+    'observe_units',
+    output: run_command(unity, arguments, check: true).stdout().split(),
+    command: [unity, '--into', '@OUTDIR@', arguments],
+  )
+endif
+observe_options = {
+  'cpp_args': [casty_warnings, direct_call_args],
+  'link_args': library_link_args,
+  'link_depends': 'exports.map',
+  'include_directories': [public, private],
+  'dependencies': [threads, boost, casty_core_dep],
+  'version': meson.project_version(),
+  'soversion': soversion,
+  'install': true,
+  # The search path of a program does not apply to the libraries that only another library needs.
+  'install_rpath': '$ORIGIN',
+}
+if shared
+  observe_lib = shared_library('casty-observe', observe_sources, kwargs: observe_options)
+else
+  observe_lib = library('casty-observe', observe_sources, kwargs: observe_options)
+endif
+casty_observe_dep = declare_dependency(link_with: observe_lib, dependencies: casty_core_dep)
+meson.override_dependency('casty-observe', casty_observe_dep)
+pkg.generate(
+  observe_lib,
+  description: 'Metrics, health checks and an inspector page for actor systems',
+  requires: core_lib,
+)
+install_subdir('../tools/monitoring', install_dir: get_option('datadir') / 'casty')
+
 # Nodes that talk, where there is OpenSSL.
 if libcrypto.found() and libssl.found()
   cluster_sources = [
     'cluster/admin/admin.cpp',
+    'cluster/admin/admin_views.cpp',
+    'cluster/admin/cluster_report.cpp',
     'cluster/admin/copy_admin.cpp',
     'cluster/admin/copy_status.cpp',
     'cluster/admin/data_admin.cpp',
-    'cluster/admin/json_text.cpp',
     'cluster/driver/attached_services.cpp',
     'cluster/driver/membership_driver.cpp',
     'cluster/driver/seed_names.cpp',
@@ -210,6 +284,7 @@ if libcrypto.found() and libssl.found()
     'cluster/node/configured_timing.cpp',
     'cluster/node/member_events.cpp',
     'cluster/node/node_membership.cpp',
+    'cluster/node/node_observer.cpp',
     'cluster/node/socket_platform.cpp',
     'cluster/node/system.cpp',
     'cluster/services/copy_owners.cpp',
@@ -240,7 +315,6 @@ if libcrypto.found() and libssl.found()
     'net/peer/frame.cpp',
     'net/peer/handshake.cpp',
     'net/transport/host_and_port.cpp',
-    'net/transport/local_server.cpp',
     'net/transport/loop_ownership.cpp',
     'net/transport/event_loop.cpp',
     'net/peer/resend_buffer.cpp',
@@ -300,6 +374,7 @@ if libcrypto.found() and libssl.found()
     'sharding/shard_events.cpp',
     'sharding/shard_hand_off.cpp',
     'sharding/shard_messages.cpp',
+    'sharding/shard_meter.cpp',
     'sharding/shard_number.cpp',
     'sharding/shard_peers.cpp',
     'sharding/shard_region.cpp',
@@ -335,15 +410,8 @@ if libcrypto.found() and libssl.found()
       command: [unity, '--into', '@OUTDIR@', arguments],
     )
   endif
-  cluster_options = {
-    'cpp_args': [casty_warnings, direct_call_args],
-    'link_args': library_link_args,
-    'link_depends': 'exports.map',
-    'include_directories': [public, private],
-    'dependencies': [threads, boost, casty_core_dep, libcrypto, libssl],
-    'version': meson.project_version(),
-    'soversion': soversion,
-    'install': true,
+  cluster_options = observe_options + {
+    'dependencies': [threads, boost, casty_observe_dep, libcrypto, libssl],
   }
   if shared
     cluster_lib = shared_library('casty-cluster', cluster_sources, kwargs: cluster_options)
@@ -353,7 +421,7 @@ if libcrypto.found() and libssl.found()
   casty_cluster_dep = declare_dependency(
     include_directories: public,
     link_with: cluster_lib,
-    dependencies: casty_core_dep,
+    dependencies: casty_observe_dep,
   )
   meson.override_dependency('casty-cluster', casty_cluster_dep)
   install_data(
@@ -364,7 +432,7 @@ if libcrypto.found() and libssl.found()
   pkg.generate(
     cluster_lib,
     description: 'Actors of several nodes, and the cluster they live in',
-    requires: core_lib,
+    requires: observe_lib,
   )
 
   ddata_sources = [

@@ -125,6 +125,20 @@ unit_tests = {
   'examples': [
     'examples/on_test_system.cpp',
   ],
+  'observe': [
+    'observe/event_text.cpp',
+    'observe/local_server.cpp',
+    'observe/observer.cpp',
+    'runtime/actor/journal_times.cpp',
+    'runtime/metrics.cpp',
+    'runtime/scheduler/census.cpp',
+    'runtime/scheduler/sampler.cpp',
+    'runtime/scheduler/worker_checks.cpp',
+    'runtime/services/loss_log.cpp',
+    'runtime/services/top_list.cpp',
+    'runtime/trace.cpp',
+    'sharding/shard_meter.cpp',
+  ],
   'testkit': [
     'testkit/behavior_kit.cpp',
     'testkit/effects.cpp',
@@ -281,7 +295,6 @@ unit_tests = {
     'net/peer/handshake.cpp',
     'net/transport/blocking_thread.cpp',
     'net/transport/host_and_port.cpp',
-    'net/transport/local_server.cpp',
     'net/transport/loop_ownership.cpp',
     'net/transport/event_loop.cpp',
     'net/peer/resend_buffer.cpp',
@@ -376,7 +389,8 @@ doctest_main = static_library(
   dependencies: doctest,
 )
 cluster_suites = [
-  'cluster', 'consensus', 'membership', 'net', 'remote', 'replication', 'sharding', 'simulation',
+  'cluster', 'consensus', 'membership', 'net', 'observe', 'remote', 'replication', 'sharding',
+  'simulation',
 ]
 # These tests cannot be in a namespace of tools/unity.py: they specialize templates, replace
 # functions of the C library, depend on the full names of their types, or repeat a name of support/.
@@ -596,7 +610,7 @@ if libcrypto.found() and libssl.found() and not sanitized
         doctest_main,
         static_library('cluster_objects', objects: cluster_lib.extract_all_objects(recursive: false)),
       ],
-      dependencies: [casty_core_dep, doctest, libcrypto, libssl],
+      dependencies: [casty_observe_dep, doctest, libcrypto, libssl],
       override_options: unoptimized,
     ),
     suite: 'replication',
@@ -679,6 +693,33 @@ test(
   suite: 'cluster',
   timeout: 300,
 )
+
+# Observers of real programs. The suite monitoring needs Chromium and Prometheus.
+observer_program = executable(
+  'observer_program',
+  'observe/observer_program.cpp',
+  cpp_args: casty_warnings,
+  include_directories: [private, include_directories('.')],
+  dependencies: casty_ddata_dep,
+  override_options: unoptimized,
+)
+test(
+  'observe_cli',
+  python,
+  args: [files('observe/observe_cli.py'), casty_tool, observer_program],
+  suite: 'observe',
+  priority: 1,  # it mostly waits
+  timeout: 600,
+)
+if not sanitized
+  test(
+    'monitoring',
+    find_program('/usr/bin/python3', 'python3'),  # Debian installs Selenium for its own Python
+    args: [files('observe/monitoring.py'), casty_tool, observer_program],
+    suite: 'monitoring',
+    timeout: 900,
+  )
+endif
 
 test(
   'first_process',

@@ -11,8 +11,8 @@ if [ "$debian" = 12 ]; then
 fi
 
 library_packages=(g++ meson ninja-build pkg-config "$boost_package" libcereal-dev
-  libspdlog-dev libsqlite3-dev libssl-dev libtomlplusplus-dev)
-demo_packages=("${library_packages[@]}" libcli11-dev libpq-dev libutf8proc-dev)
+  libcli11-dev libspdlog-dev libsqlite3-dev libssl-dev libtomlplusplus-dev)
+demo_packages=("${library_packages[@]}" libpq-dev libutf8proc-dev)
 # Meson needs cmake to find doctest and rapidcheck, which have no pkg-config files.
 test_packages=("${demo_packages[@]}" cmake doctest-dev iproute2 librapidcheck-dev
   libbenchmark-dev nftables openssl pgbouncer postgresql)

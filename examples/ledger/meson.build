@@ -1,4 +1,3 @@
-cli11 = dependency('CLI11', required: get_option('examples'))
 utf8proc = dependency('libutf8proc', required: get_option('examples'))
 
 # All sources except the program and its options. The tests link them, too.
@@ -58,7 +57,7 @@ if unity_build
 endif
 
 ledger_include = include_directories('..')
-if cli11.found() and utf8proc.found() and libcrypto.found() and libssl.found()
+if utf8proc.found() and libcrypto.found() and libssl.found()
   ledger_core = static_library(
     'ledger_core',
     ledger_sources,

@@ -148,6 +148,11 @@ void add_run(CLI::App& app, run_options& run, raw_journal& journal) {
       ->check(CLI::Range(1U, nodes_max))
       ->type_name("N");
   add_kill(*sub, run);
+  sub->add_option("--observe", run.observe_port,
+                  "Serve the inspector page and metrics at http://127.0.0.1:PORT;\n"
+                  "further nodes take the next ports")
+      ->check(CLI::Range(1U, 65536 - nodes_max))
+      ->type_name("PORT");
   add_journal(*sub, journal, "; memory for\ninput that is not a regular file)");
   sub->add_flag("--fresh", run.fresh,
                 "Begin anew, and keep a journal that is there under a numbered name");

@@ -40,6 +40,7 @@ struct run_options {
   int kill_percent = 50;
   bool in_cluster = false;  // this process is a node; another one continues if it ends
   std::optional<std::string> table = {};  // of balances; default: see `table_place`
+  unsigned observe_port = 0;              // of the inspector page, and of the first node; 0: none
 };
 
 /// One node of a cluster. It settles `run.input` if the cluster chooses it for that.

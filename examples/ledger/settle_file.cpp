@@ -96,7 +96,8 @@ class settling {
                     .table = table_for(options_, place_),
                     .fresh = options_.fresh,
                     .workers = options_.workers,
-                    .while_waiting = [this] { stopped_.check(); }});
+                    .while_waiting = [this] { stopped_.check(); },
+                    .observe_port = options_.observe_port});
     try {
       read_settled_lines();
       settle_new_lines();

@@ -151,11 +151,18 @@ void visit_keys(auto& v, maybe_const<cluster_settings> auto& settings) {
   v.section("failure_detector", settings.failure_detector);
 }
 
+void visit_keys(auto& v, maybe_const<observe_settings> auto& settings) {
+  v.value("port", settings.port, limits{0, 65535});
+  v.value("host", settings.host, limits{});
+  v.value("token_file", settings.token_file, limits{});
+}
+
 void visit_keys(auto& v, maybe_const<configuration> auto& settings) {
   v.section("system", settings.system);
   v.section("log", settings.log);
   v.section("defaults", settings.defaults);
   v.section("cluster", settings.cluster);
+  v.section("observe", settings.observe);
 }
 
 }  // namespace casty::detail

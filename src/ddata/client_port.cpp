@@ -23,12 +23,25 @@ detail::ask_state* client_port::open_future(const structure& target, data_call f
                                             const detail::data_reply& reply,
                                             duration shown_timeout) const {
   detail::ask_state* const ask = detail::open_future(*settings_.home, reply, duration::max());
+  calls_[code_of(function)].fetch_add(1, std::memory_order_relaxed);
   ask->head.tag = detail::pack_timeout(shown_timeout);
   std::array<char, detail::lookup_target_bytes / 2> text;
   std::size_t size = call_names[code_of(function)].copy(text.data(), text.size());
   size += target.subject.copy(text.data() + size, text.size() - size);
   detail::describe_request(ask, {text.data(), size});
   return ask;
+}
+
+void client_port::add_metrics(detail::metric_list& to) {
+  for (std::size_t at = 0; at < calls_.size(); ++at) {
+    if (const std::uint64_t count = calls_[at]; count != 0) {
+      to.add({"data_operations_total", "Operations on distributed data that this node has begun."},
+             {{"data", settings_.type}, {"operation", std::string(call_names[at].substr(1))}},
+             count);
+    }
+  }
+  to.add({"data_operations_open", "Operations on distributed data that wait for their results."},
+         {{"data", settings_.type}}, budget_.operations());
 }
 
 bool client_port::charge(open_reply& reply, std::size_t bytes) noexcept {

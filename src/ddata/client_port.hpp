@@ -2,6 +2,7 @@
 /// The entrance to the client of a node, for the threads of handles.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -16,6 +17,7 @@
 #include "casty/actor.hpp"
 #include "cluster/services/data_objects.hpp"
 #include "ddata/structure.hpp"
+#include "runtime/services/metric_list.hpp"
 
 namespace casty::ddata {
 
@@ -40,7 +42,7 @@ struct port_settings {
 /// mailbox, so operations share batches without a timer.
 ///
 /// @thread  Any.
-class client_port final : public cluster::data_object {
+class client_port final : public cluster::data_object, public detail::metric_source {
  public:
   using survey_handler = std::function<void(std::string)>;
 
@@ -61,6 +63,7 @@ class client_port final : public cluster::data_object {
   /// After `close`, the operation stays with the caller, and fails when it is destroyed.
   void submit(submission& added);
   void describe(survey_handler done) override;
+  void add_metrics(detail::metric_list& to) override;
 
   // For the client.
   void wake();
@@ -74,6 +77,7 @@ class client_port final : public cluster::data_object {
   const port_settings settings_;
   std::optional<actor_ref<client_wakeup>> client_;
   operation_budget budget_;
+  mutable std::array<std::atomic<std::uint64_t>, code_of(data_call::arrive) + 1> calls_ = {};
   std::atomic<std::uint64_t> last_owner_id_ = 0;
 
   std::mutex mutex_;

@@ -100,6 +100,7 @@ std::shared_ptr<ddata::client_port> open_object(clustered_actor_system& node,
       ddata::port_settings{name, node.address(), static_cast<std::uint32_t>(shard_actors->size()),
                            replication.min_acks != 0U, system->first_inbox, is_in_memory(options),
                            journal_access::weak(store), replication, options.role});
+  enlist(system->measures.sources, port);
   ddata::spawn_client(node, {port, shard_actors, &shards});
   return port;
 }

@@ -33,6 +33,7 @@ class operation_budget {
   void give_back(std::uint64_t amount) noexcept {
     used_.fetch_sub(amount, std::memory_order_relaxed);
   }
+  [[nodiscard]] std::uint64_t operations() const noexcept { return used_ / one_operation; }
 
  private:
   static constexpr std::uint64_t one_operation = std::uint64_t{1} << 40U;

@@ -2,17 +2,17 @@
 
 #include <algorithm>
 
-#include "cluster/admin/json_text.hpp"
 #include "cluster/state/shard_ranges.hpp"
 #include "ddata/structure.hpp"
+#include "observe/json_text.hpp"
 
 namespace casty::ddata {
 
 namespace {
 
-using cluster::json_array;
-using cluster::json_object;
-using cluster::json_string;
+using observe::json_array;
+using observe::json_object;
+using observe::json_string;
 
 // Tokens are strings, because many readers of JSON round numbers above 2^53.
 std::string claims_json(const std::vector<claim_summary>& claims,

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <condition_variable>
 #include <cstddef>
 #include <cstdint>
@@ -20,6 +21,7 @@
 #include <vector>
 
 #include "casty/persistence/journal.hpp"
+#include "persistence/commit_counter.hpp"
 #include "persistence/numbers.hpp"
 #include "persistence/store_requests.hpp"
 
@@ -95,6 +97,7 @@ class group_writer {
 
   /// For the functions of the store that any thread may call.
   [[nodiscard]] const Store& store() const noexcept { return store_; }
+  [[nodiscard]] std::uint64_t commits() const noexcept { return commits_; }
 
  private:
   class operation {
@@ -234,6 +237,7 @@ class group_writer {
         each->run(store_);
       }
       store_.commit();
+      ++commits_;
     } catch (const std::exception& failed) {
       return undo(failed);
     }
@@ -279,6 +283,7 @@ class group_writer {
   Store store_;                              // used only by the writer's thread
   std::optional<journal_status> is_broken_;  // writer's thread only: why nothing is written now
   bool is_undone_ = true;  // writer's thread only: the last failed transaction was undone
+  std::atomic<std::uint64_t> commits_ = 0;
   std::mutex mutex_;
   std::condition_variable changed_;
   std::deque<std::unique_ptr<operation>> waiting_;
@@ -286,7 +291,7 @@ class group_writer {
 };
 
 template <class Store>
-class grouped_journal : public event_journal {
+class grouped_journal : public event_journal, public commit_counter {
  public:
   template <class... Arguments>
   explicit grouped_journal(std::size_t group_max, const Arguments&... arguments)
@@ -352,6 +357,7 @@ class grouped_journal : public event_journal {
             reply_to<event_stream_page> done) override {
     writer_->put(std::move(done), read_request{previous, count_max});
   }
+  [[nodiscard]] std::uint64_t commits() const noexcept override { return writer_->commits(); }
 
  protected:
   [[nodiscard]] group_writer<Store>& writer() const noexcept { return *writer_; }

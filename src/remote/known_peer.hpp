@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "net/peer/identity.hpp"
+#include "runtime/state/trace_context.hpp"
 
 namespace casty::remote {
 
@@ -64,6 +65,7 @@ struct known_peer {
   std::shared_ptr<peer_host> host;
   std::map<std::uint64_t, std::uint64_t> refused_schemas = {};  // with the last refusing actor
   bool has_reported_loss = false;                               // on its current connection
+  detail::trace_context next_trace = {};
 };
 
 }  // namespace casty::remote

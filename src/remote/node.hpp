@@ -131,6 +131,15 @@ class node final : public detail::remote_node,
   /// Peers for which this node stores anything. On the network's thread.
   [[nodiscard]] std::size_t known_peers();
 
+  struct traffic_counts {
+    std::uint64_t sent_bytes = 0;
+    std::uint64_t received_bytes = 0;
+    std::uint64_t queued_bytes = 0;
+    std::uint64_t refusals = 0;
+  };
+  /// Sums over all peers. On the network's thread.
+  [[nodiscard]] traffic_counts traffic();
+
   // node_link
   void publish(const detail::actor_handle& actor, const void* protocol) override;
   void watched(const detail::actor_handle& actor) override;
@@ -225,8 +234,8 @@ class node final : public detail::remote_node,
    public:
     explicit inbound(node& node) noexcept : node_(node) {}
 
-    [[nodiscard]] const known_peer* sender() const noexcept { return sender_; }
-    void set_sender(const known_peer* sender) noexcept { sender_ = sender; }
+    [[nodiscard]] known_peer* sender() const noexcept { return sender_; }
+    void set_sender(known_peer* sender) noexcept { sender_ = sender; }
 
     [[nodiscard]] detail::actor_handle read_ref(
         wire::byte_reader& from, const wire::protocol_descriptor& descriptor) override {
@@ -247,7 +256,7 @@ class node final : public detail::remote_node,
     void count_ref();
 
     node& node_;
-    const known_peer* sender_ = nullptr;  // of the message that was received last
+    known_peer* sender_ = nullptr;  // of the message that was received last
     std::uint64_t receiver_ = 0;
     std::size_t refs_ = 0;  // in the current message
   };
@@ -297,6 +306,7 @@ class node final : public detail::remote_node,
   void on_peer_lost(const net::node_identity& from, wire::byte_reader& reader);
   void on_goodbye(const net::node_identity& from, wire::byte_reader& reader);
   void on_dropped(const net::node_identity& from, wire::byte_reader& reader);
+  void on_trace(wire::byte_reader& reader);
   void send_drops();
   // Publishes a message to a remote actor as a dead letter.
   void lose_message(const actor_address& to, std::uint64_t fingerprint, dead_letter_reason reason);
@@ -401,6 +411,7 @@ class node final : public detail::remote_node,
   // The hosts outlive connections, because refs to other nodes may remain.
   std::map<std::string, std::weak_ptr<peer_host>> hosts_;
   std::uint64_t last_peer_ = 0;
+  std::uint64_t received_bytes_ = 0;
   std::unique_ptr<net::operation> reporting_drops_;
   std::unique_ptr<net::operation> contacting_homes_;
   std::unique_ptr<net::operation> giving_up_;

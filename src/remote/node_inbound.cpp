@@ -56,6 +56,7 @@ void node::message(const net::node_identity& from, net::lane lane, byte_view byt
     inbound_.set_sender(&add_peer(from));
   }
   inbound_.begin_message();
+  received_bytes_ += sizeof(std::uint32_t) + bytes.size();  // with its length, as the sender counts
   try {
     const byte_view asks = split_asks(bytes);
     try {
@@ -139,6 +140,8 @@ void node::dispatch(const net::node_identity& from, byte_view bytes, byte_view a
       return on_goodbye(from, reader);
     case opcode::dropped:
       return on_dropped(from, reader);
+    case opcode::trace:
+      return on_trace(reader);
   }
   throw error(errc::corrupt,
               "a note of the unknown kind " + std::to_string(static_cast<std::uint8_t>(kind)));
@@ -157,7 +160,17 @@ void node::refuse_asks(const net::node_identity& from, byte_view asks, errc erro
   put(from.address, bytes);
 }
 
+void node::on_trace(wire::byte_reader& reader) {
+  inbound_.sender()->next_trace = {.high = reader.read_number<std::uint64_t>(),
+                                   .low = reader.read_number<std::uint64_t>(),
+                                   .span = reader.read_number<std::uint64_t>()};
+}
+
 void node::on_tell(const net::node_identity& from, byte_view bytes, byte_view asks) {
+  std::optional<detail::trace_switch> traced;
+  if (detail::trace_context& next = inbound_.sender()->next_trace; next.is_active()) [[unlikely]] {
+    traced.emplace(std::exchange(next, {}));
+  }
   wire::byte_reader reader(bytes);
   if (!is_for_this_incarnation(reader)) {
     return refuse_asks(from, asks, errc::unavailable);

@@ -155,6 +155,16 @@ void node::contact_homes(const std::string& last) {
   }
 }
 
+node::traffic_counts node::traffic() {
+  traffic_counts counts{waiting_bytes_.sent_bytes, received_bytes_, 0, refusals_.total()};
+  const std::lock_guard lock(queues_mutex_);
+  for (const auto& [address, queue] : queues_) {
+    counts.queued_bytes +=
+        queue->queued_bytes() + endpoint_.unacknowledged_bytes_to(address, net::lane::user);
+  }
+  return counts;
+}
+
 std::size_t node::known_peers() {
   const std::lock_guard lock(mutex_);
   const std::lock_guard queues_lock(queues_mutex_);
@@ -283,6 +293,7 @@ void node::connected(const std::string& address, net::lane lane) {
   if (lane != net::lane::user) {
     return;
   }
+  channel_to(address)->set_version(endpoint_.version_of(address, lane));
   detail::note_unreachable(address, {});
   lost_.erase(address);
   departing_.erase(address);

@@ -35,14 +35,8 @@ class node_platform {
   /// Stores the agreed log of a node with `data_dir`. Null: a file in that folder does.
   [[nodiscard]] virtual consensus::log_volume* log_volume() noexcept { return nullptr; }
 
-  /// Replies to programs of the same user on this machine, until the result is destroyed. Null if
-  /// there are no such programs, as in a simulation.
-  ///
-  /// @throws  `casty::error` with unavailable.
-  [[nodiscard]] virtual std::unique_ptr<net::operation> serve_locally(
-      const std::string& /*name*/, std::function<std::string(std::string_view request)> /*reply*/) {
-    return nullptr;
-  }
+  /// Lets a simulation make the requests of the program `casty`.
+  virtual void take_requests(const std::function<std::string(std::string_view)>& /*reply*/) {}
 
   /// Starts the network, which reports events until `stop`.
   virtual void start() = 0;

@@ -33,9 +33,13 @@ enum class opcode : std::uint8_t {
   schema_refused = 10,  ///< run, fingerprint, name, both descriptions, optionally an actor
   peer_lost = 11,       ///< run, last session of the receiver: the sender has lost the receiver
   goodbye = 12,         ///< run: the sender has terminated, and its refs are invalid
-  dropped = 13          ///< run, then for each message that a full mailbox has dropped: actor of
+  dropped = 13,         ///< run, then for each message that a full mailbox has dropped: actor of
                         ///< the sender, fingerprint
+  trace = 14            ///< id of a trace, 16 bytes, and of a span: the context of the next `tell`
 };
+
+/// The first version of the protocol with `opcode::trace`.
+inline constexpr std::uint16_t trace_version = 5;
 
 [[nodiscard]] inline opcode kind_of(byte_view message) noexcept {
   return message.empty() ? opcode{}

@@ -7,6 +7,7 @@
 
 #include "casty/core/error.hpp"
 #include "remote/opcodes.hpp"
+#include "runtime/state/trace_context.hpp"
 
 namespace casty::remote {
 
@@ -68,6 +69,7 @@ wire::byte_buffer loss_notice_for(const net::peer_session& last) {
 bool is_for(std::uint64_t incarnation, byte_view message, bool may_have_arrived) {
   switch (kind_of(message)) {
     case opcode::lookup:
+    case opcode::trace:  // the next incarnation may run an earlier release
       return false;
     case opcode::schema:
       return true;
@@ -105,6 +107,9 @@ wire::send_result outbound_queue::enqueue(byte_view message, const addressee& re
   }
   if (waiting_.size() != 0 && waiting_.size() + message.size() > bytes_max) {
     return wire::send_result::would_block;
+  }
+  if (detail::current_trace.is_active() && version_ >= trace_version) [[unlikely]] {
+    append_trace();
   }
   return append(message) ? wire::send_result::accepted : wire::send_result::would_block;
 }
@@ -216,6 +221,15 @@ bool outbound_queue::append(byte_view message) {
   return true;
 }
 
+void outbound_queue::append_trace() {
+  wire::byte_buffer note;
+  write_opcode(note, opcode::trace);
+  note.append_number(detail::current_trace.high);
+  note.append_number(detail::current_trace.low);
+  note.append_number(detail::current_trace.span);
+  (void)append(note.view());
+}
+
 void outbound_queue::append_notices() {
   is_connected_ = true;
   if (notices_.size() != 0) {
@@ -245,9 +259,14 @@ std::size_t outbound_queue::shared_bytes() {
   return shared_bytes_;
 }
 
-bool outbound_queue::is_empty() {
+void outbound_queue::set_version(std::uint16_t version) {
   const std::lock_guard lock(mutex_);
-  return waiting_.size() == 0 && outgoing_.size() == 0;
+  version_ = version;
+}
+
+std::size_t outbound_queue::queued_bytes() {
+  const std::lock_guard lock(mutex_);
+  return waiting_.size() + outgoing_.size() - outgoing_bytes_;
 }
 
 // Called again when the endpoint accepts messages.
@@ -255,7 +274,9 @@ void outbound_queue::drain() {
   while (true) {
     const byte_view bytes = outgoing_.view().subspan(outgoing_bytes_);
     if (bytes.size() != 0) {
-      outgoing_bytes_ += endpoint_.send_all(address_, net::lane::user, bytes);
+      const std::size_t taken = endpoint_.send_all(address_, net::lane::user, bytes);
+      outgoing_bytes_ += taken;
+      shared_.sent_bytes += taken;
       if (endpoint_.is_overloaded()) {
         report_shared_overflow();
       }
@@ -312,6 +333,7 @@ outbound_queue::losses outbound_queue::forget(const net::lost_messages& unacknow
     waiting_ = std::move(kept);
     notices_ = loss_notice_for(unacknowledged.last);
     is_connected_ = incarnation != 0;
+    version_ = 0;
     ++losses_;
     incarnation_ = incarnation;
     refusing_actors_.clear();

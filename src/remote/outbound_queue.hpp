@@ -36,6 +36,7 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
         on_overflow;  // called on the network's thread: gives up the largest queue
     std::atomic<std::size_t> bytes{0};
     std::atomic<bool> is_exceeded{false};
+    std::uint64_t sent_bytes = 0;  // of all queues; only the network's thread uses it
   };
 
   /// @param waiting_max  If more bytes wait here, the other node does not accept them.
@@ -54,7 +55,8 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
   };
   [[nodiscard]] addressee addressee_for(std::uint64_t incarnation);
 
-  /// An empty queue accepts one message of any size.
+  /// An empty queue accepts one message of any size. The message takes the trace of this thread
+  /// along.
   ///
   /// @throws  `casty::error` with too_large, if the message exceeds the limit of frames.
   [[nodiscard]] wire::send_result enqueue(byte_view message, const addressee& recipient);
@@ -82,7 +84,10 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
   [[nodiscard]] bool refuse_schema(std::uint64_t fingerprint, std::uint64_t actor);
 
   // On the network's thread.
-  [[nodiscard]] bool is_empty();
+  /// The version of the protocol that the connection uses.
+  void set_version(std::uint16_t version);
+  [[nodiscard]] bool is_empty() { return queued_bytes() == 0; }
+  [[nodiscard]] std::size_t queued_bytes();
   /// The part of `shared_limit::bytes` that waits here.
   [[nodiscard]] std::size_t shared_bytes();
   void drain();
@@ -114,6 +119,7 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
   void report_shared_overflow();
   // Returns false if too many bytes wait.
   bool append(byte_view message);
+  void append_trace();
   void append_notices();
   void drain_soon();
   void notify_writable(std::vector<reply_to<bool>> waiters) noexcept;
@@ -126,6 +132,7 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
   // The `opcode::peer_lost` and the messages that precede the next one, each after its length.
   wire::byte_buffer notices_;
   bool is_connected_ = false;  // or was, since the last loss
+  std::uint16_t version_ = 0;  // 0: unknown
   std::uint64_t losses_ = 0;
   std::uint64_t incarnation_ = 0;  // the incarnation after the last loss
   std::vector<reply_to<bool>> writable_waiters_;

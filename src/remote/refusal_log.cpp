@@ -24,6 +24,7 @@ std::string_view shortened(std::string_view text) noexcept {
 }  // namespace
 
 void refusal_log::add(std::string_view address, std::string_view reason) {
+  ++total_;
   if (timer_ != nullptr) {
     ++count_;
     address_ = shortened(address);

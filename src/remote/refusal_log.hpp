@@ -19,12 +19,14 @@ class refusal_log {
   refusal_log(net::transport& transport, logger log) : transport_(transport), log_(log) {}
 
   void add(std::string_view address, std::string_view reason);
+  [[nodiscard]] std::uint64_t total() const noexcept { return total_; }
 
  private:
   void report();
 
   net::transport& transport_;
   logger log_;
+  std::uint64_t total_ = 0;
   // Since the last line.
   std::uint64_t count_ = 0;
   std::string address_;

@@ -121,6 +121,10 @@ class shard {
     requests_.ended(number, failure, epoch_of_numbers());
   }
   [[nodiscard]] std::uint64_t epoch() const noexcept { return epoch_; }
+  /// The messages for which no owner is ready.
+  [[nodiscard]] std::size_t waiting() const noexcept {
+    return kept_.size() + held_.size() + early_.size();
+  }
   /// For the entities that are started now.
   [[nodiscard]] const std::shared_ptr<shard_token>& token() const noexcept { return token_; }
 

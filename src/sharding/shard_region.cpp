@@ -147,6 +147,16 @@ replication::shard_hooks hooks_for(const shard_actors& shards) {
               }};
 }
 
+std::shared_ptr<entity_meter> meter_for(const shard_type_options& options, bool is_singleton) {
+  auto meter = std::make_shared<entity_meter>();
+  meter->type = options.name;
+  meter->is_singleton = is_singleton;
+  meter->shard_of = [count = options.num_shards](std::string_view id) {
+    return shard_number(id, count);
+  };
+  return meter;
+}
+
 shard_actors open_region(clustered_actor_system& node, shard_type_options options, shard_type type,
                          const sharding::entity_options::requested& entities,
                          const std::optional<journal>& store,
@@ -158,6 +168,7 @@ shard_actors open_region(clustered_actor_system& node, shard_type_options option
     type.replicated = std::make_shared<replication::replicated_type>(node, options, *chosen, store);
   }
   type.name = options.name;
+  type.meter = meter_for(options, type.is_singleton);
   type.may_move = options.pinned_to.empty();
   type.entities = std::make_shared<const sharding::entity_options>(services_of(node)->config,
                                                                    options.name, entities);
@@ -192,6 +203,7 @@ shard_actors open_region(clustered_actor_system& node, shard_type_options option
     }
     throw;
   }
+  enlist(services_of(node)->measures.entity_types, shared->meter);
   if (options.is_replicated) {
     shared->replicated->connect();
   }

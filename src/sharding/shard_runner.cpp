@@ -10,6 +10,8 @@
 
 #include "casty/cluster/system.hpp"
 #include "persistence/admission.hpp"
+#include "runtime/services/system_services.hpp"
+#include "sharding/traced_parcel.hpp"
 
 namespace casty::sharding {
 
@@ -108,6 +110,7 @@ shard_runner::shard_runner(const context& ctx, std::shared_ptr<const shard_type>
       directory_(*type_->directory),
       ready_epoch_(type_->replicated ? &type_->replicated->ready_epoch(number) : nullptr),
       number_(number),
+      meter_(type_->meter, number),
       shard_(
           *this, std::string(ctx.system().name()) + '/' + shard_actor_name(type_->name, number),
           type_->is_singleton ? &type_->name : nullptr,
@@ -133,19 +136,40 @@ actor_handle shard_runner::start_entity(const std::string& id, std::uint64_t run
     }
     return supervised_by(std::move(entity), outermost_strategy(restart_backoff().max, true));
   };
-  const auto spawn = [&, options = type_->entities->of_entity(id, needs_lease)] {
-    try {
-      return detail::spawn_own_child(self().actor, make(), id, options);
-    } catch (const error&) {  // not every id is a name, and the former entity may still be stopping
-      return detail::spawn_own_child(self().actor, make(), {}, options);
-    }
-  };
-  const auto started = ref_access::make<any_entity>(spawn());
+  const auto options = type_->entities->of_entity(id, needs_lease);
+  actor_handle started;
+  bool has_name = !id.empty();
+  try {
+    started = detail::spawn_own_child(self().actor, make(), id, options);
+  } catch (const error&) {  // not every id is a name, and the former entity may still be stopping
+    started = detail::spawn_own_child(self().actor, make(), {}, options);
+    has_name = false;
+  }
+  watch_entity(started, id, run, has_name);
+  return started;
+}
+
+// An entity without a name gets its id as a label, for the log and for observers.
+void shard_runner::watch_entity(const actor_handle& entity, const std::string& id,
+                                std::uint64_t run, bool has_name) {
+  meter_.entity_started();
   // With the pointer that `event_for` stores, the call would need a second block for each entity.
-  ctx_.watch_with(started, runner_event([id, run](shard_runner& runner) {
-                    runner.shard_.entity_ended(id, run);
+  auto ended = [id, run](shard_runner& runner) {
+    runner.meter_.entity_ended();
+    runner.shard_.entity_ended(id, run);
+  };
+  if (has_name) {
+    ctx_.watch_with(ref_access::make<any_entity>(entity), runner_event(std::move(ended)));
+    return;
+  }
+  detail::name_table& names = detail::services_of(ctx_.system())->names;
+  const std::uint64_t number = number_of(entity.actor);
+  names.set_label(number, id);
+  ctx_.watch_with(ref_access::make<any_entity>(entity),
+                  runner_event([ended = std::move(ended), &names, number](shard_runner& runner) {
+                    names.set_label(number, std::nullopt);
+                    ended(runner);
                   }));
-  return ref_access::get(started);
 }
 
 void shard_runner::stop_when_idle(const actor_handle& entity, const std::string& id,
@@ -327,18 +351,21 @@ step handle_shard_flush(cell* /*self*/, void* slot, envelope* message) {
 
 step handle_shard_flushed(cell* /*self*/, void* slot, envelope* message) {
   runner_slot::stored_in(slot)->logic().flushed(payload_of<shard_flushed>(message).number);
+  runner_slot::stored_in(slot)->measure();
   return step::same;
 }
 
 step handle_shard_event(cell* /*self*/, void* slot, envelope* message) {
   const shard_event& event = payload_of<shard_event>(message);
   event.call(*runner_slot::stored_in(slot));
+  runner_slot::stored_in(slot)->measure();
   event.~shard_event();
   return step::same;
 }
 
 const actor_handle* entity_for(shard_runner& runner, const shard_header& header,
                                const std::string& id) {
+  runner.meter().count_message(id);
   return runner.logic().entity_for(header, id, runner.has_lease());
 }
 
@@ -347,7 +374,12 @@ const actor_handle* peer_for(shard_runner& runner, shard_header& header) {
 }
 
 void receive_parcel(shard_runner& runner, parcel_ptr parcel) {
+  if (current_trace.is_active()) [[unlikely]] {
+    parcel = std::make_unique<sharding::traced_parcel>(std::move(parcel), current_trace);
+  }
+  const trace_switch untraced;
   runner.logic().receive(std::move(parcel));
+  runner.measure();
 }
 
 void start_request(const actor_handle& shard, std::unique_ptr<repeated_request> request) {

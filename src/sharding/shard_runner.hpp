@@ -21,6 +21,7 @@
 #include "sharding/entity_options.hpp"
 #include "sharding/shard.hpp"
 #include "sharding/shard_host.hpp"
+#include "sharding/shard_meter.hpp"
 
 namespace casty::sharding {
 
@@ -39,6 +40,7 @@ struct shard_type {
   std::shared_ptr<const entity_options> entities = {};
   actor_handle gate = {};
   std::shared_ptr<replication::replicated_type> replicated = {};  // null: it has no replicas
+  std::shared_ptr<detail::entity_meter> meter = {};
 };
 
 [[nodiscard]] std::string shard_actor_name(const std::string& type, std::uint32_t number);
@@ -58,6 +60,9 @@ class shard_runner final : public shard_host {
   ~shard_runner() = default;
 
   [[nodiscard]] shard& logic() noexcept { return shard_; }
+  [[nodiscard]] shard_meter& meter() noexcept { return meter_; }
+  /// Call it after each event that may change the queues of the shard.
+  void measure() { meter_.set_waiting(shard_.waiting()); }
   [[nodiscard]] const shard_type& type() const noexcept { return *type_; }
 
   // shard_host
@@ -87,6 +92,8 @@ class shard_runner final : public shard_host {
   [[nodiscard]] const std::string& address() const override;
 
  private:
+  void watch_entity(const actor_handle& entity, const std::string& id, std::uint64_t run,
+                    bool has_name);
   void ask_list();
   template <class Reply>
   void await_list(pending<Reply> reply);
@@ -101,6 +108,7 @@ class shard_runner final : public shard_host {
   detail::shard_directory& directory_;             // of `type_`; saves a load for each message
   const std::atomic<std::uint64_t>* ready_epoch_;  // of the stream; null: not replicated
   std::uint32_t number_;
+  shard_meter meter_;
   shard shard_;
   std::optional<actor_ref<entity_list>> list_;
   std::uint64_t opened_lists_ = 0;

@@ -44,11 +44,7 @@ class simulated_platform final : public casty::remote::node_platform {
   [[nodiscard]] const std::string& listens_at() const noexcept override { return address_; }
   [[nodiscard]] std::uint64_t incarnation() const noexcept override { return incarnation_; }
   [[nodiscard]] consensus::log_volume* log_volume() noexcept override { return &log_; }
-  [[nodiscard]] std::unique_ptr<net::operation> serve_locally(const std::string& /*name*/,
-                                                              local_requests reply) override {
-    requests_ = std::move(reply);
-    return nullptr;
-  }
+  void take_requests(const local_requests& reply) override { requests_ = reply; }
   void start() override {}
   void stop() noexcept override {}
   void wait_until(const std::function<bool()>& done, duration timeout) override {

@@ -1,5 +1,7 @@
 #include "simulation/world.hpp"
 
+#include "runtime/state/trace_context.hpp"
+
 #include <algorithm>
 
 namespace casty::simulation {
@@ -90,6 +92,7 @@ bool world::evaluate(const std::string& name, const std::function<bool()>& holds
 }
 
 bool world::step(duration until) {
+  const casty::detail::trace_switch untraced;  // a trace of the scenario is not that of the nodes
   if (looks_at_ != nullptr) {
     fail("the check \"" + *looks_at_ + "\" waits: a check can only read the current state");
     return false;

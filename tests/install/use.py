@@ -53,7 +53,7 @@ def as_subproject(meson, source_root, work, environment):
     targets = json.loads(run([meson, "introspect", "--targets", work / "build"]))
     tests = json.loads(run([meson, "introspect", "--tests", work / "build"]))
     built = sorted(target["name"] for target in targets if target["type"] != "custom")
-    if built != ["casty-cluster", "casty-core", "casty-ddata", "data", "hello", "node"] or tests:
+    if built != ["casty-cluster", "casty-core", "casty-ddata", "casty-observe", "data", "hello", "node"] or tests:
         sys.exit(f"as a subproject casty builds {built}, tests {[test['name'] for test in tests]}")
     build(meson, work, environment, "separate", "-Dcasty:unity_build=false")
     check_programs(work / "separate", work, environment)

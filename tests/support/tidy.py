@@ -20,15 +20,15 @@ LAYERS = {
     "persistence": ["runtime", "config", "wire", "core", "meta"],
 }
 LAYERS["testkit"] = [*LAYERS]
+LAYERS["observe"] = ["persistence", *LAYERS["persistence"]]
 LAYERS["net"] = ["runtime", *LAYERS["runtime"]]
 LAYERS["remote"] = ["net", *LAYERS["net"]]
 LAYERS["consensus"] = ["net", "persistence", *LAYERS["net"]]
-LAYERS["cluster"] = ["consensus", "remote", *LAYERS["consensus"]]
+LAYERS["cluster"] = ["consensus", "remote", "observe", *LAYERS["consensus"]]
 LAYERS["replication"] = ["cluster", *LAYERS["cluster"]]
 LAYERS["sharding"] = ["replication", *LAYERS["replication"]]
 LAYERS["simulation"] = ["sharding", "testkit", *LAYERS["sharding"]]
 LAYERS["ddata"] = ["sharding", *LAYERS["sharding"]]
-LAYERS["observe"] = ["runtime", *LAYERS["runtime"]]
 
 # The folders of src/runtime, from top to bottom. Each may include the ones after it.
 RUNTIME = ["routing", "system", "scheduler", "actor", "messaging", "services", "state", "memory"]

@@ -27,16 +27,28 @@ enum class command {
   recover,
   drain,
   backup,
+  top,
+  tree,
+  entity,
+  journal_entities,
+  journal_events,
+  journal_tail,
+  journal_check,
 };
 
 struct arguments {
   command asked = command::members;
-  std::string node = {};                   // HOST:PORT; empty: the only one
+  std::string node = {};                   // HOST:PORT or SYSTEM:PID; empty: the only one
   std::string address = {};                // of `remove`
   std::vector<std::string> excluded = {};  // --without
-  std::string type = {};                   // of `claim`, `recover` and `backup`
+  std::string type = {};                   // of `claim`, `recover`, `backup` and `entity`
   std::vector<std::string> shards = {};    // of `recover`
-  std::string path = {};                   // of `backup`
+  std::string path = {};                   // of `backup` and `tree`; --file
+  std::string id = {};                     // of `entity` and `events`
+  std::string journal = {};
+  unsigned depth = 3;
+  unsigned count = 20;  // of `tail`
+  bool is_once = false;
   bool is_cancelled = false;               // --cancel
   bool is_json = false;
   bool is_confirmed = false;  // --yes

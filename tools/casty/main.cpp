@@ -1,4 +1,4 @@
-// casty: looks at the cluster of a running node, and changes it.
+// casty: looks at a running program, and changes its cluster.
 #include <chrono>
 #include <cstdint>
 #include <cstdio>
@@ -20,30 +20,25 @@
 #include "arguments.hpp"
 #include "copy_report.hpp"
 #include "data_report.hpp"
+#include "inspect.hpp"
 #include "net/transport/host_and_port.hpp"
-#include "net/transport/local_server.hpp"
 #include "node_client.hpp"
+#include "observe/local_server.hpp"
+#include "output.hpp"
 #include "report.hpp"
 
 namespace {
 
 namespace json = boost::json;
 using tool::arguments;
-
-constexpr int exit_done = 0;
-constexpr int exit_failed = 1;
-constexpr int exit_usage = 2;
+using tool::exit_done;
+using tool::exit_failed;
+using tool::exit_usage;
+using tool::print;
 
 constexpr std::chrono::milliseconds poll_interval{200};
 // A node leaves within 10 s, and an unreachable one is removed within 15 s.
 constexpr std::chrono::seconds change_timeout{20};
-
-void print(const std::string& text) {
-  std::cout << text << std::flush;
-  if (!std::cout) {
-    throw std::runtime_error("cannot write to the standard output");
-  }
-}
 
 // Prints what will happen, and asks for a confirmation.
 void confirm(const arguments& asked, const std::string& plan) {
@@ -196,7 +191,7 @@ std::string escaped(const std::string& text) {
 
 // A node closes the connection if a request is too long.
 bool fits(const std::string& request) {
-  return request.size() + sizeof("casty 1 ") <= casty::net::local_server::request_bytes_max;
+  return request.size() + sizeof("casty 1 ") <= casty::observe::local_server::request_bytes_max;
 }
 
 // The node recovers the shards that the operator has confirmed, even if more wait by then.
@@ -286,7 +281,7 @@ int backup(const arguments& asked, const tool::node_client& node) {
   }
 }
 
-int execute(const arguments& asked) {
+int execute_in_cluster(const arguments& asked) {
   const bool only_shows =
       asked.asked == tool::command::members || asked.asked == tool::command::leader ||
       asked.asked == tool::command::shards || asked.asked == tool::command::data;
@@ -316,8 +311,27 @@ int execute(const arguments& asked) {
       return asked.is_cancelled ? cancel_drain(asked, node) : drain(asked, node);
     case tool::command::backup:
       return backup(asked, node);
+    default:
+      return exit_usage;
   }
-  return exit_usage;
+}
+
+int execute(const arguments& asked) {
+  switch (asked.asked) {
+    case tool::command::top:
+      return tool::show_top(asked);
+    case tool::command::tree:
+      return tool::show_tree(asked);
+    case tool::command::entity:
+      return tool::show_entity(asked);
+    case tool::command::journal_entities:
+    case tool::command::journal_events:
+    case tool::command::journal_tail:
+    case tool::command::journal_check:
+      return tool::show_journal(asked);
+    default:
+      return execute_in_cluster(asked);
+  }
 }
 
 }  // namespace

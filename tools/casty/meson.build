@@ -1,16 +1,24 @@
-# The program `casty`, with which operators look at a running cluster and change it.
+# The program `casty`, with which operators look at a running program and change its cluster.
 casty_tool = executable(
   'casty',
   'main.cpp',
+  'actor_report.cpp',
   'arguments.cpp',
   'copy_report.cpp',
   'data_report.cpp',
+  'help_texts.cpp',
+  'inspect.cpp',
+  'journal_report.cpp',
+  'journal_source.cpp',
   'json.cpp',
   'node_client.cpp',
   'report.cpp',
   'table.cpp',
+  '../../src/net/transport/host_and_port.cpp',  # so that it does not need casty-cluster
   cpp_args: casty_warnings,
   include_directories: private,
-  dependencies: casty_cluster_dep,
+  dependencies: [casty_observe_dep, cli11],
+  # It mostly waits for a node, so optimizing it would only slow down the build.
+  override_options: ['optimization=0'],
   install: true,
 )

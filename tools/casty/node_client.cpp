@@ -22,7 +22,7 @@
 
 #include "arguments.hpp"
 #include "net/transport/host_and_port.hpp"
-#include "net/transport/local_server.hpp"
+#include "observe/local_server.hpp"
 
 namespace tool {
 
@@ -88,18 +88,32 @@ std::optional<std::string> ask(const std::string& path, const std::string& reque
   return reply;
 }
 
+// The program only does remoting, or has only an observer.
+struct no_cluster : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
 json::object read(const std::string& path, const std::string& reply) {
   if (reply.empty()) {
     throw std::runtime_error(path + ": the node has closed the connection");
   }
   json::error_code failed;
-  const json::value value = json::parse(reply, failed);
+  const json::value value = json::parse(reply, failed, {}, {.max_depth = 2048});
   if (failed || !value.is_object()) {
     throw std::runtime_error(path + ": the node does not reply with JSON");
   }
   const json::object& result = value.get_object();
   if (const json::value* const refusal = result.if_contains("error"); refusal != nullptr) {
-    throw std::runtime_error(json::value_to<std::string>(*refusal));
+    const auto reason = json::value_to<std::string>(*refusal);
+    if (reason.starts_with("unknown request 'get'")) {
+      throw std::runtime_error(filesystem::path(path).stem().string() +
+                               " runs an earlier release of casty, which only knows casty cluster");
+    }
+    if (const json::value* const has_cluster = result.if_contains("has_cluster");
+        has_cluster != nullptr && *has_cluster == false) {
+      throw no_cluster(reason);
+    }
+    throw std::runtime_error(reason);
   }
   return result;
 }
@@ -114,7 +128,7 @@ bool is_own(const std::string& folder) {
 
 // XDG_RUNTIME_DIR selects one folder, if a node has created it.
 std::vector<std::string> sockets() {
-  std::vector<std::string> folders = casty::net::local_socket_folders();
+  std::vector<std::string> folders = casty::observe::local_socket_folders();
   if (std::getenv("XDG_RUNTIME_DIR") != nullptr && is_own(folders.front())) {
     folders.resize(1);
   }
@@ -133,15 +147,21 @@ std::vector<std::string> sockets() {
   return found;
 }
 
+// The file is named after the node, unless the address is too long. So a node that does not reply
+// delays only those who do not choose another one.
+std::vector<std::string> sockets_beginning_with(const std::string& name) {
+  std::vector<std::string> paths = sockets();
+  std::ranges::sort(paths, {}, [&](const std::string& path) {
+    return std::pair(!casty::net::is_same_address(filesystem::path(path).stem().string(), name),
+                     path);
+  });
+  return paths;
+}
+
 }  // namespace
 
 node_client::node_client(const std::string& address, bool any_member) {
-  std::vector<std::string> paths = sockets();
-  // The file is named after the node, unless the address is too long. So a node that does not reply
-  // delays only those who do not choose another one.
-  std::ranges::partition(paths, [&](const std::string& path) {
-    return casty::net::is_same_address(filesystem::path(path).stem().string(), address);
-  });
+  const std::vector<std::string> paths = sockets_beginning_with(address);
   std::string running;
   std::string silent;
   std::set<std::string> clusters;
@@ -165,6 +185,8 @@ node_client::node_client(const std::string& address, bool any_member) {
                           : node);
       ++nodes;
       running += (running.empty() ? "" : ", ") + node;
+    } catch (const no_cluster&) {
+      continue;
     } catch (const std::exception& failed) {
       silent += std::string("; ") + failed.what();
     }
@@ -180,6 +202,48 @@ node_client::node_client(const std::string& address, bool any_member) {
   if (nodes > 1 && !(any_member && clusters.size() == 1)) {
     throw usage_error("several nodes run on this machine: choose one with --node: " + running);
   }
+}
+
+node_client node_client::of_program(const std::string& name) {
+  node_client found;
+  std::string running;
+  std::string silent;
+  int programs = 0;
+  for (const std::string& path : sockets_beginning_with(name)) {
+    try {
+      if (const std::optional<std::string> reply = ask(path, "get /api/program")) {
+        const auto own_name = json::value_to<std::string>(read(path, *reply).at("name"));
+        found.path_ = path;
+        if (own_name == name || casty::net::is_same_address(own_name, name)) {
+          return found;
+        }
+        running += (++programs == 1 ? "" : ", ") + own_name;
+      }
+    } catch (const std::exception& failed) {
+      silent += std::string("; ") + failed.what();
+    }
+  }
+  if (programs == 0) {
+    throw std::runtime_error(
+        "no node, and no program with a casty::observer, of this user replies on this machine" +
+        silent);
+  }
+  if (!name.empty()) {
+    throw std::runtime_error("no program " + name + " of this user runs on this machine, only " +
+                             running + silent);
+  }
+  if (programs > 1) {
+    throw usage_error("several programs run on this machine: choose one with --node: " + running);
+  }
+  return found;
+}
+
+json::object node_client::get(const std::string& target) const {
+  const std::string request = "get " + target;
+  if (request.size() + sizeof("casty 1 ") > casty::observe::local_server::request_bytes_max) {
+    throw usage_error("the arguments are too long");
+  }
+  return send(request);
 }
 
 json::object node_client::send(const std::string& request) const {

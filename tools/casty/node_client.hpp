@@ -1,5 +1,6 @@
 /// @file
-/// Finds the nodes of this user on this machine, and sends them requests.
+/// Finds the nodes and other observed programs of this user on this machine, and sends them
+/// requests.
 #pragma once
 
 #include <string>
@@ -16,6 +17,11 @@ class node_client {
   ///                    several members of one cluster may run.
   /// @throws  `usage_error` if several nodes run and none was chosen, and `std::runtime_error`.
   node_client(const std::string& address, bool any_member);
+  /// Also finds programs that are not members of a cluster.
+  ///
+  /// @param name  HOST:PORT or SYSTEM:PID; empty if only one program runs.
+  /// @throws  Like the constructor.
+  [[nodiscard]] static node_client of_program(const std::string& name);
 
   /// Sends a request of `cluster/admin/admin.hpp`.
   ///
@@ -24,8 +30,12 @@ class node_client {
   boost::json::object send(const std::string& request) const;
   /// The state of the cluster.
   [[nodiscard]] boost::json::object status() const { return send("status"); }
+  /// Requests a view of `observe/station.hpp`.
+  [[nodiscard]] boost::json::object get(const std::string& target) const;
 
  private:
+  node_client() = default;
+
   std::string path_;
 };
 

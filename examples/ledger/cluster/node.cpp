@@ -11,6 +11,7 @@
 
 #include "casty/cluster.hpp"
 #include "casty/config/load.hpp"
+#include "casty/observe.hpp"
 
 #include "ledger/bytes.hpp"
 #include "ledger/cluster/failover_probe.hpp"
@@ -97,10 +98,12 @@ class ledger_node {
         settings_(casty::cluster_options_of(casty::load_config(options.config))),
         journal_(share_journal(options.run.journal.value_or(journal_place()))),
         system_(start_system(settings_, stopped)),
+        observer_(system_),
         printer_(spawn_event_printer(system_)),
         entities_(spawn_entities(system_, parts_of_entities())),
         probe_(system_, entities_.accounts, sample_accounts(options.run.input, stopped),
                runs_accounts_) {
+    observer_.add(journal_, "ledger");
     system_.spawn(show_progress(decided_));
     if (!options.run.input.empty()) {
       system_.spawn(behaviors::singleton([this] { return file_reader(readers_); }), "reader");
@@ -111,6 +114,7 @@ class ledger_node {
     while (!is_up()) {
       stopped_.pause(poll_interval);
     }
+    observer_.set_ready();
     say(node_is_up);
     bool is_settled = false;
     while (true) {
@@ -192,6 +196,7 @@ class ledger_node {
   casty::cluster_options settings_;
   casty::journal journal_;
   casty::clustered_actor_system system_;
+  casty::observer observer_;
   casty::actor_ref<NodeEvents> printer_;
   ledger_entities entities_;
   failover_probe probe_;

@@ -143,6 +143,11 @@ class cluster_run {
          << "[log]\nlevel = \"error\"\n"
          << "[cluster]\nhost = \"" << loopback_host() << "\"\nport = " << loopback_port(number)
          << "\nseed_nodes = [" << seeds << "]\n";
+    if (options_.observe_port != 0) {
+      const std::string port = std::to_string(options_.observe_port + number - 1);
+      file << "[observe]\nport = " << port << "\n";
+      say(node_name(number - 1) + ": the inspector is at http://127.0.0.1:" + port);
+    }
     file.close();
     if (!file) {
       throw file_error("cannot write " + config_file(number).string());

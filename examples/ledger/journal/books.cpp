@@ -1,14 +1,19 @@
 #include "ledger/journal/books.hpp"
 
 #include <array>
+#include <optional>
 #include <stdexcept>
+#include <string>
 #include <utility>
 
 #include <openssl/rand.h>
 
+#include "casty/observe.hpp"
+
 #include "ledger/bytes.hpp"
 #include "ledger/input_digest.hpp"
 #include "ledger/journal/shard_projections.hpp"
+#include "ledger/progress.hpp"
 #include "ledger/waiting.hpp"
 
 namespace ledger {
@@ -177,12 +182,20 @@ std::shared_ptr<books> open_books(const books_options& options) {
                    .log = system.spawn(input_log(journal), "input"),
                    .table = opened.journal.lasts() ? opened.table : std::string(),
                    .failure = failure,
-                   .while_waiting = opened.while_waiting}) {}
+                   .while_waiting = opened.while_waiting}) {
+      if (opened.observe_port != 0) {
+        observer.emplace(system, casty::observer_options{.port = opened.observe_port});
+        observer->add(journal, "ledger");
+        observer->set_ready();
+        say("the inspector is at http://127.0.0.1:" + std::to_string(observer->port()));
+      }
+    }
 
     failure_note failure;
     casty::journal journal;
     casty::actor_system system;
     books content;
+    std::optional<casty::observer> observer;
   };
   const auto opened = std::make_shared<local_books>(options);
   return {opened, &opened->content};

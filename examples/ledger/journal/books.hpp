@@ -27,6 +27,7 @@ struct books_options {
   bool fresh = false;      ///< see `open_journal`
   unsigned workers = 0;
   std::function<void()> while_waiting = [] {};  ///< see `bank_options`
+  unsigned observe_port = 0;                    ///< of the inspector page; 0: none
 };
 
 /// Books in a system that exists already.

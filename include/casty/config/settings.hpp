@@ -188,6 +188,15 @@ struct cluster_settings {
 /// `heartbeat` and `failure_detector`; keys in the file still take precedence.
 [[nodiscard]] cluster_settings cluster_defaults(cluster_profile profile);
 
+/// `[observe]`: the HTTP server of a node or a `casty::observer`.
+struct observe_settings {
+  std::optional<std::uint32_t> port = {};      ///< without it, there is no server; 0: any free port
+  std::string host = "127.0.0.1";              ///< an IP address
+  std::optional<std::string> token_file = {};  ///< needed unless `host` is a loopback address
+
+  friend bool operator==(const observe_settings&, const observe_settings&) = default;
+};
+
 /// The content of a configuration file, with defaults for missing keys.
 struct configuration {
   system_settings system = {};
@@ -197,12 +206,13 @@ struct configuration {
   cluster_settings cluster = {};
   /// About keys that have no effect, with their places. A system logs them at its start.
   std::vector<std::string> warnings = {};
+  observe_settings observe = {};
 
   /// Compares the settings, not the warnings.
   friend bool operator==(const configuration& left, const configuration& right) {
     return left.system == right.system && left.log == right.log &&
            left.defaults == right.defaults && left.actors == right.actors &&
-           left.cluster == right.cluster;
+           left.cluster == right.cluster && left.observe == right.observe;
   }
 };
 

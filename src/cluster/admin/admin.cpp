@@ -8,12 +8,18 @@
 #include <utility>
 
 #include "casty/core/error.hpp"
-#include "cluster/admin/json_text.hpp"
 #include "cluster/admin/refusal.hpp"
 #include "cluster/state/shard_ranges.hpp"
 #include "net/transport/host_and_port.hpp"
+#include "observe/json_text.hpp"
 
 namespace casty::cluster {
+
+using observe::json_array;
+using observe::json_bool;
+using observe::json_object;
+using observe::json_string;
+using observe::json_strings;
 
 namespace {
 
@@ -94,6 +100,7 @@ void admin::state_changed(duration now) {
   if (core == nullptr || core->self() == 0) {
     return;
   }
+  cluster_report_.state_changed(*core->state());
   const auto& members = core->state()->members();
   std::erase_if(observations_, [&](const auto& each) { return !members.contains(each.first); });
   for (const auto& [id, each] : members) {
@@ -237,8 +244,7 @@ std::string admin::describe(duration now, const member& described) const {
 // For each type: the shards that the members own, and the moves that the leader requests next.
 std::vector<std::string> admin::describe_shards() const {
   const cluster_state& state = *driver_.core()->state();
-  const std::map<member_id, std::vector<shard_move>> moves =
-      plan_moves(state, &strategies_);
+  const std::map<member_id, std::vector<shard_move>> moves = plan_moves(state, &strategies_);
   std::vector<std::string> types;
   for (const auto& [name, type] : state.get().shards) {
     const auto owned_by = [&](member_id owner) {
@@ -251,8 +257,7 @@ std::vector<std::string> admin::describe_shards() const {
       const auto moving = planned == moves.end()
                               ? std::ptrdiff_t{0}
                               : std::ranges::count(planned->second, name, &shard_move::type);
-      const std::string reason =
-          moving == 0 ? "" : reason_of_moves(state, &strategies_, name, id);
+      const std::string reason = moving == 0 ? "" : reason_of_moves(state, &strategies_, name, id);
       const journal_record record = journals_.record_of(name, id);
       is_replaced = is_replaced || !record.successors.empty();
       std::vector<std::string> journal_ids;
@@ -266,16 +271,16 @@ std::vector<std::string> admin::describe_shards() const {
                                    {"reason", json_string(reason)},
                                    {"journals", json_strings(journal_ids)}}));
     }
-    types.push_back(json_object(
-        {{"type", json_string(name)},
-         {"protocol", json_string(type.definition.protocol)},
-         {"num_shards", std::to_string(type.rows.size())},
-         {"without_owner", owned_by(0)},
-         {"without_owner_numbers", json_string(shard_ranges(type, 0))},
-         {"is_replaced", json_bool(is_replaced)},
-         {"hosts", json_array(hosts)},
-         {"copies", copies_.describe(name)},
-         {"moves", json_array(describe_moves(state, &strategies_, name, moves))}}));
+    types.push_back(
+        json_object({{"type", json_string(name)},
+                     {"protocol", json_string(type.definition.protocol)},
+                     {"num_shards", std::to_string(type.rows.size())},
+                     {"without_owner", owned_by(0)},
+                     {"without_owner_numbers", json_string(shard_ranges(type, 0))},
+                     {"is_replaced", json_bool(is_replaced)},
+                     {"hosts", json_array(hosts)},
+                     {"copies", copies_.describe(name)},
+                     {"moves", json_array(describe_moves(state, &strategies_, name, moves))}}));
   }
   return types;
 }

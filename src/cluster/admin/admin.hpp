@@ -27,10 +27,12 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "cluster/admin/cluster_report.hpp"
 #include "cluster/admin/copy_admin.hpp"
 #include "cluster/admin/data_admin.hpp"
 #include "cluster/driver/membership_driver.hpp"
@@ -70,6 +72,12 @@ class admin {
   /// @param request  A line, without its end.
   [[nodiscard]] std::string reply(duration now, std::string_view request);
 
+  // For an observer.
+  [[nodiscard]] observe::node_report report(duration now) const;
+  [[nodiscard]] std::optional<observe::entity_place> place_of(const std::string& type,
+                                                              std::uint32_t shard) const;
+  [[nodiscard]] data_admin& data() noexcept { return data_; }
+
  private:
   // The status of a member, and the time at which this node learned of it. The agreed state
   // contains no times.
@@ -92,6 +100,8 @@ class admin {
   [[nodiscard]] std::vector<std::string> describe_shards() const;
   [[nodiscard]] std::vector<obstacle> obstacles(duration now) const;
   [[nodiscard]] obstacle missing_leader(duration now) const;
+  [[nodiscard]] std::optional<observe::finding> unreadiness(
+      duration now, const std::vector<obstacle>& found) const;
   void require_leader() const;
   void leave();
   void remove(const std::string& id);
@@ -106,6 +116,7 @@ class admin {
   const shard_strategies& strategies_;
   copy_admin copies_;
   data_admin data_;
+  cluster_report cluster_report_;
   std::map<member_id, observation> observations_;
   std::map<std::string, duration> heard_at_;  // by address
   bool has_met_quorum_ = false;

@@ -11,11 +11,16 @@
 #include <utility>
 
 #include "cluster/admin/copy_status.hpp"
-#include "cluster/admin/json_text.hpp"
 #include "cluster/admin/refusal.hpp"
 #include "cluster/state/shard_ranges.hpp"
+#include "observe/json_text.hpp"
 
 namespace casty::cluster {
+
+using observe::json_array;
+using observe::json_bool;
+using observe::json_object;
+using observe::json_string;
 
 namespace {
 

@@ -42,6 +42,7 @@ class copy_admin {
   [[nodiscard]] std::string describe(const std::string& type) const;
   /// Also for a type that this node does not use.
   [[nodiscard]] std::string obstacle_of(const std::string& type) const;
+  [[nodiscard]] const copy_reports& reports() const noexcept { return copies_.reports(); }
 
  private:
   struct backup_outcome;

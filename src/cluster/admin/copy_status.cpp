@@ -8,11 +8,16 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/admin/json_text.hpp"
 #include "cluster/state/copy_placement.hpp"
 #include "cluster/state/shard_ranges.hpp"
+#include "observe/json_text.hpp"
 
 namespace casty::cluster {
+
+using observe::json_array;
+using observe::json_bool;
+using observe::json_object;
+using observe::json_string;
 
 namespace {
 

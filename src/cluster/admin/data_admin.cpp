@@ -6,11 +6,13 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/admin/json_text.hpp"
 #include "cluster/admin/refusal.hpp"
-#include "net/transport/local_server.hpp"
+#include "observe/json_text.hpp"
+#include "observe/local_server.hpp"
 
 namespace casty::cluster {
+
+using observe::json_array;
 
 struct data_admin::survey {
   std::mutex mutex;
@@ -18,7 +20,7 @@ struct data_admin::survey {
 };
 
 std::uint64_t data_admin::begin() {
-  if (surveys_.size() == net::local_server::clients_max) {
+  if (surveys_.size() == observe::local_server::clients_max) {
     surveys_.erase(surveys_.begin());
   }
   const std::vector<data_objects::object_ptr> opened = objects_.list();
@@ -44,6 +46,20 @@ std::string data_admin::result_of(const std::string& number) const {
   const std::vector<std::string>& objects = found->second->objects;
   const auto is_open = [](const std::string& each) { return each.empty(); };
   return std::ranges::any_of(objects, is_open) ? "null" : json_array(objects);
+}
+
+// A survey ends within 5 s, so an older one has been waiting for this call.
+std::string data_admin::latest(duration now) {
+  const bool is_current =
+      surveys_.contains(repeated_number_) && now - repeated_at_ < duration::seconds(10);
+  const std::string result = is_current ? result_of(std::to_string(repeated_number_)) : "null";
+  if (!is_current || result != "null") {
+    latest_ = result;
+    surveys_.erase(repeated_number_);
+    repeated_number_ = begin();
+    repeated_at_ = now;
+  }
+  return latest_;
 }
 
 }  // namespace casty::cluster

@@ -68,6 +68,7 @@ class node_membership final : private membership_host, private remote::cluster_m
   [[nodiscard]] node_shards& shards() noexcept { return shards_; }
   /// Replies to a request of the program `casty`.
   [[nodiscard]] std::string reply(std::string_view request) { return admin_.reply(now(), request); }
+  [[nodiscard]] admin& administration() noexcept { return admin_; }
 
   /// This node terminates.
   void leave() {

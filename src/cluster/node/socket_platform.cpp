@@ -7,8 +7,6 @@
 
 #include <sys/resource.h>
 
-#include "net/transport/local_server.hpp"
-
 namespace casty::cluster {
 
 namespace {
@@ -74,11 +72,6 @@ std::uint64_t socket_platform::incarnation() const noexcept { return net::new_in
 std::size_t socket_platform::descriptors_max() const noexcept {
   rlimit limit = {};
   return ::getrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur : SIZE_MAX;
-}
-
-std::unique_ptr<net::operation> socket_platform::serve_locally(
-    const std::string& name, std::function<std::string(std::string_view request)> reply) {
-  return std::make_unique<net::local_server>(tcp_.loop(), name, std::move(reply));
 }
 
 void socket_platform::wait_until(const std::function<bool()>& done, duration timeout) {

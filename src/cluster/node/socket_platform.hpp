@@ -29,8 +29,6 @@ class socket_platform final : public remote::node_platform {
   [[nodiscard]] const std::string& listens_at() const noexcept override { return listens_at_; }
   [[nodiscard]] std::uint64_t incarnation() const noexcept override;
   [[nodiscard]] std::size_t descriptors_max() const noexcept override;
-  [[nodiscard]] std::unique_ptr<net::operation> serve_locally(
-      const std::string& name, std::function<std::string(std::string_view request)> reply) override;
   void start() override { running_.emplace(tcp_); }
   void stop() noexcept override { running_.reset(); }
   void wait_until(const std::function<bool()>& done, duration timeout) override;

@@ -15,6 +15,7 @@
 #include "casty/config/settings.hpp"
 #include "cluster/node/configured_timing.hpp"
 #include "cluster/node/node_membership.hpp"
+#include "cluster/node/node_observer.hpp"
 #include "cluster/node/socket_platform.hpp"
 #include "cluster/services/protocols.hpp"
 #include "net/transport/host_and_port.hpp"
@@ -253,8 +254,13 @@ struct clustered_actor_system::parts {
                        cluster::seed_names(address, options.seed_nodes, options.required_quorum),
                        options.data_dir, platform->log_volume(),
                        options.zone.empty() ? net::parts_of(address).host : options.zone);
-    if (is_member(options)) {
-      has_cluster = true;
+    has_cluster = is_member(options);
+    if (detail::services_of(system)->owned_platform != nullptr) {
+      observer.emplace(cluster::node_observer::parts{system, platform->transport(), node,
+                                                     *membership, has_cluster},
+                       address);
+    }
+    if (has_cluster) {
       start_membership();
     }
     node.leave_cluster = [this] { leave_cluster(); };
@@ -272,7 +278,8 @@ struct clustered_actor_system::parts {
                                   {"used", each.used},
                                   {"reason", each.reason}});
     }
-    serve_operators(*node.facade);
+    platform->take_requests(
+        [this](std::string_view request) { return membership->reply(request); });
   }
 
   // A node that has only done remoting becomes a cluster of one.
@@ -313,16 +320,6 @@ struct clustered_actor_system::parts {
     }
   }
 
-  // For the program `casty`.
-  void serve_operators(actor_system& system) {
-    try {
-      operators = platform->serve_locally(
-          address, [this](std::string_view request) { return membership->reply(request); });
-    } catch (const error& failed) {
-      system.log().warning("the program casty cannot reach this node", {{"reason", failed.what()}});
-    }
-  }
-
   std::unique_ptr<remote::node_platform> platform;
   std::string address;
   std::uint64_t incarnation;
@@ -330,7 +327,7 @@ struct clustered_actor_system::parts {
   remote::node node;
   std::atomic<bool> has_cluster = false;  // the membership has started, or is about to
   std::optional<cluster::node_membership> membership;
-  std::unique_ptr<net::operation> operators;
+  std::optional<cluster::node_observer> observer;  // a simulated node has none
   // The system as its actors see it. It outlives the user's object if a thread is left behind.
   alignas(clustered_actor_system) unsigned char facade[sizeof(clustered_actor_system)];
 };
@@ -450,6 +447,7 @@ clustered_actor_system::~clustered_actor_system() { end(); }
 void clustered_actor_system::end() {
   const detail::non_worker_scope scope;  // the caller may be an actor of another system
   const bool have_ended = terminate_and_flush();
+  parts_->observer.reset();
   parts_->platform->stop();
   if (!have_ended) {
     (void)parts_.release();  // some actors still run, and may send messages

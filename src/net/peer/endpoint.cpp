@@ -140,6 +140,11 @@ std::uint64_t endpoint::session_to(const std::string& address, lane lane) const 
   return found == channels_.end() ? 0 : found->second->session();
 }
 
+std::uint16_t endpoint::version_of(const std::string& address, lane lane) const noexcept {
+  const auto found = channels_.find({address, lane});
+  return found == channels_.end() ? 0 : found->second->version();
+}
+
 nonce endpoint::new_nonce() {
   nonce made = {};
   for (std::size_t at = 0; at < made.size(); at += sizeof(std::uint64_t)) {

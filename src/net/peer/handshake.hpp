@@ -33,7 +33,7 @@ namespace casty::net {
 /// `version_max` for each addition, and send the addition only to peers with that version: see
 /// docs/decisions/0057-levels-and-earlier-releases.md.
 inline constexpr std::uint16_t version_min = 4;
-inline constexpr std::uint16_t version_max = 4;
+inline constexpr std::uint16_t version_max = 5;
 
 /// The limit for frames of the handshake.
 inline constexpr std::uint32_t handshake_bytes_max = 4096;

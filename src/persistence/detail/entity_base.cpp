@@ -10,6 +10,8 @@
 #include "persistence/admission.hpp"
 #include "persistence/detail/command_batch.hpp"
 #include "persistence/detail/unreadable_snapshot.hpp"
+#include "runtime/actor/journal_times.hpp"
+#include "runtime/services/system_services.hpp"
 
 namespace casty::detail {
 
@@ -23,6 +25,21 @@ logger log_of(cell* actor) { return actor_context<protocol<recovery>>(actor).log
 
 bool has_all_events(const event_page& first_page, std::uint64_t snapshot) noexcept {
   return first_page.first == 1 && !first_page.events.empty() && first_page.last >= snapshot;
+}
+
+// Times the operation. The journal's own messages do not belong to the trace of the command.
+template <class Reply, class Begin>
+pending<Reply> request_timed(cell* self, const journal& named, journal_operation operation,
+                             Begin begin) {
+  begin_journal_call(self, &*named, operation);
+  const trace_switch untraced;
+  return request_journal<Reply>(self, std::move(begin));
+}
+
+template <class Reply>
+void end_timed(cell* self, result<Reply>& reply, std::uint64_t events = 0) noexcept {
+  const errc failure = reply ? status_in(*reply).failure : reply.error();
+  end_journal_call(self, events, failure == errc{} ? std::string_view() : to_string(failure));
 }
 
 // In `snapshots_`, the initial state stands for an unreadable snapshot. Later snapshots may be
@@ -44,6 +61,7 @@ entity_base::~entity_base() = default;
 
 template <class Reply>
 Reply entity_base::settled(result<Reply>&& reply, std::string_view activity) const {
+  end_timed(self_, reply, records_in_flight_);
   try {
     return settled_reply(std::move(reply), {settings().id, sequence_, activity});
   } catch (const error& failed) {
@@ -72,27 +90,30 @@ bool entity_base::has_admitted_epoch() const noexcept {
 }
 
 pending<event_page> entity_base::load(std::uint64_t previous, std::size_t count_max) const {
-  return request_journal<event_page>(self_, [&](reply_to<event_page> done) {
-    store()->load(settings().id, previous, count_max, std::move(done));
-  });
+  return request_timed<event_page>(
+      self_, settings().journal, journal_operation::load, [&](reply_to<event_page> done) {
+        store()->load(settings().id, previous, count_max, std::move(done));
+      });
 }
 
 pending<journal_status> entity_base::persist(std::vector<stored_value>& records) {
   records_in_flight_ = records.size();
-  return request_journal<journal_status>(self_, [&](reply_to<journal_status> done) {
-    const entity_settings entity = settings();
-    if (token_ == nullptr) {
-      entity.journal->persist(entity.id, sequence_, std::move(records), std::move(done));
-    } else {
-      const journal& target = stream_ != nullptr ? *stream_ : entity.journal;
-      target->persist_as(writer(), entity.id, sequence_, std::move(records), std::move(done));
-    }
-  });
+  const entity_settings entity = settings();
+  return request_timed<journal_status>(
+      self_, entity.journal, journal_operation::persist, [&](reply_to<journal_status> done) {
+        if (token_ == nullptr) {
+          entity.journal->persist(entity.id, sequence_, std::move(records), std::move(done));
+        } else {
+          const journal& target = stream_ != nullptr ? *stream_ : entity.journal;
+          target->persist_as(writer(), entity.id, sequence_, std::move(records), std::move(done));
+        }
+      });
 }
 
 task<void> entity_base::recover() {
   is_current_ = false;
   set_recovering(self_, true);
+  const std::int64_t began = system_of(self_)->now().count();
   for (unsigned own_outages = 0; !is_current_;) {
     try {
       if (token_ != nullptr) {
@@ -114,6 +135,7 @@ task<void> entity_base::recover() {
     }
   }
   set_recovering(self_, false);
+  note_recovery(self_, began);
 }
 
 // After a refusal, the node may raise the epoch of the shard.
@@ -132,10 +154,15 @@ task<void> entity_base::become_writer(unsigned& own_outages) {
     own_outages = granted.was_outage ? 0 : own_outages;
     admitted_epoch_ = granted.epoch;
     floors_ = granted.floors;
-    auto admitting = ask_journal<journal_status>(self_, [&](reply_to<journal_status> done) {
-      settings().journal->admit({token_->group, granted.epoch, token_->may_move}, std::move(done));
-    });
+    auto admitting = request_timed<journal_status>(
+                         self_, settings().journal, journal_operation::admit,
+                         [&](reply_to<journal_status> done) {
+                           settings().journal->admit(
+                               {token_->group, granted.epoch, token_->may_move}, std::move(done));
+                         })
+                         .outcome();
     result<journal_status> reply = co_await admitting;
+    end_timed(self_, reply);
     if (!reply || reply->failure != errc::conflict) {
       (void)settled(std::move(reply), "becoming the writer");
       co_return;
@@ -162,10 +189,14 @@ task<void> entity_base::replay_journal() {
   requests_.clear();
   sequence_ = 0;
   if (codec() != nullptr) {
-    auto loading = ask_journal<snapshot_result>(self_, [this](reply_to<snapshot_result> done) {
-      store()->load_snapshot(settings().id, std::move(done));
-    });
+    auto loading =
+        request_timed<snapshot_result>(self_, settings().journal, journal_operation::load,
+                                       [this](reply_to<snapshot_result> done) {
+                                         store()->load_snapshot(settings().id, std::move(done));
+                                       })
+            .outcome();
     result<snapshot_result> reply = co_await loading;
+    end_timed(self_, reply);
     std::optional<unreadable_snapshot> unreadable;
     if (reply && reply->status.failure == errc::corrupt) {
       unreadable = unreadable_snapshot{.reason = reply->status.detail};
@@ -280,6 +311,7 @@ void entity_base::end_write(result<journal_status>&& reply, deferred_replies& re
     replies.refuse(errc::persist_failed);
     (void)settled(std::move(reply), "persisting events");
   }
+  end_journal_call(self_, records_in_flight_, {});
   sequence_ += records_in_flight_;
   is_current_ = true;
 }
@@ -319,7 +351,8 @@ task<void> entity_base::save_snapshot() {
       token_ == nullptr ? std::vector<stored_value>() : requests_.stored(*token_);
   if (!records.empty()) {
     auto persisting = persist(records).outcome();
-    const result<journal_status> reply = co_await persisting;
+    result<journal_status> reply = co_await persisting;
+    end_timed(self_, reply, records_in_flight_);
     if (!reply || reply->failed()) {
       is_current_ = false;  // some records may have been written
       after_snapshot(reply, sequence);
@@ -327,12 +360,16 @@ task<void> entity_base::save_snapshot() {
     }
     sequence_ += records_in_flight_;
   }
-  auto saving = ask_journal<journal_status>(self_, [this, sequence](reply_to<journal_status> done) {
-    const entity_settings entity = settings();
-    store()->save_snapshot(entity.id, {sequence, codec()->save(state())},
-                           std::max(entity.snapshots.keep, 1U), std::move(done));
-  });
-  const result<journal_status> reply = co_await saving;
+  auto saving = request_timed<journal_status>(
+                    self_, settings().journal, journal_operation::snapshot,
+                    [this, sequence](reply_to<journal_status> done) {
+                      const entity_settings entity = settings();
+                      store()->save_snapshot(entity.id, {sequence, codec()->save(state())},
+                                             std::max(entity.snapshots.keep, 1U), std::move(done));
+                    })
+                    .outcome();
+  result<journal_status> reply = co_await saving;
+  end_timed(self_, reply);
   after_snapshot(reply, sequence);
 }
 

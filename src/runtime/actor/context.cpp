@@ -5,6 +5,7 @@
 
 #include "runtime/messaging/identified_requests.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
+#include "runtime/messaging/traced_messages.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
 
@@ -119,6 +120,7 @@ void stash(cell* actor, envelope* message) {
   worker& worker = *worker::current();
   ++worker.arrived;
   ++worker.stashed;
+  attach_trace(message);
   rare_data_of(actor).stash.push(detail::with_current_id(actor, message));
 }
 

@@ -202,7 +202,7 @@ void worker::stop_if_idle(cell* actor) noexcept {
 void worker::stop_in_back_off(cell* actor) noexcept {
   if ((actor->flags & restarting) != 0 && actor->rare->children == 0 &&
       has_only_message(actor, system_message::stop_when_idle)) {
-    ++handled;
+    count_own_message();
     end_idle_stop(*this, actor, actor->mail.pop(), true);
   }
 }

@@ -6,6 +6,7 @@
 #include "core/assert.hpp"
 #include "runtime/actor/death_watch.hpp"
 #include "runtime/actor/interceptors.hpp"
+#include "runtime/actor/spans.hpp"
 #include "runtime/actor/timers.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/bounded_mailbox.hpp"
@@ -35,6 +36,7 @@ void request_stop(const actor_handle& actor) noexcept {
 
 void worker::adopt(cell* actor) noexcept {
   actor->flags &= static_cast<std::uint16_t>(~unadopted);
+  ++stats.started;
   link_child(actor);
   if (shutting_down) {
     actor->flags |= stop_requested;
@@ -86,6 +88,8 @@ void worker::drop_waiting(cell* actor, dead_letter_reason reason) noexcept {
   // The coroutine is destroyed first, because it refers to the closure and to the message.
   rare.waiting.operations->destroy(rare.waiting.task);
   rare.resume.clear();
+  rare.awaited = nullptr;
+  abandon_span(*this, actor);
   to_dead_letters(std::exchange(rare.waiting, {}).message, reason);
 }
 
@@ -124,6 +128,7 @@ void worker::end_plain(cell* actor) noexcept {
   store(actor->generation, old_handle.generation + 1);
   unlink_child(actor);
   actor->flags |= gone;
+  ++stats.stopped;
   notify_remote_parent(actor, old_handle);
 }
 
@@ -239,6 +244,7 @@ void worker::end_stop(cell* actor) noexcept {
   }
   unlink_child(actor);
   actor->flags |= gone;
+  ++stats.stopped;
   if (rare != nullptr) {
     unwatch_all(*rare);
     tell_watchers(*rare, ended);

@@ -4,8 +4,10 @@
 
 #include "runtime/actor/death_watch.hpp"
 #include "runtime/actor/interceptors.hpp"
+#include "runtime/actor/spans.hpp"
 #include "runtime/actor/timers.hpp"
 #include "runtime/messaging/ask.hpp"
+#include "runtime/messaging/ask_errors.hpp"
 #include "runtime/services/effect_sink.hpp"
 #include "runtime/services/system_services.hpp"
 
@@ -115,6 +117,17 @@ void report_entity_end(const cell* actor, entity_end reason) noexcept {
   }
 }
 
+void record_failure(system_services& system, const cell* actor, const envelope* message,
+                    const std::exception_ptr& failure) {
+  const message_operations* const type = message == nullptr ? nullptr : message->operations;
+  system.measures.failures[label_of_message(type)].fetch_add(1, std::memory_order_relaxed);
+  if (system.measures.is_observed.load(std::memory_order_relaxed)) {
+    system.measures.actor_failures.add(
+        system.now().count(), shown_path_of(system, handle_of(actor)),
+        std::string(type == nullptr ? "" : type->name), text_of_exception(failure));
+  }
+}
+
 }  // namespace
 
 void worker::stop_without_lease(cell* entity) noexcept {
@@ -123,6 +136,8 @@ void worker::stop_without_lease(cell* entity) noexcept {
 }
 
 void worker::fail(cell* actor, envelope* message, const std::exception_ptr& failure) noexcept {
+  record_failure(system, actor, message, failure);
+  fail_span(actor, failure);
   if (message != nullptr) {
     to_dead_letters(message, dead_letter_reason::failed);
   }
@@ -354,6 +369,7 @@ void worker::end_incarnation(cell* actor) noexcept {
     abandon_piped(actor);
     // The destructors of messages and mappers may have started something again.
   } while (rare.timers != nullptr || rare.piped != nullptr);
+  rare.journal.is_open = false;
   stashed -= rare.stash.size();
   actor->mail.prepend(rare.stash);
   unwatch_children(actor);
@@ -362,6 +378,7 @@ void worker::end_incarnation(cell* actor) noexcept {
 void worker::begin_restart(cell* actor) noexcept {
   actor->flags &= static_cast<std::uint16_t>(~(restart_requested | child_failed));
   actor->flags |= restarting;
+  ++stats.restarts;
   actor->rare->escalated.clear();
   drop_waiting(actor, dead_letter_reason::restarted);
   end_incarnation(actor);

@@ -10,6 +10,7 @@
 #include "runtime/messaging/bounded_mailbox.hpp"
 #include "runtime/messaging/dead_letters.hpp"
 #include "runtime/messaging/identified_requests.hpp"
+#include "runtime/messaging/traced_messages.hpp"
 #include "runtime/services/system_services.hpp"
 
 namespace casty::detail {
@@ -33,6 +34,9 @@ std::uint64_t mix(std::uint64_t hash, std::uint64_t word) noexcept {
 // Called after a long turn, before its actor goes to the end of the run queue. Actors that have
 // become runnable during the turn go first. So they wait for one long message, not for two.
 void worker::yield_to_others(cell* interrupted) noexcept {
+  if (is_in_trace_) [[unlikely]] {
+    leave_trace(interrupted);
+  }
   constexpr auto ends = static_cast<std::uint16_t>(gone | stopping | restarting);
   if ((interrupted->flags & ends) != 0) {
     return;
@@ -56,9 +60,10 @@ template <bool Traced>
   if constexpr (Traced) {
     system.trace = mix(mix(system.trace, number_of(actor)), message->tag);
   }
+  store(stats.handling, message->operations);
   const step made = actor->operations->handlers()[message->tag](actor, actor->slot, message);
   if (made == step::same || made == step::ignored) [[likely]] {
-    ++handled;
+    count_handled(message->operations);
     free_envelope_locally(chains_, message);
   } else {
     apply_result(actor, message, made);
@@ -90,8 +95,8 @@ template <bool Traced>
       }
       message = first;
       first = message == last ? nullptr : message->next;
-      if (message->kind != envelope_kind::message) [[unlikely]] {
-        message = unwrap(actor, message);
+      if (is_special(message)) [[unlikely]] {
+        message = take_special(actor, message);
         if (message == nullptr) {
           continue;
         }
@@ -164,8 +169,8 @@ void worker::handle_in_order(cell* actor, unsigned messages, envelope_queue& fro
       return;
     }
     handling_ = from.pop();
-    if (handling_->kind != envelope_kind::message) [[unlikely]] {
-      handling_ = unwrap(actor, handling_);
+    if (is_special(handling_)) [[unlikely]] {
+      handling_ = take_special(actor, handling_);
     }
     if (handling_ != nullptr) {
       chooses_ ? invoke_handler<true>(actor, handling_) : invoke_handler<false>(actor, handling_);
@@ -194,6 +199,7 @@ void worker::run_slow_turn(cell* actor, unsigned messages) noexcept {
   envelope_queue turn;
   try {
     if ((actor->flags & needs_attention) == (waiting | resumable)) {
+      store(stats.handling, actor->rare->waiting.message->operations);
       resume(actor);
       if ((actor->flags & (needs_attention | idle_timed)) == waiting) {
         return;  // the handler waits again, and nothing else is to be done
@@ -221,6 +227,9 @@ void worker::run_slow_turn(cell* actor, unsigned messages) noexcept {
 
 // Ends a turn that has done more than handle messages.
 void worker::finish_slow_turn(cell* actor, envelope_queue& turn) noexcept {
+  if (is_in_trace_) [[unlikely]] {
+    leave_trace(actor);
+  }
   if ((actor->flags & gone) == 0) {
     if ((actor->flags & idle_timed) != 0) [[unlikely]] {
       note_activity(actor);
@@ -262,6 +271,14 @@ void worker::end_turn(cell* actor) noexcept {
   }
 }
 
+envelope* worker::take_special(cell* actor, envelope* queued) {
+  envelope* const message = queued->kind == envelope_kind::message ? queued : unwrap(actor, queued);
+  if (message != nullptr && (message->flags & traced_flag) != 0) [[unlikely]] {
+    begin_span(actor, message);
+  }
+  return message;
+}
+
 // Returns the message for an entry of the mailbox that is not a plain message, such as an expired
 // timer or a piped reply. Null if the entry was cancelled; then it counts as handled.
 envelope* worker::unwrap(cell* actor, envelope* queued) {
@@ -276,7 +293,7 @@ envelope* worker::unwrap(cell* actor, envelope* queued) {
       return queued;
     }
     handling_ = nullptr;
-    ++handled;  // the watch has ended before
+    count_own_message();  // the watch has ended before
     discard(queued);
     return nullptr;
   }
@@ -296,7 +313,9 @@ envelope* worker::unwrap(cell* actor, envelope* queued) {
   } else {
     message = unwrap_piped_reply(actor, queued);
   }
-  handled += message == nullptr ? 1 : 0;
+  if (message == nullptr) {
+    count_own_message();
+  }
   return message;
 }
 
@@ -304,16 +323,16 @@ void worker::apply_result(cell* actor, envelope* message, step made) noexcept {
   switch (made) {
     case step::same:
     case step::ignored:
-      ++handled;
+      count_handled(stats.handling);
       free_envelope(message);
       break;
     case step::stopped:
-      ++handled;
+      count_handled(stats.handling);
       free_envelope(message);
       actor->flags |= stop_requested;
       break;
     case step::restart:
-      ++handled;
+      count_handled(stats.handling);
       free_envelope(message);
       restart_on_request(actor);
       break;
@@ -327,12 +346,16 @@ void worker::apply_result(cell* actor, envelope* message, step made) noexcept {
     case step::suspended:
       break;
     case step::forwarded:
-      ++handled;
+      count_handled(stats.handling);
       break;
   }
 }
 
 bool worker::run_pending_transitions(cell* actor) {
+  if (is_in_trace_) [[unlikely]] {
+    leave_trace(actor);
+  }
+  store(stats.handling, nullptr);
   if ((actor->flags & gone) != 0) {
     return false;
   }
@@ -363,6 +386,9 @@ bool worker::run_pending_transitions(cell* actor) {
     begin(actor);
   }
   if ((actor->flags & resumable) != 0) {
+    if ((actor->flags & waiting) != 0) {
+      store(stats.handling, actor->rare->waiting.message->operations);
+    }
     resume(actor);
   }
   return (actor->flags & needs_attention) == 0;
@@ -370,6 +396,10 @@ bool worker::run_pending_transitions(cell* actor) {
 
 [[gnu::always_inline]] inline void worker::resume(cell* actor) {
   rare_data& rare = *actor->rare;
+  rare.awaited = nullptr;
+  if (rare.traces != nullptr) [[unlikely]] {
+    resume_trace(actor);
+  }
   // Resumed coroutines stay in the list until all are resumed, so that positions stay valid. There
   // is usually one, which does not enter the loop.
   if (const std::coroutine_handle<> first = rare.resume.take(0)) [[likely]] {

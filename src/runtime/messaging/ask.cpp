@@ -8,9 +8,11 @@
 
 #include "casty/runtime/ask.hpp"
 #include "core/assert.hpp"
+#include "runtime/messaging/ask_times.hpp"
 #include "runtime/messaging/dead_letters.hpp"
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
+#include "runtime/messaging/traced_messages.hpp"
 #include "runtime/services/system_services.hpp"
 
 namespace casty::detail {
@@ -74,6 +76,7 @@ void schedule_resume(worker& worker, cell* actor, std::coroutine_handle<> handle
   }
   block->phase = ask_phase::awaited;
   block->waiting = waiting.address();
+  block->head.actor->rare->awaited = block;
   send_awaited(block);
   return true;
 }
@@ -84,7 +87,23 @@ void schedule_resume(worker& worker, cell* actor, std::coroutine_handle<> handle
                                                              actor_handle{}, block, duration()));
 }
 
+[[gnu::noinline]] void abandon_ask(ask_state* block) noexcept {
+  if (block->phase == ask_phase::awaited || block->phase == ask_phase::expired) {
+    forget_awaited(block);
+  }
+  cancel_timeout(block);
+  block->phase = ask_phase::abandoned;
+}
+
 }  // namespace
+
+void forget_awaited(const ask_state* block) noexcept {
+  const worker* const current = worker::current();
+  if (current != nullptr && current->running != nullptr && current->running->rare != nullptr &&
+      current->running->rare->awaited == block) {
+    current->running->rare->awaited = nullptr;
+  }
+}
 
 void cancel_timeout(ask_state* block) noexcept {
   if (!block->has_timeout) {
@@ -93,6 +112,7 @@ void cancel_timeout(ask_state* block) noexcept {
   block->has_timeout = false;
   if (block->home == current_inbox) [[likely]] {
     timer_wheel::cancel(block->timer);
+    note_end_of_ask(*current_worker, block);
   } else {
     cancel_timeout_on_other_worker(block);
   }
@@ -131,6 +151,12 @@ ask_state* open_ask(cell* asker, const reply_operations& operations, const actor
   block->receiver = receiver.actor;
   block->timer.due = ask_timeout.count();
   worker.ask_timeouts.set_span(block->timer);
+  if (receiver.actor != nullptr) [[likely]] {  // not a sleep, or an operation of a journal
+    ++worker.stats.asks;
+    if (worker.stats.may_time_ask) [[unlikely]] {
+      begin_timing(worker, block);
+    }
+  }
   return block;
 }
 
@@ -155,8 +181,7 @@ void release_holder(ask_state* block) noexcept {
     destroy_reply(block);
     release_holder(block);
   } else {
-    cancel_timeout(block);
-    block->phase = ask_phase::abandoned;
+    abandon_ask(block);
   }
 }
 
@@ -168,6 +193,7 @@ bool await_reply(ask_state* block, std::coroutine_handle<> waiting) {
   }
   block->phase = ask_phase::awaited;
   block->waiting = waiting.address();
+  block->head.actor->rare->awaited = block;
   return true;
 }
 
@@ -180,6 +206,9 @@ void link_pipe(cell* actor, pipe* mapper, envelope* holder) {
     first->link = &mapper->next;
   }
   first = mapper;
+  if (current_trace.is_active()) [[unlikely]] {
+    keep_trace_of_pipe(actor, mapper);
+  }
 }
 
 void pipe_reply(ask_state* block, pipe* mapper) noexcept {
@@ -249,6 +278,9 @@ void end_by_timeout(worker& worker, ask_state* block) noexcept {
 }
 
 void abandon_piped(cell* actor) noexcept {
+  if (actor->rare->traces != nullptr) {
+    actor->rare->traces->piped.clear();
+  }
   while (pipe* mapper = actor->rare->piped) {
     if (mapper->holder->kind == envelope_kind::system) {
       payload_of<piped_end>(mapper->holder).mapper = nullptr;
@@ -275,18 +307,25 @@ void drop_piped_reply(ask_state* block) noexcept {
 envelope* unwrap_piped_reply(cell* actor, envelope* message) {
   const actor_handle self = handle_of(actor);
   envelope* made = nullptr;
+  const auto pass_trace = [&](const pipe* mapper) {
+    if (actor->rare->traces != nullptr) [[unlikely]] {
+      attach_trace_of_pipe(actor, mapper, made);
+    }
+  };
   if (message->kind == envelope_kind::reply) {
     ask_state* block = ask_of(message);
     if (auto* mapper = static_cast<pipe*>(block->waiting)) {
       const bool has_failed = block->failure != errc{};
       made = mapper->make(mapper, self, block,
                           has_failed ? failure_of(block, block->failure) : ask_failure{});
+      pass_trace(mapper);
     }
     drop_piped_reply(block);
   } else {
     const auto& end = payload_of<piped_end>(message);
     if (end.mapper != nullptr) {
       made = end.mapper->make(end.mapper, self, end.block, end.failure);
+      pass_trace(end.mapper);
     }
     discard(message);
   }
@@ -390,18 +429,6 @@ void reply_to_dead_letters(ask_state* block) noexcept {
   } else {
     send_to(*home, make_system_message<refused_reply>(system_message::refused, actor_handle{},
                                                       operations.name));
-  }
-}
-
-void count_refused(worker& worker, std::string_view name) noexcept {
-  ++worker.arrived;
-  ++worker.dead;
-  ++worker.dead_by_reason[static_cast<unsigned>(dead_letter_reason::late_reply)];
-  if (!worker.system.events.empty()) {
-    cell* actor = worker.running;
-    const dead_letter event{name, dead_letter_reason::late_reply,
-                            any_ref(actor == nullptr ? actor_handle{} : handle_of(actor))};
-    publish(&worker.system, &event_key<dead_letter>, &event);
   }
 }
 

@@ -104,6 +104,8 @@ struct forwarded_timeout {
 
   ask_state* block;
 };
+// The running actor destroys an ask that a coroutine may still wait for.
+void forget_awaited(const ask_state* block) noexcept;
 // Cancels the timeout of an actor's ask that has ended, or that has no time limit.
 void cancel_timeout(ask_state* block) noexcept;
 void deliver_reply(worker& worker, ask_state* block) noexcept;

@@ -204,6 +204,42 @@ std::string path_text_of(const actor_handle& actor) {
   return path.view() == "/dead" ? "an actor that has stopped" : std::string(path.view());
 }
 
+std::string shown_path_of(system_services& system, const actor_handle& actor) {
+  const std::uint64_t number = number_of(actor.actor);
+  std::string path = path_text_of(actor);
+  if (const std::string step = "/$" + std::to_string(number); path.ends_with(step)) {
+    if (const std::optional<std::string> label = system.names.label_of(number)) {
+      path.replace(path.size() - step.size() + 1, step.size(), *label);
+    }
+  }
+  return path;
+}
+
+awaited_reply describe_awaited(system_services& system, const ask_state* block) {
+  const ask_failure asked = failure_of(block, errc{});
+  const std::string request(asked.operations->request);
+  if (is_described(block)) {
+    return {request + (reinterpret_cast<const char*>(block) + block->head.generation)};
+  }
+  if (asked.receiver == nullptr || request.empty()) {
+    return {text_of_awaited(block)};
+  }
+  awaited_reply found{.receiver = {asked.receiver, asked.generation}};
+  const std::optional<receiver_text> described = receivers().find(asked);
+  if (asked.operations->has_entity_id && described) {
+    const char* const stored = reinterpret_cast<const char*>(block) + entity_id_position(block);
+    const auto size = static_cast<unsigned char>(stored[0]);
+    found.entity.emplace(stored + 1, std::min<std::size_t>(size, entity_id_text_bytes - 1));
+    found.text = request + " to entity '" + *found.entity +
+                 (size == entity_id_text_bytes ? "...' of " : "' of ") + described->place;
+  } else {
+    const actor_handle receiver{const_cast<cell*>(asked.receiver), asked.generation, 0};
+    found.text =
+        request + " to " + (described ? described->place : shown_path_of(system, receiver));
+  }
+  return found;
+}
+
 void describe_request(ask_state* block, std::string_view text) noexcept {
   const std::uint32_t position = block->head.operations->bytes - lookup_target_bytes;
   char* const written = reinterpret_cast<char*>(block) + position;
@@ -272,6 +308,13 @@ ask_failure failure_of(const ask_state* block, errc code) noexcept {
       .generation = of_thread ? block->head.generation : block->asked_generation,
       .receiver = of_thread ? block->head.actor : block->receiver,
       .operations = static_cast<const reply_operations*>(block->head.operations)};
+  if (code != errc{} && !failure.operations->request.empty()) {
+    use_system_of(*block->home, [code](system_services& system) {
+      auto& counts = system.measures.ask_failures;
+      counts[static_cast<std::size_t>(code) % counts.size()].fetch_add(1,
+                                                                       std::memory_order_relaxed);
+    });
+  }
   if (is_described(block)) {
     failure.generation = code == errc{} ? 0 : add_described(block);
   } else if (failure.operations->has_entity_id && code != errc{}) {

@@ -3,16 +3,29 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "casty/runtime/ask.hpp"
+#include "runtime/state/cell.hpp"
 
 namespace casty::detail {
 
 /// Also finds the path of an actor that has stopped, if it had a name and few others have stopped
 /// since.
 [[nodiscard]] std::string path_text_of(const actor_handle& actor);
+
+/// Like `path_text_of`, but ends with the id of an entity even if that is not a name.
+[[nodiscard]] std::string shown_path_of(system_services& system, const actor_handle& actor);
+
+struct awaited_reply {
+  std::string text = {};                   // "GetBalance to /user/account"
+  actor_key receiver = {};                 // of an entity: the actor of its shard
+  std::optional<std::string> entity = {};  // the beginning of its id
+};
+/// @thread  The asker's.
+[[nodiscard]] awaited_reply describe_awaited(system_services& system, const ask_state* block);
 
 /// Writes a text into the block of an ask. Errors contain it after the name of the request. The
 /// operations of the ask have `lookup_target_bytes` more for it; a longer text is cut.

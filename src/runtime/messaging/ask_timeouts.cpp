@@ -3,6 +3,7 @@
 
 #include "casty/runtime/ask.hpp"
 #include "runtime/messaging/ask.hpp"
+#include "runtime/messaging/ask_times.hpp"
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/services/system_services.hpp"
 
@@ -24,6 +25,8 @@ void change_timeout(worker& worker, const changed_timeout& change) noexcept {
   if (change.timeout.count() != 0) {
     change.block->timer.due = (worker.system.now() + change.timeout).count();
     worker.ask_timeouts.set(change.block->timer);
+  } else {
+    note_end_of_ask(worker, change.block);
   }
 }
 

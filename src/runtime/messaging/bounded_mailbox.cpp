@@ -16,6 +16,7 @@
 #include "runtime/messaging/dead_letters.hpp"
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
+#include "runtime/messaging/traced_messages.hpp"
 #include "runtime/services/system_services.hpp"
 
 namespace casty::detail {
@@ -398,6 +399,7 @@ ask_state* block_until_permit(envelope* message, std::coroutine_handle<> waiting
   ask_state* block = open_ask(worker.running, reply_operations_of<accepted>);
   cancel_timeout(block);  // a blocked send has no timeout
   (void)await_reply(block, waiting);
+  attach_trace(message);
   post(make_system_message<blocked_send>(system_message::blocked_send,
                                          {message->actor, message->generation, 0}, message, block));
   return block;

@@ -4,6 +4,7 @@
 
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_errors.hpp"
+#include "runtime/messaging/traced_messages.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
 
@@ -79,6 +80,28 @@ void log_dead_letter(system_services& system, const dead_letter& lost, const act
       path_text_of(to));
 }
 
+// Finding the path is slow, so a worker leaves out the other receivers of a flood.
+void keep_for_observer(worker& worker, std::string_view type, const actor_handle& actor,
+                       dead_letter_reason reason) {
+  if (!worker.system.measures.is_observed.load(std::memory_order_relaxed)) {
+    return;
+  }
+  auto& last = worker.stats.last_loss;
+  const bool is_same_second = std::exchange(last.second, worker.now >> 30U) == worker.now >> 30U;
+  if (is_same_second && last.entry != nullptr && last.receiver == actor_key_of(actor) &&
+      last.entry->message == type && last.entry->reason == to_string(reason)) {
+    last.entry->repeat(worker.now);
+    return;
+  }
+  last.entries = is_same_second ? last.entries + 1 : 1;
+  if (last.entries <= loss_log::entries_max) {
+    last.entry = worker.system.measures.dead_letters.add(
+        worker.now, actor.actor == nullptr ? "" : shown_path_of(worker.system, actor),
+        std::string(type), std::string(to_string(reason)));
+    last.receiver = actor_key_of(actor);
+  }
+}
+
 // Drops a reply or a system message that no worker accepts any more.
 void drop_system_message(envelope* message) noexcept {
   if (message->kind == envelope_kind::reply) {
@@ -112,9 +135,15 @@ void to_dead_letters(system_services* system, envelope* message,
     const actor_handle to{message->actor, message->generation, 0};
     const dead_letter event{name, reason, any_ref(to)};
     log_dead_letter(*system, event, to);
+    if (worker::current() != nullptr && &worker::current()->system == system) {
+      keep_for_observer(*worker::current(), name, to, reason);
+    }
     if (!system->events.empty()) {
       system->events.publish(&event_key<dead_letter>, &event, system->log, sender_of(message));
     }
+  }
+  if (message->kind != envelope_kind::reply && (message->flags & traced_flag) != 0) {
+    detach_trace(message);
   }
   const errc outer_error = std::exchange(current_drop_error, error_for(reason));
   if (message->kind == envelope_kind::reply) {
@@ -123,6 +152,19 @@ void to_dead_letters(system_services* system, envelope* message,
     discard(message);
   }
   current_drop_error = outer_error;
+}
+
+void count_refused(worker& worker, std::string_view name) noexcept {
+  ++worker.arrived;
+  ++worker.dead;
+  ++worker.dead_by_reason[static_cast<unsigned>(dead_letter_reason::late_reply)];
+  const actor_handle replier =
+      worker.running == nullptr ? actor_handle{} : handle_of(worker.running);
+  keep_for_observer(worker, name, replier, dead_letter_reason::late_reply);
+  if (!worker.system.events.empty()) {
+    const dead_letter event{name, dead_letter_reason::late_reply, any_ref(replier)};
+    publish(&worker.system, &event_key<dead_letter>, &event);
+  }
 }
 
 void drop_unsent(envelope* message, dead_letter_reason reason) noexcept {

@@ -37,6 +37,24 @@ void post_to_released_cell(envelope* message) noexcept {
          load(message->actor->generation) != message->generation;
 }
 
+// A traced message to the same worker is delivered directly, so that it keeps its order.
+[[gnu::noinline]] void post_traced(envelope* message) noexcept {
+  attach_current_trace(message);
+  if (__atomic_load_n(&message->actor->owner, __ATOMIC_ACQUIRE) == current_inbox) {
+    current_worker->deliver(message);
+  } else {
+    post_to_other_worker(message);
+  }
+}
+
+[[gnu::noinline]] void post_slowly(envelope* message) noexcept {
+  if (current_trace.is_active()) [[unlikely]] {
+    post_traced(message);
+  } else {
+    post_to_other_worker(message);
+  }
+}
+
 }  // namespace
 
 worker_inbox* make_inbox(system_services* system, worker* owner, unsigned number) {
@@ -165,8 +183,8 @@ void post(envelope* message) noexcept {
   cell* actor = message->actor;
   // Acquire: for a stale ref, nothing else has made the inbox visible to this thread.
   worker_inbox* to = __atomic_load_n(&actor->owner, __ATOMIC_ACQUIRE);
-  if (to != current_inbox) [[unlikely]] {
-    post_to_other_worker(message);
+  if (to != direct_inbox) [[unlikely]] {
+    post_slowly(message);
   } else {
     current_worker->deliver(message);
   }
@@ -174,8 +192,8 @@ void post(envelope* message) noexcept {
 
 void post_message(cell* actor, std::uint32_t generation, envelope* message) noexcept {
   worker_inbox* to = __atomic_load_n(&actor->owner, __ATOMIC_ACQUIRE);
-  if (to != current_inbox) [[unlikely]] {
-    post_to_other_worker(message);
+  if (to != direct_inbox) [[unlikely]] {
+    post_slowly(message);
   } else {
     current_worker->deliver_message(actor, generation, message);
   }
@@ -218,7 +236,7 @@ void post_reply(cell* actor, std::uint32_t generation, envelope* message) noexce
 void worker::to_dead_letters(envelope* message, dead_letter_reason reason) noexcept {
   if (message->kind == envelope_kind::system) {
     // A timer, or an ask that has failed. Nothing is lost: it has not become a message yet.
-    ++handled;
+    count_own_message();
     discard(message);
     return;
   }

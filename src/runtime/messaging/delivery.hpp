@@ -6,6 +6,7 @@
 #include <atomic>
 #include <cstdint>
 
+#include "runtime/messaging/traced_messages.hpp"
 #include "runtime/state/inbox.hpp"
 #include "runtime/state/worker.hpp"
 
@@ -22,7 +23,7 @@ void send_by(worker_inbox& to, envelope* message, std::int64_t due) noexcept;
   worker* worker = worker::current();
   if (worker != nullptr && &worker->system == __atomic_load_n(&to.system, __ATOMIC_ACQUIRE)) {
     ++worker->exchanged.sent;
-    message->flags &= envelope::mailbox_flags;
+    message->flags &= envelope::mailbox_flags | traced_flag;
   } else {
     message->flags |= envelope::from_outside;
   }

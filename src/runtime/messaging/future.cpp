@@ -12,7 +12,9 @@
 
 #include "casty/runtime/ask.hpp"
 #include "runtime/messaging/ask.hpp"
+#include "runtime/messaging/ask_times.hpp"
 #include "runtime/messaging/delivery.hpp"
+#include "runtime/messaging/traced_messages.hpp"
 #include "runtime/services/system_services.hpp"
 
 namespace casty::detail {
@@ -114,7 +116,14 @@ ask_state* open_future(worker_inbox& home, const reply_operations& operations, d
 
 ask_state* open_ask(system_services* system, const reply_operations& operations,
                     const actor_handle& receiver) {
-  return open_future(*system->first_inbox, operations, system->now() + ask_timeout, receiver);
+  const duration now = system->now();
+  ask_state* const block =
+      open_future(*system->first_inbox, operations, now + ask_timeout, receiver);
+  if (receiver.actor != nullptr) {
+    note_future(*system, block, now.count());
+    sample_trace(*system);
+  }
+  return block;
 }
 
 bool is_ask_complete(const ask_state* block) noexcept { return state_of(block) == done; }
@@ -130,6 +139,7 @@ bool is_future_abandoned(const ask_state* block) noexcept {
 
 bool complete_future(ask_state* block) noexcept {
   const errc failure = block->failure;
+  note_end_of_future(block);
   for (std::uint32_t seen = state_of(block);; seen = state_of(block)) {
     if (seen == expired || seen == left) {
       reply_to_dead_letters(block);
@@ -163,8 +173,11 @@ void release_future(ask_state* block) noexcept {
   const std::uint32_t state = __atomic_exchange_n(&block->word, left, __ATOMIC_ACQ_REL);
   if (state == done) {
     destroy_reply(block);
+  } else if (state == expired) {
+    note_end_of_future(block);
   }
   if (block->phase == ask_phase::awaited && block->waiting != nullptr) {
+    forget_awaited(block);
     auto* wait = static_cast<future_wait*>(block->waiting);
     if (state == called) {
       free_block(wait, sizeof(future_wait));
@@ -253,6 +266,7 @@ bool await_future(ask_state* block, std::coroutine_handle<> waiting) {
   if (actor_handle{block->head.actor, block->head.generation} == self) {
     return false;
   }
+  rare_data_of(self.actor).awaited = block;
   auto* wait = ::new (allocate_block(sizeof(future_wait))) future_wait{self, waiting, block, false};
   block->phase = ask_phase::awaited;
   on_reply(block, wait, [](ask_state* ended, errc) noexcept {

@@ -6,6 +6,7 @@
 #include "casty/core/detail/ask_state.hpp"
 #include "casty/runtime/events.hpp"
 #include "runtime/messaging/identified_requests.hpp"
+#include "runtime/messaging/traced_messages.hpp"
 #include "runtime/state/worker.hpp"
 
 namespace casty::detail {
@@ -23,6 +24,7 @@ identified_message::~identified_message() {
 
 void post_identified(const identified_request& request, envelope* message) {
   const actor_handle to{message->actor, message->generation, 0};
+  attach_trace(message);
   post(make_system_message<identified_message>(system_message::identified_request, to, request,
                                                message));
 }

@@ -20,6 +20,14 @@ __attribute__((tls_model("initial-exec"))) constinit thread_local worker* curren
 __attribute__((tls_model("initial-exec"))) constinit thread_local bool in_io_callback = false;
 __attribute__((tls_model("initial-exec"))) constinit thread_local const worker_inbox*
     current_inbox = &no_inbox;
+__attribute__((tls_model("initial-exec"))) constinit thread_local const worker_inbox* direct_inbox =
+    &no_inbox;
+__attribute__((tls_model("initial-exec"))) constinit thread_local trace_context current_trace;
+
+void set_trace(const trace_context& context) noexcept {
+  current_trace = context;
+  direct_inbox = context.is_active() ? &no_inbox : current_inbox;
+}
 
 void worker::set_current(worker* now) noexcept {
   current_worker = now;
@@ -27,6 +35,7 @@ void worker::set_current(worker* now) noexcept {
     now->chains_ = own_blocks;
   }
   current_inbox = now == nullptr ? &no_inbox : now->inbox;
+  direct_inbox = current_trace.is_active() ? &no_inbox : current_inbox;
 }
 
 worker::worker(system_services& services, unsigned worker_number, worker_use used_for)
@@ -58,6 +67,13 @@ void worker::run() noexcept {
   for (unsigned turns = 0; !finished();) {
     now = system.now().count();
     const std::int64_t spent = now - std::exchange(round_began_, now);
+    store(stats.busy_since, now);
+    if (turns != 0) {
+      stats.busy_ns += static_cast<std::uint64_t>(spent);
+    }
+    if (now >= stats.check_at) [[unlikely]] {
+      run_checks(turns != 0 ? spent : 0);
+    }
     if (is_turn_over()) {
       store(turn_is_over_, false);
     }
@@ -70,9 +86,11 @@ void worker::run() noexcept {
     turns = migrates_at_once_ ? 0 : run_turns(turns_a_round_);
     if (turns == 0 && !has_expired && inbox->empty() && migration_target_ == nullptr &&
         !finished()) {
+      store(stats.busy_since, worker_stats::resting);
       wait_for_work();
     }
   }
+  store(stats.busy_since, worker_stats::resting);
   set_current(nullptr);
   leave();
 }
@@ -89,6 +107,7 @@ void worker::leave() noexcept {
 }
 
 bool worker::advance() noexcept {
+  const trace_switch untraced;  // the trace of the caller is not that of the actors
   worker* const outer_worker = current_worker;
   set_current(this);
   store(turn_is_over_, false);

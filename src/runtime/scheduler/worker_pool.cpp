@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "runtime/messaging/delivery.hpp"
+#include "runtime/scheduler/sampler.hpp"
 #include "runtime/scheduler/suspended_handlers.hpp"
 #include "runtime/services/default_platform.hpp"
 #include "runtime/services/futex_word.hpp"
@@ -74,13 +75,19 @@ void worker_pool::run(unsigned number) noexcept {
 }
 
 bool worker_pool::interrupt_turns() noexcept {
+  const std::lock_guard sampling(measures.sampler_mutex);
+  const std::int64_t time = now().count();
   bool has_ended = false;
   const auto interrupt = [&](const std::vector<std::unique_ptr<worker>>& group) {
     for (const auto& each : group) {
+      sample_worker(*each, time);
       has_ended = each->interrupt_turn() || has_ended;
     }
   };
   interrupt(workers);
+  for (const auto& each : workers) {  // dedicated threads are meant to block
+    check_for_long_handler(*each, time);
+  }
   const std::lock_guard lock(dedicated_mutex);
   interrupt(dedicated_workers);
   return has_ended;

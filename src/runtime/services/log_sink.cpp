@@ -97,6 +97,16 @@ std::string text_of(logger::fields fields) {
   return text;
 }
 
+std::string text_of_exception(const std::exception_ptr& failure) {
+  try {
+    std::rethrow_exception(failure);
+  } catch (const std::exception& known) {
+    return known.what();
+  } catch (...) {
+    return name_of_current_exception();
+  }
+}
+
 log_sink::log_sink(std::string_view system, log_level least, log_hook hook)
     : system_(system),
       least_(least),
@@ -127,6 +137,9 @@ void log_sink::write(log_level level, std::string_view text, logger::fields fiel
     if (fields.size() != 0) {
       line += ' ';
       line += text_of(fields);
+    }
+    if (current_trace.is_active()) {
+      line += " trace_id=" + current_trace.trace_id();
     }
     lines_->log(level_of(level), spdlog::string_view_t(line.data(), line.size()));
   } catch (...) {

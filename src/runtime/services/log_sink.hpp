@@ -18,6 +18,9 @@ namespace casty::detail {
 /// Formats fields as log lines show them: "key=value key=value".
 [[nodiscard]] std::string text_of(logger::fields fields);
 
+/// The result of `what`, or the type of another exception.
+[[nodiscard]] std::string text_of_exception(const std::exception_ptr& failure);
+
 /// @thread  Any.
 struct log_sink {
   log_sink(std::string_view system, log_level least, log_hook hook);

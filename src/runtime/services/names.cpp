@@ -235,6 +235,21 @@ path_step* name_table::find_ended(const actor_key& actor) noexcept {
   return found->step;
 }
 
+void name_table::set_label(std::uint64_t number, std::optional<std::string> label) {
+  const std::lock_guard lock(mutex_);
+  if (label) {
+    labels_[number] = std::move(*label);
+  } else {
+    labels_.erase(number);
+  }
+}
+
+std::optional<std::string> name_table::label_of(std::uint64_t number) {
+  const std::lock_guard lock(mutex_);
+  const auto found = labels_.find(number);
+  return found == labels_.end() ? std::nullopt : std::optional(found->second);
+}
+
 path_step* name_table::find(std::uint64_t number) noexcept {
   const std::lock_guard lock(mutex_);
   const auto found = by_number_.find(number);

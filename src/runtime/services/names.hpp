@@ -7,6 +7,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <mutex>
+#include <optional>
+#include <string>
 #include <string_view>
 #include <unordered_map>
 #include <unordered_set>
@@ -77,6 +79,10 @@ class name_table {
   /// The step of an actor that has stopped; null if it had no name, or many have stopped since.
   [[nodiscard]] path_step* find_ended(const actor_key& actor) noexcept;
 
+  /// A label stands for the name of an actor that has none: an entity whose id is not a name.
+  void set_label(std::uint64_t number, std::optional<std::string> label);
+  [[nodiscard]] std::optional<std::string> label_of(std::uint64_t number);
+
  private:
   // Names are unique among the children of one parent.
   struct name_hash {
@@ -89,6 +95,7 @@ class name_table {
   std::mutex mutex_;
   std::unordered_set<path_step*, name_hash, same_name> by_name_;
   std::unordered_map<std::uint64_t, path_step*> by_number_;  // each with a reference
+  std::unordered_map<std::uint64_t, std::string> labels_;
   // The last actors with names that have stopped, for the texts of errors. A ring buffer.
   struct ended_actor {
     actor_key actor = {};

@@ -14,6 +14,7 @@
 #include "runtime/services/effect_sink.hpp"
 #include "runtime/services/event_bus.hpp"
 #include "runtime/services/log_sink.hpp"
+#include "runtime/services/measures.hpp"
 #include "runtime/services/names.hpp"
 #include "runtime/services/node_link.hpp"
 #include "runtime/state/inbox.hpp"
@@ -66,6 +67,7 @@ struct system_services {
   effect_sink* effects = nullptr;         // sinks of the actors under test
   std::atomic<node_link*> node{nullptr};  // null for a system without a cluster
   std::atomic<std::uint64_t> next_number{1};
+  std::atomic<bool> is_terminating{false};
   std::atomic<bool> terminated{false};  // no actor can be spawned any more
   // A warning was logged that the configuration cannot supervise some actors.
   std::atomic<bool> has_logged_uncopyable{false};
@@ -75,6 +77,7 @@ struct system_services {
   bool is_killed = false;
   // In a deterministic run: a hash over all handled messages in their order.
   std::uint64_t trace = 0;
+  system_measures measures;
 
  protected:
   ~system_services() = default;
@@ -96,6 +99,16 @@ struct system_services {
 /// Null if the system has terminated.
 [[nodiscard]] inline system_services* system_of(const worker_inbox& home) noexcept {
   return __atomic_load_n(&home.system, __ATOMIC_SEQ_CST);
+}
+
+/// Calls `use` with the system of an inbox, unless it has terminated. It cannot end meanwhile.
+template <class Use>
+void use_system_of(worker_inbox& home, const Use& use) noexcept {
+  home.wakers.fetch_add(1, std::memory_order_seq_cst);
+  if (system_services* const system = system_of(home)) {
+    use(*system);
+  }
+  home.wakers.fetch_sub(1, std::memory_order_release);
 }
 
 }  // namespace casty::detail

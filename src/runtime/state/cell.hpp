@@ -25,6 +25,7 @@
 #include "core/assert.hpp"
 #include "runtime/state/inbox.hpp"
 #include "runtime/state/timer_wheel.hpp"
+#include "runtime/state/trace_context.hpp"
 
 namespace casty::detail {
 
@@ -102,9 +103,10 @@ class envelope_queue {
     later.prepend(*this);
     std::swap(last_, later.last_);
   }
-  [[nodiscard]] std::uint64_t size() const noexcept {
+  // Walks the list, and stops at `most`.
+  [[nodiscard]] std::uint64_t size(std::uint64_t most = UINT64_MAX) const noexcept {
     std::uint64_t count = 0;
-    for (const envelope* each = last_; each != nullptr;
+    for (const envelope* each = last_; each != nullptr && count < most;
          each = each->next == last_ ? nullptr : each->next) {
       ++count;
     }
@@ -238,6 +240,18 @@ class resume_list {
   std::vector<std::coroutine_handle<>> rest_;
 };
 
+enum class journal_operation : std::uint8_t { persist, load, snapshot, admit };
+inline constexpr std::size_t journal_operations = 4;
+
+// The operation that an actor has begun in its journal. One word, so that `rare_data` needs no
+// further block.
+struct journal_call {
+  std::int64_t began_us : 56 = 0;
+  journal_operation operation : 3 = {};
+  std::uint8_t journal : 4 = 0;  // its number in `worker_stats`
+  bool is_open : 1 = false;
+};
+
 // The extension of a cell: data that few actors need.
 struct rare_data {
   rare_data();
@@ -285,6 +299,9 @@ struct rare_data {
   std::shared_ptr<const fencing_token> token;  // null: not an entity of a shard
   std::unique_ptr<identified_request>
       request;  // of the current message; null: see `end_remembering`
+  const ask_state* awaited = nullptr;  // by a coroutine that has not resumed yet
+  journal_call journal;
+  std::unique_ptr<actor_traces> traces;
 };
 
 static_assert(sizeof(rare_data) <= pooled_units * block_unit);

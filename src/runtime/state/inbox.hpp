@@ -10,6 +10,7 @@
 
 namespace casty::detail {
 
+struct ask_state;
 struct system_services;
 struct worker;
 
@@ -42,6 +43,7 @@ struct alignas(64) worker_inbox {
   system_services* system = nullptr;
   worker* owner = nullptr;
   unsigned number = 0;
+  std::atomic<const ask_state*> timed_future{nullptr};  // see ask_times.cpp
 
   // False if the inbox is closed. Then the envelope still belongs to the caller.
   [[nodiscard]] bool push(envelope* message) noexcept {

@@ -17,6 +17,7 @@
 #include "runtime/state/run_queue.hpp"
 #include "runtime/state/system_message.hpp"
 #include "runtime/state/timer_wheel.hpp"
+#include "runtime/state/worker_stats.hpp"
 
 namespace casty::detail {
 
@@ -32,19 +33,6 @@ struct worker_count {
   std::uint64_t received = 0;  // from other workers
 
   friend bool operator==(const worker_count&, const worker_count&) = default;
-};
-
-// Written by one thread, read by any.
-class counter {
- public:
-  operator std::uint64_t() const noexcept { return load(value_); }
-  void operator+=(std::uint64_t amount) noexcept { store(value_, value_ + amount); }
-  void operator++() noexcept { *this += 1; }
-  void operator-=(std::uint64_t amount) noexcept { store(value_, value_ - amount); }
-  void operator--() noexcept { *this -= 1; }
-
- private:
-  std::uint64_t value_ = 0;
 };
 
 // The worker that runs on this thread; null on other threads, and in I/O callbacks.
@@ -169,6 +157,10 @@ struct worker {
   void stop_in_back_off(cell* actor) noexcept;
   [[nodiscard]] path_step* kept_step(cell* actor);
 
+  // The turn of `actor` ends with the current handler, and the trace of this thread with it: see
+  // spans.cpp.
+  void enter_trace(cell* actor) noexcept;
+
   system_services& system;
   worker_inbox* inbox;
   unsigned number;
@@ -190,6 +182,10 @@ struct worker {
   counter dead_by_reason[dead_letter_reasons];
   counter stashed;         // messages that are stashed now
   worker_count exchanged;  // `waiting` unused
+  void count_own_message() noexcept {
+    ++handled;
+    stats.messages.count_other();
+  }
 
   // Actors that wait for their turns.
   [[nodiscard]] const run_queue& runnable() const noexcept { return runnable_; }
@@ -221,6 +217,7 @@ struct worker {
   void set_in_io_callback(bool is_outside) noexcept;
   void poll_io() noexcept;
   [[nodiscard]] bool trim_memory() noexcept;
+  void run_checks(std::int64_t spent) noexcept;
 
   // Actors migrate from a busy worker to an idle one: see migration.cpp.
   void balance_load(std::int64_t spent, unsigned turns) noexcept;
@@ -254,10 +251,20 @@ struct worker {
   template <bool Traced>
   void invoke_handler(cell* actor, envelope* message);
   void deliver_where_bounded(cell* actor, envelope* message) noexcept;
+  [[nodiscard]] envelope* take_special(cell* actor, envelope* queued);
   [[nodiscard]] envelope* unwrap(cell* actor, envelope* queued);
+  void count_handled(const message_operations* type) noexcept {
+    ++handled;
+    stats.messages.count(type);
+  }
   void apply_result(cell* actor, envelope* message, step made) noexcept;
   [[nodiscard]] bool run_pending_transitions(cell* actor);
   void resume(cell* actor);
+
+  // Traces, see spans.cpp.
+  void begin_span(cell* actor, envelope* message) noexcept;
+  void resume_trace(cell* actor) noexcept;
+  void leave_trace(cell* actor) noexcept;
 
   // Failures, see supervision.cpp.
   void fail(cell* actor, envelope* message, const std::exception_ptr& failure) noexcept;
@@ -322,7 +329,11 @@ struct worker {
   std::int64_t trim_interval_ = memory_is_kept_ns;
   trim_state trim_state_;
   envelope* handling_ = nullptr;  // the message of a slow turn, while its handler runs
+  bool is_in_trace_ = false;      // between `enter_trace` and `leave_trace`
   const bool chooses_;
+
+ public:
+  worker_stats stats;  // last, because it is large
 };
 
 // Makes an inbox, which is never freed.

@@ -124,7 +124,7 @@ bool engine::terminate(duration deadline) {
   }
   // A second caller waits for the first one.
   const std::lock_guard once(terminate_mutex_);
-  if (is_terminating_.exchange(true, std::memory_order_acq_rel)) {
+  if (is_terminating.exchange(true, std::memory_order_acq_rel)) {
     return !has_left_threads_.load(std::memory_order_acquire);
   }
   interrupt_signal_waits();

@@ -42,7 +42,6 @@ struct engine final : worker_pool {
   std::mutex terminate_mutex_;
   std::mutex signal_mutex_;
   std::vector<signal_wait*> signal_waits_;
-  std::atomic<bool> is_terminating_{false};
   std::atomic<bool> has_left_threads_{false};  // a thread still runs an actor, and uses this object
 };
 

@@ -46,7 +46,7 @@ bool engine::run_until_signal() {
       const std::lock_guard lock(signal_mutex_);
       signal_waits_.push_back(&wait);
     }
-    if (!is_terminating_.load(std::memory_order_acquire)) {
+    if (!is_terminating.load(std::memory_order_acquire)) {
       wait.run();
     }
     const std::lock_guard lock(signal_mutex_);

@@ -206,6 +206,7 @@ actor_handle worker::spawn_plain(cell* parent, behavior_base& first) {
       throw;
     }
   }
+  ++stats.started;
   ++parent->rare->children;
   link_sibling(actor, parent->rare->first_child);
   announce_start(actor);

@@ -1,4 +1,4 @@
-#include "net/transport/local_server.hpp"
+#include "observe/local_server.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -16,11 +16,12 @@
 #include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/read_until.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <boost/asio/thread_pool.hpp>
 #include <boost/asio/write.hpp>
 
 #include "casty/core/error.hpp"
 
-namespace casty::net {
+namespace casty::observe {
 
 namespace {
 
@@ -154,12 +155,14 @@ struct local_server::listener : std::enable_shared_from_this<listener> {
     std::string text = {};  // the request, then the reply
   };
 
-  listener(event_loop& loop, int bound, std::function<std::string(std::string_view)> replies,
-           duration longest)
-      : socket(loop.context(), stream_protocol(), bound),
-        again(loop.context()),
+  listener(io_threads& used, int bound, std::function<std::string(std::string_view)> replies,
+           const options& chosen)
+      : threads(used),
+        socket(used.sockets(), stream_protocol(), bound),
+        again(used.sockets()),
         reply(std::move(replies)),
-        timeout(longest) {}
+        lane_of(chosen.lane_of),
+        timeout(chosen.timeout) {}
 
   void accept() {
     socket.async_wait(stream_protocol::acceptor::wait_read,
@@ -210,10 +213,15 @@ struct local_server::listener : std::enable_shared_from_this<listener> {
           self->send_reply(served, bytes - 1);
         });
   }
-  void send_reply(const std::shared_ptr<client>& served, std::size_t request_bytes) const {
-    served->text = reply(std::string_view(served->text).substr(0, request_bytes));
-    asio::async_write(served->socket, asio::buffer(served->text),
-                      [served](const error_code&, std::size_t) { served->close(); });
+  void send_reply(const std::shared_ptr<client>& served, std::size_t request_bytes) {
+    served->text.resize(request_bytes);
+    threads.offload(
+        lane_of(served->text),
+        [self = shared_from_this(), served] { served->text = self->reply(served->text); },
+        [served] {
+          asio::async_write(served->socket, asio::buffer(served->text),
+                            [served](const error_code&, std::size_t) { served->close(); });
+        });
   }
   void close() {
     is_closed = true;
@@ -227,15 +235,17 @@ struct local_server::listener : std::enable_shared_from_this<listener> {
     }
   }
 
+  io_threads& threads;
   stream_protocol::acceptor socket;
   asio::steady_timer again;
   const std::function<std::string(std::string_view)> reply;
+  const std::function<lane(std::string_view)> lane_of;
   const duration timeout;
   std::vector<std::weak_ptr<client>> clients = {};
   bool is_closed = false;
 };
 
-local_server::local_server(event_loop& loop, const std::string& name,
+local_server::local_server(io_threads& threads, const std::string& name,
                            std::function<std::string(std::string_view request)> reply,
                            const options& chosen) {
   std::string reasons;
@@ -244,8 +254,8 @@ local_server::local_server(event_loop& loop, const std::string& name,
       open_folder(folder);
       path_ = socket_path(folder, name, ".sock");
       const int bound = listen_at(path_, socket_path(folder, name, ".new"));
-      listener_ = std::make_shared<listener>(loop, bound, std::move(reply), chosen.timeout);
-      listener_->accept();
+      listener_ = std::make_shared<listener>(threads, bound, std::move(reply), chosen);
+      threads.run_and_wait([this] { listener_->accept(); });
       return;
     } catch (const error& unusable) {
       reasons += (reasons.empty() ? "" : "; ") + std::string(unusable.what());
@@ -257,7 +267,7 @@ local_server::local_server(event_loop& loop, const std::string& name,
 // First the name, so that the next process at this address can take it.
 local_server::~local_server() {
   ::unlink(path_.c_str());
-  listener_->close();
+  listener_->threads.run_and_wait([this] { listener_->close(); });
 }
 
-}  // namespace casty::net
+}  // namespace casty::observe

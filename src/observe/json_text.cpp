@@ -1,11 +1,14 @@
-#include "cluster/admin/json_text.hpp"
+#include "observe/json_text.hpp"
 
 #include <algorithm>
+#include <array>
+#include <charconv>
+#include <cmath>
 #include <iterator>
 
 #include "runtime/services/printable_text.hpp"
 
-namespace casty::cluster {
+namespace casty::observe {
 
 // Printable text needs no escapes in JSON, except for quotes and backslashes.
 std::string json_string(std::string_view text) {
@@ -19,6 +22,17 @@ std::string json_string(std::string_view text) {
     result += each;
   }
   return result + '"';
+}
+
+std::string json_number(double number) {
+  if (!std::isfinite(number)) {
+    return "null";
+  }
+  std::array<char, 32> digits = {};
+  const int precision = number == std::floor(number) ? 17 : 6;
+  return {digits.data(), std::to_chars(digits.data(), digits.data() + digits.size(), number,
+                                       std::chars_format::general, precision)
+                             .ptr};
 }
 
 std::string json_array(const std::vector<std::string>& values) {
@@ -43,4 +57,4 @@ std::string json_object(std::initializer_list<std::pair<std::string_view, std::s
   return result + '}';
 }
 
-}  // namespace casty::cluster
+}  // namespace casty::observe

@@ -8,11 +8,13 @@
 #include <utility>
 #include <vector>
 
-namespace casty::cluster {
+namespace casty::observe {
 
 /// A string. Control characters and bytes that are not UTF-8 become visible escapes.
 [[nodiscard]] std::string json_string(std::string_view text);
 [[nodiscard]] inline std::string json_bool(bool value) { return value ? "true" : "false"; }
+/// With six significant digits, or all digits of a whole number. `null` if it is not finite.
+[[nodiscard]] std::string json_number(double number);
 /// @param values  In JSON.
 [[nodiscard]] std::string json_array(const std::vector<std::string>& values);
 [[nodiscard]] std::string json_strings(const std::vector<std::string>& texts);
@@ -20,4 +22,4 @@ namespace casty::cluster {
 [[nodiscard]] std::string json_object(
     std::initializer_list<std::pair<std::string_view, std::string>> members);
 
-}  // namespace casty::cluster
+}  // namespace casty::observe

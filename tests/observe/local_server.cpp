@@ -1,4 +1,4 @@
-#include "net/transport/local_server.hpp"
+#include "observe/local_server.hpp"
 
 #include <filesystem>
 #include <future>
@@ -17,20 +17,19 @@
 
 namespace {
 
-using casty::duration;
-using casty::net::event_loop;
-using casty::net::local_server;
+using casty::observe::io_threads;
+using casty::observe::local_server;
 
 // A server that replies with its own name.
-std::unique_ptr<local_server> serve(event_loop& loop, const std::string& folder,
+std::unique_ptr<local_server> serve(io_threads& threads, const std::string& folder,
                                     const std::string& name) {
   return std::make_unique<local_server>(
-      loop, name, [name](std::string_view) { return name; },
+      threads, name, [name](std::string_view) { return name; },
       local_server::options{.folders = {folder}});
 }
 
 // Sends a line to the socket at `path`, and returns the reply.
-std::string reply_at(event_loop& loop, const std::string& path) {
+std::string reply_at(const std::string& path) {
   sockaddr_un address = {};
   address.sun_family = AF_UNIX;
   path.copy(address.sun_path, sizeof(address.sun_path) - 1);
@@ -39,35 +38,32 @@ std::string reply_at(event_loop& loop, const std::string& path) {
   ssize_t bytes = -1;
   if (::connect(client, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) == 0 &&
       ::send(client, "?\n", 2, MSG_NOSIGNAL) == 2) {
-    for (int tries = 0; bytes < 0 && tries < 100; ++tries) {
-      loop.run_for(duration::milliseconds(10));
-      bytes = ::recv(client, reply.data(), reply.size(), MSG_DONTWAIT);
-    }
+    bytes = ::recv(client, reply.data(), reply.size(), MSG_WAITALL);
   }
   ::close(client);
   reply.resize(bytes < 0 ? 0 : static_cast<std::size_t>(bytes));
   return reply;
 }
 
-TEST_CASE("net/local_server: servers that start at the same time get their own sockets") {
+TEST_CASE("observe/local_server: servers that start at the same time get their own sockets") {
   const support::folder sockets;
   const std::string folder = sockets.file("sockets");
   for (int round = 0; round < 200; ++round) {
-    event_loop first_loop;
-    event_loop second_loop;
+    io_threads first_threads;
+    io_threads second_threads;
     auto starting =
-        std::async(std::launch::async, [&] { return serve(first_loop, folder, "a:1"); });
-    const auto second = serve(second_loop, folder, "b:2");
+        std::async(std::launch::async, [&] { return serve(first_threads, folder, "a:1"); });
+    const auto second = serve(second_threads, folder, "b:2");
     const auto first = starting.get();
 
-    REQUIRE(reply_at(first_loop, first->path()) == "a:1");
-    REQUIRE(reply_at(second_loop, second->path()) == "b:2");
+    REQUIRE(reply_at(first->path()) == "a:1");
+    REQUIRE(reply_at(second->path()) == "b:2");
   }
 }
 
-TEST_CASE("net/local_server: uses no folder that others can open, and no link to a folder") {
+TEST_CASE("observe/local_server: uses no folder that others can open, and no link to a folder") {
   const support::folder parent;
-  event_loop loop;
+  io_threads threads;
   const std::string open_folder = parent.file("open");
   std::filesystem::create_directory(open_folder);
   std::filesystem::permissions(open_folder, std::filesystem::perms::others_exec,
@@ -75,9 +71,9 @@ TEST_CASE("net/local_server: uses no folder that others can open, and no link to
   const std::string link = parent.file("link");
   std::filesystem::create_directory_symlink(parent.file(""), link);
 
-  CHECK_THROWS_AS(serve(loop, open_folder, "a:1"), casty::error);
-  CHECK_THROWS_AS(serve(loop, link, "a:1"), casty::error);
-  CHECK_NOTHROW(serve(loop, parent.file("new"), "a:1"));
+  CHECK_THROWS_AS(serve(threads, open_folder, "a:1"), casty::error);
+  CHECK_THROWS_AS(serve(threads, link, "a:1"), casty::error);
+  CHECK_NOTHROW(serve(threads, parent.file("new"), "a:1"));
 }
 
 }  // namespace

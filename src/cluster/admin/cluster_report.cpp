@@ -1,0 +1,144 @@
+#include "cluster/admin/cluster_report.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+
+namespace casty::cluster {
+
+namespace {
+
+std::string shards_text(std::size_t count) {
+  return std::to_string(count) + (count == 1 ? " shard" : " shards");
+}
+
+void add_members(observe::node_report& report, const cluster_state& state) {
+  std::map<member_status, std::size_t> counts;
+  std::size_t unreachable = 0;
+  std::string addresses;
+  for (const auto& [id, each] : state.members()) {
+    ++counts[each.status];
+    if (!each.is_reachable) {
+      addresses += (++unreachable == 1 ? "" : ", ") + each.node.address;
+    }
+  }
+  for (const auto& [status, name] :
+       {std::pair(member_status::joining, "joining"), std::pair(member_status::up, "up"),
+        std::pair(member_status::leaving, "leaving")}) {
+    report.metrics.add({"cluster_members", "Members of the cluster."}, {{"status", name}},
+                       counts[status]);
+  }
+  report.metrics.add({"cluster_unreachable_members", "Members that others cannot reach."}, {},
+                     unreachable);
+  if (unreachable != 0) {
+    report.findings.push_back({"unreachable", "The other members cannot reach " + addresses + '.'});
+  }
+}
+
+void add_lags(observe::node_report& report, const std::string& name, const metric_labels& labels,
+              const replicated_type& type, const std::vector<shard_report>& shards) {
+  struct store_lag {
+    std::size_t shards = 0;
+    std::uint64_t most = 0;
+  };
+  std::map<std::string, store_lag> by_address;
+  store_lag whole;
+  for (const shard_report& shard : shards) {
+    for (const auto& [id, lag] : shard.lag) {
+      const store_row* const store = find_store(type, id);
+      if (store == nullptr || store->member == 0 || lag == 0) {
+        continue;
+      }
+      for (store_lag* const sum : {&whole, &by_address[store->address]}) {
+        *sum = {sum->shards + 1, std::max(sum->most, lag)};
+      }
+    }
+  }
+  report.metrics.add({"replication_lagging_copies", "Copies of shards that are behind."}, labels,
+                     whole.shards);
+  report.metrics.add({"replication_lag_max", "Changes that the copy furthest behind lacks."},
+                     labels, whole.most);
+  for (const auto& [address, lag] : by_address) {
+    std::string text = "The replica of '" + name + "' on ";
+    text += address + " lags in " + shards_text(lag.shards);
+    text += ", by up to " + std::to_string(lag.most) + " changes.";
+    report.findings.push_back({"lagging_replica", std::move(text)});
+  }
+}
+
+void add_copies(observe::node_report& report, const std::string& name, const metric_labels& labels,
+                const replicated_type& type, const std::vector<shard_report>& shards) {
+  const auto is_present = [&](store_id id) {
+    const store_row* const store = find_store(type, id);
+    return store != nullptr && store->member != 0;
+  };
+  const std::size_t wanted = std::size_t{type.rules.replicas} + 1;
+  std::size_t fewest = wanted;
+  std::size_t lacking = 0;
+  for (const copy_row& row : type.rows) {
+    const auto copies = static_cast<std::size_t>(std::ranges::count_if(row.in_sync, is_present));
+    fewest = std::min(fewest, copies);
+    lacking += copies < wanted ? 1 : 0;
+  }
+  report.metrics.add({"replication_copies_wanted", "Copies that each shard should have."}, labels,
+                     wanted);
+  report.metrics.add({"replication_copies_in_sync_min", "The fewest copies in sync of any shard."},
+                     labels, fewest);
+  report.metrics.add({"replication_shards_waiting", "Replicated shards that cannot serve."}, labels,
+                     std::ranges::count_if(shards, [](const shard_report& each) {
+                       return !each.waits_for.empty() || each.needs_recover;
+                     }));
+  add_lags(report, name, labels, type, shards);
+  if (lacking != 0) {
+    report.findings.push_back({"few_copies",
+                               "'" + name + "' has " + shards_text(lacking) + " with fewer than " +
+                                   std::to_string(wanted) + " copies in sync; the fewest are " +
+                                   std::to_string(fewest) + '.',
+                               false});
+  }
+}
+
+}  // namespace
+
+void cluster_report::state_changed(const cluster_state& state) {
+  for (const auto& [name, type] : state.get().shards) {
+    seen_owners& seen = types_[name];
+    if (std::exchange(seen.changed_at, type.changed_at) == type.changed_at) {
+      continue;
+    }
+    seen.owners.resize(type.rows.size());
+    for (std::size_t shard = 0; shard < type.rows.size(); ++shard) {
+      if (const member_id owner = type.rows[shard].owner; owner != 0) {
+        const member_id former = std::exchange(seen.owners[shard], owner);
+        seen.moves += former != 0 && former != owner ? 1 : 0;
+      }
+    }
+  }
+}
+
+void cluster_report::add_to(observe::node_report& report, const cluster_state& state,
+                            const copy_reports& copies) const {
+  add_members(report, state);
+  std::size_t count = 0;
+  for (const auto& [name, type] : state.get().shards) {
+    const metric_labels labels{
+        {"entity_type", ++count <= detail::entity_type_labels_max ? name : "other"}};
+    const auto unowned =
+        static_cast<std::size_t>(std::ranges::count(type.rows, 0, &shard_row::owner));
+    const auto seen = types_.find(name);
+    report.metrics.add({"shards", "Shards of a type in the whole cluster."}, labels,
+                       type.rows.size());
+    report.metrics.add({"shards_without_owner", "Shards that no member owns."}, labels, unowned);
+    report.metrics.add({"shard_moves_total", "Changes of an owner that this node has seen."},
+                       labels, seen == types_.end() ? 0 : seen->second.moves);
+    if (unowned != 0) {
+      report.findings.push_back(
+          {"no_owner", "'" + name + "' has " + shards_text(unowned) + " without an owner."});
+    }
+    if (const replicated_type* const replicated = find_copies(state.get().copies, name)) {
+      add_copies(report, name, labels, *replicated, copies.shards_of(name));
+    }
+  }
+}
+
+}  // namespace casty::cluster

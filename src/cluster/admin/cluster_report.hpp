@@ -1,0 +1,34 @@
+/// @file
+/// The metrics and findings about the members, shards and copies of a cluster, for an observer.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "cluster/services/copy_reports.hpp"
+#include "cluster/state/cluster_state.hpp"
+#include "observe/node_source.hpp"
+
+namespace casty::cluster {
+
+/// @thread  The event loop.
+class cluster_report {
+ public:
+  /// Counts the shards that have got another owner.
+  void state_changed(const cluster_state& state);
+  void add_to(observe::node_report& report, const cluster_state& state,
+              const copy_reports& copies) const;
+
+ private:
+  struct seen_owners {
+    std::uint64_t changed_at = 0;
+    std::vector<member_id> owners;  // the last one of each shard
+    std::uint64_t moves = 0;
+  };
+
+  std::map<std::string, seen_owners> types_;
+};
+
+}  // namespace casty::cluster

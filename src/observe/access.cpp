@@ -1,0 +1,106 @@
+#include "observe/access.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstddef>
+#include <fstream>
+#include <string_view>
+#include <system_error>
+
+#include <boost/asio/ip/address.hpp>
+#include <boost/beast/core/string.hpp>
+
+#include "casty/core/error.hpp"
+
+namespace casty::observe {
+
+namespace {
+
+constexpr std::size_t token_bytes_min = 16;
+constexpr std::size_t token_file_bytes_max = 1024;
+
+std::optional<boost::asio::ip::address> ip_address_of(std::string host) {
+  if (host.size() > 2 && host.front() == '[' && host.back() == ']') {
+    host = host.substr(1, host.size() - 2);
+  }
+  boost::system::error_code invalid;
+  const auto address = boost::asio::ip::make_address(
+      boost::beast::iequals(host, "localhost") ? "127.0.0.1" : host, invalid);
+  return invalid ? std::nullopt : std::optional(address);
+}
+
+bool names_loopback(const std::string& host_header) {
+  const std::size_t colon = host_header.rfind(':');
+  const bool has_port = colon != std::string::npos && !host_header.ends_with(']');
+  const auto address = ip_address_of(has_port ? host_header.substr(0, colon) : host_header);
+  return address && address->is_loopback();
+}
+
+// Editors add a line break, and some of them a byte order mark.
+std::string read_token(const std::string& path) {
+  const std::string place = "token_file '" + path + "'";
+  std::ifstream file(path, std::ios::binary);
+  std::string text(token_file_bytes_max + 1, '\0');
+  if (!file || file.read(text.data(), std::ssize(text)).bad()) {
+    throw error(errc::unavailable,
+                place + " cannot be read: " + std::generic_category().message(errno));
+  }
+  text.resize(static_cast<std::size_t>(file.gcount()));
+  const bool is_too_long = text.size() > token_file_bytes_max;
+  text.erase(0, text.starts_with("\xEF\xBB\xBF") ? 3 : 0);
+  text.erase(text.find_last_not_of(" \t\r\n") + 1);
+  text.erase(0, text.find_first_not_of(" \t\r\n"));
+  const auto is_visible = [](char letter) { return letter > ' ' && letter <= '~'; };
+  if (is_too_long || text.size() < token_bytes_min || !std::ranges::all_of(text, is_visible)) {
+    throw error(errc::bad_argument,
+                place +
+                    " must contain one word of 16 to 1,024 ASCII characters; `openssl rand -hex "
+                    "16` prints one");
+  }
+  return text;
+}
+
+// The time depends only on the size of the token.
+bool equals_in_constant_time(std::string_view given, std::string_view token) noexcept {
+  std::size_t difference = given.size() ^ token.size();
+  for (std::size_t at = 0; at < token.size(); ++at) {
+    difference |= static_cast<unsigned char>(token[at] ^ (at < given.size() ? given[at] : '\0'));
+  }
+  return difference == 0;
+}
+
+}  // namespace
+
+access_rules::access_rules(const std::string& host, const std::string& token_file) {
+  const auto address = ip_address_of(host);
+  if (!address) {
+    throw error(errc::bad_argument,
+                "the host '" + host + "' of the observer is not an IP address, such as 0.0.0.0");
+  }
+  if (token_file.empty() && !address->is_loopback()) {
+    throw error(errc::bad_argument, "others can reach the observer at " + host +
+                                        ": set token_file in [observe], or in observer_options");
+  }
+  address_ = address->to_string();
+  token_ = token_file.empty() ? "" : read_token(token_file);
+}
+
+// Without the check of the host, a foreign site could point its own name at the loopback, and read
+// the system through the browser of an operator.
+std::optional<http_response> access_rules::refusal_of(const http_request& request) const {
+  if (token_.empty()) {
+    if (names_loopback(request.host)) {
+      return std::nullopt;
+    }
+    return http_response{403, "without token_file, the header Host must name the loopback\n"};
+  }
+  const std::string scheme = "Bearer ";
+  const std::string& header = request.authorization;
+  if (boost::beast::iequals(header.substr(0, scheme.size()), scheme) &&
+      equals_in_constant_time(std::string_view(header).substr(scheme.size()), token_)) {
+    return std::nullopt;
+  }
+  return http_response{401, "send the header `Authorization: Bearer TOKEN`\n"};
+}
+
+}  // namespace casty::observe

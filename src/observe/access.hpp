@@ -1,0 +1,28 @@
+/// @file
+/// Decides where the HTTP server listens, and which requests may see the system.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "observe/http_server.hpp"
+
+namespace casty::observe {
+
+class access_rules {
+ public:
+  /// @param token_file  Empty: none.
+  /// @throws  `casty::error` with bad_argument, or with unavailable if the file cannot be read.
+  access_rules(const std::string& host, const std::string& token_file);
+
+  /// The IP address of the host.
+  [[nodiscard]] const std::string& address() const noexcept { return address_; }
+  /// Nothing if the request is allowed.
+  [[nodiscard]] std::optional<http_response> refusal_of(const http_request& request) const;
+
+ private:
+  std::string address_;
+  std::string token_;
+};
+
+}  // namespace casty::observe

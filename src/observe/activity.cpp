@@ -1,0 +1,185 @@
+#include "observe/activity.hpp"
+
+#include <algorithm>
+#include <array>
+#include <numeric>
+#include <tuple>
+#include <vector>
+
+#include "observe/actor_rows.hpp"
+#include "observe/json_text.hpp"
+
+namespace casty::observe {
+
+namespace {
+
+constexpr std::size_t ranked_max = 10;
+
+using bucket_counts = std::array<double, histogram_bounds.size() + 1>;
+
+bucket_counts buckets_of(const metrics_snapshot& snapshot, std::string_view name) {
+  bucket_counts sums = {};
+  if (const metric* const found = snapshot.find(name)) {
+    for (const metric_series& series : found->series) {
+      for (std::size_t at = 0; at < series.buckets.size(); ++at) {
+        sums.at(at) += static_cast<double>(series.buckets[at]);
+      }
+    }
+  }
+  return sums;
+}
+
+class interval {
+ public:
+  interval(const reading& earlier, const reading& later)
+      : earlier_(earlier.metrics),
+        later_(later.metrics),
+        seconds_(std::max(static_cast<double>(later.taken_at - earlier.taken_at) / 1e9, 1e-3)) {}
+
+  [[nodiscard]] double seconds() const noexcept { return seconds_; }
+  [[nodiscard]] const metrics_snapshot& metrics() const noexcept { return later_; }
+  [[nodiscard]] double rate(std::string_view name, const metric_labels& labels = {}) const {
+    return (later_.value_of(name, labels) - earlier_.value_of(name, labels)) / seconds_;
+  }
+
+  /// The mean of a histogram, and the bound of the bucket with its 99th percentile.
+  [[nodiscard]] std::string times_json(std::string_view name) const {
+    bucket_counts counts = buckets_of(later_, name);
+    std::ranges::transform(counts, buckets_of(earlier_, name), counts.begin(), std::minus());
+    std::partial_sum(counts.begin(), counts.end(), counts.begin());
+    if (counts.back() == 0) {
+      return "null";
+    }
+    const auto at = static_cast<std::size_t>(
+        std::ranges::lower_bound(counts, 0.99 * counts.back()) - counts.begin());
+    return json_object(
+        {{"mean", json_number(rate(name) * seconds_ / counts.back())},
+         {"p99_below", at < histogram_bounds.size() ? json_number(histogram_bounds[at]) : "null"}});
+  }
+
+ private:
+  const metrics_snapshot& earlier_;
+  const metrics_snapshot& later_;
+  double seconds_;
+};
+
+// The busy time grows when a round ends, so the age of the current one is added.
+std::string workers_json(detail::worker_pool& system, const interval& span) {
+  std::vector<std::string> rows;
+  for (const auto& each : system.workers) {
+    const metric_labels labels{{"worker", std::to_string(each->number)}};
+    const double load = span.rate("casty_worker_busy_seconds_total", labels) +
+                        span.rate("casty_worker_delay_seconds", labels);
+    const std::optional<actor_row> blocker = blocker_of(*each);
+    rows.push_back(json_object(
+        {{"number", std::to_string(each->number)},
+         {"load", json_number(std::clamp(load, 0.0, 1.0))},
+         {"waiting", json_number(span.metrics().value_of("casty_messages_waiting", labels))},
+         {"running", blocker ? json_of(*blocker) : "null"}}));
+  }
+  return json_array(rows);
+}
+
+std::string messages_json(const interval& span) {
+  std::vector<std::tuple<double, double, std::string>> types;  // load, rate and name
+  for (const metric_series& each : span.metrics().find("casty_messages_handled_total")->series) {
+    const double load = span.rate("casty_handler_seconds_total", each.labels);
+    const double rate = span.rate("casty_messages_handled_total", each.labels);
+    if (load + rate > 0) {
+      types.emplace_back(load, rate, each.labels.front().second);
+    }
+  }
+  std::ranges::sort(types, std::greater());
+  types.resize(std::min(types.size(), ranked_max));
+  std::vector<std::string> rows;
+  rows.reserve(types.size());
+  for (const auto& [load, rate, name] : types) {
+    rows.push_back(json_object(
+        {{"name", json_string(name)}, {"rate", json_number(rate)}, {"load", json_number(load)}}));
+  }
+  return json_array(rows);
+}
+
+std::string actors_json(detail::worker_pool& system, std::int64_t now) {
+  const auto ranking = system.measures.busiest.read(now);
+  std::vector<std::string> rows;
+  for (std::size_t at = 0; at < std::min(ranking.items.size(), ranked_max); ++at) {
+    const auto& [sampled, time] = ranking.items[at];
+    const double load = std::min(static_cast<double>(time) / 1e9 / ranking.seconds, 1.0);
+    rows.push_back(json_object({{"shown_path", json_string(shown_path_of(system, sampled.actor))},
+                                {"message", json_string(detail::name_of_label(sampled.message))},
+                                {"load", json_number(load)}}));
+  }
+  return json_array(rows);
+}
+
+std::string entity_types_json(const detail::system_measures& measures, std::int64_t now) {
+  std::vector<std::string> rows;
+  for (const auto& each : living(measures.entity_types)) {
+    const auto ranking = each->busiest.read(now);
+    const auto rate_of = [&](std::uint64_t count) {
+      return json_number(static_cast<double>(count) / ranking.seconds);
+    };
+    std::vector<std::string> busiest;
+    for (std::size_t at = 0; at < std::min<std::size_t>(ranking.items.size(), 3); ++at) {
+      busiest.push_back(json_object({{"id", json_string(ranking.items[at].key)},
+                                     {"rate", rate_of(ranking.items[at].weight)}}));
+    }
+    rows.push_back(json_object({{"name", json_string(each->type)},
+                                {"entities", std::to_string(each->running)},
+                                {"waiting", std::to_string(each->waiting)},
+                                {"rate", rate_of(ranking.total)},
+                                {"busiest", json_array(busiest)}}));
+  }
+  return json_array(rows);
+}
+
+std::string json_of(const detail::loss_log& log, std::int64_t now) {
+  std::vector<std::string> rows;
+  for (const auto& each : log.entries()) {
+    const std::int64_t age = std::max<std::int64_t>(now - each->last_at, 0);
+    rows.push_back(json_object({{"actor", json_string(each->actor)},
+                                {"message", json_string(each->message)},
+                                {"reason", json_string(each->reason)},
+                                {"count", std::to_string(each->count)},
+                                {"seconds_ago", json_number(static_cast<double>(age) / 1e9)}}));
+  }
+  return json_array(rows);
+}
+
+}  // namespace
+
+std::string activity_json(detail::worker_pool& system, const reading& earlier,
+                          const reading& later) {
+  const interval span(earlier, later);
+  const auto rate = [&](std::string_view name) { return json_number(span.rate(name)); };
+  const metrics_snapshot& metrics = later.metrics;
+  const double actors = metrics.value_of("casty_actors_started_total") -
+                        metrics.value_of("casty_actors_stopped_total");
+  return json_object(
+      {{"interval_seconds", json_number(span.seconds())},
+       {"rates", json_object({{"messages", rate("casty_messages_handled_total")},
+                              {"dead_letters", rate("casty_dead_letters_total")},
+                              {"asks", rate("casty_asks_total")},
+                              {"ask_failures", rate("casty_ask_failures_total")},
+                              {"actor_failures", rate("casty_actor_failures_total")},
+                              {"journal_events", rate("casty_journal_events_total")}})},
+       {"totals",
+        json_object({{"actors", json_number(std::max(actors, 0.0))},
+                     {"waiting", json_number(metrics.value_of("casty_messages_waiting"))},
+                     {"stashed", json_number(metrics.value_of("casty_messages_stashed"))}})},
+       {"times", json_object({{"ask", span.times_json("casty_ask_seconds")},
+                              {"journal", span.times_json("casty_journal_seconds")}})},
+       {"workers", workers_json(system, span)},
+       {"messages", messages_json(span)},
+       {"actors", actors_json(system, later.taken_at)},
+       {"entity_types", entity_types_json(system.measures, later.taken_at)}});
+}
+
+std::string losses_json(const detail::system_services& system) {
+  const std::int64_t now = system.now().count();
+  return json_object({{"failures", json_of(system.measures.actor_failures, now)},
+                      {"dead_letters", json_of(system.measures.dead_letters, now)}});
+}
+
+}  // namespace casty::observe

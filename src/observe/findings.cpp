@@ -1,0 +1,208 @@
+#include "observe/findings.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <optional>
+
+namespace casty::observe {
+
+namespace {
+
+constexpr std::int64_t second_ns = 1'000'000'000;
+constexpr std::int64_t remembered_ns = 30 * second_ns;
+constexpr std::size_t findings_a_kind_max = 3;
+constexpr std::uint64_t long_queue = 100;
+
+std::string seconds_text(std::int64_t nanoseconds) {
+  const std::int64_t tenths = nanoseconds / (second_ns / 10);
+  return std::to_string(tenths / 10) + (tenths < 100 ? '.' + std::to_string(tenths % 10) : "") +
+         " s";
+}
+
+std::string percent_text(double share) {
+  return std::to_string(std::lround(std::min(share, 1.0) * 100)) + " %";
+}
+
+std::string ago_text(std::int64_t nanoseconds) {
+  return nanoseconds < second_ns ? "just now" : std::to_string(nanoseconds / second_ns) + " s ago";
+}
+
+// Returns the actors that it names.
+std::vector<std::string> add_blocked_handlers(std::vector<finding>& to, detail::worker_pool& system,
+                                              std::int64_t now) {
+  std::vector<std::string> named;
+  for (detail::worker* const each : system.all_workers()) {
+    const std::optional<actor_row> row = blocker_of(*each);
+    const std::int64_t age = each->stats.round_age(now);
+    const bool is_shared = each->use == detail::worker_use::actors;
+    if (!row || age <= detail::stall_ns || (!is_shared && each->inbox->empty())) {
+      continue;
+    }
+    const std::string consequence =
+        is_shared ? "It blocks worker " + std::to_string(each->number) + ", and all actors on it."
+                  : "Messages wait for its dedicated thread.";
+    named.push_back(row->shown_path());
+    to.push_back({"blocked_handler",
+                  named.back() + ' ' + row->activity + ", and has not returned for " +
+                      seconds_text(age) + ". " + consequence,
+                  is_shared});
+  }
+  const std::optional<detail::stall> last = system.measures.long_handler.get();
+  if (last && now - last->seen_at < remembered_ns &&
+      std::ranges::find(named, last->actor) == named.end()) {
+    named.push_back(last->actor);
+    to.push_back({"blocked_handler", last->actor + " has blocked its worker for " +
+                                         seconds_text(last->lasted_ns) +
+                                         (last->activity.empty() ? "" : " in " + last->activity) +
+                                         ", " + ago_text(now - last->seen_at) + '.'});
+  }
+  return named;
+}
+
+void add_slow_journal(std::vector<finding>& to, const detail::system_measures& measures,
+                      const actor_survey& survey, std::int64_t now) {
+  const std::optional<detail::stall> last = measures.slow_journal.get();
+  if (!last || now - last->seen_at >= remembered_ns) {
+    return;
+  }
+  const auto waiting = std::ranges::count_if(survey.waiting, [](const actor_row& each) {
+    return each.activity.starts_with("awaits the journal");
+  });
+  const std::string others =
+      waiting < 2 ? "" : ' ' + std::to_string(waiting) + " actors await a journal now.";
+  const std::int64_t age = now - last->seen_at;
+  to.push_back({"slow_journal", "A journal is slow: " + last->actor + " has waited " +
+                                    seconds_text(last->lasted_ns) + " for its " + last->activity +
+                                    (age < second_ns ? "" : ", " + ago_text(age)) + '.' + others});
+}
+
+void add_restart_loops(std::vector<finding>& to, const detail::system_measures& measures,
+                       std::int64_t now) {
+  constexpr std::uint64_t failures_min = 3;
+  struct failing_actor {
+    std::string path;
+    std::string last_reason;
+    std::int64_t last_at = 0;
+    std::int64_t first_at = 0;
+    std::uint64_t count = 0;
+  };
+  std::vector<failing_actor> actors;
+  for (const auto& each : measures.actor_failures.entries()) {
+    if (now - each->last_at >= 2 * remembered_ns) {  // a back-off may last for 30 s
+      continue;
+    }
+    auto known = std::ranges::find(actors, each->actor, &failing_actor::path);
+    if (known == actors.end()) {
+      known = actors.insert(known, {each->actor, each->reason, each->last_at, each->first_at});
+    }
+    known->first_at = std::min(known->first_at, each->first_at);
+    known->count += each->count;
+  }
+  std::erase_if(actors, [](const failing_actor& each) { return each.count < failures_min; });
+  actors.resize(std::min(actors.size(), findings_a_kind_max));
+  for (const failing_actor& each : actors) {
+    to.push_back({"restart_loop", each.path + " keeps failing: " + std::to_string(each.count) +
+                                      " times in " + seconds_text(now - each.first_at) +
+                                      ", the last time " + ago_text(now - each.last_at) + ": " +
+                                      each.last_reason});
+  }
+}
+
+void add_long_mailboxes(std::vector<finding>& to, const actor_survey& survey) {
+  for (std::size_t at = 0; at < std::min(survey.mailboxes.size(), findings_a_kind_max); ++at) {
+    const actor_row& row = survey.mailboxes[at];
+    if (row.mailbox >= long_queue) {
+      to.push_back({"long_mailbox",
+                    row.shown_path() + " has " +
+                        (row.mailbox < detail::counted_messages_max ? "" : "more than ") +
+                        std::to_string(row.mailbox) + " messages in its mailbox" +
+                        (row.state == "waiting" ? ". It " + row.activity : "") + '.',
+                    false});
+    }
+  }
+}
+
+void add_entity_findings(std::vector<finding>& to, const detail::entity_meter& meter,
+                         std::int64_t now) {
+  constexpr std::uint64_t samples_min = 8;
+  if (const std::int64_t waiting = meter.waiting; waiting >= std::int64_t{long_queue}) {
+    to.push_back({"shard_queue", std::to_string(waiting) + " messages to '" + meter.type +
+                                     "' wait for the owners of their shards."});
+  }
+  const auto ranking = meter.busiest.read(now);
+  if (meter.is_singleton || ranking.items.empty()) {
+    return;
+  }
+  const auto& [id, messages] = ranking.items.front();
+  const double share = static_cast<double>(messages) / static_cast<double>(ranking.total);
+  if (share >= 0.5 && messages >= samples_min * detail::entity_meter::sampling_interval) {
+    to.push_back({"hot_entity",
+                  "The entity '" + id + "' of '" + meter.type + "' is hot: it gets " +
+                      percent_text(share) + " of the type's messages on this node, about " +
+                      std::to_string(std::lround(static_cast<double>(messages) / ranking.seconds)) +
+                      " a second.",
+                  false});
+  }
+}
+
+void add_busy_actors(std::vector<finding>& to, detail::worker_pool& system,
+                     const std::vector<std::string>& blocking, std::int64_t now) {
+  const auto ranking = system.measures.busiest.read(now);
+  for (std::size_t at = 0; at < std::min(ranking.items.size(), findings_a_kind_max); ++at) {
+    const auto& [sampled, time] = ranking.items[at];
+    const double share = static_cast<double>(time) / 1e9 / ranking.seconds;
+    const detail::worker_inbox* const home = detail::load(sampled.actor.actor->owner);
+    const bool is_shared =
+        std::ranges::any_of(system.workers, [&](const auto& each) { return each->inbox == home; });
+    const std::string path = shown_path_of(system, sampled.actor);
+    if (share >= 0.5 && is_shared && path.starts_with('/') &&
+        std::ranges::find(blocking, path) == blocking.end()) {
+      to.push_back({"busy_actor",
+                    path + " takes " + percent_text(share) + " of a worker, lately for " +
+                        std::string(detail::name_of_label(sampled.message)) + '.',
+                    false});
+    }
+  }
+}
+
+}  // namespace
+
+void finder::add_cycles(std::vector<finding>& to, const actor_survey& survey,
+                        std::int64_t surveyed_at, std::int64_t now) {
+  constexpr std::size_t named_max = 5;
+  std::erase_if(cycles_, [&](const auto& each) { return now - each.second >= remembered_ns; });
+  for (const std::vector<actor_row>& cycle : survey.cycles) {
+    std::string text;
+    for (std::size_t at = 0; at < std::min(cycle.size(), named_max); ++at) {
+      text += (at == 0 ? "" : "; ") + cycle[at].shown_path() + " awaits " + cycle[at].awaited.text;
+    }
+    text += cycle.size() > named_max ? "; and so on" : "";
+    if (cycles_.size() < findings_a_kind_max || cycles_.contains(text)) {
+      cycles_[text] = surveyed_at;
+    }
+  }
+  for (const auto& [text, seen_at] : cycles_) {
+    to.push_back({"await_cycle", (seen_at == surveyed_at ? "Actors await each other: "
+                                                         : "Actors have awaited each other " +
+                                                               ago_text(now - seen_at) + ": ") +
+                                     text + '.'});
+  }
+}
+
+std::vector<finding> finder::findings_of(detail::worker_pool& system, const actor_survey& survey,
+                                         std::int64_t surveyed_at) {
+  const std::int64_t now = system.now().count();
+  std::vector<finding> found;
+  const std::vector<std::string> blocking = add_blocked_handlers(found, system, now);
+  add_slow_journal(found, system.measures, survey, now);
+  add_cycles(found, survey, surveyed_at, now);
+  add_restart_loops(found, system.measures, now);
+  for (const auto& each : living(system.measures.entity_types)) {
+    add_entity_findings(found, *each, now);
+  }
+  add_long_mailboxes(found, survey);
+  add_busy_actors(found, system, blocking, now);
+  return found;
+}
+
+}  // namespace casty::observe

@@ -1,0 +1,39 @@
+/// @file
+/// The threads of an observer: one for its sockets, and others for replies that take a while.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+
+namespace boost::asio {
+class thread_pool;
+}  // namespace boost::asio
+
+namespace casty::observe {
+
+/// Each lane has its own threads, so that a slow inspection does not delay a health check.
+enum class lane : std::uint8_t { checks, inspections };
+
+class io_threads {
+ public:
+  io_threads();
+  io_threads(const io_threads&) = delete;
+  io_threads& operator=(const io_threads&) = delete;
+  /// Waits for work that has begun, and drops all other work.
+  ~io_threads();
+
+  [[nodiscard]] boost::asio::thread_pool& sockets() noexcept;
+  /// Runs `work` on the thread of the sockets, and waits for it. From any other thread.
+  void run_and_wait(const std::function<void()>& work);
+  /// Runs `work` on a thread of the lane, and then `done` on the thread of the sockets, which also
+  /// calls this function. The threads of a lane start when it is first used.
+  void offload(lane chosen, std::function<void()> work, std::function<void()> done);
+
+ private:
+  struct pools;
+
+  std::unique_ptr<pools> pools_;
+};
+
+}  // namespace casty::observe

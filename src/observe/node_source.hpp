@@ -1,0 +1,56 @@
+/// @file
+/// The state of a node and its cluster, as an observer gets it from the library casty-cluster.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "runtime/services/metric_list.hpp"
+
+namespace casty::observe {
+
+/// Something that an operator should know, as a sentence.
+struct finding {
+  std::string kind;  // for scripts: "blocked_handler"
+  std::string text;
+  bool is_problem = true;  // false: it may be normal for the program
+};
+
+struct node_report {
+  std::vector<finding> findings;
+  std::optional<finding> unready;  // the reason why the node should get no traffic
+  detail::metric_list metrics;
+};
+
+struct entity_place {
+  std::string owner = {};  // its address; empty: none
+  bool is_local = false;
+  std::string obstacle = {};  // why entities of the type may not reply
+};
+
+/// The functions wait for the thread of the network, but only for a limited time.
+///
+/// @thread  Any.
+class node_source : public detail::metric_source {
+ public:
+  /// False for a node that only does remoting, or has ended.
+  [[nodiscard]] virtual bool has_cluster() = 0;
+  [[nodiscard]] virtual std::shared_ptr<const node_report> report() = 0;
+
+  // These throw `query_failure`.
+
+  /// Replies to a line of `cluster/admin/admin.hpp`.
+  [[nodiscard]] virtual std::string reply(std::string_view request) = 0;
+  /// Nothing if the cluster has no such shard.
+  [[nodiscard]] virtual std::optional<entity_place> place_of(const std::string& type,
+                                                             std::uint32_t shard) = 0;
+  /// The last survey of the distributed data in JSON, and `null` until one is complete. Begins the
+  /// next one.
+  [[nodiscard]] virtual std::string data() = 0;
+};
+
+}  // namespace casty::observe

@@ -1,0 +1,43 @@
+#include "casty/observe/observer.hpp"
+
+#include <utility>
+
+#include "observe/journal_views.hpp"
+#include "observe/station.hpp"
+
+namespace casty {
+
+struct observer::parts {
+  std::shared_ptr<observe::station> station;
+  std::shared_ptr<observe::http_server> http;
+};
+
+observer::observer(actor_system& system, const observer_options& options)
+    : parts_(std::make_unique<parts>()) {
+  parts_->station = observe::station::of_system(system);
+  parts_->http = parts_->station->serve_http(options);
+}
+
+observer::~observer() { parts_->station->forget(this); }
+
+std::uint16_t observer::port() const noexcept {
+  return parts_->http == nullptr ? 0 : parts_->http->port();
+}
+
+void observer::set_ready(bool is_ready) {
+  parts_->station->views().conditions().set_ready(this, is_ready);
+}
+
+void observer::add_condition(std::string name, std::function<bool()> holds) {
+  parts_->station->views().conditions().add_condition(this, std::move(name), std::move(holds));
+}
+
+bool observer::responds(const journal& store, duration timeout) const {
+  return observe::journal_responds(parts_->station->views().system(), store, timeout);
+}
+
+void observer::add(const journal& store, const std::string& name) {
+  parts_->station->add_journal(this, store, name);
+}
+
+}  // namespace casty

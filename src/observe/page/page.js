@@ -1,0 +1,119 @@
+// Polls the observer once a second, and shows the chosen view.
+import { counted, element, patch, soft, time } from "./parts.js";
+import { views } from "./views.js";
+
+const HISTORY_MS = 300000;
+const byId = (id) => document.getElementById(id);
+
+const state = {
+  overview: null,
+  history: [],
+  opened: new Set(), // paths in the tree
+  search: { type: "", id: "" },
+  colors: new Map(), // by address
+  owners: new Map(), // by shard and type
+};
+let refreshes = 0;
+let timer;
+
+// The observer limits its connections, so the requests of a page take turns.
+let lastRequest = Promise.resolve();
+function get(view, parameters = {}) {
+  const send = async () => {
+    const token = sessionStorage.getItem("token")?.replace(/[^!-~]/g, "");
+    const response = await fetch(`api/${view}?${new URLSearchParams(parameters)}`, {
+      headers: token ? { Authorization: `Bearer ${token}` } : {},
+      signal: AbortSignal.timeout(5000),
+    });
+    const isJson = response.headers.get("Content-Type") === "application/json";
+    const body = await (isJson ? response.json() : response.text());
+    if (response.ok) return body;
+    throw Object.assign(new Error(body.error ?? body), { status: response.status });
+  };
+  return (lastRequest = lastRequest.then(send, send));
+}
+
+function showStatus(text, tone) {
+  byId("status").textContent = text;
+  byId("status").className = `pill ${tone}`;
+}
+
+function takeOverview(overview) {
+  const { program, findings, activity } = overview;
+  const at = Date.now();
+  state.overview = overview;
+  state.history = [...state.history.filter((each) => at - each.at < HISTORY_MS), { at, activity }];
+  document.title = `${program.system} · ${program.name}`;
+  byId("system").textContent = program.system;
+  patch(byId("program"), element("span", `${program.name} · up for ${time(program.uptime_seconds)}`));
+  const problems = findings.filter((each) => each.is_problem).length;
+  if (problems > 0) showStatus(counted(problems, "problem"), "bad");
+  else if (findings.length > 0) showStatus(counted(findings.length, "note"), "note");
+  else showStatus("healthy", "good");
+  patch(byId("type"), element("div", activity.entity_types.map((each) => element("option", { value: each.name }, each.name))));
+}
+
+function showFailure(failed) {
+  const needsToken = failed.status === 401;
+  const last = state.history.at(-1);
+  byId("login").hidden = !needsToken;
+  document.body.classList.add("stale");
+  const age = last ? ` for ${time(Math.floor((Date.now() - last.at) / 1000))}` : "";
+  showStatus(needsToken ? "needs a token" : `no reply${age}`, needsToken ? "note" : "bad");
+  if (!last && !needsToken) patch(byId("view"), element("div", soft(failed.message)));
+}
+
+async function refresh() {
+  const own = ++refreshes;
+  const name = views.has(location.hash.slice(1)) ? location.hash.slice(1) : "overview";
+  clearTimeout(timer);
+  for (const link of document.querySelectorAll("nav a")) {
+    link.hash === `#${name}` ? link.setAttribute("aria-current", "page") : link.removeAttribute("aria-current");
+  }
+  try {
+    takeOverview(await get("overview"));
+    if (own !== refreshes) return;
+    state.search = { type: byId("type").value, id: byId("id").value };
+    const content = await Promise.resolve(views.get(name)(state, get))
+      .catch((failed) => (failed.status ? soft(failed.message) : Promise.reject(failed)));
+    if (own !== refreshes) return;
+    byId("login").hidden = true;
+    byId("search").hidden = name !== "entities" || !state.search.type;
+    document.body.classList.remove("stale");
+    patch(byId("view"), element("div", content));
+    byId("view").dataset.name = name;
+  } catch (failed) {
+    showFailure(failed);
+  }
+  if (own === refreshes) timer = setTimeout(refresh, 1000);
+}
+
+// A token in the fragment never reaches a server, and must not stay in the browser's history.
+function navigate() {
+  if (location.hash.startsWith("#token=")) {
+    const token = location.hash.slice("#token=".length);
+    history.replaceState(null, "", location.pathname);
+    sessionStorage.setItem("token", decodeURIComponent(token.replace(/%(?![0-9a-f]{2})/gi, "%25")));
+  }
+  refresh();
+}
+
+window.addEventListener("hashchange", navigate);
+byId("login").addEventListener("submit", (event) => {
+  event.preventDefault();
+  sessionStorage.setItem("token", byId("token").value);
+  refresh();
+});
+byId("search").addEventListener("submit", (event) => event.preventDefault());
+byId("search").addEventListener("input", () => {
+  clearTimeout(timer);
+  timer = setTimeout(refresh, 150);
+});
+byId("view").addEventListener("click", ({ target }) => {
+  const { path } = target.dataset;
+  if (path) {
+    state.opened.delete(path) || state.opened.add(path);
+    refresh();
+  }
+});
+navigate();

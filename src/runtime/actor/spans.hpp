@@ -1,0 +1,19 @@
+/// @file
+/// The spans of traced handlers.
+#pragma once
+
+#include <exception>
+#include <string_view>
+
+#include "runtime/state/worker.hpp"
+
+namespace casty::detail {
+
+/// Passes a span that ends now to the hook, if there is one. A span without an id gets one.
+void report_span(worker& worker, const cell* actor, const open_span& ended) noexcept;
+/// Gives the span of the current handler an error, if there is a span.
+void fail_span(cell* actor, const std::exception_ptr& failure) noexcept;
+/// Ends the span of a suspended handler that will not resume.
+void abandon_span(worker& worker, cell* actor) noexcept;
+
+}  // namespace casty::detail

@@ -1,0 +1,78 @@
+// The checks that a worker makes between two rounds, at most a hundred times a second.
+#include <memory>
+#include <string>
+
+#include "runtime/messaging/ask_errors.hpp"
+#include "runtime/messaging/ask_times.hpp"
+#include "runtime/scheduler/census.hpp"
+#include "runtime/scheduler/worker_pool.hpp"
+
+namespace casty::detail {
+
+namespace {
+
+constexpr std::int64_t blocked_round_ns = 200'000'000;
+constexpr std::int64_t backlog_interval_ns = 1'000'000'000;
+constexpr unsigned rises_min = 4;
+constexpr std::uint64_t backlog_min = 100;
+
+// The worker only has the sum of its mailboxes, so a census finds the longest. It begins on all
+// workers, because the parent of an actor may be on another one.
+void log_longest_mailbox(worker& growing, std::uint64_t backlog) {
+  struct longest {
+    actor_handle actor;
+    std::uint64_t size = 0;
+  };
+  const auto found = std::make_shared<longest>();
+  const auto shared = std::make_shared<census>(
+      [found, &growing](worker& worker, const cell& actor, std::uint64_t mailbox) {
+        if (&worker == &growing && mailbox > found->size) {
+          *found = {handle_of(&actor), mailbox};
+        }
+        return true;
+      },
+      [found, backlog, home = growing.inbox] {
+        use_system_of(*home, [&](system_services& system) {
+          if (found->size >= backlog_min / 2 && !system.is_terminating) {
+            system.log.write(log_level::warning, "a mailbox keeps growing",
+                             {{"messages", found->size}, {"on_worker", backlog}},
+                             shown_path_of(system, found->actor));
+          }
+        });
+      });
+  for (worker* const each : pool_of(growing.system).all_workers()) {
+    if (each->stats.round_age(growing.now) < blocked_round_ns) {
+      begin_census(shared, *each->inbox);
+    }
+  }
+}
+
+// A further line needs twice as many messages, which limits their rate.
+void check_backlog(worker& worker) {
+  auto& backlog = worker.stats.backlog;
+  const std::uint64_t size = worker.arrived - worker.handled - worker.dead - worker.stashed;
+  backlog.check_at = worker.now + backlog_interval_ns;
+  backlog.rises = size > std::exchange(backlog.last, size) ? backlog.rises + 1 : 0;
+  if (backlog.rises >= rises_min && size >= backlog_min && size >= 2 * backlog.first) {
+    backlog.rises = 0;
+    log_longest_mailbox(worker, size);
+  }
+  if (backlog.rises == 0) {
+    backlog.first = size;
+  }
+}
+
+}  // namespace
+
+void worker::run_checks(std::int64_t spent) noexcept {
+  stats.check_at = now + ask_timing_interval_ns;
+  stats.may_time_ask = stats.timed_ask == nullptr;
+  if (spent >= blocked_round_ns) {
+    stats.long_round_ended = now;
+  }
+  if (now >= stats.backlog.check_at) {
+    check_backlog(*this);
+  }
+}
+
+}  // namespace casty::detail

@@ -1,0 +1,170 @@
+/// @file
+/// The measurements of a system that belong to no single worker.
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "runtime/services/loss_log.hpp"
+#include "runtime/services/metric_list.hpp"
+#include "runtime/services/top_list.hpp"
+#include "runtime/state/worker_stats.hpp"
+
+namespace casty {
+struct span;
+}  // namespace casty
+
+namespace casty::detail {
+
+/// A handler or an operation of a journal counts as stalled after this time.
+inline constexpr std::int64_t stall_ns = 1'000'000'000;
+/// The shortest time between two log lines about stalls of one kind.
+inline constexpr std::int64_t stall_log_interval_ns = 10'000'000'000;
+
+/// For the log: rounded down to tenths.
+[[nodiscard]] inline double rounded_seconds(std::int64_t nanoseconds) noexcept {
+  const std::int64_t tenths = nanoseconds / 100'000'000;
+  return static_cast<double>(tenths) / 10;
+}
+
+/// Lets one of several threads write a line in each `stall_log_interval_ns`.
+class log_limit {
+ public:
+  [[nodiscard]] bool allows(std::int64_t now) noexcept {
+    std::int64_t next = next_at_.load(std::memory_order_relaxed);
+    return now >= next && next_at_.compare_exchange_strong(next, now + stall_log_interval_ns);
+  }
+
+ private:
+  std::atomic<std::int64_t> next_at_ = INT64_MIN;
+};
+
+/// A value behind a mutex.
+template <class Value>
+class locked {
+ public:
+  [[nodiscard]] Value get() const {
+    const std::lock_guard lock(mutex_);
+    return value_;
+  }
+  template <class Change>
+  auto change(const Change& apply) {
+    const std::lock_guard lock(mutex_);
+    return apply(value_);
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  Value value_ = {};
+};
+
+struct stall {
+  std::string actor;
+  std::string activity;  // the type of the message, or the operation of the journal
+  std::int64_t lasted_ns = 0;
+  std::int64_t seen_at = 0;
+};
+
+struct sampled_actor {
+  actor_handle actor;
+  message_label message = other_label;  // of the last sample
+
+  friend bool operator==(const sampled_actor& left, const sampled_actor& right) noexcept {
+    return left.actor == right.actor;
+  }
+};
+
+/// One type of entities on this node. Its shard actors write it.
+struct entity_meter {
+  /// About one message in so many is sampled.
+  static constexpr std::uint32_t sampling_interval = 64;
+
+  // Constant once the meter is listed.
+  std::string type;
+  bool is_singleton = false;
+  std::function<std::uint32_t(std::string_view id)> shard_of;
+
+  std::atomic<std::int64_t> running = 0;
+  std::atomic<std::uint64_t> starts = 0;
+  std::atomic<std::int64_t> waiting = 0;  // messages for which no owner is ready
+  top_list<std::string> busiest;          // messages by id
+  log_limit queue_log;
+};
+
+struct journal_name {
+  std::string name;
+  std::function<std::optional<std::uint64_t>()>
+      commits;  // nothing: the journal does not count them
+};
+
+/// @thread  Any.
+struct system_measures {
+  using shared_counter = std::atomic<std::uint64_t>;
+  using span_hook = std::function<void(const span&)>;
+
+  // By `message_label`.
+  std::array<shared_counter, message_labels_max> handler_ns = {};
+  std::array<shared_counter, message_labels_max> failures = {};
+  std::array<shared_counter, 64> ask_failures = {};  // by `errc`
+
+  // Asks of threads, see ask_times.cpp.
+  shared_counter thread_asks = 0;
+  std::atomic<std::int64_t> time_future_at = INT64_MIN;
+  std::mutex timed_future_mutex;
+  std::int64_t timed_future_since = 0;
+  time_histogram future_times;
+
+  std::mutex sampler_mutex;
+  top_list<sampled_actor> busiest;  // nanoseconds
+  locked<std::optional<stall>> long_handler;
+  locked<std::optional<stall>> slow_journal;
+  log_limit journal_log;
+
+  // Losses are only kept for an observer.
+  std::atomic<bool> is_observed = false;
+  loss_log dead_letters;
+  loss_log actor_failures;
+  locked<std::weak_ptr<void>> observer;
+
+  // The journal with the number `n` is at position `n - 1` of both.
+  std::array<std::atomic<const void*>, named_journals_max> named_journals = {};
+  locked<std::vector<journal_name>> journal_names;
+
+  locked<std::vector<std::weak_ptr<entity_meter>>> entity_types;
+  locked<std::vector<std::weak_ptr<metric_source>>> sources;
+
+  locked<std::shared_ptr<const span_hook>> spans_to;
+  std::atomic<double> traced_share = 0;
+};
+
+/// The objects of a list that still exist.
+template <class Object>
+[[nodiscard]] std::vector<std::shared_ptr<Object>> living(
+    const locked<std::vector<std::weak_ptr<Object>>>& list) {
+  std::vector<std::shared_ptr<Object>> found;
+  for (const std::weak_ptr<Object>& each : list.get()) {
+    if (std::shared_ptr<Object> object = each.lock()) {
+      found.push_back(std::move(object));
+    }
+  }
+  return found;
+}
+
+template <class Object, class Added>
+void enlist(locked<std::vector<std::weak_ptr<Object>>>& list, const std::shared_ptr<Added>& added) {
+  list.change([&](auto& objects) {
+    std::erase_if(objects, [](const auto& each) { return each.expired(); });
+    objects.push_back(added);
+  });
+}
+
+}  // namespace casty::detail

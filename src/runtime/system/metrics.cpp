@@ -1,0 +1,159 @@
+// Reads the metrics of a system from its workers, and from the layers above.
+#include "casty/runtime/metrics.hpp"
+
+#include <algorithm>
+#include <array>
+#include <string>
+#include <vector>
+
+#include "runtime/actor/journal_times.hpp"
+#include "runtime/system/engine.hpp"
+
+namespace casty {
+
+namespace {
+
+using detail::message_label;
+using detail::metric_list;
+using worker_list = std::vector<detail::worker*>;
+
+double seconds_of(std::uint64_t nanoseconds) { return static_cast<double>(nanoseconds) / 1e9; }
+
+void add_message_metrics(metric_list& to, const detail::engine& engine,
+                         const worker_list& workers) {
+  std::array<std::uint64_t, detail::message_labels_max> handled = {};
+  for (const detail::worker* const each : workers) {
+    each->stats.messages.visit(
+        [&](message_label label, std::uint64_t count) { handled.at(label) += count; });
+  }
+  for (std::size_t label = 0; label < handled.size(); ++label) {
+    const std::uint64_t time = engine.measures.handler_ns[label];
+    const std::uint64_t failures = engine.measures.failures[label];
+    if (label != detail::other_label && handled[label] + time + failures == 0) {
+      continue;
+    }
+    const metric_labels labels{
+        {"message", std::string(detail::name_of_label(static_cast<message_label>(label)))}};
+    to.add({"messages_handled_total", "Messages that actors have handled."}, labels,
+           handled[label]);
+    to.add({"handler_seconds_total", "Time in handlers, sampled each millisecond."}, labels,
+           seconds_of(time));
+    to.add({"actor_failures_total", "Exceptions that have left an actor."}, labels, failures);
+  }
+  const actor_system::message_counts counts = engine.totals();
+  for (unsigned reason = 0; reason < dead_letter_reasons; ++reason) {
+    to.add({"dead_letters_total", "Messages that no actor has handled."},
+           {{"reason", std::string(to_string(static_cast<dead_letter_reason>(reason)))}},
+           counts.dead_by_reason[reason]);
+  }
+}
+
+void add_worker_metrics(metric_list& to, const detail::worker& worker, std::int64_t now) {
+  const bool is_shared = worker.use == detail::worker_use::actors;
+  const metric_labels labels{{"worker", is_shared ? std::to_string(worker.number) : "dedicated"}};
+  const detail::worker_stats& stats = worker.stats;
+  // `arrived` is read last. A migration may still change the counters in between.
+  const std::uint64_t stashed = worker.stashed;
+  const std::uint64_t ended = worker.handled + worker.dead + stashed;
+  const std::uint64_t arrived = worker.arrived;
+  to.add({"messages_waiting", "Messages in mailboxes, and those that are being handled."}, labels,
+         std::max<std::int64_t>(static_cast<std::int64_t>(arrived - ended), 0));
+  to.add({"messages_stashed", "Messages in stashes."}, labels, stashed);
+  to.add({"worker_busy_seconds_total", "Time of the rounds in which actors have run."}, labels,
+         seconds_of(stats.busy_ns));
+  if (is_shared) {
+    to.add({"worker_delay_seconds", "Time since the worker has last looked for new messages."},
+           labels, seconds_of(static_cast<std::uint64_t>(stats.round_age(now))));
+  }
+  to.add({"actors_started_total", "Actors that have started."}, {}, stats.started);
+  to.add({"actors_stopped_total", "Actors that have stopped."}, {}, stats.stopped);
+  to.add({"actor_restarts_total", "Restarts of actors."}, {}, stats.restarts);
+}
+
+void add_ask_metrics(metric_list& to, const detail::system_measures& measures,
+                     const worker_list& workers) {
+  constexpr detail::metric_info asks{"asks_total", "Asks to actors and entities."};
+  constexpr detail::metric_info times{"ask_seconds", "Time until the end of a sample of the asks."};
+  to.add(asks, {}, measures.thread_asks);
+  to.add(times, {}, measures.future_times);
+  for (const detail::worker* const each : workers) {
+    to.add(asks, {}, each->stats.asks);
+    to.add(times, {}, each->stats.ask_times);
+  }
+  for (std::size_t code = 1; code < measures.ask_failures.size(); ++code) {
+    const std::uint64_t count = measures.ask_failures[code];
+    if (count != 0 || static_cast<errc>(code) == errc::timeout) {
+      to.add({"ask_failures_total", "Asks and operations on distributed data that have failed."},
+             {{"code", std::string(to_string(static_cast<errc>(code)))}}, count);
+    }
+  }
+}
+
+void add_journal_metrics(metric_list& to, const std::string& journal,
+                         const detail::journal_stats& stats) {
+  for (std::size_t at = 0; at < detail::journal_operations; ++at) {
+    const std::string operation(name_of_operation(static_cast<detail::journal_operation>(at)));
+    const metric_labels labels{{"journal", journal}, {"operation", operation}};
+    to.add({"journal_seconds", "Time until a journal has replied to an actor."}, labels,
+           stats.times[at]);
+    to.add({"journal_failures_total", "Operations of a journal that have failed."}, labels,
+           stats.failures[at]);
+  }
+  to.add({"journal_events_total", "Events that a journal has stored."}, {{"journal", journal}},
+         stats.events);
+  to.add({"recovery_seconds", "Time in which an actor has recovered its state."},
+         {{"journal", journal}}, stats.recoveries);
+}
+
+void add_journals(metric_list& to, const detail::system_measures& measures,
+                  const worker_list& workers) {
+  const std::vector<detail::journal_name> names = measures.journal_names.get();
+  for (const detail::worker* const each : workers) {
+    for (std::size_t number = 0; number <= names.size(); ++number) {
+      add_journal_metrics(to, number == 0 ? "other" : names[number - 1].name,
+                          each->stats.journals[number]);
+    }
+  }
+  for (const detail::journal_name& each : names) {
+    if (const std::optional<std::uint64_t> commits = each.commits()) {
+      to.add({"journal_commits_total", "Transactions that a journal has committed."},
+             {{"journal", each.name}}, *commits);
+    }
+  }
+}
+
+void add_entity_metrics(metric_list& to, const detail::system_measures& measures) {
+  std::size_t count = 0;
+  for (const auto& each : detail::living(measures.entity_types)) {
+    const metric_labels labels{
+        {"entity_type", ++count <= detail::entity_type_labels_max ? each->type : "other"}};
+    to.add({"entities", "Entities that run on this node."}, labels, each->running);
+    to.add({"entity_starts_total", "Entities that this node has started."}, labels, each->starts);
+    to.add({"shard_messages_waiting", "Messages that wait for the owner of their shard."}, labels,
+           each->waiting);
+  }
+}
+
+}  // namespace
+
+metrics_snapshot metrics_of(actor_system& system) {
+  const detail::engine& engine = detail::engine_of(*detail::services_of(system));
+  const worker_list workers = engine.all_workers();
+  metric_list list;
+  add_message_metrics(list, engine, workers);
+  const std::int64_t now = engine.now().count();
+  for (const detail::worker* const each : workers) {
+    if (each->use != detail::worker_use::timers) {
+      add_worker_metrics(list, *each, now);
+    }
+  }
+  add_ask_metrics(list, engine.measures, workers);
+  add_journals(list, engine.measures, workers);
+  add_entity_metrics(list, engine.measures);
+  for (const auto& each : detail::living(engine.measures.sources)) {
+    each->add_metrics(list);
+  }
+  return list.snapshot();
+}
+
+}  // namespace casty

@@ -1,0 +1,219 @@
+#!/usr/bin/env python3
+"""Watches real nodes with Chromium and Prometheus.
+
+usage: monitoring.py CASTY PROGRAM [TEST...]
+
+With CASTY_SCREENSHOTS=FOLDER, it saves each view there: wide and narrow, light and dark.
+"""
+
+import base64
+import json
+import os
+import pathlib
+import re
+import shutil
+import socket
+import subprocess
+import sys
+import unittest
+import urllib.parse
+import urllib.request
+
+from selenium import webdriver
+from selenium.webdriver.chrome.service import Service
+from selenium.webdriver.common.by import By
+
+ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+sys.path.insert(0, str(ROOT / "tests/support"))
+from observed_programs import HOSTILE, HOSTILE_SHOWN, ObserverTest, Troubles  # noqa: E402
+
+RULES = ROOT / "tools/monitoring/alerts.yml"
+DASHBOARD = ROOT / "tools/monitoring/dashboard.json"
+
+
+class Page(Troubles, ObserverTest):
+    @classmethod
+    def setUpClass(cls):
+        options = webdriver.ChromeOptions()
+        # The sandbox does not run as root. The browser reaches nothing but the loopback.
+        for each in ("--headless=new", "--no-sandbox", "--disable-dev-shm-usage",
+                     "--disable-background-networking", "--no-proxy-server",
+                     "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"):  # fmt: skip
+            options.add_argument(each)
+        cls.browser = webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options)
+        cls.addClassCleanup(cls.browser.quit)
+
+    def tearDown(self):
+        self.assertIsNone(self.script("window.hacked"))
+        errors = [each for each in self.browser.get_log("browser") if each["source"] != "network"]
+        self.assertEqual(errors, [])
+        self.browser.get("about:blank")
+
+    def script(self, expression):
+        return self.browser.execute_script(f"return {expression}")
+
+    def shows(self, *parts):
+        return self.await_text(lambda: self.script("document.body.innerText"), *parts)
+
+    def open_view(self, name):
+        self.browser.find_element(By.CSS_SELECTOR, f'nav a[href="#{name}"]').click()
+        self.eventually(lambda: self.script("document.querySelector('#view').dataset.name") == name)
+
+    def await_finding(self, program, *parts):
+        self.browser.get(program.url)
+        self.shows(*parts)
+
+    def owners(self):
+        """Of the shards of the accounts."""
+        grid = "[...document.querySelector('.shards')?.children ?? []]"
+        return self.script(f"{grid}.map((each) => each.dataset.owner)")
+
+    def check_layouts(self, name):
+        """No view is wider than its window."""
+        command = self.browser.execute_cdp_cmd
+        for width, size in ((375, "narrow"), (1200, "wide")):
+            for scheme in ("dark", "light"):
+                window = {"width": width, "height": 600, "deviceScaleFactor": 1, "mobile": False}
+                command("Emulation.setDeviceMetricsOverride", window)
+                features = [{"name": "prefers-color-scheme", "value": scheme}]
+                command("Emulation.setEmulatedMedia", {"features": features})
+                self.assertLessEqual(self.script("document.documentElement.scrollWidth"), width)
+                if folder := os.environ.get("CASTY_SCREENSHOTS"):
+                    height = min(self.script("document.documentElement.scrollHeight"), 1400)
+                    command("Emulation.setDeviceMetricsOverride", {**window, "height": height})
+                    image = base64.b64decode(command("Page.captureScreenshot", {})["data"])
+                    pathlib.Path(folder, f"{name}-{size}-{scheme}.png").write_bytes(image)
+
+    def test_the_shards_of_a_killed_node_move(self):
+        first, second, killed = self.start_nodes(3)
+        first.run("load", 200)
+        self.browser.get(first.url + "#cluster")
+        self.eventually(lambda: self.owners().count(killed.name) == 20)
+        self.shows("leader")
+
+        killed.kill()
+
+        self.eventually(lambda: set(self.owners()) == {first.name, second.name})
+        self.assertGreaterEqual(self.script("document.querySelectorAll('.moved').length"), 20)
+        self.shows("fewer than 3 copies in sync")
+        self.assertGreaterEqual(first.metric('casty_shard_moves_total{entity_type="accounts"'), 20)
+        self.check_layouts("cluster")
+        first.kill()
+        self.shows("no reply for")
+
+    def test_each_view_shows_hostile_text_as_text(self):
+        [node] = self.start_nodes(1)
+        for command, text in (("load", 12), ("hot", HOSTILE), ("fail", HOSTILE), ("data", HOSTILE),
+                              ("cycle", "-"), ("sessions", 500), ("ready", "yes")):  # fmt: skip
+            node.run(command, text)
+        self.browser.get(node.url)
+        self.shows("is hot", "keeps failing", "await each other", HOSTILE_SHOWN)
+        self.check_layouts("overview")
+        self.open_view("actors")
+        self.browser.find_element(By.CSS_SELECTOR, '[data-path="/user/sessions"]').click()
+        self.shows("500 × actors without a name", "in a cycle")
+        self.check_layouts("actors")
+        for name in ("losses", "data", "entities"):
+            self.open_view(name)
+            self.shows(HOSTILE_SHOWN)
+            self.check_layouts(name)
+
+    def test_the_search_tells_where_an_entity_is_and_what_it_awaits(self):
+        [node] = self.start_nodes(1)
+        node.run("entity-cycle", "right")
+        self.browser.get(node.url + "#entities")
+        self.shows("Entities of accounts")
+        self.browser.find_element(By.ID, "type").send_keys("agents")
+        self.browser.find_element(By.ID, "id").send_keys("left")
+        self.shows(f"which {node.name} owns", "awaits Ping to entity 'right'", "in a cycle")
+        self.check_layouts("search")
+
+    def test_the_token_leaves_the_address(self):
+        (self.folder / "token").write_text("0123456789abcdef+/=")
+        program = self.start(f'token_file = "{self.folder}/token"')
+        self.browser.get(program.url)
+        self.shows("needs a token")
+        self.browser.get(program.url + "#token=0123456789abcdef+/=")
+        self.shows("Nothing is stuck")
+        self.assertEqual(self.browser.current_url, program.url)
+
+
+class Health(ObserverTest):
+    def test_a_handler_that_never_returns_ends_the_life_but_not_the_replies(self):
+        [node] = self.start_nodes(1, workers=1)
+        node.run("block", 3600)
+        self.await_text(lambda: node.request("/alive").body, "stuck_worker")
+        self.assertEqual(node.request("/alive").status, 503)
+        for target in ("/", "/metrics", "/api/tree", "/api/losses", "/api/cluster"):
+            self.assertEqual(node.request(target).status, 200)
+        self.assertIn("/user/blocker handles Block", self.casty("top"))
+
+    def test_a_million_entities_add_no_series(self):
+        [node] = self.start_nodes(1)
+
+        def series():
+            return [each.rsplit(" ", 1)[0] for each in node.request("/metrics").body.splitlines()]
+
+        node.run("million", 10_000)
+        before = series()
+        node.run("million", 1_000_000)
+        self.eventually(lambda: node.metric('casty_entities{entity_type="agents"') == 1_000_000)
+        self.assertEqual(series(), before)
+        self.assertIn("idle", self.casty("entity", "agents", "999999"))
+        self.assertIn("1,000,000", self.casty("top"))
+
+
+class Prometheus(ObserverTest):
+    def query(self, port, path, **parameters):
+        url = f"http://127.0.0.1:{port}/api/v1/{path}?{urllib.parse.urlencode(parameters)}"
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        try:
+            with opener.open(url) as response:
+                return json.load(response)["data"]
+        except OSError as failed:
+            self.assertNotEqual(getattr(failed, "code", None), 400, parameters)
+            return {}  # it is still starting
+
+    def start_prometheus(self, node):
+        with socket.create_server(("127.0.0.1", 0)) as free:
+            port = free.getsockname()[1]
+        scrape = {"job_name": "casty", "static_configs": [{"targets": [f"127.0.0.1:{node.port}"]}]}
+        intervals = {"scrape_interval": "1s", "evaluation_interval": "1s"}
+        config = {"global": intervals, "rule_files": [str(RULES)], "scrape_configs": [scrape]}
+        (self.folder / "prometheus.yml").write_text(json.dumps(config))
+        server = subprocess.Popen(
+            ["prometheus", f"--config.file={self.folder}/prometheus.yml", "--log.level=error",
+             f"--storage.tsdb.path={self.folder}/data", f"--web.listen-address=127.0.0.1:{port}"],
+        )  # fmt: skip
+        self.addCleanup(server.wait)
+        self.addCleanup(server.kill)
+        return port
+
+    def test_the_metrics_serve_the_rules_and_the_dashboard(self):
+        [node] = self.start_nodes(1)
+        for command, text in (("load", 10), ("data", "jobs"), ("fail", "x"), ("save", "a")):
+            node.run(command, text)
+        metrics = node.request("/metrics").body
+        subprocess.run(["promtool", "check", "metrics"], input=metrics, text=True, check=True)
+        subprocess.run(["promtool", "check", "rules", RULES], check=True)
+        known = set(re.findall(r"^casty_\w+", metrics, re.MULTILINE))
+        manual = (ROOT / "docs/metrics.md").read_text()
+        for name in re.findall(r"^# TYPE casty_(\w+)", metrics, re.MULTILINE):
+            self.assertIn(f"`{name}`", manual)
+        self.assertLessEqual(set(re.findall(r"casty_\w+", RULES.read_text())), known)
+
+        port = self.start_prometheus(node)
+
+        for panel in json.loads(DASHBOARD.read_text())["panels"]:
+            for target in panel.get("targets", []):
+                expression = target["expr"].replace("$__rate_interval", "1m")
+                expression = expression.replace("$job", "casty").replace("$instance", ".+")
+                with self.subTest(expression=expression):
+                    self.eventually(lambda: self.query(port, "query", query=expression).get("result"))
+        node.run("block", 3600)
+        self.await_text(lambda: json.dumps(self.query(port, "alerts")), "CastyWorkerBlocked")
+
+
+if __name__ == "__main__":
+    ObserverTest.CASTY, ObserverTest.PROGRAM = map(os.path.abspath, sys.argv[1:3])
+    unittest.main(argv=[sys.argv[0], *sys.argv[3:]])

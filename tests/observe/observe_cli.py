@@ -1,0 +1,231 @@
+#!/usr/bin/env python3
+"""Uses the observers of real programs through HTTP and the program `casty`.
+
+usage: observe_cli.py CASTY PROGRAM [TEST...]
+"""
+
+import contextlib
+import json
+import os
+import pathlib
+import pty
+import socket
+import sqlite3
+import subprocess
+import sys
+import unittest
+
+sys.path.insert(0, str(pathlib.Path(__file__).parent.parent / "support"))
+from observed_programs import HOSTILE, HOSTILE_SHOWN, ObserverTest, Troubles  # noqa: E402
+
+
+class Top(Troubles, ObserverTest):
+    def await_finding(self, program, *parts):
+        text = self.await_text(lambda: self.casty("top", "--node", program.name), *parts)
+        self.assertNotIn("\x1b", text)
+
+    def test_a_healthy_program_has_rates_and_no_findings(self):
+        program = self.start()
+        program.run("keep-saving", "savings")
+        self.await_text(lambda: self.casty("top"), "Nothing is stuck", "Deposit", program.name)
+        overview = json.loads(self.casty("top", "--json"))
+        self.assertEqual(overview["findings"], [])
+        self.assertEqual(len(overview["activity"]["workers"]), 2)
+
+    def test_a_terminal_gets_one_screen_after_the_other(self):
+        self.start()
+        ours, theirs = pty.openpty()
+        self.addCleanup(os.close, ours)
+        with subprocess.Popen([self.CASTY, "top"], env=self.environment, stdout=theirs) as top:
+            os.close(theirs)
+            shown = b""
+            while shown.count(b"\x1b[H") < 2:
+                shown += os.read(ours, 4096)
+            top.kill()
+        self.assertIn(b"Nothing is stuck", shown)
+
+    def test_the_choice_of_a_program(self):
+        self.assertIn("no node, and no program", self.casty("top", status=1))
+        first, second = self.start(), self.start()
+        self.assertIn(first.name, self.casty("top", status=2))
+        self.assertIn(second.name, self.casty("top", "--once", "--node", second.name))
+        self.assertIn("only shop:", self.casty("tree", "--node", "shop:1", status=1))
+        self.assertIn("as a member", self.casty("cluster", "members", status=1))
+        [node] = self.start_nodes(1)
+        self.assertIn(node.name, self.casty("cluster", "members"))
+
+    def test_usage(self):
+        for words in ("", "sleep", "top more", "tree --depth 0", "entity accounts", "journal",
+                      "journal events", "journal tail -n 1001", "top --node --json",
+                      "journal check --file a --node b"):  # fmt: skip
+            with self.subTest(words=words):
+                self.assertIn("--help", self.casty(*words.split(), status=2))
+        for words in ("top", "tree", "entity", "journal", "journal tail"):
+            self.assertIn(f"usage: casty {words.split()[0]}", self.casty(*words.split(), "--help"))
+        self.assertEqual(self.casty("cluster", "members", "--version"), self.casty("--version"))
+
+
+class Actors(ObserverTest):
+    def test_the_tree_folds_idle_actors_and_marks_cycles(self):
+        program = self.start()
+        program.run("sessions", 9998)
+        program.run("cycle")
+        text = self.await_text(lambda: self.casty("tree"), "9,998 × actors without", "[CYCLE]")
+        self.assertRegex(text, r"─ sessions  children 9,999\n.*─ named\n")
+        self.assertNotIn("─ named", self.casty("tree", "--depth", "1"))
+        below = json.loads(self.casty("tree", "/user/sessions/", "--json"))
+        self.assertEqual([each["name"] for each in below["actors"]], ["named"])
+        self.assertIn("no actor has the path", self.casty("tree", "/user/session", status=1))
+
+    def test_an_entity_is_found_on_its_owner(self):
+        nodes = self.start_nodes(3)
+        nodes[0].run("deposit", HOSTILE)
+        for node in nodes:
+            found = json.loads(
+                self.casty("entity", "accounts", HOSTILE, "--json", "--node", node.name))
+            self.assertEqual((found["actor"]["name"], found["is_local"]), (HOSTILE_SHOWN, True))
+        self.assertIn("does not run", self.casty("entity", "accounts", "--", "-nobody"))
+        self.assertIn("does not use the type", self.casty("entity", "cars", "a", status=1))
+        self.assertGreater(nodes[1].metric('casty_remote_bytes_total{direction="received"'), 0)
+
+    def test_a_blocked_entity_is_named_everywhere(self):
+        [node] = self.start_nodes(1)
+        node.run("block-entity", HOSTILE)
+        self.await_text(lambda: self.casty("entity", "agents", HOSTILE), "handles Block, for")
+        self.await_text(lambda: self.casty("tree"), HOSTILE_SHOWN + "  handles Block")
+        log = self.await_text(node.log.read_text, "a handler blocks its worker", "<script>")
+        self.assertNotIn("\x1b[31m", log)
+
+    def test_distributed_data_has_a_view_and_metrics(self):
+        [node] = self.start_nodes(1)
+        node.run("data", "jobs")
+        self.await_text(lambda: json.dumps(node.view("data")), "nightly-report", "jobs")
+        counted = 'casty_data_operations_total{data="data",operation="increment"'
+        self.assertEqual(node.metric(counted), 1)
+
+
+class Journals(ObserverTest):
+    def check_commands(self, *source):
+        def journal(*words, status=0):
+            return self.casty("journal", *words, *source, status=status)
+
+        self.assertEqual(journal("entities"), f"{HOSTILE_SHOWN}\nb%&+\n")
+        events = "".join(f'{n}  observed::Deposited  [{n},"cash"]\n' for n in (1, 2, 3))
+        self.assertEqual(journal("events", HOSTILE), events)
+        last = [json.loads(each) for each in journal("tail", "-n", "4", "--json").splitlines()]
+        self.assertEqual([each["sequence"] for each in last], [3, 1, 2, 3])
+        self.assertEqual(len(journal("tail").splitlines()), 6)
+        self.assertEqual(journal("check"), "entities: 2, events: 6, damaged entities: 0\n")
+        self.assertIn("no such entity", journal("events", "c", status=1))
+
+    def test_a_journal_is_read_while_open_and_when_closed(self):
+        program = self.start()
+        self.assertEqual(self.casty("journal", "tail"), "")
+        program.run("save", HOSTILE)
+        program.run("save", "b%&+")
+        self.check_commands()
+        self.assertIn(": local", self.casty("journal", "tail", "--journal", "x", status=1))
+        self.assertEqual(program.request("/journal/tail").status, 404)
+        closed = ("--file", program.journal)
+        self.assertIn("is open", self.casty("journal", "check", *closed, status=1))
+
+        program.kill()
+        files = {each: each.read_bytes() for each in program.journal.parent.iterdir()}
+        self.check_commands(*closed)
+        self.assertEqual({each: each.read_bytes() for each in program.journal.parent.iterdir()}, files)
+
+        with contextlib.closing(sqlite3.connect(program.journal)) as database, database:
+            database.execute("DELETE FROM events WHERE position = 2")
+            database.execute("UPDATE events SET bytes = x'0201' WHERE position = 6")
+        report = self.casty("journal", "check", *closed, status=1)
+        self.assertRegex(report, r"<script>.*\nb%&\+: event 3: .*\n.*damaged entities: 2\n")
+        for other in (program.log, self.folder / "none", self.folder):
+            self.assertIn(str(other), self.casty("journal", "check", "--file", other, status=1))
+
+
+class Http(ObserverTest):
+    def status_of(self, program, request):
+        with socket.create_connection(("127.0.0.1", program.port)) as connection:
+            connection.sendall(request)
+            return int(connection.makefile("rb").readline().split()[1])
+
+    def test_readiness_names_its_reason(self):
+        program = self.start()
+        self.assertEqual(program.request("/alive").status, 200)
+        self.assertEqual(program.request("/ready").status, 503)
+        program.run("ready", "yes")
+        self.await_text(lambda: program.request("/ready").body, "ok")
+        program.run("hold", "yes")
+        self.assertTrue(program.request("/ready").body.startswith("journal: "))
+        self.assertEqual(program.request("/alive").status, 200)
+
+    def test_a_node_is_ready_only_as_a_member_with_a_lease(self):
+        [waiting] = self.start_nodes(2, started=1)
+        first, second, third = self.start_nodes(3)
+        [leaving] = self.start_nodes(1)
+        for node in (waiting, first, leaving):
+            node.run("ready", "yes")
+        self.await_text(lambda: waiting.request("/ready").body, "missing_founders")
+        self.await_text(lambda: first.request("/ready").body, "ok")
+        self.casty("cluster", "leave", "--yes", "--node", leaving.name)
+        self.await_text(lambda: leaving.request("/ready").body, "left")
+        second.kill()
+        third.kill()
+        self.await_text(lambda: first.request("/ready").body, "lease_lapsed")
+        self.assertEqual(first.metric("casty_cluster_lease_seconds"), 0)
+        self.assertEqual(first.request("/alive").status, 200)
+
+    def test_without_a_token_the_host_must_be_the_loopback(self):
+        program = self.start()
+        for host, status in (("localhost:1", 200), ("[::1]", 200), ("127.0.0.1.example", 403)):
+            self.assertEqual(program.request("/metrics", Host=host).status, status)
+        page = program.request("/")
+        self.assertIn("default-src 'self'", page.headers["Content-Security-Policy"])
+        self.assertEqual(page.headers["X-Content-Type-Options"], "nosniff")
+
+    def test_a_token_guards_all_but_health_and_files(self):
+        token = "0123456789abcdef"
+        (self.folder / "token").write_text(token + "\n")
+        program = self.start(f'token_file = "{self.folder}/token"')
+        for target in ("/metrics", "/api/overview", "/api/tree"):
+            for wrong in ("", "Bearer ", f"Bearer {token}0", f"Bearer {token[:-1]}", token):
+                self.assertEqual(program.request(target, Authorization=wrong).status, 401)
+            allowed = program.request(target, Authorization=f"bearer {token}", Host="shop.example")
+            self.assertEqual(allowed.status, 200)
+        self.assertEqual([program.request(each).status for each in ("/", "/alive")], [200, 200])
+        self.assertEqual(program.request("/ready").body, "starting\n")
+
+    def test_requests_beyond_the_limits_are_refused(self):
+        program = self.start()
+        self.assertEqual(program.request("/alive", "POST").status, 405)
+        self.assertEqual(program.request("/alive", Filling="x" * 8000).status, 200)
+        self.assertEqual(program.request("/alive", Filling="x" * 8200).status, 431)
+        self.assertEqual(self.status_of(program, b"GET /" + b"x" * 9000), 431)
+        self.assertEqual(self.status_of(program, b"hello\r\n\r\n"), 400)
+        with_body = b"GET /alive HTTP/1.1\r\nContent-Length: 999999999\r\n\r\n"
+        self.assertEqual(self.status_of(program, with_body), 413)
+        for target in ("/api/tree?depth=65", "/api/tree?depth=x", "/api/tree?path=%z"):
+            self.assertEqual(program.request(target).status, 400)
+
+    def test_silent_connections_are_limited_in_number_and_time(self):
+        program = self.start()
+        with contextlib.ExitStack() as stack:
+            silent = [
+                stack.enter_context(socket.create_connection(("127.0.0.1", program.port)))
+                for _ in range(16)
+            ]
+            self.assertEqual(self.status_of(program, b""), 503)
+            self.assertEqual([each.recv(1) for each in silent], [b""] * 16)
+        self.await_text(lambda: program.request("/alive").body, "ok")
+
+    def test_losses_name_their_actors(self):
+        program = self.start()
+        program.run("fail", "no stock")
+        self.await_text(lambda: json.dumps(program.view("losses")["failures"]), "no stock")
+        [lost] = self.eventually(lambda: program.view("losses")["dead_letters"])
+        self.assertEqual((lost["actor"], lost["message"]), ("/user/flaky", "Break"))
+
+
+if __name__ == "__main__":
+    ObserverTest.CASTY, ObserverTest.PROGRAM = map(os.path.abspath, sys.argv[1:3])
+    unittest.main(argv=[sys.argv[0], *sys.argv[3:]])

@@ -1,0 +1,238 @@
+// A program that gets into trouble on request: observer_program CONFIG JOURNAL.
+//
+// With seed nodes in CONFIG, it is a node with replicated accounts. It prints the port of its
+// observer. Each line on its standard input is a command, to which it replies with a line. An ID is
+// in percent-encoding.
+#include "casty/observe/observer.hpp"
+
+#include <chrono>
+#include <cstdio>
+#include <cstdlib>
+#include <exception>
+#include <functional>
+#include <future>
+#include <iostream>
+#include <map>
+#include <memory>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <vector>
+
+#include "casty/cluster.hpp"
+#include "casty/config/load.hpp"
+#include "casty/ddata.hpp"
+#include "casty/persistence/sqlite_journal.hpp"
+#include "observe/query.hpp"
+#include "support/observed_account.hpp"
+
+namespace trouble {
+
+namespace behaviors = casty::behaviors;
+using casty::duration;
+using observed::Deposit;
+
+struct Block {
+  int seconds;
+};
+struct Break {
+  std::string reason;
+};
+struct Ping {
+  casty::reply_to<bool> reply_to;
+};
+struct Call {
+  std::string partner;
+};
+struct Spawn {
+  int children;
+};
+struct Trouble : casty::protocol<Block, Break, Ping, Call, Spawn> {};
+using context = casty::actor_context<Trouble>;
+using caller = std::function<casty::pending<bool>(context&, const std::string&)>;
+
+casty::behavior<Trouble> troubled(const caller& call) {
+  return behaviors::receive<Trouble>(
+      [](Block m) {
+        std::promise<void> never;
+        never.get_future().wait_for(std::chrono::seconds(m.seconds));
+        return behaviors::same;
+      },
+      [](const Break& m) -> casty::behavior<Trouble> { throw std::runtime_error(m.reason); },
+      [](const Ping& m) {
+        m.reply_to.tell(true);
+        return behaviors::same;
+      },
+      [call](context& ctx, const Call& m) -> casty::task<casty::behavior<Trouble>> {
+        co_await ctx.sleep(duration::seconds(1));  // until the partner waits, too
+        (void)co_await call(ctx, m.partner).within(duration::seconds(3600));
+        co_return behaviors::same;
+      },
+      [call](context& ctx, Spawn m) {
+        ctx.spawn(troubled(call), "named");
+        for (int count = 0; count < m.children; ++count) {
+          ctx.spawn(troubled(call));
+        }
+        return behaviors::same;
+      });
+}
+
+struct Tick {};
+
+class program {
+ public:
+  program(casty::actor_system& system, const std::string& journal_path)
+      : system_(system),
+        journal_(std::make_shared<observed::held_journal>(casty::sqlite_journal(journal_path))),
+        observer_(system) {
+    const caller call = [this](context& ctx, const std::string& name) {
+      return ctx.ask<Ping>(actors_.at(name));
+    };
+    for (const char* const name : {"alice", "bob", "blocker", "flaky", "sessions"}) {
+      const casty::one_for_one_strategy always{.max_restarts = UINT32_MAX};
+      actors_.emplace(name, system.spawn(behaviors::supervise(troubled(call), always), name));
+    }
+    observer_.add(journal_, "local");
+    observer_.add_condition("journal", [this] { return observer_.responds(journal_); });
+    std::cout << observer_.port() << '\n' << std::flush;
+  }
+
+  void join(casty::clustered_actor_system& node) {
+    node_ = &node;
+    const auto account = [journal = casty::in_memory_journal()](const std::string& id) {
+      return observed::account(id, journal);
+    };
+    accounts_ =
+        node.spawn(behaviors::sharded(
+                       account, {.num_shards = 60, .replication = {.replicas = 2, .min_acks = 1}}),
+                   "accounts");
+    const auto agent = [this](const std::string& /*id*/) {
+      return troubled(
+          [this](context& ctx, const std::string& id) { return ctx.ask<Ping>(agents_.at(0)[id]); });
+    };
+    agents_.push_back(node.spawn(behaviors::sharded(agent, {.num_shards = 12}), "agents"));
+  }
+
+  [[noreturn]] void run() {
+    for (std::string command, word; std::cin >> command >> word;) {
+      const std::string text = casty::observe::query("?text=" + word).text("text");
+      if (!run_locally(command, text)) {
+        run_in_cluster(command, text);
+      }
+      std::cout << "done\n" << std::flush;
+    }
+    std::_Exit(0);  // handlers may still block
+  }
+
+ private:
+  void repeat(duration interval, const std::function<void()>& work) {
+    const auto repeater = system_.spawn(behaviors::receive<Tick>([work](Tick) {
+      work();
+      return behaviors::same;
+    }));
+    system_.tick(std::to_string(++repeaters_), repeater, Tick{}, interval);
+  }
+
+  bool run_locally(const std::string& command, const std::string& text) {
+    if (command == "ready") {
+      observer_.set_ready(text == "yes");
+    } else if (command == "block") {
+      actors_.at("blocker").tell(Block{std::stoi(text)});
+    } else if (command == "fail") {
+      repeat(duration::milliseconds(200),
+             [to = actors_.at("flaky"), text] { to.tell(Break{text}); });
+    } else if (command == "cycle") {
+      actors_.at("alice").tell(Call{"bob"});
+      actors_.at("bob").tell(Call{"alice"});
+    } else if (command == "sessions") {
+      actors_.at("sessions").tell(Spawn{std::stoi(text)});
+    } else if (command == "hold") {
+      journal_->hold(text == "yes");
+    } else if (command == "save") {
+      const auto account = system_.spawn(observed::account(text, journal_));
+      for (int cents = 1; cents <= 3; ++cents) {
+        (void)system_.ask<Deposit>(account, cents).get();
+      }
+      system_.stop(account);
+      account.tell(Deposit{0, casty::ignored});
+    } else if (command == "keep-saving") {
+      repeat(duration::milliseconds(20),
+             [to = system_.spawn(observed::account(text, journal_), text)] {
+               to.tell(Deposit{1, casty::ignored});
+             });
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  void run_in_cluster(const std::string& command, const std::string& text) {
+    const casty::sharded_ref<Deposit> accounts = accounts_.value();
+    const casty::sharded_ref<Trouble>& agents = agents_.at(0);
+    if (command == "deposit") {
+      (void)system_.ask<Deposit>(accounts[text].exactly_once(), 1).get();
+    } else if (command == "load") {
+      repeat(duration::milliseconds(10), [this, accounts, count = std::stoi(text)] {
+        const std::string id = "account-" + std::to_string(++deposits_ % count);
+        system_.ask<Deposit>(accounts[id], 1).then([](const auto& /*balance*/) {});
+      });
+    } else if (command == "hot") {
+      repeat(duration::milliseconds(10), [agents, text] {
+        for (int count = 0; count < 10; ++count) {
+          agents[count == 0 ? "quiet" : text].tell(Ping{casty::ignored});
+        }
+      });
+    } else if (command == "block-entity") {
+      agents[text].tell(Block{3600});
+    } else if (command == "entity-cycle") {
+      agents["left"].tell(Call{text});
+      agents[text].tell(Call{"left"});
+    } else if (command == "million") {
+      for (int number = 0; number < std::stoi(text); ++number) {
+        auto reply = system_.ask<Ping>(agents[std::to_string(number)]);
+        if (number % 500 == 0) {
+          (void)std::move(reply).within(duration::seconds(60)).get();
+        }
+      }
+    } else {
+      use_data(text);
+    }
+  }
+
+  void use_data(const std::string& name) {
+    const casty::distributed_data data = node_->distributed();
+    (void)data.counter("visits").increment(42).get();
+    (void)data.queue<std::string>(name).enqueue("first").get();
+    (void)locks_.emplace_back(data.lock("nightly-report")).acquire().get();
+  }
+
+  casty::actor_system& system_;
+  std::shared_ptr<observed::held_journal> journal_;
+  casty::observer observer_;
+  std::map<std::string, casty::actor_ref<Trouble>> actors_;
+  casty::clustered_actor_system* node_ = nullptr;
+  std::optional<casty::sharded_ref<Deposit>> accounts_;
+  std::vector<casty::sharded_ref<Trouble>> agents_;
+  std::vector<casty::distributed_lock> locks_;
+  int repeaters_ = 0;
+  int deposits_ = 0;
+};
+
+}  // namespace trouble
+
+int main(int /*argument_count*/, char** arguments) {
+  try {
+    const casty::configuration config = casty::load_config(arguments[1]);
+    if (config.cluster.seed_nodes.empty()) {
+      casty::actor_system system(config);
+      trouble::program(system, arguments[2]).run();
+    }
+    casty::clustered_actor_system node(casty::cluster_options_of(config));
+    trouble::program observed(node, arguments[2]);
+    observed.join(node);
+    observed.run();
+  } catch (const std::exception& failed) {
+    std::fprintf(stderr, "%s\n", failed.what());
+    return 1;
+  }
+}

@@ -1,0 +1,277 @@
+#include "help_texts.hpp"
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+
+namespace tool {
+
+namespace {
+
+struct help_text {
+  std::string_view command;
+  const char* text;
+};
+
+constexpr std::array texts{
+    help_text{"",
+              R"(usage: casty COMMAND [--node NAME] [--json]
+
+Looks at a program that runs on this machine, and changes its cluster. Run it as the user
+of the program. The program is a node, or has a casty::observer.
+
+  top              what is wrong, and where the time goes
+  tree [PATH]      the actors, their mailboxes, and what they await
+  entity TYPE ID   where an entity is, and what it awaits
+  journal COMMAND  the entities and events of a journal
+  cluster COMMAND  members, shards and distributed data; changes of the cluster
+
+  --node NAME      the program, if several of this user run on this machine: HOST:PORT of
+                   a node, or SYSTEM:PID
+  --json           print JSON
+  --help           also after a command
+  --version
+
+Exit status: 0 done; 1 refused or failed; 2 wrong usage.
+
+example:
+  casty top
+)"},
+    help_text{"top",
+              R"(usage: casty top [--once] [--node NAME] [--json]
+
+Prints the findings of a program first: blocked handlers, a slow journal, actors that await
+each other or keep failing, hot entities, long mailboxes, and the troubles of its cluster.
+Then follow rates, workers, messages and the busiest actors. LOAD is the share of one worker.
+
+In a terminal, it repeats each second until Ctrl-C. Otherwise, and with --once or --json, it
+prints once.
+
+example:
+  casty top --node 10.0.0.1:25520
+)"},
+    help_text{"tree",
+              R"(usage: casty tree [PATH] [--depth N] [--node NAME] [--json]
+
+Prints the actors below PATH, by default /user, with their mailboxes and what they await.
+It shows N levels, by default 3. Idle actors without a name are folded into one line, and so
+are the siblings beyond 200. Exits with 1 if no actor has the path.
+
+example:
+  casty tree /user/orders --depth 1
+)"},
+    help_text{"entity",
+              R"(usage: casty entity TYPE ID [--node HOST:PORT] [--json]
+
+Prints the shard of an entity, and its owner. If the owner runs on this machine, it adds
+whether the entity runs, its mailbox, and what it awaits. The command does not start the
+entity. Put -- before an ID that begins with a dash.
+
+example:
+  casty entity accounts alice
+)"},
+    help_text{"journal",
+              R"(usage: casty journal COMMAND [--journal NAME] [--node NAME] [--json]
+       casty journal COMMAND --file PATH [--json]
+
+Reads a journal, and never changes it. The program must have added the journal to its
+observer. With --file, the command reads a temporary copy of a closed SQLite journal.
+
+  entities        the ids of all entities
+  events ID       the events of one entity
+  tail [-n N]     the last N events of all entities, by default 20, at most 1,000
+  check           reads all events and snapshots; exits with 1 if any is damaged
+
+  --journal NAME  the journal, if the program has added several
+  --json          print one JSON object on each line
+
+Events are decoded by their stored schemas. An event with a pointer, or with a struct that
+has its own serialization functions, appears as hexadecimal bytes. The events of replicated
+types are in other tables, which the command does not read.
+
+example:
+  casty journal events account-7 --file bank.db
+)"},
+    help_text{"cluster",
+              R"(usage: casty cluster COMMAND [--node HOST:PORT] [--json]
+
+Looks at the cluster of a node that runs on this machine, and changes it. Run it as the
+user of the node.
+
+  members           the members, and why the cluster waits if it does
+  leader            the member that leads
+  shards            the shards that the members own, planned moves, and copies
+  data              the structures of distributed data, with holders and waiters
+  leave             the node leaves its cluster in order
+  remove HOST:PORT  another member leaves the cluster
+  form              the cluster forms without founders that do not run
+  take-over         the node continues the cluster after the loss of the majority
+  claim TYPE        the cluster takes a journal back from a cluster that came later
+  recover TYPE      replicated shards continue without their absent copies
+  drain             the copies of the node move to other nodes
+  backup TYPE PATH  the node writes its copies of a replicated type to a file
+
+  --node HOST:PORT  the node to ask, if several of this user run on this machine
+  --json            print JSON
+  --yes             do not ask before a change
+  --help            also after a command
+  --version
+
+Exit status: 0 done; 1 refused or failed; 2 wrong usage.
+
+example:
+  casty cluster members
+)"},
+    help_text{"cluster members",
+              R"(usage: casty cluster members [--node HOST:PORT] [--json]
+
+Prints the members as the node knows them: their roles and status, who is unreachable, who
+votes and who leads. Times begin when the node learned of the change. If the cluster waits
+for something, the last lines give the reason.
+
+example:
+  casty cluster members --node 10.0.0.1:25520
+)"},
+    help_text{"cluster leader",
+              R"(usage: casty cluster leader [--node HOST:PORT] [--json]
+
+Prints the address of the member that leads the cluster. Exits with 1 if there is none.
+
+example:
+  casty cluster leader
+)"},
+    help_text{"cluster shards",
+              R"(usage: casty cluster shards [--node HOST:PORT] [--json]
+
+Prints for each type of entities how many shards the members own, and their NUMBERS. MOVING
+counts the shards that a member hands off next. A second table lists these moves, each with
+its reason:
+
+  leaving       the owner leaves the cluster
+  rebalancing   other members have fewer shards
+  strategy      the strategy of the type chooses another member
+  draining      the store of the owner is drained
+  no store      the owner has no open store of a replicated type
+
+A third table has the ids of the journals. The members of a type must have the same ones.
+
+For replicated types, further tables show the stores, the stores that are IN SYNC for each
+shard, the LAG of copies that catch up, and the shards that wait. A shard is RECOVERABLE if
+only the return of a store, or `casty cluster recover`, ends its wait.
+
+example:
+  casty cluster shards
+)"},
+    help_text{"cluster data",
+              R"(usage: casty cluster data [--node HOST:PORT] [--json]
+
+Prints the distributed data that the node has opened: the value of each counter, and the size
+of each map, set and queue. A second table has the holders and waiters of locks, semaphores,
+barriers and queues, in their order.
+
+Each shard lists up to 100 structures of a kind, and 16 holders and waiters of a structure.
+Exits with 1 if a shard does not reply within 5 s.
+
+example:
+  casty cluster data
+)"},
+    help_text{"cluster leave",
+              R"(usage: casty cluster leave [--yes] [--node HOST:PORT] [--json]
+
+The node leaves its cluster in order. Its process and its actors continue without the
+cluster. To join again, restart the process.
+
+example:
+  casty cluster leave --yes
+)"},
+    help_text{"cluster remove",
+              R"(usage: casty cluster remove HOST:PORT [--yes] [--node HOST:PORT] [--json]
+
+Another member leaves the cluster, as if `casty cluster leave` ran on its machine. If it is
+unreachable, the command waits until the leader has removed it.
+
+example:
+  casty cluster remove 10.0.0.3:25520
+)"},
+    help_text{
+        "cluster form",
+        R"(usage: casty cluster form --without HOST:PORT... [--yes] [--node HOST:PORT] [--json]
+
+The cluster forms without founders that do not run. Name each of them with --without. Run it
+on one of the other founders, once. The missing founders can join later.
+
+Make sure that they do not run elsewhere: they could form a second cluster.
+
+example:
+  casty cluster form --without 10.0.0.3:25520
+)"},
+    help_text{"cluster take-over",
+              R"(usage: casty cluster take-over [--yes] [--node HOST:PORT] [--json]
+
+The node continues the cluster alone, with the members that it knows. Use it if the majority
+of the voters is lost for good. Run it on one node only: the one with the greatest log_index
+in `casty cluster members --json`. Others that still run join again by themselves.
+
+Make sure that the lost voters do not run elsewhere: two clusters would exist until they meet.
+
+example:
+  casty cluster take-over
+)"},
+    help_text{"cluster claim",
+              R"(usage: casty cluster claim TYPE [--yes] [--node HOST:PORT] [--json]
+
+A journal belongs to the cluster that came to it last. If that cluster is gone, this command
+gives the journal of a type of entities back to the cluster of the node. Use it when
+`casty cluster shards` reports that another cluster has taken over the journal.
+
+If the other cluster still runs, its entities stop working.
+
+example:
+  casty cluster claim accounts
+)"},
+    help_text{"cluster recover",
+              R"(usage: casty cluster recover TYPE [SHARD...] [--yes] [--node HOST:PORT] [--json]
+
+Shards of a replicated type that wait for absent stores continue with the newest copy that
+is present, or empty. Events that only the absent stores have are lost. Without SHARD, this
+applies to all such shards. A SHARD is a number, or a list such as 0-3,7.
+
+If no member has a store of the type, the type is not replicated any more afterwards.
+
+Make sure that the absent stores are gone for good: their return loses nothing.
+
+example:
+  casty cluster recover accounts 17
+)"},
+    help_text{"cluster drain",
+              R"(usage: casty cluster drain [--cancel] [--yes] [--node HOST:PORT] [--json]
+
+Other nodes take over the copies and shards of all replicated types from the node. The
+command prints the progress, and returns when the node can stop without a loss of copies.
+It has no time limit, and the drain continues if the command is interrupted.
+
+The node gets no copies until it restarts, or until `casty cluster drain --cancel`.
+
+example:
+  casty cluster drain --node 10.0.0.3:25520
+)"},
+    help_text{"cluster backup",
+              R"(usage: casty cluster backup TYPE PATH [--node HOST:PORT] [--json]
+
+The node writes its store of a replicated type to a new file, while it continues to work. The
+command returns when the file is complete. The file contains the shards of which this node
+has a copy, so a backup of the cluster needs the command on each node.
+
+example:
+  casty cluster backup accounts /backups/accounts-1.db
+)"},
+};
+
+}  // namespace
+
+const char* help_of(const std::string& command) {
+  const auto* const found = std::ranges::find(texts, command, &help_text::command);
+  return found == texts.end() ? texts.front().text : found->text;
+}
+
+}  // namespace tool

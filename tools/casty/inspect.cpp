@@ -1,0 +1,100 @@
+#include "inspect.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <optional>
+#include <sstream>
+#include <string>
+#include <thread>
+
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include <boost/json/serialize.hpp>
+#include <boost/json/value_to.hpp>
+
+#include "actor_report.hpp"
+#include "node_client.hpp"
+#include "observe/query.hpp"
+#include "output.hpp"
+
+namespace tool {
+
+namespace {
+
+namespace json = boost::json;
+using casty::observe::percent_encoded;
+
+constexpr std::chrono::seconds refresh_interval{1};
+
+// Overwrites the last screen, which does not flicker. Lines beyond the terminal are left out.
+std::string screen_of(const std::string& text) {
+  winsize size = {};
+  if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_row == 0 || size.ws_col == 0) {
+    size = {.ws_row = 50, .ws_col = 120, .ws_xpixel = 0, .ws_ypixel = 0};
+  }
+  std::istringstream lines(text);
+  std::string screen = "\x1B[H";
+  std::size_t rows = 0;
+  for (std::string line; std::getline(lines, line);) {
+    rows += 1 + (line.size() / size.ws_col);
+    if (rows >= size.ws_row) {
+      break;
+    }
+    if (line.starts_with("PROBLEM") || line.starts_with("NOTE")) {
+      line.insert(line.find(' '), "\x1B[0m");
+      line.insert(0, line.starts_with("NOTE") ? "\x1B[33m" : "\x1B[1;31m");
+    }
+    screen += line + "\x1B[K\n";
+  }
+  return screen + "\x1B[J";
+}
+
+}  // namespace
+
+// The rates cover the time since the last look of anybody, so a single print looks twice.
+int show_top(const arguments& asked) {
+  const node_client program = node_client::of_program(asked.node);
+  json::object overview = program.get("/api/overview");
+  if (asked.is_json || asked.is_once || ::isatty(STDOUT_FILENO) == 0) {
+    if (overview.at("activity").at("interval_seconds").to_number<double>() > 2) {
+      std::this_thread::sleep_for(refresh_interval);
+      overview = program.get("/api/overview");
+    }
+    print(asked.is_json ? json::serialize(overview) + '\n' : top_text(overview));
+    return exit_done;
+  }
+  for (;; overview = program.get("/api/overview")) {
+    print(screen_of(top_text(overview)));
+    std::this_thread::sleep_for(refresh_interval);
+  }
+}
+
+int show_tree(const arguments& asked) {
+  const json::object tree = node_client::of_program(asked.node)
+                                .get("/api/tree?path=" + percent_encoded(asked.path) +
+                                     "&depth=" + std::to_string(asked.depth));
+  print(asked.is_json ? json::serialize(tree) + '\n' : tree_text(tree));
+  return exit_done;
+}
+
+int show_entity(const arguments& asked) {
+  const std::string target =
+      "/api/entity?type=" + percent_encoded(asked.type) + "&id=" + percent_encoded(asked.id);
+  json::object entity = node_client(asked.node, true).get(target);
+  if (!entity.at("is_local").as_bool() && entity.at("owner").is_string()) {
+    const auto ask_owner = [&]() -> std::optional<json::object> {
+      try {
+        return node_client(json::value_to<std::string>(entity.at("owner")), true).get(target);
+      } catch (const std::runtime_error&) {
+        return std::nullopt;  // it runs on another machine
+      }
+    };
+    entity = ask_owner().value_or(entity);
+  }
+  print(asked.is_json ? json::serialize(entity) + '\n' : entity_text(entity));
+  return exit_done;
+}
+
+}  // namespace tool

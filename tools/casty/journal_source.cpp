@@ -1,0 +1,126 @@
+#include "journal_source.hpp"
+
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+#include <memory>
+#include <stdexcept>
+#include <system_error>
+
+#include <fcntl.h>
+
+#include <boost/json/parse.hpp>
+
+#include "casty/persistence/sqlite_journal.hpp"
+#include "node_client.hpp"
+#include "observe/journal_views.hpp"
+
+namespace tool {
+
+namespace {
+
+namespace filesystem = std::filesystem;
+
+[[noreturn]] void fail(const std::string& path) {
+  throw std::runtime_error(path + ": " + std::generic_category().message(errno));
+}
+
+struct temporary_folder {
+  temporary_folder() {
+    if (::mkdtemp(path.data()) == nullptr) {
+      fail(path);
+    }
+  }
+  temporary_folder(const temporary_folder&) = delete;
+  temporary_folder& operator=(const temporary_folder&) = delete;
+  ~temporary_folder() {
+    std::error_code ignored;
+    filesystem::remove_all(path, ignored);
+  }
+
+  std::string path = filesystem::temp_directory_path() / "casty-journal-XXXXXX";
+};
+
+// Opening a journal applies its log and may migrate it, so only a copy stays untouched. The lock
+// keeps programs out meanwhile.
+void copy_closed_file(const std::string& path, const std::string& copy) {
+  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "rbe"),
+                                                             &std::fclose);
+  if (file == nullptr) {
+    fail(path);
+  }
+  if (!filesystem::is_regular_file(path) || filesystem::is_empty(path)) {
+    throw std::runtime_error(path + " is not a journal of casty");
+  }
+  struct flock whole = {};
+  whole.l_type = F_RDLCK;
+  if (::fcntl(::fileno(file.get()), F_OFD_SETLK, &whole) != 0) {
+    throw std::runtime_error(path + " is open in a program; leave out --file to ask that program");
+  }
+  for (const char* const suffix : {"", "-wal"}) {
+    if (const std::string part = filesystem::canonical(path).string() + suffix;
+        filesystem::exists(part)) {
+      filesystem::copy_file(part, copy + suffix);
+      filesystem::permissions(copy + suffix, filesystem::perms::owner_all);
+    }
+  }
+}
+
+// Errors name the file of the user, not the copy.
+std::string with_path(std::string text, const std::string& copy, const std::string& path) {
+  for (std::size_t at = text.find(copy); at != std::string::npos;
+       at = text.find(copy, at + path.size())) {
+    text.replace(at, copy.size(), path);
+  }
+  return text;
+}
+
+class closed_journal {
+ public:
+  explicit closed_journal(const std::string& path) : path_(path), store_(open_copy()) {}
+
+  boost::json::object get(const std::string& target) {
+    try {
+      const std::string reply = casty::observe::journal_json(
+          system_, store_, casty::observe::query(target), casty::duration::seconds(60));
+      return boost::json::parse(with_path(reply, copy_, "the file"), {}, {.max_depth = 2048})
+          .as_object();
+    } catch (const casty::observe::query_failure& failed) {
+      throw std::runtime_error(with_path(failed.reason, copy_, path_));
+    }
+  }
+
+ private:
+  casty::journal open_copy() const {
+    copy_closed_file(path_, copy_);
+    try {
+      return casty::sqlite_journal(copy_, {.waits_for_disk = false});
+    } catch (const casty::error& failed) {
+      const std::string text = failed.what();
+      throw std::runtime_error(with_path(text.substr(text.find(' ') + 1), copy_, path_));
+    }
+  }
+
+  std::string path_;
+  temporary_folder folder_;
+  std::string copy_ = folder_.path + "/journal";
+  casty::journal store_;
+  casty::actor_system system_{{.workers = 1}};
+};
+
+}  // namespace
+
+journal_source open_journal(const arguments& asked) {
+  if (!asked.path.empty()) {
+    return [file = std::make_shared<closed_journal>(asked.path)](const std::string& target) {
+      return file->get(target);
+    };
+  }
+  return [program = node_client::of_program(asked.node),
+          name = casty::observe::percent_encoded(asked.journal)](const std::string& target) {
+    return program.get(target + "&journal=" + name);
+  };
+}
+
+}  // namespace tool

@@ -1,0 +1,108 @@
+# Alert rules for Prometheus. The thresholds are a start; adapt them to your load.
+groups:
+  - name: casty
+    rules:
+      - alert: CastyWorkerBlocked
+        expr: >-
+          casty_worker_delay_seconds > 5
+        for: 0m
+        labels: {severity: critical}
+        annotations:
+          summary: "A handler has blocked worker {{ $labels.worker }} for more than 5 s. casty top names the actor."
+
+      - alert: CastyMailboxesGrow
+        expr: >-
+          sum without (worker) (casty_messages_waiting) > 10000
+          and deriv(sum without (worker) (casty_messages_waiting)[5m:]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than 10,000 messages wait, and their number grows."
+
+      - alert: CastyActorsFail
+        expr: >-
+          sum without (message) (rate(casty_actor_failures_total[5m])) > 0.1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Actors keep failing. The view Losses has the errors."
+
+      - alert: CastyAsksFail
+        expr: >-
+          sum without (code) (rate(casty_ask_failures_total[5m])) > 0.01 * rate(casty_asks_total[5m])
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than 1 % of the asks fail."
+
+      - alert: CastyJournalSlow
+        expr: >-
+          histogram_quantile(0.99, sum without (operation) (rate(casty_journal_seconds_bucket[5m]))) > 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The journal {{ $labels.journal }} takes more than 1 s for 1 % of its operations."
+
+      - alert: CastyJournalFails
+        expr: >-
+          rate(casty_journal_failures_total[5m]) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Operations of the journal {{ $labels.journal }} fail."
+
+      - alert: CastyNoLeader
+        expr: >-
+          casty_cluster_has_leader == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The node knows no leader. casty cluster members gives the reason."
+
+      - alert: CastyMemberUnreachable
+        expr: >-
+          casty_cluster_unreachable_members > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Members are unreachable, and the cluster has not removed them."
+
+      - alert: CastyShardsWithoutOwner
+        expr: >-
+          casty_shards_without_owner > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Shards of {{ $labels.entity_type }} have no owner."
+
+      - alert: CastyShardsWait
+        expr: >-
+          casty_replication_shards_waiting > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Replicated shards of {{ $labels.entity_type }} cannot serve. See casty cluster shards."
+
+      - alert: CastyTooFewCopies
+        expr: >-
+          casty_replication_copies_in_sync_min < casty_replication_copies_wanted
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Shards of {{ $labels.entity_type }} have fewer copies in sync than configured."
+
+      - alert: CastyReplicaLags
+        expr: >-
+          casty_replication_lagging_copies > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A replica of {{ $labels.entity_type }} does not catch up."
+
+      - alert: CastyDataOperationsPileUp
+        expr: >-
+          casty_data_operations_open > 50000
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Operations on the distributed data {{ $labels.data }} approach their limit of 65,536."
