@@ -37,8 +37,7 @@ int main(int argument_count, char** arguments) {
   try {
     run_bank(argument_count == 2 && std::string_view(arguments[1]) == "serve");
   } catch (const std::exception& failed) {
-    std::fprintf(stderr, "%s
-", failed.what());
+    std::fprintf(stderr, "%s\n", failed.what());
     return 1;
   }
 }

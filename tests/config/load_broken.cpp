@@ -20,7 +20,7 @@ struct Broken {
 constexpr Broken broken[] = {
     {"sytem.name = \"x\"\n", 1, 1, "unknown key 'sytem'; the nearest is 'system'"},
     {"[gossip]\n", 1, 2,
-     "unknown key 'gossip'; known keys: system, log, defaults, cluster, actors"},
+     "unknown key 'gossip'; known keys: system, log, defaults, cluster, observe, actors"},
     {"[system]\nnam = \"x\"\n", 2, 1, "unknown key 'nam' in [system]; the nearest is 'name'"},
     {"[log]\nlevels = \"info\"\n", 2, 1, "unknown key 'levels' in [log]; the nearest is 'level'"},
     {"[defaults]\nmailboxes = {}\n", 2, 1,

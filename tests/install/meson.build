@@ -24,7 +24,7 @@ foreach way : ['subproject', 'installed']
 endforeach
 
 if shared
-  exporting = [core_lib]
+  exporting = [core_lib, observe_lib]
   if libcrypto.found() and libssl.found()
     exporting += [cluster_lib, ddata_lib]
   endif

@@ -4,7 +4,9 @@
 usage: ledger_cli.py LEDGER [TEST...]
 """
 
+import contextlib
 import hashlib
+import http.client
 import itertools
 import os
 import pathlib
@@ -849,6 +851,33 @@ class ClusterWithPostgres(KilledNode):
         verified = self.ledger("verify", "in.csv", "--journal", self.server.journal())
         self.assert_exit(verified, 0)
         self.assertIn(("lines", "201"), values_of(verified.stdout))
+
+
+class Observed(LedgerTest):
+    PORT = 20000 + os.getpid() % 1000 * 4
+
+    def await_page(self, process, port):
+        while process.poll() is None:
+            connection = http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT)
+            with contextlib.suppress(OSError), contextlib.closing(connection):
+                connection.request("GET", "/api/program")
+                return connection.getresponse().read().decode()
+        return self.fail(process.stderr.read())
+
+    def test_a_run_serves_the_page(self):
+        process = self.start("run", "-", "--observe", self.PORT, stdin=subprocess.PIPE)
+        self.assert_exit(self.ledger("generate", "--transactions", 20000, "--accounts", 9, "--seed", 1, "in.csv"), 0)
+        process.stdin.write((self.folder / "in.csv").read_bytes())
+        process.stdin.flush()
+        self.assertIn('"system":"ledger"', self.await_page(process, self.PORT))
+        self.assert_error(self.ledger("run", "in.csv", "--observe", self.PORT), "cannot listen")
+
+    def test_each_node_takes_the_next_port(self):
+        self.assert_exit(self.ledger("generate", "--transactions", 500000, "--accounts", 9, "--seed", 1, "in.csv"), 0)
+        process = self.start("run", "in.csv", "--nodes", 2, "--journal", "sqlite:nodes", "--observe", self.PORT + 1)
+        self.assertIn('"has_cluster":true', self.await_page(process, self.PORT + 2))
+        process.terminate()
+        process.wait(TIMEOUT)
 
 
 class Progress(LedgerTest):

@@ -15,7 +15,6 @@ import shutil
 import socket
 import subprocess
 import sys
-import unittest
 import urllib.parse
 import urllib.request
 
@@ -25,7 +24,7 @@ from selenium.webdriver.common.by import By
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 sys.path.insert(0, str(ROOT / "tests/support"))
-from observed_programs import HOSTILE, HOSTILE_SHOWN, ObserverTest, Troubles  # noqa: E402
+from observed_programs import HOSTILE, HOSTILE_SHOWN, ObserverTest, Troubles, main  # noqa: E402
 
 RULES = ROOT / "tools/monitoring/alerts.yml"
 DASHBOARD = ROOT / "tools/monitoring/dashboard.json"
@@ -40,7 +39,8 @@ class Page(Troubles, ObserverTest):
                      "--disable-background-networking", "--no-proxy-server",
                      "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"):  # fmt: skip
             options.add_argument(each)
-        cls.browser = webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options)
+        driver = Service(shutil.which("chromedriver"))
+        cls.browser = webdriver.Chrome(service=driver, options=options)
         cls.addClassCleanup(cls.browser.quit)
 
     def tearDown(self):
@@ -206,14 +206,13 @@ class Prometheus(ObserverTest):
 
         for panel in json.loads(DASHBOARD.read_text())["panels"]:
             for target in panel.get("targets", []):
-                expression = target["expr"].replace("$__rate_interval", "1m")
-                expression = expression.replace("$job", "casty").replace("$instance", ".+")
-                with self.subTest(expression=expression):
-                    self.eventually(lambda: self.query(port, "query", query=expression).get("result"))
+                text = target["expr"].replace("$__rate_interval", "1m")
+                text = text.replace("$job", "casty").replace("$instance", ".+")
+                with self.subTest(expression=text):
+                    self.eventually(lambda: self.query(port, "query", query=text).get("result"))
         node.run("block", 3600)
         self.await_text(lambda: json.dumps(self.query(port, "alerts")), "CastyWorkerBlocked")
 
 
 if __name__ == "__main__":
-    ObserverTest.CASTY, ObserverTest.PROGRAM = map(os.path.abspath, sys.argv[1:3])
-    unittest.main(argv=[sys.argv[0], *sys.argv[3:]])
+    main()

@@ -13,10 +13,9 @@ import socket
 import sqlite3
 import subprocess
 import sys
-import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent.parent / "support"))
-from observed_programs import HOSTILE, HOSTILE_SHOWN, ObserverTest, Troubles  # noqa: E402
+from observed_programs import HOSTILE, HOSTILE_SHOWN, ObserverTest, Troubles, main  # noqa: E402
 
 
 class Top(Troubles, ObserverTest):
@@ -130,9 +129,10 @@ class Journals(ObserverTest):
         self.assertIn("is open", self.casty("journal", "check", *closed, status=1))
 
         program.kill()
-        files = {each: each.read_bytes() for each in program.journal.parent.iterdir()}
+        folder = program.journal.parent
+        files = {each: each.read_bytes() for each in folder.iterdir()}
         self.check_commands(*closed)
-        self.assertEqual({each: each.read_bytes() for each in program.journal.parent.iterdir()}, files)
+        self.assertEqual({each: each.read_bytes() for each in folder.iterdir()}, files)
 
         with contextlib.closing(sqlite3.connect(program.journal)) as database, database:
             database.execute("DELETE FROM events WHERE position = 2")
@@ -227,5 +227,4 @@ class Http(ObserverTest):
 
 
 if __name__ == "__main__":
-    ObserverTest.CASTY, ObserverTest.PROGRAM = map(os.path.abspath, sys.argv[1:3])
-    unittest.main(argv=[sys.argv[0], *sys.argv[3:]])
+    main()

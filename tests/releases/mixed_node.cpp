@@ -1,5 +1,5 @@
 // A member of the cluster of mixed_versions.py: mixed_node ADDRESS DATA_DIR CONNINFO SEED...
-// It uses only the API of release 94109b0.
+// It uses only the API of release 94109b0, and traces where there are any.
 //
 // It prints one line for each line on its standard input, and leaves the cluster at its end.
 //
@@ -15,6 +15,9 @@
 
 #include "bank.hpp"
 #include "casty/cluster.hpp"
+#if __has_include("casty/runtime/trace.hpp")
+#include "casty/runtime/trace.hpp"
+#endif
 
 namespace bank {
 
@@ -120,6 +123,9 @@ void run(const std::vector<std::string>& arguments) {
        .data_dir = arguments[1],
        .workers = 1,
        .log = casty::log_level::info});
+#if __has_include("casty/runtime/trace.hpp")
+  casty::set_tracing(node, {.share = 1});  // earlier releases must not get the traces
+#endif
   program commands(node, bank::open_journal(arguments[2]));
   for (std::string line; std::getline(std::cin, line);) {
     const std::string argument = line.substr(line.find(' ') + 1);

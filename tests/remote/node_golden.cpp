@@ -12,6 +12,7 @@
 #include <doctest/doctest.h>
 
 #include "casty/cluster.hpp"
+#include "casty/runtime/trace.hpp"
 #include "support/golden.hpp"
 #include "support/recorded_node.hpp"
 
@@ -98,8 +99,9 @@ std::string frame_title(std::string_view frame) {
       "?",       "hello",           "challenge", "proof",   "welcome", "refusal",
       "message", "acknowledgement", "heartbeat", "session", "resumed"};
   static constexpr std::string_view messages[] = {
-      "?",     "tell",      "reply",  "failed ask",     "hold ref",  "stopped actor", "lookup",
-      "found", "not found", "schema", "refused schema", "lost node", "goodbye"};
+      "?",       "tell",    "reply",     "failed ask", "hold ref",       "stopped actor",
+      "lookup",  "found",   "not found", "schema",     "refused schema", "lost node",
+      "goodbye", "dropped", "trace"};
   constexpr std::size_t kind_at = 4;
   constexpr std::size_t message_at = 13;
   const auto kind = static_cast<unsigned char>(frame.at(kind_at));
@@ -206,6 +208,10 @@ void talk(exchange& nodes) {
   CHECK(balance == 99);
   nodes.step("A ref to an actor of the receiver, and back",
              [&] { CHECK(home.ask<golden::Introduce>(remote, remote).wait().value() == remote); });
+  nodes.step("A traced message follows its context (version 5)", [&] {
+    const casty::trace_scope scope("00-0102030405060708090a0b0c0d0e0f10-1112131415161718-01");
+    CHECK(home.ask<golden::GetBalance>(remote).wait().has_value());
+  });
 }
 
 void fail(exchange& nodes) {

@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import subprocess
+import sys
 import tempfile
 import time
 import unittest
@@ -163,3 +164,11 @@ class Troubles:
         last.run("block", 3600)
         self.await_finding(first, f"The replica of 'accounts' on {last.name} lags")
         self.assertGreater(first.metric("casty_replication_lag_max"), 0)
+
+
+def main():
+    ObserverTest.CASTY, ObserverTest.PROGRAM = map(os.path.abspath, sys.argv[1:3])
+    result = unittest.main(argv=[sys.argv[0], *sys.argv[3:]], exit=False).result
+    failed = min(len(result.failures) + len(result.errors), result.testsRun)
+    print(f"{result.testsRun - failed} passed, {failed} failed")
+    sys.exit(not result.wasSuccessful())
