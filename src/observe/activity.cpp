@@ -71,11 +71,9 @@ std::string workers_json(detail::worker_pool& system, const interval& span) {
     const double load = span.rate("casty_worker_busy_seconds_total", labels) +
                         span.rate("casty_worker_delay_seconds", labels);
     const std::optional<actor_row> blocker = blocker_of(*each);
-    rows.push_back(json_object(
-        {{"number", std::to_string(each->number)},
-         {"load", json_number(std::clamp(load, 0.0, 1.0))},
-         {"waiting", json_number(span.metrics().value_of("casty_messages_waiting", labels))},
-         {"running", blocker ? json_of(*blocker) : "null"}}));
+    rows.push_back(json_object({{"number", std::to_string(each->number)},
+                                {"load", json_number(std::clamp(load, 0.0, 1.0))},
+                                {"running", blocker ? json_of(*blocker) : "null"}}));
   }
   return json_array(rows);
 }

@@ -101,10 +101,10 @@ void add_restart_loops(std::vector<finding>& to, const detail::system_measures& 
   std::erase_if(actors, [](const failing_actor& each) { return each.count < failures_min; });
   actors.resize(std::min(actors.size(), findings_a_kind_max));
   for (const failing_actor& each : actors) {
-    to.push_back({"restart_loop", each.path + " keeps failing: " + std::to_string(each.count) +
-                                      " times in " + seconds_text(now - each.first_at) +
-                                      ", the last time " + ago_text(now - each.last_at) + ": " +
-                                      each.last_reason});
+    to.push_back({"restart_loop",
+                  each.path + " keeps failing: " + std::to_string(each.count) + " times in " +
+                      seconds_text(std::max(each.last_at - each.first_at, second_ns / 10)) +
+                      ", the last time " + ago_text(now - each.last_at) + ": " + each.last_reason});
   }
 }
 

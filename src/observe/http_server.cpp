@@ -1,5 +1,6 @@
 #include "observe/http_server.hpp"
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <utility>
@@ -28,18 +29,18 @@ namespace http = boost::beast::http;
 using asio::ip::tcp;
 using boost::system::error_code;
 
-std::string bytes_of(const http_response& response) {
+std::string head_of(const http_response& response) {
   std::string text = "HTTP/1.1 " + std::to_string(response.status) + ' ';
   text += std::string(http::obsolete_reason(http::int_to_status(response.status)));
   text += "\r\nContent-Type: " + std::string(response.content_type);
   text += "\r\nContent-Length: " + std::to_string(response.body.size());
   text += response.status == 401 ? "\r\nWWW-Authenticate: Bearer" : "";
-  text += response.status == 405 ? "\r\nAllow: GET" : "";
+  text += response.status == 405 ? "\r\nAllow: GET, HEAD" : "";
   text +=
       "\r\nConnection: close\r\nCache-Control: no-store\r\nX-Content-Type-Options: nosniff"
       "\r\nContent-Security-Policy: default-src 'self'; frame-ancestors 'none'"
       "\r\nReferrer-Policy: no-referrer\r\n\r\n";
-  return text + response.body;
+  return text;
 }
 
 // A child process must not keep the port.
@@ -75,16 +76,18 @@ class exchange : public std::enable_shared_from_this<exchange> {
     error_code ignored;
     ignored = socket_.close(ignored);
   }
+  [[nodiscard]] bool waits_for_client() const noexcept { return !is_replying_; }
 
  private:
   void take_request(const error_code& failed, std::size_t bytes) {
+    is_replying_ = true;
     if (failed == http::error::header_limit || failed == http::error::buffer_overflow ||
         bytes > http_server::request_bytes_max) {
       send({431, "a request may have at most 8 KiB\n"});
     } else if (failed && failed != http::error::body_limit) {
       send({400, "the request is not valid HTTP\n"});
-    } else if (parser_.get().method() != http::verb::get) {
-      send({405, "this server only knows GET\n"});
+    } else if (parser_.get().method() != http::verb::get && !is_head()) {
+      send({405, "this server only knows GET and HEAD\n"});
     } else if (!parser_.is_done()) {
       send({413, "a request cannot have a body\n"});
     } else {
@@ -93,6 +96,8 @@ class exchange : public std::enable_shared_from_this<exchange> {
                 std::string(header[http::field::authorization])});
     }
   }
+
+  [[nodiscard]] bool is_head() const { return parser_.get().method() == http::verb::head; }
 
   void reply_to(const http_request& request) {
     const std::optional<lane> chosen = handler_->lane_of(request);
@@ -107,10 +112,11 @@ class exchange : public std::enable_shared_from_this<exchange> {
   }
 
   void send(const http_response& response) {
-    output_ = bytes_of(response);
+    output_ = head_of(response) + (is_head() ? "" : response.body);
     asio::async_write(socket_, asio::buffer(output_),
                       [self = shared_from_this()](error_code failed, std::size_t /*bytes*/) {
                         failed = self->socket_.shutdown(tcp::socket::shutdown_send, failed);
+                        self->is_replying_ = false;
                         self->await_close();
                       });
   }
@@ -134,6 +140,7 @@ class exchange : public std::enable_shared_from_this<exchange> {
   http_response response_;
   std::string output_;
   std::array<char, 4096> ignored_input_ = {};
+  bool is_replying_ = false;
 };
 
 // The reply fits into the buffer of a new socket, so this does not wait.
@@ -141,7 +148,8 @@ void refuse_connection(tcp::socket& socket) {
   error_code ignored;
   std::array<char, http_server::request_bytes_max> input = {};
   ignored = socket.non_blocking(true, ignored);
-  socket.write_some(asio::buffer(bytes_of({503, "16 connections are open already\n"})), ignored);
+  const http_response refusal{503, "16 requests are in progress already\n"};
+  socket.write_some(asio::buffer(head_of(refusal) + refusal.body), ignored);
   ignored = socket.shutdown(tcp::socket::shutdown_send, ignored);
   socket.read_some(asio::buffer(input), ignored);
 }
@@ -186,10 +194,24 @@ class http_server::listener : public std::enable_shared_from_this<listener> {
   }
 
  private:
+  // Silent clients must not keep a health check out, so the oldest one has to go.
+  bool make_room() {
+    const auto silent = std::ranges::find_if(exchanges_, [](const auto& each) {
+      const auto open = each.lock();
+      return open != nullptr && open->waits_for_client();
+    });
+    if (silent == exchanges_.end()) {
+      return false;
+    }
+    silent->lock()->close();
+    exchanges_.erase(silent);
+    return true;
+  }
+
   void serve(tcp::socket socket) {
     close_on_exec(socket);
     std::erase_if(exchanges_, [](const auto& each) { return each.expired(); });
-    if (exchanges_.size() >= connections_max) {
+    if (exchanges_.size() >= connections_max && !make_room()) {
       refuse_connection(socket);
       return;
     }

@@ -1,5 +1,5 @@
 /// @file
-/// A small HTTP server that knows only GET. Each connection carries one request.
+/// A small HTTP server that knows only GET and HEAD. Each connection carries one request.
 #pragma once
 
 #include <cstddef>

@@ -36,6 +36,7 @@ std::string event_json(const std::string& entity, std::uint64_t sequence,
     damage = failed.what();
   }
   return json_object({{"entity", json_string(entity)},
+                      {"key", json_string(percent_encoded(entity))},
                       {"sequence", std::to_string(sequence)},
                       {"type", json_string(type.name)},
                       {"schema", json_string(type.description)},
@@ -84,9 +85,7 @@ class journal_reader {
         [&](auto done) { store_->load(entity, previous, rows_max, std::move(done)); }, true);
     std::string damage = page.status.detail;
     if (previous == 0 && damage.empty()) {
-      damage = ask<snapshot_result>(
-                   [&](auto done) { store_->load_snapshot(entity, std::move(done)); }, true)
-                   .status.detail;
+      damage = damage_of_beginning(entity, page.events.empty() ? 1 : page.first);
     }
     if (previous != 0 && damage.empty() && previous < page.last &&
         (page.events.empty() || page.first != previous + 1)) {
@@ -125,6 +124,17 @@ class journal_reader {
   }
 
  private:
+  [[nodiscard]] std::string damage_of_beginning(const std::string& entity,
+                                                std::uint64_t first_event) const {
+    const auto snapshot = ask<snapshot_result>(
+        [&](auto done) { store_->load_snapshot(entity, std::move(done)); }, true);
+    const std::uint64_t needed = snapshot.newest ? snapshot.newest->sequence + 1 : 1;
+    if (snapshot.status.failed() || first_event <= needed) {
+      return snapshot.status.detail;
+    }
+    return "event " + std::to_string(needed) + " is missing, and no snapshot replaces it";
+  }
+
   [[nodiscard]] std::vector<positioned_event> read(std::uint64_t previous,
                                                    std::size_t count) const {
     return ask<event_stream_page>(

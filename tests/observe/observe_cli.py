@@ -7,6 +7,7 @@ usage: observe_cli.py CASTY PROGRAM [TEST...]
 import contextlib
 import json
 import os
+import os
 import pathlib
 import pty
 import socket
@@ -114,7 +115,8 @@ class Journals(ObserverTest):
         last = [json.loads(each) for each in journal("tail", "-n", "4", "--json").splitlines()]
         self.assertEqual([each["sequence"] for each in last], [3, 1, 2, 3])
         self.assertEqual(len(journal("tail").splitlines()), 6)
-        self.assertEqual(journal("check"), "entities: 2, events: 6, damaged entities: 0\n")
+        self.assertEqual(journal("check"), "entities: 2, events: 6, damaged entities: 0\n"
+                         "The events of replicated types are not checked.\n")
         self.assertIn("no such entity", journal("events", "c", status=1))
 
     def test_a_journal_is_read_while_open_and_when_closed(self):
@@ -139,7 +141,12 @@ class Journals(ObserverTest):
             database.execute("UPDATE events SET bytes = x'0201' WHERE position = 6")
         report = self.casty("journal", "check", *closed, status=1)
         self.assertRegex(report, r"<script>.*\nb%&\+: event 3: .*\n.*damaged entities: 2\n")
-        for other in (program.log, self.folder / "none", self.folder):
+        with contextlib.closing(sqlite3.connect(program.journal)) as database, database:
+            database.execute("DELETE FROM events WHERE position = 1")
+        report = self.casty("journal", "check", *closed, status=1)
+        self.assertIn("event 1 is missing, and no snapshot replaces it", report)
+        os.mkfifo(self.folder / "pipe")
+        for other in (program.log, self.folder / "none", self.folder, self.folder / "pipe"):
             self.assertIn(str(other), self.casty("journal", "check", "--file", other, status=1))
 
 
@@ -214,9 +221,11 @@ class Http(ObserverTest):
                 stack.enter_context(socket.create_connection(("127.0.0.1", program.port)))
                 for _ in range(16)
             ]
-            self.assertEqual(self.status_of(program, b""), 503)
+            self.assertEqual(program.request("/alive").status, 200)
+            silent[0].settimeout(1)  # it has made room; the others end after 5 s
             self.assertEqual([each.recv(1) for each in silent], [b""] * 16)
-        self.await_text(lambda: program.request("/alive").body, "ok")
+        head = program.request("/alive", "HEAD")
+        self.assertEqual((head.status, head.headers["Content-Length"]), (200, "3"))
 
     def test_losses_name_their_actors(self):
         program = self.start()

@@ -7,6 +7,7 @@
 #include <doctest/doctest.h>
 
 #include "casty/actor.hpp"
+#include "casty/runtime/metrics.hpp"
 #include "casty/runtime/receptionist.hpp"
 #include "casty/runtime/routers.hpp"
 #include "runtime/services/default_platform.hpp"
@@ -153,6 +154,9 @@ TEST_CASE("runtime/turns: actors behind a long turn migrate to an idle worker") 
 
   system.stop(busy);
   work.permits.release();
+  system.drain();
+  // One worker has counted the arrival of the first `Ping`, and the other one its end.
+  CHECK(casty::metrics_of(system).value_of("casty_messages_waiting") == 0);
 }
 
 TEST_CASE("runtime/turns: a long turn delays other actors once, also those without a message") {

@@ -114,7 +114,7 @@ std::string rates_text(const json::value& activity) {
 
 row worker_row(const json::value& worker) {
   const json::value& running = worker.at("running");
-  return {amount_at(worker, "number"), load_of(worker), amount_at(worker, "waiting"),
+  return {amount_at(worker, "number"), load_of(worker),
           running.is_null() ? "" : text_at(running, "shown_path") + ' ' + activity_of(running)};
 }
 
@@ -173,8 +173,7 @@ std::string top_text(const json::object& overview) {
     return {text_at(each, "shown_path"), load_of(each), text_at(each, "message")};
   };
   return findings_text(overview) + rates_text(activity) +
-         section({"WORKER", "LOAD", "WAITING", "BLOCKED BY"}, activity.at("workers"), SIZE_MAX,
-                 worker_row) +
+         section({"WORKER", "LOAD", "BLOCKED BY"}, activity.at("workers"), SIZE_MAX, worker_row) +
          section({"MESSAGE", "LOAD", "MESSAGES/S"}, activity.at("messages"), 5, message_row) +
          section({"BUSIEST ACTOR", "LOAD", "MESSAGE"}, activity.at("actors"), 5, actor_row) +
          section({"LONGEST WAIT", "MAILBOX", "ACTIVITY"}, overview.at("waiting"), 5, queue_row) +
@@ -234,7 +233,8 @@ std::string entity_text(const json::object& entity) {
                       ? "does not run"
                       : "unknown, because a busy worker has not replied; see casty top"});
   } else if (has_owner) {
-    rows.push_back({"state", "run the command on the machine of the owner to see it"});
+    rows.push_back(
+        {"state", "unknown, because the owner runs on another machine or does not reply"});
   }
   if (!text_at(place, "obstacle").empty()) {
     rows.push_back({"obstacle", text_at(place, "obstacle")});

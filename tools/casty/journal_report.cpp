@@ -81,7 +81,8 @@ void show_events(const arguments& asked, const journal_source& source) {
     throw std::runtime_error("the entity is damaged: " + found.damage);
   }
   if (found.last == 0) {
-    throw std::runtime_error("the journal has no such entity; casty journal entities lists them");
+    throw std::runtime_error(
+        "the journal has no such entity, or its type is replicated; see casty journal entities");
   }
 }
 
@@ -114,7 +115,8 @@ int check(const arguments& asked, const journal_source& source) {
                   json::object{{"entities", entities}, {"events", events}, {"damaged", damaged}}) +
                   '\n'
             : "entities: " + std::to_string(entities) + ", events: " + std::to_string(events) +
-                  ", damaged entities: " + std::to_string(damaged) + '\n');
+                  ", damaged entities: " + std::to_string(damaged) +
+                  "\nThe events of replicated types are not checked.\n");
   return damaged == 0 ? exit_done : exit_failed;
 }
 

@@ -45,13 +45,14 @@ struct temporary_folder {
 // Opening a journal applies its log and may migrate it, so only a copy stays untouched. The lock
 // keeps programs out meanwhile.
 void copy_closed_file(const std::string& path, const std::string& copy) {
+  if (filesystem::exists(path) &&
+      (!filesystem::is_regular_file(path) || filesystem::is_empty(path))) {
+    throw std::runtime_error(path + " is not a journal of casty");
+  }
   const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "rbe"),
                                                              &std::fclose);
   if (file == nullptr) {
     fail(path);
-  }
-  if (!filesystem::is_regular_file(path) || filesystem::is_empty(path)) {
-    throw std::runtime_error(path + " is not a journal of casty");
   }
   struct flock whole = {};
   whole.l_type = F_RDLCK;

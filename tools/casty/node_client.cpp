@@ -229,7 +229,7 @@ node_client node_client::of_program(const std::string& name) {
         silent);
   }
   if (!name.empty()) {
-    throw std::runtime_error("no program " + name + " of this user runs on this machine, only " +
+    throw std::runtime_error("no program " + name + " of this user replies on this machine, only " +
                              running + silent);
   }
   if (programs > 1) {

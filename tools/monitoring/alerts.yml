@@ -11,9 +11,7 @@ groups:
           summary: "A handler has blocked worker {{ $labels.worker }} for more than 5 s. casty top names the actor."
 
       - alert: CastyMailboxesGrow
-        expr: >-
-          sum without (worker) (casty_messages_waiting) > 10000
-          and deriv(sum without (worker) (casty_messages_waiting)[5m:]) > 0
+        expr: casty_messages_waiting > 10000 and deriv(casty_messages_waiting[5m]) > 0
         for: 5m
         labels: {severity: warning}
         annotations:

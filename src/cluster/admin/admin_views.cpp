@@ -83,7 +83,12 @@ std::optional<observe::entity_place> admin::place_of(const std::string& type,
   }
   const std::vector<shard_row>& rows = found->second.rows;
   const member* const owner = core->state()->find(rows[shard].owner);
-  const std::string problem = journals_.problem_of(type);
+  std::string problem = journals_.problem_of(type);
+  for (const shard_report& each : copies_.reports().shards_of(type)) {
+    if (problem.empty() && each.shard == shard && !each.waits_for.empty()) {
+      problem = "its shard waits: " + each.waits_for;
+    }
+  }
   return observe::entity_place{.owner = owner == nullptr ? "" : owner->node.address,
                                .is_local = rows[shard].owner == core->self(),
                                .obstacle = problem.empty() ? copies_.obstacle_of(type) : problem};

@@ -52,9 +52,9 @@ function overview({ overview: shown, history }) {
     findings(shown.findings),
     stats(history),
     element("div.pair",
-      card("Workers", "", table(["Worker", "#Waiting", "#Load"], workers.map((each) => [
+      card("Workers", "", table(["Worker", "#Load"], workers.map((each) => [
         [each.number, each.running && [" ", pill("blocked", "bad"), " ", mono(each.running.shown_path)]],
-        whole(each.waiting), load(each.load),
+        load(each.load),
       ]))),
       card("Messages", "", table(["Type", "#A second", "#Load"],
         messages.map((each) => [mono(each.name), amount(each.rate), load(each.load)]), "No message is being handled."))),

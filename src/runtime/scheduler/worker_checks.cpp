@@ -16,7 +16,7 @@ constexpr std::int64_t backlog_interval_ns = 1'000'000'000;
 constexpr unsigned rises_min = 4;
 constexpr std::uint64_t backlog_min = 100;
 
-// The worker only has the sum of its mailboxes, so a census finds the longest. It begins on all
+// The workers only have the sum of their mailboxes, so a census finds the longest. It begins on all
 // workers, because the parent of an actor may be on another one.
 void log_longest_mailbox(worker& growing, std::uint64_t backlog) {
   struct longest {
@@ -35,7 +35,7 @@ void log_longest_mailbox(worker& growing, std::uint64_t backlog) {
         use_system_of(*home, [&](system_services& system) {
           if (found->size >= backlog_min / 2 && !system.is_terminating) {
             system.log.write(log_level::warning, "a mailbox keeps growing",
-                             {{"messages", found->size}, {"on_worker", backlog}},
+                             {{"messages", found->size}, {"in_system", backlog}},
                              shown_path_of(system, found->actor));
           }
         });
@@ -47,12 +47,28 @@ void log_longest_mailbox(worker& growing, std::uint64_t backlog) {
   }
 }
 
+// Actors take their messages along when they migrate. So only the change of this number has a
+// meaning, and its sum over all workers.
+std::uint64_t balance_of(const worker& worker) {
+  return worker.arrived - worker.handled - worker.dead - worker.stashed;
+}
+
+std::uint64_t backlog_of(system_services& system) {
+  std::uint64_t sum = 0;
+  for (const worker* const each : pool_of(system).all_workers()) {
+    sum += balance_of(*each);
+  }
+  return static_cast<std::int64_t>(sum) < 0 ? 0 : sum;
+}
+
 // A further line needs twice as many messages, which limits their rate.
 void check_backlog(worker& worker) {
   auto& backlog = worker.stats.backlog;
-  const std::uint64_t size = worker.arrived - worker.handled - worker.dead - worker.stashed;
+  const std::uint64_t size = backlog_of(worker.system);
+  const std::uint64_t own = balance_of(worker);
+  const auto growth = static_cast<std::int64_t>(own - std::exchange(backlog.last, own));
   backlog.check_at = worker.now + backlog_interval_ns;
-  backlog.rises = size > std::exchange(backlog.last, size) ? backlog.rises + 1 : 0;
+  backlog.rises = growth > 0 ? backlog.rises + 1 : 0;
   if (backlog.rises >= rises_min && size >= backlog_min && size >= 2 * backlog.first) {
     backlog.rises = 0;
     log_longest_mailbox(worker, size);

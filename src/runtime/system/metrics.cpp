@@ -48,17 +48,26 @@ void add_message_metrics(metric_list& to, const detail::engine& engine,
   }
 }
 
+// Actors take their messages along when they migrate, so only the sums of all workers are right.
+void add_queue_metrics(metric_list& to, const worker_list& workers) {
+  std::uint64_t stashed = 0;
+  std::uint64_t waiting = 0;
+  for (const detail::worker* const each : workers) {
+    stashed += each->stashed;
+    waiting += each->arrived - each->handled - each->dead - each->stashed;
+  }
+  const auto at_least_zero = [](std::uint64_t sum) {  // the workers go on meanwhile
+    return std::max<std::int64_t>(static_cast<std::int64_t>(sum), 0);
+  };
+  to.add({"messages_waiting", "Messages in mailboxes, and those that are being handled."}, {},
+         at_least_zero(waiting));
+  to.add({"messages_stashed", "Messages in stashes."}, {}, at_least_zero(stashed));
+}
+
 void add_worker_metrics(metric_list& to, const detail::worker& worker, std::int64_t now) {
   const bool is_shared = worker.use == detail::worker_use::actors;
   const metric_labels labels{{"worker", is_shared ? std::to_string(worker.number) : "dedicated"}};
   const detail::worker_stats& stats = worker.stats;
-  // `arrived` is read last. A migration may still change the counters in between.
-  const std::uint64_t stashed = worker.stashed;
-  const std::uint64_t ended = worker.handled + worker.dead + stashed;
-  const std::uint64_t arrived = worker.arrived;
-  to.add({"messages_waiting", "Messages in mailboxes, and those that are being handled."}, labels,
-         std::max<std::int64_t>(static_cast<std::int64_t>(arrived - ended), 0));
-  to.add({"messages_stashed", "Messages in stashes."}, labels, stashed);
   to.add({"worker_busy_seconds_total", "Time of the rounds in which actors have run."}, labels,
          seconds_of(stats.busy_ns));
   if (is_shared) {
@@ -141,6 +150,7 @@ metrics_snapshot metrics_of(actor_system& system) {
   const worker_list workers = engine.all_workers();
   metric_list list;
   add_message_metrics(list, engine, workers);
+  add_queue_metrics(list, workers);
   const std::int64_t now = engine.now().count();
   for (const detail::worker* const each : workers) {
     if (each->use != detail::worker_use::timers) {
