@@ -61,7 +61,7 @@ void inspector::set_node(const std::shared_ptr<node_source>& node) {
 }
 
 std::shared_ptr<node_source> inspector::member() const {
-  std::shared_ptr<node_source> node = node_.get();
+  const std::shared_ptr<node_source> node = node_.get();
   return node != nullptr && node->has_cluster() ? node : nullptr;
 }
 

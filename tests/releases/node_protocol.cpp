@@ -4,8 +4,11 @@
 #include <fstream>
 #include <optional>
 #include <set>
+#include <sstream>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include <doctest/doctest.h>
 
@@ -13,7 +16,6 @@
 #include "consensus/raft_codec.hpp"
 #include "protocol_samples.hpp"
 #include "support/bytes.hpp"
-#include "support/folder.hpp"
 #include "support/golden.hpp"
 #include "support/source_path.hpp"
 
@@ -45,6 +47,49 @@ void check_bytes(const std::string& name, byte_view actual, const std::string& e
                 hex_dump(bytes_of(expected)), "to\n", hex_dump(actual));
 }
 
+// Two current nodes offer and choose their newest version, and their proofs cover that. The test of
+// the acceptor compares these bytes, too, because its dialer offers only version 4.
+std::string without_newest_version(std::string frame) {
+  const auto clear = [&](std::size_t first, std::size_t count) {
+    const bool is_set = frame.substr(first, count) != std::string(count, '\0');
+    frame.replace(first, count, count, is_set ? 'x' : '\0');
+  };
+  const auto kind = static_cast<net::frame_kind>(frame.at(4));
+  if (kind == net::frame_kind::hello) {
+    clear(12, sizeof(net::version_max));
+  } else if (kind == net::frame_kind::challenge) {
+    clear(6, sizeof(net::version_max));
+  } else if (kind == net::frame_kind::proof) {
+    clear(6, sizeof(net::proof_bytes));
+    clear(6 + sizeof(net::proof_bytes), sizeof(net::proof_bytes));
+  } else if (kind == net::frame_kind::welcome) {
+    clear(6, sizeof(net::proof_bytes));
+  }
+  return frame;
+}
+
+// The titles and the frames of a golden file.
+std::vector<std::pair<std::string, std::string>> entries_of(const std::string& file) {
+  std::vector<std::pair<std::string, std::string>> entries;
+  std::ifstream lines(support::source_path("tests/" + file));
+  for (std::string line; std::getline(lines, line);) {
+    if (!line.starts_with("    ")) {
+      entries.emplace_back(line, "");
+      continue;
+    }
+    std::istringstream digits(line.substr(0, 52));
+    for (unsigned byte = 0; digits >> std::hex >> byte;) {
+      entries.back().second += static_cast<char>(byte);
+    }
+  }
+  for (auto& [title, frame] : entries) {
+    if (!frame.empty() && !title.ends_with("refusal")) {  // the file has only its reason
+      frame = without_newest_version(frame);
+    }
+  }
+  return entries;
+}
+
 TEST_CASE("releases/node_protocol: each sample is encoded to its frozen bytes") {
   const releases::samples expected = frozen("");
 
@@ -53,7 +98,10 @@ TEST_CASE("releases/node_protocol: each sample is encoded to its frozen bytes") 
   CHECK(actual.size() == expected.size());
   for (const auto& sample : expected) {
     REQUIRE_MESSAGE(actual.contains(sample.first), sample.first);
-    check_bytes(sample.first, bytes_of(actual.at(sample.first)), sample.second);
+    const auto compared = [&](const std::string& bytes) {
+      return sample.first.starts_with("handshake/") ? without_newest_version(bytes) : bytes;
+    };
+    check_bytes(sample.first, bytes_of(compared(actual.at(sample.first))), compared(sample.second));
   }
 }
 
@@ -118,15 +166,32 @@ TEST_CASE("releases/node_protocol: an acceptor replies to a frozen dialer with t
               frames.at("handshake/challenge") + frames.at("handshake/welcome"));
 }
 
+TEST_CASE("releases/node_protocol: a dialer replies to the frozen challenge with its proof") {
+  const net::node_credentials dialing{{"a:1", 0x0A0A}, "bank", "new secret", "old secret"};
+  net::dialer dialer(dialing, net::lane::bulk, 3, net::nonce{1, 2, 3}, 0x0B0B);
+  const releases::samples frames = frozen("handshake/");
+  net::frame_reader acceptor;
+  acceptor.feed(bytes_of(frames.at("handshake/challenge")));
+  casty::wire::byte_buffer written;
+  dialer.start(written);
+  written.clear();
+
+  while (const std::optional<net::frame> frame = acceptor.next()) {
+    CHECK_FALSE(dialer.take(*frame, written));
+  }
+
+  CHECK_FALSE(dialer.refused().has_value());
+  check_bytes("the proof",
+              bytes_of(without_newest_version(std::string(support::text_of(written.view())))),
+              without_newest_version(frames.at("handshake/proof")));
+}
+
 // In remote/node_golden.cpp, nodes write and read the frames of the golden file.
 TEST_CASE("releases/node_protocol: the golden file of frames and opcodes equals its frozen copy") {
-  const auto text_of = [](const std::string& file) {
-    return support::folder::text_of(support::source_path("tests/" + file));
-  };
-  const std::string expected = text_of("releases/94109b0/two_nodes.txt");
+  const auto expected = entries_of("releases/94109b0/two_nodes.txt");
 
   REQUIRE_FALSE(expected.empty());
-  CHECK_MESSAGE((text_of("remote/golden/two_nodes.txt") == expected),
+  CHECK_MESSAGE((entries_of("remote/golden/two_nodes.txt") == expected),
                 "remote/golden/two_nodes.txt was recorded again with other bytes");
 }
 

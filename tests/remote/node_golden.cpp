@@ -208,10 +208,6 @@ void talk(exchange& nodes) {
   CHECK(balance == 99);
   nodes.step("A ref to an actor of the receiver, and back",
              [&] { CHECK(home.ask<golden::Introduce>(remote, remote).wait().value() == remote); });
-  nodes.step("A traced message follows its context (version 5)", [&] {
-    const casty::trace_scope scope("00-0102030405060708090a0b0c0d0e0f10-1112131415161718-01");
-    CHECK(home.ask<golden::GetBalance>(remote).wait().has_value());
-  });
 }
 
 void fail(exchange& nodes) {
@@ -261,6 +257,20 @@ TEST_CASE("remote/node: the bytes between nodes equal the golden file, with any 
 
     support::check_golden("remote/golden/two_nodes.txt", nodes.bytes.text());
   }
+}
+
+TEST_CASE("remote/node: the additions of version 5 equal their golden file") {
+  exchange nodes(1);
+  nodes.b.system.spawn(account(), "account");
+  const actor_ref<golden::Account> remote = nodes.lookup();
+  nodes.step("A lookup opens a connection", [] {});
+
+  nodes.step("A traced message follows its context", [&] {
+    const casty::trace_scope scope("00-0102030405060708090a0b0c0d0e0f10-1112131415161718-01");
+    CHECK(nodes.a.system.ask<golden::GetBalance>(remote).wait().has_value());
+  });
+
+  support::check_golden("remote/golden/version_5.txt", nodes.bytes.text());
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 
 #include "runtime/messaging/inflight_sends.hpp"
 #include "runtime/services/system_services.hpp"
+#include "runtime/state/worker.hpp"
 
 namespace casty::detail {
 
