@@ -23,7 +23,7 @@ namespace event_text_test {
 
 using casty::observe::decode_by_schema;
 
-enum class Color : std::uint8_t { red, green };
+enum class shade : std::uint8_t { red, green };
 struct Empty {};
 struct Tree {
   std::int8_t value;
@@ -36,7 +36,7 @@ struct Everything {
   double real;
   float infinite;
   std::string text;
-  Color color;
+  shade color;
   std::optional<std::uint16_t> present;
   std::optional<std::uint16_t> absent;
   std::variant<std::monostate, std::string> choice;
@@ -59,7 +59,7 @@ casty::stored_value everything() {
                                             0.1,
                                             std::numeric_limits<float>::infinity(),
                                             "a\"\n",
-                                            Color::green,
+                                            shade::green,
                                             7,
                                             {},
                                             "chosen",

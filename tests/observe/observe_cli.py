@@ -7,7 +7,6 @@ usage: observe_cli.py CASTY PROGRAM [TEST...]
 import contextlib
 import json
 import os
-import os
 import pathlib
 import pty
 import socket
