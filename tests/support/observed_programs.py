@@ -70,6 +70,8 @@ class ObserverTest(unittest.TestCase):
         self.addCleanup(folder.cleanup)
         self.folder = pathlib.Path(folder.name)
         self.environment = {**os.environ, "XDG_RUNTIME_DIR": folder.name}
+        # Without this folder, casty would also find the programs of other tests.
+        (self.folder / "casty").mkdir(mode=0o700)
 
     def start(self, observe="", workers=2):
         return Program(self, f"[observe]\nport = 0\n{observe}", workers)
