@@ -47,16 +47,10 @@ void log_longest_mailbox(worker& growing, std::uint64_t backlog) {
   }
 }
 
-// Actors take their messages along when they migrate. So only the change of this number has a
-// meaning, and its sum over all workers.
-std::uint64_t balance_of(const worker& worker) {
-  return worker.arrived - worker.handled - worker.dead - worker.stashed;
-}
-
 std::uint64_t backlog_of(system_services& system) {
   std::uint64_t sum = 0;
   for (const worker* const each : pool_of(system).all_workers()) {
-    sum += balance_of(*each);
+    sum += each->balance();
   }
   return static_cast<std::int64_t>(sum) < 0 ? 0 : sum;
 }
@@ -65,7 +59,7 @@ std::uint64_t backlog_of(system_services& system) {
 void check_backlog(worker& worker) {
   auto& backlog = worker.stats.backlog;
   const std::uint64_t size = backlog_of(worker.system);
-  const std::uint64_t own = balance_of(worker);
+  const std::uint64_t own = worker.balance();
   const auto growth = static_cast<std::int64_t>(own - std::exchange(backlog.last, own));
   backlog.check_at = worker.now + backlog_interval_ns;
   backlog.rises = growth > 0 ? backlog.rises + 1 : 0;

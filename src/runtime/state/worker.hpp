@@ -197,8 +197,12 @@ struct worker {
 
   // Unfinished messages, plus one if an actor has something to do.
   [[nodiscard]] std::uint64_t left_to_do() const noexcept {
-    return arrived - handled - dead - stashed + early_messages_.size() +
-           (runnable_.empty() && !is_yielding_ ? 0U : 1U);
+    return balance() + early_messages_.size() + (runnable_.empty() && !is_yielding_ ? 0U : 1U);
+  }
+  /// The messages that have arrived and are not done. Actors take their messages along when they
+  /// migrate. So only the change of this number has a meaning, and its sum over all workers.
+  [[nodiscard]] std::uint64_t balance() const noexcept {
+    return arrived - handled - dead - stashed;
   }
 
  private:

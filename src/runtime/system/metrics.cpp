@@ -54,7 +54,7 @@ void add_queue_metrics(metric_list& to, const worker_list& workers) {
   std::uint64_t waiting = 0;
   for (const detail::worker* const each : workers) {
     stashed += each->stashed;
-    waiting += each->arrived - each->handled - each->dead - each->stashed;
+    waiting += each->balance();
   }
   const auto at_least_zero = [](std::uint64_t sum) {  // the workers go on meanwhile
     return std::max<std::int64_t>(static_cast<std::int64_t>(sum), 0);
