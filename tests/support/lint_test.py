@@ -12,6 +12,8 @@ import sys
 import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+COPIED = [".ci/lint", ".ci/lint_units.py", "tools/unity.py", ".clang-tidy", "tests/.clang-tidy",
+          ".clang-format", ".gitignore", "meson_options.txt"]
 BAD_NAME = "int BadName() { return 0; }\n"
 UNTYPED = "def twice(number):\n    return 2 * number\n"
 OLD_LINES = [f"int OldName{number}() {{ return {number}; }}\n" for number in range(10)]
@@ -20,8 +22,8 @@ OLD_LINES = [f"int OldName{number}() {{ return {number}; }}\n" for number in ran
 class Repository:
     def __init__(self, folder):
         self.folder = folder
-        (folder / ".ci").mkdir()
-        for name in (".ci/lint", ".clang-tidy", ".clang-format", ".gitignore", "meson_options.txt"):
+        for name in COPIED:
+            (folder / name).parent.mkdir(exist_ok=True)
             shutil.copy(ROOT / name, folder / name)
         self.write("meson.build", "project('small', 'cpp')\nlibrary('small', 'src/base.cpp')\n")
         self.write("src/base.cpp", "int base() { return 0; }\n")
@@ -88,10 +90,25 @@ def a_changed_header_ends_a_cached_result(repository):
     assert repository.failures() == {"clang-tidy-19 src/user.cpp"}
 
 
+def units_have_the_findings_of_their_files(repository):
+    for number in range(8):
+        repository.write(f"src/good_{number}.cpp", f"int good_{number}() {{ return 0; }}\n")
+        repository.write(f"src/good_{number}.hpp", f"int good_{number}();\n")
+        repository.write(f"tests/good_{number}.cpp", "struct Message {};\n")
+    repository.write("src/conflict.cpp", "int good_0() { return 1; }\n")
+    repository.write("src/user.cpp", '#include "old.hpp"\n')
+    bad = {"src/name.cpp": BAD_NAME, "src/name.hpp": "struct Message {};\n",
+           "tests/name.cpp": BAD_NAME, "src/broken.cpp": "int broken() { return missing; }\n"}
+    for name, text in bad.items():
+        repository.write(name, text)
+    assert repository.failures() == {f"clang-tidy-19 {name}" for name in bad}
+
+
 CASES = [
     each_linter_fails_a_new_file,
     an_old_file_stays_old_when_it_moves_and_changes,
     a_changed_header_ends_a_cached_result,
+    units_have_the_findings_of_their_files,
 ]
 
 
