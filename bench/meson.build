@@ -212,3 +212,21 @@ if get_option('tests').allowed()
     test('instructions ' + scenario, bench_instructions, args: [scenario, '1000'], suite: 'bench')
   endforeach
 endif
+if libcrypto.found() and libssl.found()
+  bench_remote_instructions = executable(
+    'bench_remote_instructions',
+    'instructions/remote_scenarios.cpp',
+    cpp_args: casty_warnings,
+    dependencies: casty_cluster_dep,
+  )
+  if get_option('tests').allowed()
+    foreach scenario : ['tell', 'ask']
+      test(
+        'remote instructions ' + scenario,
+        bench_remote_instructions,
+        args: [scenario, '1000'],
+        suite: 'bench',
+      )
+    endforeach
+  endif
+endif

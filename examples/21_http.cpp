@@ -1,26 +1,15 @@
 // An HTTP server with actors and Boost.Beast, for 400 clients at once without a blocked thread.
+// Its system terminates while their last requests are open, and all are answered.
 #include <cstdio>
+#include <future>
+#include <latch>
 #include <string>
-
-#include <boost/asio/awaitable.hpp>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/use_awaitable.hpp>
-#include <boost/beast/core.hpp>
-#include <boost/beast/http.hpp>
 
 #include "casty/actor.hpp"
 #include "casty/asio.hpp"
+#include "http_server.hpp"
 
-namespace asio = boost::asio;
-namespace http = boost::beast::http;
 namespace behaviors = casty::behaviors;
-using asio::ip::tcp;
-
-using request = http::request<http::string_body>;
-using response = http::response<http::string_body>;
 
 struct GetPrice {
   std::string item;
@@ -38,45 +27,20 @@ casty::behavior<GetPrice> price_finder() {
       });
 }
 
-// part: a session
-asio::awaitable<void> reply_to_requests(casty::actor_system& system,
-                                        casty::actor_ref<GetPrice> prices, tcp::socket& socket) {
-  boost::beast::flat_buffer buffer;
-  for (bool keeps_alive = true; keeps_alive;) {
-    request asked;
-    co_await http::async_read(socket, buffer, asked, asio::use_awaitable);
-    const std::string item(asked.target().substr(1));
-
-    const auto price =
-        co_await casty::async_wait(system.ask<GetPrice>(prices, item), asio::use_awaitable);
-
-    response reply(price ? http::status::ok : http::status::service_unavailable, asked.version());
-    reply.body() = price ? *price : std::string(to_string(price.error()));
-    reply.keep_alive(asked.keep_alive());
-    reply.prepare_payload();
-    co_await http::async_write(socket, reply, asio::use_awaitable);
-    keeps_alive = asked.keep_alive();
-  }
-}
-
-// Serves one connection. Each connection has its own actor, so that no client waits for another.
-asio::awaitable<void> serve(casty::actor_system& system, tcp::socket socket) {
+// part: a request
+// Each request has its own actor, so that no client waits for another.
+asio::awaitable<response> price_of(casty::actor_system& system, std::string item) {
   const auto prices = system.spawn(price_finder());
-  try {
-    co_await reply_to_requests(system, prices, socket);
-  } catch (const boost::system::system_error&) {
-    // The client has closed the connection.
-  }
+  const auto price =
+      co_await casty::async_wait(system.ask<GetPrice>(prices, item), asio::use_awaitable);
   system.stop(prices);
+
+  response reply;
+  reply.result(price ? http::status::ok : http::status::service_unavailable);
+  reply.body() = price ? *price : std::string(to_string(price.error()));
+  co_return reply;
 }
 // end of part
-
-asio::awaitable<void> accept(casty::actor_system& system, tcp::acceptor& acceptor, int clients) {
-  for (int accepted = 0; accepted < clients; ++accepted) {
-    tcp::socket socket = co_await acceptor.async_accept(asio::use_awaitable);
-    asio::co_spawn(acceptor.get_executor(), serve(system, std::move(socket)), asio::detached);
-  }
-}
 
 // Requests two prices over one connection, one after the other.
 asio::awaitable<void> buy(tcp::endpoint server, int& replies) {
@@ -96,15 +60,25 @@ asio::awaitable<void> buy(tcp::endpoint server, int& replies) {
 int main() {
   constexpr int clients = 400;
   casty::actor_system system({.name = "shop", .workers = 2});
-  asio::io_context io;
-  tcp::acceptor acceptor(io, {asio::ip::address_v4::loopback(), 0});
-  asio::co_spawn(io, accept(system, acceptor, clients), asio::detached);
+  std::latch requests(2 * clients);
+  http_server server({asio::ip::address_v4::loopback(), 0}, [&](const request& asked) {
+    requests.count_down();
+    return price_of(system, std::string(asked.target().substr(1)));
+  });
+  // part: the hook
+  const auto hook = system.before_termination(
+      "http", [&](casty::termination_hold hold) { server.close_and_drain(std::move(hold)); });
+  // end of part
 
   int replies = 0;
+  asio::io_context io;
   for (int client = 0; client < clients; ++client) {
-    asio::co_spawn(io, buy(acceptor.local_endpoint(), replies), asio::detached);
+    asio::co_spawn(io, buy(server.address(), replies), asio::detached);
   }
-  io.run();
+  auto buying = std::async(std::launch::async, [&] { io.run(); });
+  requests.wait();
+  system.terminate();  // a real server calls run_until_signal()
+  buying.get();
   std::printf("%d clients, %d prices\n", clients, replies);
 }
 // 400 clients, 800 prices

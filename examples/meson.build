@@ -126,6 +126,7 @@ if libcrypto.found() and libssl.found()
       suite: 'example',
     )
   endif
+  subdir('schema_lock')
 endif
 
 subdir('ledger')

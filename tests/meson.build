@@ -101,6 +101,7 @@ unit_tests = {
     'runtime/routers_workers.cpp',
     'runtime/messaging/inflight_sends.cpp',
     'runtime/system/signal_wait.cpp',
+    'runtime/system/termination_hooks.cpp',
     'runtime/scheduler/suspended_handlers.cpp',
     'runtime/actor/supervision.cpp',
     'runtime/actor/supervision_backoff.cpp',
@@ -164,6 +165,7 @@ unit_tests = {
     'remote/node_owed.cpp',
     'remote/node_refs.cpp',
     'remote/node_paths.cpp',
+    'remote/node_schemas.cpp',
     'remote/detail/message_codec.cpp',
     'remote/refusal_log.cpp',
     'remote/secret_numbers.cpp',
@@ -210,6 +212,7 @@ unit_tests = {
     'cluster/services/node_barriers.cpp',
     'cluster/services/node_copies.cpp',
     'cluster/services/node_shards.cpp',
+    'cluster/services/program_versions.cpp',
     'cluster/services/shard_allocator.cpp',
     'cluster/state/cluster_state.cpp',
     'cluster/state/copy_placement.cpp',
@@ -241,6 +244,7 @@ unit_tests = {
     'sharding/sharded_failures.cpp',
     'sharding/sharded_hand_off.cpp',
     'sharding/sharded_real_stack.cpp',
+    'sharding/sharded_updates.cpp',
     'sharding/sharded.cpp',
     'sharding/entity_options.cpp',
     'sharding/entity_places.cpp',
@@ -326,6 +330,7 @@ unit_tests = {
     'persistence/streams/memory_streams.cpp',
   ],
   'persistence': [
+    'persistence/detail/entity_base_versions.cpp',
     'persistence/detail/unreadable_snapshot.cpp',
     'persistence/effect.cpp',
     'persistence/event_sourcing.cpp',
@@ -343,10 +348,13 @@ unit_tests = {
     'wire/codec_evolution.cpp',
     'wire/codec_golden.cpp',
     'wire/codec_shared.cpp',
+    'wire/field_plan.cpp',
+    'wire/field_plan_random.cpp',
     'wire/hash_tables.cpp',
     'wire/description.cpp',
     'wire/schema.cpp',
     'wire/schema_lock.cpp',
+    'wire/schema_lock_checks.cpp',
     'wire/serializable.cpp',
   ],
 }
@@ -403,13 +411,17 @@ compiled_alone = [
   'persistence/sqlite_journal_golden.cpp',
   'remote/node.cpp',
   'remote/node_golden.cpp',
+  'remote/node_schemas.cpp',
   'runtime/memory.cpp',
   'sharding/shard_requests_faults.cpp',
+  'sharding/sharded_updates.cpp',
   'wire/codec.cpp',
   'wire/codec_evolution.cpp',
   'wire/codec_golden.cpp',
   'wire/description.cpp',
+  'wire/field_plan.cpp',
   'wire/schema.cpp',
+  'wire/schema_lock_checks.cpp',
 ]
 foreach suite, listed : unit_tests
   sources = []
@@ -767,6 +779,39 @@ if not sanitized
   )
 endif
 
+# An HTTP service in three builds.
+if not sanitized
+  updates_options = {
+    'include_directories': include_directories('.'),
+    'dependencies': casty_cluster_dep,
+    'override_options': unoptimized,
+  }
+  updates_node = static_library(
+    'updates_node',
+    'support/updates_node.cpp',
+    cpp_args: casty_warnings,
+    kwargs: updates_options,
+  )
+  updates_builds = []
+  foreach build : ['0', '1', '2']
+    updates_builds += executable(
+      'updates_node_' + build,
+      'support/updates_bank.cpp',
+      cpp_args: [casty_warnings, '-DCASTY_BUILD=' + build],
+      link_whole: updates_node,
+      kwargs: updates_options,
+    )
+  endforeach
+  test(
+    'sharded_updates',
+    python,
+    args: [files('sharding/sharded_updates.py'), casty_tool, updates_builds],
+    suite: 'processes',
+    priority: 1,  # it mostly waits
+    timeout: 900,
+  )
+endif
+
 if not sanitized
   has_postgres = libpq.found() and postgres_tools.found()
   test(
@@ -895,6 +940,7 @@ if cpp.get_id() == 'clang' and get_option('b_sanitize').contains('address') and 
   slow_inputs = ['-max_len=512', '-len_control=0', '-detect_leaks=0']
   foreach program, arguments : {
     'wire/codec_fuzz.cpp': [],
+    'wire/field_plan_fuzz.cpp': [],
     'persistence/sqlite/stream_rows_fuzz.cpp': [],
     'testkit/faulty_disk_fuzz.cpp': [],
     'consensus/raft_codec_fuzz.cpp': [],

@@ -64,6 +64,7 @@ void visit_keys(auto& v, maybe_const<system_settings> auto& settings) {
   v.value("name", settings.name, limits{});
   v.value("workers", settings.workers, limits{0, 1024});
   v.value("shutdown_deadline_seconds", settings.shutdown_deadline_seconds, span);
+  v.value("drain_timeout_seconds", settings.drain_timeout_seconds, span);
 }
 
 void visit_keys(auto& v, maybe_const<log_settings> auto& settings) {

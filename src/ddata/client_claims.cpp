@@ -224,6 +224,7 @@ void client_claims::accept_grant(claim_ref claim, const record& reply) {
   open_claim granted = close(claim);
   wire::type_label label;
   detail::data_outcome outcome = outcome_of(*granted.target, reply, label);
+  outcome.skips_fields = granted.target->drops_unknown_fields;
   outcome.owner = std::move(granted.request.new_owner);
   if (!granted.reply.give(std::move(outcome))) {
     const auto owner = owners_.find(owner_id);
@@ -238,6 +239,7 @@ void client_claims::accept_element(claim_ref claim, const record& reply, duratio
   open_claim& taken = claim->second;
   wire::type_label label;
   detail::data_outcome outcome = outcome_of(*taken.target, reply, label);
+  outcome.skips_fields = taken.target->drops_unknown_fields;
   if (reply.number == 0) {
     close(claim).reply.give(std::move(outcome));
   } else if (taken.reply.prepare(outcome)) {

@@ -127,6 +127,9 @@ std::string encode(ddata::operation& made, const data_arguments& arguments) {
                     (arguments.value == nullptr ? 0 : ddata::cas_flags::has_desired);
     expected = ddata::encoded({.value = bytes.expected()});
     fields.other = expected;
+  } else if (made.code == op_code::put && arguments.value != nullptr &&
+             !made.target->drops_unknown_fields) {
+    fields.number = ddata::put_flags::keeps_unknown_fields;
   }
   if (arguments.key != nullptr) {
     made.shard = made.target->shard_of_key(fields.key);

@@ -128,7 +128,7 @@ void key_tables::apply_to_part(const record& operation, std::string& replies) {
       done(0);
       break;
     case op_code::put:
-      done(put(operation.key, operation.value) ? 1 : 0);
+      put(operation, replies);
       break;
     case op_code::erase:
       done(erase(operation.key) ? 1 : 0);
@@ -149,7 +149,7 @@ const data_value* key_tables::find(std::string_view key) const {
   return found == part_->entries.end() ? nullptr : &found->second;
 }
 
-bool key_tables::put(std::string_view key, std::string_view value) {
+std::pair<data_value*, bool> key_tables::ensure_entry(std::string_view key) {
   entry_table& entries = ensure_part().entries;
   auto place = entries.lower_bound(key);
   const bool is_new = place == entries.end() || place->first != key;
@@ -157,14 +157,34 @@ bool key_tables::put(std::string_view key, std::string_view value) {
     place = entries.emplace_hint(place, key, data_value());
     bytes_ += key.size() + entry_overhead;
   }
-  data_value& stored = place->second;
+  return {&place->second, is_new};
+}
+
+void key_tables::assign(data_value& stored, std::string_view value) {
   bytes_ += value.size() - stored.bytes.size();
   stored.bytes.assign(value);
   if (stored.bytes.capacity() > (2 * value.size()) + sizeof(std::string)) {
     stored.bytes.shrink_to_fit();
   }
   stored.label = labels_->add(selection_.value);
-  return is_new;
+}
+
+void key_tables::put(const record& operation, std::string& replies) {
+  const auto [stored, is_new] = ensure_entry(operation.key);
+  if (!is_new && (operation.number & put_flags::keeps_unknown_fields) != 0 &&
+      labels_->of(*stored) != selection_.value) {
+    const wire::type_label former = label_in(labels_->of(*stored));
+    const wire::type_label own = label_in(selection_.value);
+    if (former.name == own.name &&
+        wire::detail::has_more_fields(former.description, own.description)) {
+      reply_with(replies, errc::schema_mismatch,
+                 "the stored value has unknown fields, which only drops_unknown_fields replaces: " +
+                     std::string(former.description));
+      return;
+    }
+  }
+  assign(*stored, operation.value);
+  reply_with(replies, reply_code::done, is_new ? 1 : 0);
 }
 
 bool key_tables::erase(std::string_view key) {
@@ -202,9 +222,10 @@ void key_tables::compare_and_set(const record& operation, std::string& replies) 
     }
     matches = stored->bytes == expected.value;
   }
-  if (matches) {
-    (operation.number & cas_flags::has_desired) != 0 ? put(operation.key, operation.value)
-                                                     : erase(operation.key);
+  if (matches && (operation.number & cas_flags::has_desired) != 0) {
+    assign(*ensure_entry(operation.key).first, operation.value);
+  } else if (matches) {
+    erase(operation.key);
   }
   reply_with(replies, reply_code::done, matches ? 1 : 0);
 }

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <utility>
 
 #include "ddata/operations.hpp"
 #include "ddata/summary.hpp"
@@ -50,7 +51,10 @@ class key_tables {
   void apply_to_part(const record& operation, std::string& replies);
   [[nodiscard]] const data_value* find(std::string_view key) const;
   /// Both return whether the size has changed.
-  bool put(std::string_view key, std::string_view value);
+  /// The entry, and whether it is new.
+  [[nodiscard]] std::pair<data_value*, bool> ensure_entry(std::string_view key);
+  void assign(data_value& stored, std::string_view value);
+  void put(const record& operation, std::string& replies);
   bool erase(std::string_view key);
   void reply_with_value(const data_value& value, std::string& replies) const;
   void compare_and_set(const record& operation, std::string& replies);

@@ -19,7 +19,7 @@ void compare_schemas(operation&& sent, const record& stored, batch_lanes& lanes)
   const auto recoded = [&](const record& value) {
     wire::byte_buffer bytes;
     codec.recode(bytes, value.key.empty() ? *codec.label : label_in(value.key),
-                 bytes_of(value.value));
+                 bytes_of(value.value), sent.target->drops_unknown_fields);
     return bytes;
   };
   record fields = record_reader(sent.bytes).next();

@@ -39,7 +39,7 @@ enum class op_code : std::uint8_t {
   counter_add = 32,       ///< number: zigzag -> the new value
   counter_subtract = 33,  ///< the same
   define = 34,            ///< stores the definition of a map or set, or checks it
-  put = 35,               ///< key, value -> whether the key is new
+  put = 35,               ///< key, value; number: `put_flags` -> whether the key is new
   erase = 36,             ///< key -> whether it existed
   /// key; number: `cas_flags`; value: desired; other: a record with the expected value, and its
   /// label as the key -> whether it matched; the stored value if that has another label
@@ -65,6 +65,11 @@ enum class op_code : std::uint8_t {
 [[nodiscard]] constexpr bool may_run_again(op_code code) noexcept {
   return is_read(code) || code == op_code::take || code == op_code::compare_and_set;
 }
+
+namespace put_flags {
+/// The operation fails if the stored value has fields that the label of the handle lacks.
+inline constexpr std::uint64_t keeps_unknown_fields = 1;
+}  // namespace put_flags
 
 namespace cas_flags {
 inline constexpr std::uint64_t has_expected = 1;

@@ -78,7 +78,8 @@ structure::structure(std::shared_ptr<client_port> client, const detail::data_def
       values(defined.values),
       timeout(defined.options->timeout),
       permits(defined.permits),
-      num_shards(port->settings().num_shards) {
+      num_shards(port->settings().num_shards),
+      drops_unknown_fields(defined.options->drops_unknown_fields) {
   check_definition(defined, subject);
   id = static_cast<char>(defined.kind) + std::string(defined.name);
   home = home_of(defined.name, num_shards);

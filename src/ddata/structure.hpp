@@ -42,6 +42,7 @@ struct structure {
   std::uint32_t num_shards;
   std::uint32_t home = 0;
   std::uint32_t parts = 1;
+  bool drops_unknown_fields;
 };
 using structure_ptr = std::shared_ptr<const structure>;
 

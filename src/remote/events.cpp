@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "wire/field_plan.hpp"
+
 namespace casty {
 
 namespace {
@@ -34,21 +36,32 @@ std::vector<std::string_view> fields_of(std::string_view layout) {
   return fields;
 }
 
+bool fits_as_field(std::string_view local, std::string_view remote) {
+  const auto as_struct = [](std::string_view field) { return "/1{" + std::string(field) + "}"; };
+  return wire::field_plan(as_struct(local), as_struct(remote), wire::detail::origin::peer).fits();
+}
+
 std::string first_difference(std::string_view local, std::string_view remote) {
   if (local.empty() || remote.empty()) {
     return local.empty() ? "not known here" : "not known there";
   }
   const auto ours = fields_of(local);
   const auto theirs = fields_of(remote);
+  std::string first;
   for (std::size_t at = 0; at < std::max(ours.size(), theirs.size()); ++at) {
     const std::string_view left = at < ours.size() ? ours[at] : "nothing";
     const std::string_view right = at < theirs.size() ? theirs[at] : "nothing";
-    if (left != right) {
-      return "field " + std::to_string(at + 1) + ": " + std::string(left) + " here, " +
-             std::string(right) + " there";
+    if (left == right) {
+      continue;
     }
+    std::string text = "field " + std::to_string(at + 1) + ": " + std::string(left) + " here, " +
+                       std::string(right) + " there";
+    if (!fits_as_field(at < ours.size() ? left : "", at < theirs.size() ? right : "")) {
+      return text;
+    }
+    first = first.empty() ? std::move(text) : first;  // the reason if the type is exact
   }
-  return "version";
+  return first.empty() ? "version" : first;
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "casty/remote/detail/ref_resolver.hpp"
 #include "net/peer/identity.hpp"
 #include "runtime/state/trace_context.hpp"
 
@@ -23,7 +24,7 @@ struct peer_limits {
   std::size_t refs_a_message = 20'000;
   /// Asks to all peers. Beyond it, asks older than a minute fail; no peer is lost.
   std::size_t open_asks = 1'000'000;
-  /// Texts that describe messages. All peers on one host share this limit.
+  /// Texts that describe messages, and their plans. All peers on one host share this limit.
   std::size_t schema_bytes = 16U << 20;
   /// Replies and notifications that the peer does not take.
   std::size_t waiting_bytes = 128U << 20;
@@ -35,11 +36,18 @@ struct peer_schema {
   std::string description;
 };
 
+/// The local message that reads the bytes of a peer's schema.
+struct planned_message {
+  unsigned position = 0;                              // in its protocol
+  std::shared_ptr<const wire::field_plan> plan = {};  // null: no message does
+};
+
 /// Data that all peers on one host share, with its limits, because a host can use any port. Each
 /// peer has a copy of the pointer to this object, and so has each proxy for a ref that a peer has
 /// sent. So the number of copies is compared with the limit of refs.
 struct peer_host {
   std::map<std::uint64_t, peer_schema> schemas = {};  // by fingerprint
+  std::map<std::pair<std::uint64_t, const wire::protocol_descriptor*>, planned_message> plans = {};
   std::size_t schema_bytes = 0;
   std::size_t refused_schemas = 0;
 
@@ -66,6 +74,8 @@ struct known_peer {
   std::map<std::uint64_t, std::uint64_t> refused_schemas = {};  // with the last refusing actor
   bool has_reported_loss = false;                               // on its current connection
   detail::trace_context next_trace = {};
+  // The fingerprints of local messages that the peer has sent with other fields, and its own ones.
+  std::map<std::uint64_t, std::uint64_t> sent_as = {};
 };
 
 }  // namespace casty::remote

@@ -65,6 +65,7 @@ node::~node() {
   for (const auto& [address, waiting] : unreachable_) {
     detail::note_unreachable(address, {});
   }
+  fail_asks([](const detail::ask_state* /*ask*/) { return true; });
 }
 
 void node::publish(const detail::actor_handle& actor, const void* protocol) {
@@ -166,6 +167,17 @@ void node::drop_message(byte_view message, errc error) noexcept {
 void node::fail_ask(std::uint64_t number, errc error) noexcept {
   if (const auto ask = take_pending(pending_asks_, number)) {
     ask->asker->fail(error);
+  }
+}
+
+void node::fail_asks(bool (*is_chosen)(const detail::ask_state* ask)) {
+  std::unique_lock lock(mutex_);
+  const std::vector<pending_ask> chosen = pending_asks_.take_all([&](const pending_ask& each) {
+    return each.asker->ask() != nullptr && is_chosen(each.asker->ask());
+  });
+  lock.unlock();
+  for (const pending_ask& each : chosen) {
+    each.asker->fail(errc::unavailable);
   }
 }
 

@@ -128,6 +128,8 @@ class node final : public detail::remote_node,
 
   /// Asks and lookups of this node to which other nodes owe a reply.
   [[nodiscard]] std::size_t owed();
+  /// Fails these asks with unavailable, because their requests may have been handled.
+  void fail_asks(bool (*is_chosen)(const detail::ask_state* ask));
   /// Peers for which this node stores anything. On the network's thread.
   [[nodiscard]] std::size_t known_peers();
 
@@ -206,6 +208,7 @@ class node final : public detail::remote_node,
     // The node is lost. It is contacted once more, because it may have restarted since the last
     // attempt.
     bool is_last_call = false;
+    bool has_sent_schemas = false;
   };
   struct published {
     detail::actor_handle actor;
@@ -250,7 +253,12 @@ class node final : public detail::remote_node,
     }
     void dropped(const wire::message_origin& origin, std::uint64_t fingerprint) noexcept override;
     void set_receiver(std::uint64_t actor) noexcept { receiver_ = actor; }
-    void begin_message() noexcept { refs_ = 0; }
+    /// The sender has other fields, also in the replies that it expects.
+    void set_plan(const std::shared_ptr<const wire::field_plan>* plan) noexcept { plan_ = plan; }
+    void begin_message() noexcept {
+      refs_ = 0;
+      plan_ = nullptr;
+    }
 
    private:
     void count_ref();
@@ -259,6 +267,7 @@ class node final : public detail::remote_node,
     known_peer* sender_ = nullptr;  // of the message that was received last
     std::uint64_t receiver_ = 0;
     std::size_t refs_ = 0;  // in the current message
+    const std::shared_ptr<const wire::field_plan>* plan_ = nullptr;
   };
 
   // net::endpoint_events
@@ -312,7 +321,17 @@ class node final : public detail::remote_node,
   void lose_message(const actor_address& to, std::uint64_t fingerprint, dead_letter_reason reason);
   // True if any actor that was ever exported accepts this schema.
   [[nodiscard]] bool is_exported(std::uint64_t fingerprint);
-  // Refuses a message whose schema is unknown, or differs from the schema on this node.
+  // The local message that can read a schema of the current sender; null if there is none.
+  [[nodiscard]] const planned_message* find_plan(std::uint64_t fingerprint,
+                                                 const wire::protocol_descriptor& descriptor);
+  // False if no local message can read the schema.
+  [[nodiscard]] bool deliver_with_plan(const detail::actor_handle& to, std::uint64_t fingerprint,
+                                       const wire::protocol_descriptor& descriptor,
+                                       byte_view bytes);
+  // Takes the lookup, unless it was repeated before.
+  [[nodiscard]] bool repeat_with_schemas(std::uint64_t number, pending_lookup& lookup);
+  [[noreturn]] void throw_too_many_schemas() const;
+  // Refuses a message whose schema is unknown, or does not fit the schema on this node.
   void refuse_message(const net::node_identity& from, std::uint64_t actor,
                       std::uint64_t fingerprint, const wire::protocol_descriptor& descriptor);
 

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "casty/remote/events.hpp"
-#include "casty/wire/description.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "remote/error_code.hpp"
 #include "remote/node.hpp"
@@ -17,29 +16,10 @@ namespace casty::remote {
 
 namespace {
 
-constexpr std::size_t schema_name_bytes_max = 1U << 10;
-constexpr std::size_t schema_text_bytes_max = 16U << 10;
-constexpr std::size_t refused_schemas_max = 1000;  // for each peer
 constexpr std::size_t logged_reason_bytes_max = 1U << 10;
 
 byte_view rest_of(byte_view bytes, const wire::byte_reader& reader) {
   return bytes.subspan(reader.position());
-}
-
-const wire::message_descriptor* descriptor_in(const wire::protocol_descriptor& descriptor,
-                                              std::string_view name) {
-  const auto* end = descriptor.messages + descriptor.count;
-  const auto* found =
-      std::find_if(descriptor.messages, end,
-                   [&](const wire::message_descriptor& each) { return each.name == name; });
-  return found == end ? nullptr : found;
-}
-
-void report(actor_system& system, const schema_mismatch& found) {
-  system.log().warning(
-      "a message type has another schema on another node, so its messages are lost",
-      {{"type", found.type}, {"address", found.address}, {"reason", found.field}});
-  system.event_stream().publish(found);
 }
 
 }  // namespace
@@ -190,87 +170,12 @@ void node::on_tell(const net::node_identity& from, byte_view bytes, byte_view as
     return refuse_asks(from, asks, errc::dead_target);
   }
   const unsigned at = position_in(*descriptor, fingerprint);
-  if (at == descriptor->count) {
-    refuse_message(from, number, fingerprint, *descriptor);
-    return refuse_asks(from, asks, errc::schema_mismatch);
-  }
   inbound_.set_receiver(number);
-  descriptor->messages[at].deliver(to, at, rest_of(bytes, reader), inbound_);
-}
-
-bool node::is_exported(std::uint64_t fingerprint) {
-  const std::lock_guard lock(mutex_);
-  return std::ranges::any_of(exported_protocols_, [&](const wire::protocol_descriptor* each) {
-    return position_in(*each, fingerprint) != each->count;
-  });
-}
-
-void node::refuse_message(const net::node_identity& from, std::uint64_t actor,
-                          std::uint64_t fingerprint, const wire::protocol_descriptor& descriptor) {
-  known_peer& sender = peers_.at(from.address);
-  const auto theirs = sender.host->schemas.find(fingerprint);
-  if (theirs == sender.host->schemas.end()) {
-    throw error(errc::corrupt, "a message of an unknown type");
-  }
-  if (sender.refused_schemas.size() >= refused_schemas_max) {
-    return;
-  }
-  const auto [refused, is_first] = sender.refused_schemas.try_emplace(fingerprint, actor);
-  if (!is_first && std::exchange(refused->second, actor) == actor) {
-    return;
-  }
-  constexpr std::size_t reports_max = 100;  // for each host, because each one is logged
-  const wire::message_descriptor* ours = descriptor_in(descriptor, theirs->second.name);
-  const std::string_view local = ours == nullptr ? std::string_view() : ours->description;
-  wire::byte_buffer bytes;
-  write_opcode(bytes, opcode::schema_refused);
-  bytes.append_number(from.incarnation);
-  bytes.append_number(fingerprint);
-  for (const std::string_view text : {std::string_view(theirs->second.name),
-                                      std::string_view(theirs->second.description), local}) {
-    write_text(bytes, is_first ? text : std::string_view());  // only the first refusal is logged
-  }
-  // Without an actor, the refusal applies to the whole node, which has another version of the type.
-  if (ours == nullptr || is_exported(fingerprint)) {
-    bytes.append_varint(actor);
-  }
-  put(from.address, bytes);
-  if (is_first && ++sender.host->refused_schemas <= reports_max) {
-    report(system_, schema_mismatch::of(from.address, theirs->second.name, std::string(local),
-                                        theirs->second.description));
-  }
-}
-
-void node::on_schema(const net::node_identity& from, wire::byte_reader& reader) {
-  const auto fingerprint = reader.read_number<std::uint64_t>();
-  std::string name = read_text(reader);
-  std::string description = read_text(reader);
-  if (wire::fingerprint_of_text(description) != fingerprint) {
-    throw error(errc::corrupt, "a schema that does not match its fingerprint");
-  }
-  known_peer& peer = peers_.at(from.address);
-  peer.refused_schemas.erase(fingerprint);
-  // The texts only explain a refusal, which repeats them. Long ones would make it expensive.
-  name.resize(std::min(name.size(), schema_name_bytes_max));
-  description.resize(std::min(description.size(), schema_text_bytes_max));
-  if (!peer.host->add_schema(fingerprint, {name, description}, limits_.schema_bytes)) {
-    throw limit_exceeded("its host has sent schemas of more than " +
-                         std::to_string(limits_.schema_bytes) + " bytes");
-  }
-}
-
-void node::on_schema_refused(const net::node_identity& from, wire::byte_reader& reader) {
-  if (!is_for_this_incarnation(reader)) {
-    return;
-  }
-  const auto fingerprint = reader.read_number<std::uint64_t>();
-  const std::string name = read_text(reader).substr(0, schema_name_bytes_max);
-  const std::string ours = read_text(reader).substr(0, schema_text_bytes_max);
-  const std::string theirs = read_text(reader).substr(0, schema_text_bytes_max);
-  const std::uint64_t actor =
-      reader.left() == 0 ? outbound_queue::all_actors : reader.read_varint();
-  if (channel_to(from.address)->refuse_schema(fingerprint, actor)) {
-    report(system_, schema_mismatch::of(from.address, name, ours, theirs));
+  if (at != descriptor->count) [[likely]] {
+    descriptor->messages[at].deliver(to, at, rest_of(bytes, reader), inbound_, nullptr);
+  } else if (!deliver_with_plan(to, fingerprint, *descriptor, rest_of(bytes, reader))) {
+    refuse_message(from, number, fingerprint, *descriptor);
+    refuse_asks(from, asks, errc::schema_mismatch);
   }
 }
 
@@ -399,10 +304,11 @@ void node::on_lookup(const net::node_identity& from, wire::byte_reader& reader) 
   }
   const wire::protocol_descriptor& descriptor = *found->descriptor;
   // Single messages with another schema are refused later, when they arrive.
-  const bool has_some = std::ranges::any_of(fingerprints, [&](std::uint64_t each) {
-    return position_in(descriptor, each) != descriptor.count;
-  });
-  if (descriptor.name == protocol && has_some) {
+  const auto is_readable = [&](std::uint64_t each) {
+    return position_in(descriptor, each) != descriptor.count ||
+           find_plan(each, descriptor) != nullptr;
+  };
+  if (descriptor.name == protocol && std::ranges::any_of(fingerprints, is_readable)) {
     begin_reply(opcode::resolved);
     std::unique_lock lock(mutex_);
     const auto [number, is_new] = export_actor(found->actor, descriptor);
@@ -436,7 +342,8 @@ void node::on_unresolved(const net::node_identity& from, wire::byte_reader& read
   }
   const std::uint64_t asker = reader.read_varint();
   const auto error = errc{reader.read_number<std::uint8_t>()};
-  if (const auto pending = take_pending(pending_lookups_, asker, from.address)) {
+  auto pending = take_pending(pending_lookups_, asker, from.address);
+  if (pending && (error != errc::schema_mismatch || !repeat_with_schemas(asker, *pending))) {
     pending->requester->fail(error == errc::schema_mismatch ? error : errc::dead_target);
   }
 }

@@ -53,8 +53,9 @@ void node::send_drops() {
       write_opcode(bytes, opcode::dropped);
       bytes.append_number(peer.identity.incarnation);
       for (const dropped_message& each : batch) {
+        const auto theirs = peer.sent_as.find(each.fingerprint);
         bytes.append_varint(each.actor);
-        bytes.append_number(each.fingerprint);
+        bytes.append_number(theirs == peer.sent_as.end() ? each.fingerprint : theirs->second);
       }
       put(address, bytes);
     }

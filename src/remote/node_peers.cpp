@@ -241,8 +241,10 @@ void node::redirect_lookups(const std::string& called, const std::string& advert
 
 void node::repeat_lookups(const std::string& address) {
   const std::lock_guard lock(mutex_);
-  pending_lookups_.for_each(
-      address, [&](const pending_lookup& each) { send_lookup(address, each.request); });
+  pending_lookups_.for_each(address, [&](pending_lookup& each) {
+    each.has_sent_schemas = false;
+    send_lookup(address, each.request);
+  });
 }
 
 void node::send_lookup(const std::string& address, const wire::byte_buffer& request) {

@@ -76,8 +76,10 @@ class node::remote_reply_route final : public wire::reply_route {
                      std::uint64_t number)
       : owner_(owner), queue_(std::move(queue)), incarnation_(incarnation), number_(number) {}
 
+  void set_plan(std::shared_ptr<const wire::field_plan> plan) noexcept { plan_ = std::move(plan); }
+
   void begin(wire::message_writer& to) override {
-    to.begin(owner_, queue_->address(), incarnation_);
+    to.begin(owner_, queue_->address(), incarnation_, plan_.get());
     write_opcode(to.bytes(), opcode::reply);
     to.bytes().append_number(incarnation_);
     to.bytes().append_varint(number_);
@@ -104,6 +106,7 @@ class node::remote_reply_route final : public wire::reply_route {
   std::shared_ptr<outbound_queue> queue_;
   std::uint64_t incarnation_;
   std::uint64_t number_;
+  std::shared_ptr<const wire::field_plan> plan_;  // null: the asker has the same schema
 };
 
 void node::write_ref(wire::byte_buffer& to, const detail::actor_handle& actor,
@@ -198,8 +201,12 @@ std::shared_ptr<wire::reply_route> node::inbound::read_reply_to(wire::byte_reade
   if (asker != sender_->identity) {
     from.throw_bad("a reply_to of another node than the sender");
   }
-  return std::make_shared<remote_reply_route>(node_, node_.channel_to(asker.address),
-                                              asker.incarnation, number);
+  auto route = std::make_shared<remote_reply_route>(node_, node_.channel_to(asker.address),
+                                                    asker.incarnation, number);
+  if (plan_ != nullptr) [[unlikely]] {
+    route->set_plan(*plan_);
+  }
+  return route;
 }
 
 std::pair<std::uint64_t, bool> node::export_actor(const detail::actor_handle& actor,

@@ -1,5 +1,7 @@
 #include "casty/remote/detail/protocol_descriptor.hpp"
 
+#include <string>
+
 #include "remote/opcodes.hpp"
 #include "runtime/messaging/dead_letters.hpp"
 
@@ -52,6 +54,11 @@ reply_kind read_reply_kind(byte_reader& from) {
     from.throw_bad("an unknown kind of reply_to");
   }
   return reply_kind{kind};
+}
+
+void throw_without_default(std::string_view type, std::uint64_t stored) {
+  throw error(errc::corrupt, std::string(type) + " has " + std::to_string(stored) +
+                                 " fields, and a later one has no default");
 }
 
 void report_drop(message_source& source, const message_origin& origin,

@@ -18,13 +18,16 @@ constexpr int forget_after_ticks = 240;
 
 }  // namespace
 
-void failed_entities::add(const std::string& id, unsigned failed_starts) {
+void failed_entities::add(const std::string& id, unsigned failed_starts,
+                          dead_letter_reason reason) {
   if (failed_.empty()) {
     host_.wake_after(shard_timer::failed_starts, failure_tick);
   }
   const unsigned doublings =
       std::min(failed_starts - detail::failed_starts_max, back_off_doublings_max);
-  failed_[id] = {.failed_starts = failed_starts, .ticks_left = first_back_off_ticks << doublings};
+  failed_[id] = {.failed_starts = failed_starts,
+                 .reason = reason,
+                 .ticks_left = first_back_off_ticks << doublings};
 }
 
 bool failed_entities::backs_off(const std::string& id) const {
@@ -33,9 +36,10 @@ bool failed_entities::backs_off(const std::string& id) const {
 }
 
 void failed_entities::hold(parcel_ptr parcel) {
-  parcel_queue& waiting = failed_.at(parcel->entity()).waiting;
+  failure& failed = failed_.at(parcel->entity());
+  parcel_queue& waiting = failed.waiting;
   if (parcel->header.sender != sender_kind::unknown) {
-    parcel->drop(host_.self(), dead_letter_reason::start_failed);
+    parcel->drop(host_.self(), failed.reason);
   } else if (waiting.size() >= waiting_max) {
     parcel->drop(host_.self(), dead_letter_reason::overflow);
   } else {

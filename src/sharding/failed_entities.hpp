@@ -17,7 +17,8 @@ class failed_entities {
  public:
   explicit failed_entities(shard_host& host) noexcept : host_(host) {}
 
-  void add(const std::string& id, unsigned failed_starts);
+  /// @param reason  For its asks.
+  void add(const std::string& id, unsigned failed_starts, dead_letter_reason reason);
   /// Whether the next attempt is not due yet.
   [[nodiscard]] bool backs_off(const std::string& id) const;
   /// For an entity that backs off.
@@ -34,6 +35,7 @@ class failed_entities {
  private:
   struct failure {
     unsigned failed_starts = 0;
+    dead_letter_reason reason = dead_letter_reason::start_failed;
     int ticks_left = 0;  // until the next attempt; then negative, until the failure is forgotten
     parcel_queue waiting = {};
   };

@@ -259,7 +259,9 @@ bool shard_entities::ended(const std::string& id, std::uint64_t run) {
       (state == entity_state::passivated || state == entity_state::interrupted);
   const bool has_finished = is_passivated || (!was_stopped && state != entity_state::failed);
   if (found->second.failed_starts != 0) {
-    failed_.add(id, found->second.failed_starts);
+    failed_.add(id, found->second.failed_starts,
+                found->second.is_unreadable ? dead_letter_reason::unreadable
+                                            : dead_letter_reason::start_failed);
   }
   // Another entity may use the memory of this one already.
   if (const auto known = ids_.find(found->second.actor.actor);
@@ -328,7 +330,10 @@ void shard_entities::stops(const actor_handle& entity, detail::entity_end reason
   }
   found->second.become(reason == detail::entity_end::no_lease ? entity_state::abandoned
                                                               : entity_state::failed);
-  found->second.failed_starts = reason == detail::entity_end::cannot_start ? failed_starts : 0;
+  found->second.is_unreadable = reason == detail::entity_end::unreadable;
+  const bool cannot_start =
+      found->second.is_unreadable || reason == detail::entity_end::cannot_start;
+  found->second.failed_starts = cannot_start ? failed_starts : 0;
 }
 
 std::vector<std::string> shard_entities::retry_failed() {

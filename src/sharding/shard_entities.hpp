@@ -119,6 +119,7 @@ class shard_entities {
     std::uint64_t run = 0;
     entity_state state = entity_state::running;
     bool has_asked = false;      // to be passivated
+    bool is_unreadable = false;  // the reason of `failed_starts`
     unsigned failed_starts = 0;  // if it has failed because it cannot start
     std::uint64_t used_in = 0;  // the scan in which it got its last message
     parcel_queue waiting = {};

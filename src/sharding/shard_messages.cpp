@@ -1,6 +1,7 @@
 #include "casty/sharding/detail/shard_messages.hpp"
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 
 namespace casty::wire::detail {
@@ -28,7 +29,9 @@ void begin_routed(wire::output_archive& to, const shard_header& header, const st
 
 void begin_routed(wire::input_archive& from, shard_header& header, std::string& entity) {
   from.enter();
-  (void)from.read_fields(routed_fields);
+  if (const std::uint64_t stored = from.read_fields(routed_fields); stored != routed_fields) {
+    wire::detail::throw_other_fields(from.bytes(), stored, routed_fields);
+  }
   from(header);
   from(entity);
 }

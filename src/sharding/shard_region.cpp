@@ -15,6 +15,7 @@
 #include "cluster/state/shard_table.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "runtime/services/system_services.hpp"
+#include "runtime/state/worker.hpp"
 #include "runtime/system/own_actors.hpp"
 #include "sharding/entity_places.hpp"
 #include "sharding/journal_gate.hpp"
@@ -276,6 +277,11 @@ void check_entity_id(std::string_view id) {
     throw error(errc::too_large, "the id of an entity has " + std::to_string(id.size()) +
                                      " bytes; the limit is " + std::to_string(entity_id_bytes_max));
   }
+}
+
+// Actors keep asking, also through futures: a hand-off may wait for their replies.
+bool is_too_late(const system_services* asker) noexcept {
+  return asker->has_run_hooks.load(std::memory_order_relaxed) && !worker::is_worker_thread();
 }
 
 void check_deadline(duration deadline) {

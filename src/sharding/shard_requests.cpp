@@ -25,6 +25,16 @@ constexpr std::uint32_t without_reply_max = 3;
 
 }  // namespace
 
+shard_requests::~shard_requests() {
+  end_session();
+  for (const auto& [number, each] : refused_) {
+    each.request->fail(errc::unavailable);
+  }
+  for (const open_request& each : waiting_) {
+    each.request->fail(errc::unavailable);
+  }
+}
+
 void shard_requests::start(std::unique_ptr<repeated_request> request, std::uint64_t epoch) {
   if (waiting_.size() >= waiting_max) {
     request->fail(errc::mailbox_full);

@@ -32,6 +32,10 @@ class shard_requests {
   /// @param route  Passes an attempt to the shard.
   shard_requests(shard_host& host, std::function<void(parcel_ptr)> route) noexcept
       : host_(host), route_(std::move(route)) {}
+  shard_requests(const shard_requests&) = delete;
+  shard_requests& operator=(const shard_requests&) = delete;
+  /// All requests fail with unavailable.
+  ~shard_requests();
 
   /// @param epoch  Of the shard; 0: unknown, so the request waits.
   void start(std::unique_ptr<repeated_request> request, std::uint64_t epoch);

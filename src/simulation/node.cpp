@@ -37,6 +37,7 @@ node_process::node_process(detail::run_state& run, node::run_state& machine)
   cluster_options settled = run.settings.node;
   settled.workers = 0;  // the scheduler determines it
   settled.advertise.clear();
+  settled.version = machine.version.value_or(settled.version);
   if (settled.log == log_level::as_configured) {
     settled.log = run.is_verbose ? log_level::warning : log_level::off;
   }
@@ -61,6 +62,10 @@ node::~node() = default;
 unsigned node::number() const noexcept { return parts_->number; }
 const std::string& node::address() const noexcept { return parts_->address; }
 unsigned node::starts() const noexcept { return static_cast<unsigned>(parts_->processes.size()); }
+void node::set_version(std::string version) { parts_->version = std::move(version); }
+const std::string& node::version() const noexcept {
+  return parts_->version ? *parts_->version : parts_->run.settings.node.version;
+}
 bool node::is_up() const noexcept { return parts_->is_up; }
 bool node::is_paused() const noexcept { return parts_->is_paused; }
 

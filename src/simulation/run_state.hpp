@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -99,6 +100,7 @@ struct node::run_state {
   std::int32_t drift = 0;
   std::uint32_t slowness = 1;
   duration wall_clock_error = {};
+  std::optional<std::string> version;  // in place of that of the run
   actor_system::message_counts ended = {};
 
   [[nodiscard]] node_process& process() const { return *processes.back(); }

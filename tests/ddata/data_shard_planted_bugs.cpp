@@ -29,7 +29,7 @@ simulation::report run_alone(std::uint64_t seed) {
 TEST_CASE("ddata/data_shard: each planted bug breaks a promise within 500 seeds") {
   constexpr std::array detections{
       detection{run_failing_owners, 1},  detection{run_delayed_links, 1},
-      detection{run_alone, 4},           detection{run_failing_owners, 208},
+      detection{run_alone, 4},           detection{run_unheard_owner, 123},
       detection{run_alone, 1},           detection{run_alone, 1},
       detection{run_alone, 1},           detection{run_delayed_links, 1},
       detection{run_failing_holders, 2}, detection{run_lost_shard, 37},

@@ -159,7 +159,7 @@ TEST_CASE("ddata/map: pages have each entry once, and are limited in entries and
   });
 }
 
-TEST_CASE("ddata/map: values of an earlier schema are read and compared; later ones are refused") {
+TEST_CASE("ddata/map: values of an earlier schema are read and compared") {
   with_data([](data_cluster& nodes) {
     const auto older = nodes[0].map<int, FirstProfile>("m");
     const auto newer = nodes[1].map<int, Profile>("m");
@@ -169,11 +169,31 @@ TEST_CASE("ddata/map: values of an earlier schema are read and compared; later o
     CHECK(newer.pages().get().entries.at(0).second == Profile{"Ada", 7});
     CHECK_FALSE(newer.compare_and_set(1, Profile{"Ada", 8}, std::nullopt).get());
     CHECK(newer.compare_and_set(1, Profile{"Ada", 7}, Profile{"Ada", 9}).get());
-    CHECK(older.get(1).wait().error() == errc::schema_mismatch);
-    CHECK(older.compare_and_set(1, {{"Ada"}}, std::nullopt).wait().error() ==
-          errc::schema_mismatch);
     CHECK(has(failure_of(nodes[0].map<int, int>("m").get(1)), "is of type Profile, not i32"));
     CHECK(newer.get(1).get() == Profile{"Ada", 9});
+  });
+}
+
+TEST_CASE(
+    "ddata/map: a value with added fields is read, and only drops_unknown_fields replaces it") {
+  with_data([](data_cluster& nodes) {
+    const auto older = nodes[0].map<int, FirstProfile>("m");
+    const auto dropping = nodes[0].map<int, FirstProfile>("m", {.drops_unknown_fields = true});
+    const auto newer = nodes[1].map<int, Profile>("m");
+    CHECK(newer.put(1, {"Ada", 9}).get());
+    CHECK(newer.put(2, {"Bo", 9}).get());
+
+    CHECK(older.get(1).get().value().name == "Ada");
+    CHECK(older.pages().get().entries.size() == 2);
+    CHECK(older.put(1, {"Cy"}).wait().error() == errc::schema_mismatch);
+    CHECK(older.compare_and_set(1, {{"Ada"}}, std::nullopt).wait().error() ==
+          errc::schema_mismatch);
+    CHECK(newer.get(1).get() == Profile{"Ada", 9});
+
+    CHECK_FALSE(dropping.put(1, {"Cy"}).get());
+    CHECK(dropping.compare_and_set(2, {{"Bo"}}, {{"Di"}}).get());
+    CHECK(newer.get(1).get() == Profile{"Cy", 7});
+    CHECK(newer.get(2).get() == Profile{"Di", 7});
   });
 }
 

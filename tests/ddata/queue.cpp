@@ -83,6 +83,18 @@ TEST_CASE("ddata/queue: the element of a consumer that dies goes to the next one
   });
 }
 
+TEST_CASE("ddata/queue: drops_unknown_fields lets a consumer take elements with added fields") {
+  with_data([](data_cluster& nodes) {
+    const auto dropping = nodes[1].queue<FirstProfile>("q", {.drops_unknown_fields = true});
+    CHECK(nodes[0].queue<Profile>("q").enqueue({"Ada", 1}).get() == 1);
+    CHECK(nodes[0].queue<Profile>("q").enqueue({"Bo", 1}).get() == 2);
+
+    CHECK(nodes[1].queue<FirstProfile>("q").peek().get().value().name == "Ada");
+    CHECK(dropping.dequeue().get().value().name == "Ada");
+    CHECK(dropping.reserve().get().value().value().name == "Bo");
+  });
+}
+
 TEST_CASE("ddata/queue: an element that a consumer cannot decode stays in the queue") {
   with_data([](data_cluster& nodes) {
     const auto newer = nodes[0].queue<Profile>("q");

@@ -38,6 +38,15 @@ struct Lend {
 };
 struct Counter : casty::protocol<Add, GetSum, Keep, Lend, Stop> {};
 
+}  // namespace
+
+template <>
+struct casty::schema<Add> {
+  static constexpr bool is_exact = true;
+};
+
+namespace {
+
 struct State {
   std::int64_t sum = 0;
   std::vector<casty::reply_to<std::int64_t>> replies = {};

@@ -47,6 +47,10 @@ struct OlderAccount : casty::protocol<OlderDeposit, GetBalance> {};
 }  // namespace golden
 
 template <>
+struct casty::schema<golden::Deposit> {
+  static constexpr bool is_exact = true;
+};
+template <>
 struct casty::schema<golden::OlderDeposit> {
   static constexpr std::string_view name = "golden::Deposit";
 };

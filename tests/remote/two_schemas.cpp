@@ -29,6 +29,11 @@ struct GetBalance {
 };
 struct Account : casty::protocol<Deposit, Withdraw, GetBalance> {};
 
+template <>
+struct casty::schema<Deposit> {
+  static constexpr bool is_exact = true;
+};
+
 casty::behavior<Account> account() {
   return behaviors::with_state<Account>(
       std::int64_t{0},

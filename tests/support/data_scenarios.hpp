@@ -11,6 +11,17 @@
 
 namespace support::data {
 
+// The owner applies changes that it cannot confirm.
+inline void crash_unheard(checked_run& run, unsigned node, duration after) {
+  for (unsigned other = 0; other < run.c.size(); ++other) {
+    if (other != node) {
+      run.c.hold(node, other);
+    }
+  }
+  run.c.run_for(after);
+  run.crash(node);
+}
+
 inline void disturb_owner(checked_run& run, unsigned node) {
   simulation::cluster& c = run.c;
   switch (c.below(6)) {
@@ -24,14 +35,9 @@ inline void disturb_owner(checked_run& run, unsigned node) {
       c[node].stop();
       break;
     case 3:
-    case 4:  // the owner applies changes that it cannot confirm
-      for (unsigned other = 0; other < c.size(); ++other) {
-        if (other != node) {
-          c.hold(node, other);
-        }
-      }
-      c.run_for(run.up_to(700));
-      [[fallthrough]];
+    case 4:
+      crash_unheard(run, node, run.up_to(700));
+      break;
     default:
       run.crash(node);
   }
@@ -45,6 +51,16 @@ inline simulation::report run_failing_owners(std::uint64_t seed) {
       run.c.reached("an owner fails while others wait for a lock");
     }
     disturb_owner(run, owner);
+    run.c.run_for(run.up_to(9000));
+    run.c.heal();
+    run.expect_service();
+  });
+}
+
+/// The counter's owner dies with changes that only its own clients can have read.
+inline simulation::report run_unheard_owner(std::uint64_t seed) {
+  return run_drawn(drawn_run(seed), [](checked_run& run) {
+    crash_unheard(run, run.owner_of("hits"), duration::milliseconds(500) + run.up_to(1000));
     run.c.run_for(run.up_to(9000));
     run.c.heal();
     run.expect_service();

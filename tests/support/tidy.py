@@ -406,7 +406,7 @@ def stale_quotes(tree):
             file = tree.root / name
             text = file.read_text() if file.is_file() else None
             if text is not None and part:
-                marked = rf"^// part: {re.escape(part)}\n(.*?)^// end of part$"
+                marked = rf"^ *// part: {re.escape(part)}\n(.*?)^ *// end of part$"
                 found = re.search(marked, text, re.MULTILINE | re.DOTALL)
                 text = found and found[1]
             where = f"{name}: {part}" if part else name

@@ -31,6 +31,7 @@ struct system_settings {
   std::string name = "casty";
   std::uint32_t workers = 0;  ///< threads that run actors; 0: one per usable processor
   double shutdown_deadline_seconds = 10;
+  double drain_timeout_seconds = 5;  ///< for the hooks of `before_termination`
 
   friend bool operator==(const system_settings&, const system_settings&) = default;
 };

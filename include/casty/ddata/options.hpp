@@ -67,6 +67,10 @@ struct structure_options {
   duration timeout = duration::seconds(15);
   /// The name under which this handle arrives at a barrier. Empty: the address of the node.
   party_name party = {};
+  /// A handle reads values to which a later program has added fields. But its `put`,
+  /// `compare_and_set`, `dequeue` and `reserve` fail for them with schema_mismatch, so that the
+  /// fields are not lost. This option accepts their loss.
+  bool drops_unknown_fields = false;
 };
 
 }  // namespace casty

@@ -60,7 +60,7 @@ class page_reader {
   }
   template <class Value>
   [[nodiscard]] Value value() const {
-    return detail::decode_value<Value>(label_, value_);
+    return detail::decode_value<Value>(label_, value_, true);
   }
 
  private:

@@ -50,7 +50,8 @@ class reservation {
     if (outcome.label == nullptr) {
       return std::nullopt;
     }
-    auto decoded = detail::decode_value<Element>(*outcome.label, outcome.value);
+    auto decoded =
+        detail::decode_value<Element>(*outcome.label, outcome.value, outcome.skips_fields);
     return reservation(std::move(decoded), std::move(outcome.owner));
   }
 

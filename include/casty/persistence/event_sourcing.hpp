@@ -12,6 +12,7 @@
 #include "casty/persistence/detail/entity.hpp"
 #include "casty/persistence/effect.hpp"
 #include "casty/persistence/event_names.hpp"
+#include "casty/persistence/events.hpp"
 #include "casty/persistence/journal.hpp"
 
 namespace casty {
@@ -92,6 +93,9 @@ struct snapshot_policy {
   std::uint64_t events = 0;     ///< take one after this many events; 0: never
   std::uint32_t keep = 2;       ///< number of snapshots to keep, at least 1
   bool deletes_events = false;  ///< delete events up to the oldest kept snapshot
+  /// An entity that has met fields of a later program saves no snapshot and deletes no event, so
+  /// that program finds them again. After a permanent rollback, this option accepts their loss.
+  bool drops_unknown_fields = false;
 };
 
 /// The parts of an event-sourced actor, for `behaviors::event_sourced`.
@@ -123,7 +127,8 @@ namespace behaviors {
 ///   the journal.
 /// - The journal rejects a second actor for the same entity, which then fails with
 ///   `errc::conflict`.
-/// - A stored event that cannot be read fails the actor. Events are never skipped.
+/// - A stored event that cannot be read fails the actor. Events are never skipped, but unknown
+///   fields at their end are: see `snapshot_policy::drops_unknown_fields`.
 ///
 /// @tparam State  Must be copyable, and serializable if snapshots are used.
 /// @throws        `casty::error` with bad_argument if snapshots are enabled for a state that is not

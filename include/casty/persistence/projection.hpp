@@ -70,6 +70,9 @@ struct projection {
   std::function<void(std::uint64_t position)> on_page = {};
   /// Delay before the next read, after all events have been handled.
   duration every = duration::seconds(1);
+  /// Skips the fields that a later program has added to an event. Otherwise such an event fails the
+  /// actor, because its position would pass these fields for good.
+  bool ignores_new_fields = false;
 };
 
 namespace detail {
@@ -149,7 +152,10 @@ class projector {
     if (!detail::is_stored_as<Event>(stored)) {
       return false;
     }
-    const Event event = detail::decode_event<Event>(stored, placed.entity, placed.sequence);
+    bool has_skipped = false;
+    const Event event =
+        detail::decode_event<Event>(stored, placed.entity, placed.sequence,
+                                    parts_->ignores_new_fields ? &has_skipped : nullptr);
     using handler = typename plan::template handler<Event>;
     using form = typename described<events, positioned_event_tag, handler>::shape;
     const handler& function =

@@ -23,8 +23,9 @@ struct node_lost {
 // Implicit constructors use the deprecated fields.
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
-/// A message type has different schemas on two nodes. The receiving node rejects messages of this
-/// type, and they are lost. Other types are not affected. Both nodes publish this event once.
+/// A message type has schemas on two nodes that differ by more than fields at the end. The
+/// receiving node rejects messages of this type, and they are lost. Other types are not affected.
+/// Both nodes publish this event once.
 struct schema_mismatch {
   std::string address;  ///< address of the other node
   std::string type;     ///< name of the message

@@ -27,9 +27,10 @@ enum class dead_letter_reason : std::uint8_t {
   withdrawn,          ///< a reply of an event-sourced actor whose events did not become durable
   peer_lost,          ///< the node of the receiver was lost before the message arrived there
   start_failed,       ///< the receiver is an entity that cannot start
+  unreadable,         ///< the receiver is an entity whose events this program cannot read
 };
 
-inline constexpr unsigned dead_letter_reasons = 11;
+inline constexpr unsigned dead_letter_reasons = 12;
 
 [[nodiscard]] std::string_view to_string(dead_letter_reason reason) noexcept;
 

@@ -29,6 +29,8 @@ struct system_options {
   /// Configuration of the system and of all its actors, including children:
   /// `.config = casty::load_config()`.
   shared_configuration config = {};
+  /// Time for which the termination waits for the holds of `before_termination`. Negative: 5 s.
+  duration drain_timeout = duration::seconds(-1);
 };
 
 /// Options of an actor. The configuration provides missing options.

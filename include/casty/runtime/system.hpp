@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 
 #include "casty/core/behaviors.hpp"
@@ -13,6 +14,7 @@
 #include "casty/runtime/log.hpp"
 #include "casty/runtime/options.hpp"
 #include "casty/runtime/platform.hpp"
+#include "casty/runtime/termination.hpp"
 #include "casty/runtime/timers.hpp"
 
 namespace casty {
@@ -163,9 +165,33 @@ class actor_system {
   ///           names those with a running or suspended handler.
   bool drain(duration deadline = duration::seconds(5));
 
-  /// Stops all actors and ends the workers, like the destructor, within `deadline`. Later messages
-  /// become dead letters, and pending asks fail. Other nodes notify the watchers of this system's
-  /// actors. A second call waits for the first one, and returns its result.
+  /// Calls `hook` at the beginning of the termination, while the system still works as usual. A
+  /// server stops accepting requests there, and keeps the hold until it has answered the open ones:
+  ///
+  ///     const auto hook = system.before_termination("http", [&](casty::termination_hold hold) {
+  ///       server.close_and_drain(std::move(hold));
+  ///     });
+  ///
+  /// Hooks run on the thread that terminates the system, the last registered one first. The
+  /// termination continues when all holds have ended, or after `system_options::drain_timeout`. The
+  /// log names a hook that is late or throws.
+  ///
+  /// @param hook  Takes a `termination_hold`, or nothing.
+  /// @throws      `casty::error` with system_terminated if the termination has begun.
+  template <class Hook>
+    requires std::is_invocable_v<Hook&, termination_hold> || std::is_invocable_v<Hook&>
+  termination_hook before_termination(std::string_view name, Hook hook) {
+    return detail::add_termination_hook(
+        services_, name,
+        detail::termination_call(detail::termination_call_of<Hook>{std::move(hook)}));
+  }
+  /// True from the beginning of the termination on, before the first hook runs.
+  [[nodiscard]] bool is_terminating() const noexcept;
+
+  /// Runs the hooks of `before_termination`. Then it stops all actors and ends the workers, like
+  /// the destructor, within `deadline`. Later messages become dead letters, and pending asks fail.
+  /// Other nodes notify the watchers of this system's actors. A second call waits for the first
+  /// one, and returns its result.
   ///
   /// Suspended handlers may finish during the first half of this time, because a reply can come
   /// from any thread. After 1 s the log names their actors, and what they await. Handlers that

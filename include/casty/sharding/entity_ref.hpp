@@ -49,6 +49,10 @@ void check_deadline(duration deadline);
 /// @throws  `casty::error` with bad_argument if the actor is not an entity of this protocol.
 void passivate_entity(const actor_handle& entity, const void* protocol);
 
+/// True if an ask of this thread must fail unsent, because its node leaves the cluster.
+[[nodiscard]] bool is_too_late(const system_services* asker) noexcept;
+[[nodiscard]] constexpr bool is_too_late(const cell* /*asker*/) noexcept { return false; }
+
 /// The shard actors of a type on this node, by number.
 using shard_actors = std::shared_ptr<const std::vector<actor_handle>>;
 
@@ -87,6 +91,10 @@ template <template <class> class Ask, class Message, class Asker, class Send, cl
   detail::name_entity(block, id);
   awaitable_with<Ask<reply_type>, Fields...> made = ask_access::make<Ask<reply_type>>(block);
   reply_to<reply_type> reply = reply_access::make<reply_type>(block);
+  if (detail::is_too_late(asker)) [[unlikely]] {
+    reply_access::fail(reply, errc::system_terminated);
+    return made;
+  }
   meta::argument_pack<std::make_integer_sequence<unsigned, trailing>, Fields...> pack{
       {std::forward<Fields>(fields)}...};
   send(block, detail::built<Message>([&](void* storage) {
@@ -157,6 +165,9 @@ shard_envelope(std::string, Message) -> shard_envelope<Message>;
 /// messages to its entities may be lost. They become dead letters unless the member had
 /// acknowledged them.
 ///
+/// A terminating node completes the open asks of its threads. After its termination hooks, their
+/// new asks fail with `errc::system_terminated`, and are not sent.
+///
 /// @thread  Any.
 template <class Protocol>
 class entity_ref {
@@ -191,6 +202,7 @@ class entity_ref {
   /// - unavailable if this node was removed from the cluster, or if the cluster has claimed the
   ///   journal again during the request. The same holds.
   /// - start_failed if the entity cannot start. The same holds.
+  /// - schema_mismatch if its node cannot read the request, or its events. The same holds.
   /// - no_reply if the handler fails three times, or persists events without a reply
   /// - not_event_sourced
   /// - too_large if the request or the reply exceeds the limit for sending between nodes

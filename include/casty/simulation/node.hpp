@@ -128,6 +128,11 @@ class node {
   /// @throws  `casty::error` with bad_argument if `times` is 0.
   void slow_down(std::uint32_t times);
 
+  /// Sets `cluster_options::version` for later processes, to simulate a rolling update.
+  void set_version(std::string version);
+  /// The version for the next start. The program reads it to choose its code.
+  [[nodiscard]] const std::string& version() const noexcept;
+
   /// Message counts of all processes of this node that have ended.
   [[nodiscard]] const actor_system::message_counts& ended_counts() const noexcept;
 

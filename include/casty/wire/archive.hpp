@@ -30,6 +30,7 @@
 #include "casty/wire/elements.hpp"
 #include "casty/wire/hash_tables.hpp"
 #include "casty/wire/members.hpp"
+#include "casty/wire/schema.hpp"
 #include "casty/wire/shared_objects.hpp"
 
 namespace casty::wire {
@@ -38,7 +39,20 @@ namespace casty::wire {
 /// overflow the stack of the reader.
 inline constexpr unsigned nesting_max = 128;
 
+class field_plan;  // the fields in which another program's schema of a type differs
+
 namespace detail {
+
+[[nodiscard]] std::uint64_t common_fields(const field_plan& plan, std::uint64_t key,
+                                          std::uint64_t known) noexcept;
+
+// A struct without a portable name is in no schema, and so in no plan.
+template <class Struct>
+inline constexpr std::uint64_t struct_key_of = 0;
+template <class Struct>
+  requires has_a_name<Struct>
+inline constexpr std::uint64_t struct_key_of<Struct> =
+    detail::struct_key(name_of<Struct>, version_of<Struct>, member_count<Struct>);
 
 [[noreturn]] void throw_too_deep();
 [[noreturn]] void throw_not_shareable();
@@ -73,7 +87,8 @@ class output_archive : public cereal::OutputArchive<output_archive> {
     byte_buffer* to = nullptr;
     message_writer* message = nullptr;
     unsigned depth = 0;
-    bool is_stored = false;  // see `encode_stored`
+    bool is_stored = false;            // see `encode_stored`
+    const field_plan* plan = nullptr;  // omits the fields that the reader does not know
   };
   [[nodiscard]] value_state& value() noexcept { return value_; }
   [[nodiscard]] byte_buffer& bytes() noexcept { return *value_.to; }
@@ -85,6 +100,14 @@ class output_archive : public cereal::OutputArchive<output_archive> {
     }
   }
   void leave() noexcept { --value_.depth; }
+  /// Writes and returns the number of fields that follow, out of `known` ones.
+  [[nodiscard]] std::uint64_t write_fields(std::uint64_t key, std::uint64_t known) {
+    if (value_.plan != nullptr) [[unlikely]] {
+      known = detail::common_fields(*value_.plan, key, known);
+    }
+    value_.to->append_varint(known);
+    return known;
+  }
 
   [[nodiscard]] detail::shared_objects& shared() { return detail::made(shared_); }
   // Hides the function of cereal with the same name, which cereal calls.
@@ -120,7 +143,8 @@ class input_archive : public cereal::InputArchive<input_archive> {
     ref_resolver* refs = nullptr;
     unsigned depth = 0;
     missing_fields missing = missing_fields::refused;
-    bool is_stored = false;  // see `decode_stored`
+    bool is_stored = false;            // see `decode_stored`
+    const field_plan* plan = nullptr;  // skips the fields that only the writer knows
   };
   [[nodiscard]] value_state& value() noexcept { return value_; }
   [[nodiscard]] byte_reader& bytes() noexcept { return value_.from; }
@@ -131,15 +155,18 @@ class input_archive : public cereal::InputArchive<input_archive> {
     }
   }
   void leave() noexcept { --value_.depth; }
-  /// Returns the number of stored fields, out of `known` ones.
+  /// Returns the number of stored fields. Only with a plan, it may be above `known`.
   [[nodiscard]] std::uint64_t read_fields(std::uint64_t known) {
     const std::uint64_t stored = value_.from.read_varint();
-    if (stored != known && (stored > known || value_.missing == missing_fields::refused))
-        [[unlikely]] {
-      detail::throw_other_fields(value_.from, stored, known);
+    if (stored != known) [[unlikely]] {
+      if (stored > known ? value_.plan == nullptr : value_.missing == missing_fields::refused) {
+        detail::throw_other_fields(value_.from, stored, known);
+      }
     }
     return stored;
   }
+  /// Skips the fields from `known` to `stored`, after the known ones were read.
+  void skip_fields(std::uint64_t key, std::uint64_t known, std::uint64_t stored);
 
   [[nodiscard]] detail::shared_objects& shared() { return detail::made(shared_); }
   // Hide the functions of cereal with the same names, which cereal calls.
@@ -324,8 +351,13 @@ void load(input_archive& archive, std::vector<Number, Allocator>& numbers) {
 /// field.
 template <derived_layout Struct>
 void save(output_archive& archive, const Struct& value) {
-  archive.bytes().append_varint(member_count<Struct>);
-  wire::for_each_member(value, [&](const auto& field) { archive(field); });
+  std::uint64_t left = archive.write_fields(detail::struct_key_of<Struct>, member_count<Struct>);
+  wire::for_each_member(value, [&](const auto& field) {
+    if (left > 0) {
+      --left;
+      archive(field);
+    }
+  });
 }
 template <derived_layout Struct>
 void load(input_archive& archive, Struct& value) {
@@ -336,6 +368,10 @@ void load(input_archive& archive, Struct& value) {
       archive(field);
     }
   });
+  if (left != 0) [[unlikely]] {
+    archive.skip_fields(detail::struct_key_of<Struct>, member_count<Struct>,
+                        member_count<Struct> + left);
+  }
 }
 
 }  // namespace casty::wire

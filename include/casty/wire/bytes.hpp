@@ -134,6 +134,10 @@ class byte_reader {
       next_ += count;
     }
   }
+  void skip(std::size_t count) {
+    need(count);
+    next_ += count;
+  }
   template <portable_number Number>
   [[nodiscard]] Number read_number() {
     need(sizeof(Number));

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string_view>
 #include <type_traits>
 #include <utility>
@@ -103,13 +104,15 @@ void encode_with(byte_buffer& to, const Type& value, origin read_from) {
 }
 
 template <class Type>
-[[nodiscard]] Type decode_with(byte_view from, missing_fields missing, origin read_from) {
+[[nodiscard]] Type decode_with(byte_view from, missing_fields missing, origin read_from,
+                               const field_plan* plan = nullptr) {
   Type value{};
   try {
     auto&& archive = detail::archive_for<input_archive, Type>();
     const outer_value outer(archive);
     archive.begin(from, missing);
     archive.value().is_stored = read_from == origin::storage;
+    archive.value().plan = plan;
     archive(value);
     if (archive.bytes().left() != 0) [[unlikely]] {
       detail::throw_left_over(detail::label_name_of<Type>, archive.bytes().position(),
@@ -120,6 +123,12 @@ template <class Type>
   }
   return value;
 }
+
+// Null if the schemas differ in more than fields that can be skipped or defaulted.
+[[nodiscard]] std::shared_ptr<const field_plan> plan_for_stored(std::string_view local,
+                                                                std::string_view stored);
+// True if `stored` has fields at the end of structs that `local` lacks, and is otherwise equal.
+[[nodiscard]] bool has_more_fields(std::string_view stored, std::string_view local);
 
 }  // namespace detail
 
@@ -192,20 +201,43 @@ template <class Type>
   }
 }
 
+/// True if a later program has written bytes with this label: they have a higher version than
+/// `Type`, or fields that `Type` lacks.
+template <serializable Type>
+[[nodiscard]] bool is_newer(const type_label& stored) {
+  if (stored.version == version_of<Type>) {
+    return detail::has_more_fields(stored.description, description_of<Type>);
+  }
+  if constexpr (upcasted<Type>) {
+    return stored.version > version_of<Type> || wire::is_newer<older_of<Type>>(stored);
+  } else {
+    return stored.version > version_of<Type>;
+  }
+}
+
 /// Like `decode`, for bytes that may be older than `Type`. Fields may be missing at the end of
 /// structs. Bytes of a lower version are converted by the upcasters in `casty::schema`. It reads
 /// all that `encode_stored` writes, so it is not meant for bytes of strangers.
 ///
+/// @param has_skipped  If it is not null, the bytes may also have further fields at the end of
+///                     structs, unless `is_exact<Type>`. Then it is set to true.
 /// @throws  `casty::error` with `errc::schema_mismatch`, and both schemas, if the bytes cannot be
 ///          converted. With `errc::corrupt` if they are invalid.
 template <serializable Type>
-[[nodiscard]] Type decode_stored(const type_label& stored, byte_view from) {
+[[nodiscard]] Type decode_stored(const type_label& stored, byte_view from, bool* has_skipped) {
+  constexpr detail::origin storage = detail::origin::storage;
   if (stored.version == version_of<Type>) {
     if (stored.description == description_of<Type>) [[likely]] {
-      return detail::decode_with<Type>(from, missing_fields::refused, detail::origin::storage);
+      return detail::decode_with<Type>(from, missing_fields::refused, storage);
     }
     if (wire::extends(description_of<Type>, stored.description)) {
-      return detail::decode_with<Type>(from, missing_fields::defaulted, detail::origin::storage);
+      return detail::decode_with<Type>(from, missing_fields::defaulted, storage);
+    }
+    if (has_skipped != nullptr && !is_exact<Type>) {
+      if (const auto plan = detail::plan_for_stored(description_of<Type>, stored.description)) {
+        *has_skipped = true;
+        return detail::decode_with<Type>(from, missing_fields::defaulted, storage, plan.get());
+      }
     }
   } else if constexpr (upcasted<Type>) {
     using older = older_of<Type>;
@@ -215,10 +247,14 @@ template <serializable Type>
                   "casty::schema: the parameter of upcast needs the name of the newer type, "
                   "or one of its former names");
     if (stored.version < version_of<Type>) {
-      return schema<Type>::upcast(wire::decode_stored<older>(stored, from));
+      return schema<Type>::upcast(wire::decode_stored<older>(stored, from, has_skipped));
     }
   }
   detail::throw_unreadable(stored, label_of<Type>);
+}
+template <serializable Type>
+[[nodiscard]] Type decode_stored(const type_label& stored, byte_view from) {
+  return wire::decode_stored<Type>(stored, from, nullptr);
 }
 
 }  // namespace casty::wire

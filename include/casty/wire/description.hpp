@@ -28,10 +28,16 @@ namespace casty::wire {
 
 namespace detail {
 
-// Outputs for a description: they compute its length, or store its characters.
+// Outputs for a description: they compute its length, or store its characters. `meet` is called
+// for each struct.
 struct text_length {
   std::size_t value = 0;
+  bool has_exact_struct = false;
   constexpr void put(std::string_view text) noexcept { value += text.size(); }
+  template <class Struct>
+  constexpr void meet() noexcept {
+    has_exact_struct = has_exact_struct || marked_exact<Struct>;
+  }
 };
 template <std::size_t Length>
 struct text_of {
@@ -134,6 +140,9 @@ constexpr void describe(Sink& to) {
   } else if constexpr (shaped<Type>) {
     detail::describe_shaped<Type, Above...>(to);
   } else {
+    if constexpr (requires { to.template meet<Type>(); }) {
+      to.template meet<Type>();
+    }
     to.put(name_of<Type>);
     to.put("/");
     detail::put_number(to, version_of<Type>);
@@ -151,13 +160,15 @@ constexpr void describe(Sink& to) {
 }
 
 template <class Type>
+inline constexpr text_length measured = [] {
+  text_length counted;
+  detail::describe<Type>(counted);
+  return counted;
+}();
+
+template <class Type>
 consteval auto written() {
-  constexpr std::size_t length = [] {
-    text_length counted;
-    detail::describe<Type>(counted);
-    return counted.value;
-  }();
-  text_of<length> text;
+  text_of<measured<Type>.value> text;
   detail::describe<Type>(text);
   return text.value;
 }
@@ -167,15 +178,6 @@ inline constexpr auto description_text = detail::written<Type>();
 
 }  // namespace detail
 
-/// The 64-bit hash of a description: FNV-1a (Fowler, Noll, Vo 1991).
-[[nodiscard]] constexpr std::uint64_t fingerprint_of_text(std::string_view description) noexcept {
-  std::uint64_t hash = 0xCBF29CE484222325U;
-  for (const char letter : description) {
-    hash = (hash ^ static_cast<unsigned char>(letter)) * 0x100000001B3U;
-  }
-  return hash;
-}
-
 /// The schema of `Type` as text.
 template <sendable Type>
 inline constexpr std::string_view description_of{detail::description_text<Type>.data(),
@@ -183,6 +185,11 @@ inline constexpr std::string_view description_of{detail::description_text<Type>.
 
 template <sendable Type>
 inline constexpr std::uint64_t fingerprint_of = wire::fingerprint_of_text(description_of<Type>);
+
+/// True if `Type` is or contains a struct whose `casty::schema` has `is_exact = true`. Then a node
+/// refuses the message from a peer with other fields, and stored fields are never skipped.
+template <sendable Type>
+inline constexpr bool is_exact = detail::measured<Type>.has_exact_struct;
 
 /// True if bytes with the schema `older` can be read with the schema `newer`. The only allowed
 /// difference is that `older` lacks fields at the end of structs. The names of structs may differ,

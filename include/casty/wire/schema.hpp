@@ -18,15 +18,26 @@ namespace casty {
 ///       static constexpr std::uint32_t version = 2;                     // default: 1
 ///       static constexpr std::string_view former_names[] = {"Paid"};    // can still be read
 ///       static bank::Deposited upcast(const bank::DepositedV1& older);  // from a lower version
+///       static constexpr bool is_exact = true;                          // see `wire::is_exact`
+///       static bank::Deposited sample();                                // see `wire::check_lock`
 ///     };
 ///
-/// A new field at the end with a default value needs no specialization: bytes without the field can
-/// still be read. Every other change of the schema needs a new version, and an upcaster from the
-/// old type, which has the same name.
+/// A new field at the end with a default value needs no specialization: a reader defaults missing
+/// fields, and skips unknown ones. Every other change of a stored type needs a new version, and an
+/// upcaster from the old type, which has the same name.
 template <class Type>
 struct schema {};
 
 namespace wire {
+
+/// The 64-bit hash of a description: FNV-1a (Fowler, Noll, Vo 1991).
+[[nodiscard]] constexpr std::uint64_t fingerprint_of_text(std::string_view description) noexcept {
+  std::uint64_t hash = 0xCBF29CE484222325U;
+  for (const char letter : description) {
+    hash = (hash ^ static_cast<unsigned char>(letter)) * 0x100000001B3U;
+  }
+  return hash;
+}
 
 namespace detail {
 
@@ -91,6 +102,15 @@ constexpr std::uint32_t version() noexcept {
   } else {
     return 1;
   }
+}
+
+template <class Type>
+concept marked_exact = requires { requires schema<Type>::is_exact; };
+
+// Identifies a struct in a `field_plan`.
+constexpr std::uint64_t struct_key(std::string_view name, std::uint64_t version,
+                                   std::uint64_t fields) noexcept {
+  return wire::fingerprint_of_text(name) + (version << 16U) + fields;
 }
 
 template <class Newer, class Older>

@@ -22,6 +22,7 @@
 #include "remote/node.hpp"
 #include "remote/node_platform.hpp"
 #include "runtime/messaging/ask_errors.hpp"
+#include "runtime/messaging/open_requests.hpp"
 #include "runtime/state/worker.hpp"
 #include "runtime/system/engine.hpp"
 
@@ -310,13 +311,18 @@ struct clustered_actor_system::parts {
   }
 
   void leave_cluster() {
-    platform->transport().post([this] { membership->leave(); });
-    if (!has_cluster) {
-      return;
+    const bool has_entities = has_cluster && membership->shards().is_used();
+    if (has_entities) {
+      platform->wait_until([this] { return !detail::has_open_requests(*node.system()); },
+                           reply_timeout);
     }
-    platform->wait_until([this] { return membership->has_left(); }, leave_timeout);
-    if (membership->shards().is_used()) {  // this node forwards the replies to some asks
+    platform->transport().post([this] { membership->leave(); });
+    if (has_cluster) {
+      platform->wait_until([this] { return membership->has_left(); }, leave_timeout);
+    }
+    if (has_entities) {  // this node forwards the replies to some asks
       platform->wait_until([this] { return node.owed() == 0; }, reply_timeout);
+      node.fail_asks(&detail::is_counted_request);
     }
   }
 

@@ -5,9 +5,11 @@
 #include <deque>
 #include <optional>
 #include <set>
+#include <string_view>
 #include <tuple>
 #include <utility>
 
+#include "cluster/services/program_versions.hpp"
 #include "cluster/state/copy_placement.hpp"
 
 namespace casty::cluster {
@@ -258,6 +260,22 @@ class replicated_plan {
   bool has_moves_ = false;
 };
 
+// For a failover. Members that leave or drain do not count, because they are the last choice.
+void keep_newest_version(const cluster_state& state, std::vector<owner_candidate>& candidates) {
+  std::vector<member_id> staying;
+  for (const owner_candidate& each : candidates) {
+    if (!each.is_leaving && !each.is_draining) {
+      staying.push_back(each.member);
+    }
+  }
+  if (!staying.empty()) {
+    const std::string_view newest = newest_version(state, staying);
+    std::erase_if(candidates, [&](const owner_candidate& each) {
+      return state.find(each.member)->node.version != newest;
+    });
+  }
+}
+
 }  // namespace
 
 // A leaving member gets a shard only if it has the last copy, and another store can receive it.
@@ -271,7 +289,10 @@ std::vector<owner_change> assign_replicated(
     if (row.owner != 0 || (row.former_owner != 0 && !has_lease_ended(row.former_owner))) {
       continue;
     }
-    const std::vector<owner_candidate> candidates = choice.candidates(shard);
+    std::vector<owner_candidate> candidates = choice.candidates(shard);
+    if (!choice.copies().rows[shard].in_sync.empty()) {
+      keep_newest_version(state, candidates);
+    }
     const owner_candidate* const best = choice.best_of(candidates);
     if (best != nullptr && (!best->is_leaving || choice.has_eligible_store())) {
       ++choice.owned(best->member);

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cluster/services/copy_owners.hpp"
+#include "cluster/services/program_versions.hpp"
 #include "cluster/state/described_member.hpp"
 #include "net/transport/host_and_port.hpp"
 
@@ -32,16 +33,22 @@ const std::string& version_of(const cluster_state& state, member_id id) {
   return state.find(id)->node.version;
 }
 
+// A failover must not give shards to an old node that has restarted during an update. But a
+// rollback has a lower version, so its hand-offs go to the version of the youngest member.
+enum class preferred_version : bool { of_youngest, newest };
+
 // The members that can receive shards of a type. During a rolling update, these are only the
-// members with the version of the youngest member. From other members, the shards would soon have
-// to move again.
-std::vector<member_id> receivers_of(const cluster_state& state, const shard_type& type) {
+// members with one version. From other members, the shards would soon have to move again.
+std::vector<member_id> receivers_of(const cluster_state& state, const shard_type& type,
+                                    preferred_version preferred = preferred_version::of_youngest) {
   std::vector<member_id> receivers;
   std::ranges::copy_if(type.hosts, std::back_inserter(receivers),
                        [&](member_id id) { return can_receive(state, id); });
   if (!receivers.empty()) {
-    const std::string& newest = version_of(state, receivers.back());
-    std::erase_if(receivers, [&](member_id id) { return version_of(state, id) != newest; });
+    const std::string_view chosen = preferred == preferred_version::newest
+                                        ? newest_version(state, receivers)
+                                        : std::string_view(version_of(state, receivers.back()));
+    std::erase_if(receivers, [&](member_id id) { return version_of(state, id) != chosen; });
   }
   return receivers;
 }
@@ -317,10 +324,11 @@ std::vector<change> shard_allocator::decide(duration now, const cluster_state& s
   std::vector<change> changes;
   counts total = count_all(state);
   for (const auto& [name, type] : state.get().shards) {
-    const std::vector<member_id> receivers = receivers_of(state, type);
-    if (receivers.empty() ||
-        std::ranges::find(type.rows, 0, &shard_row::owner) == type.rows.end() ||
-        !may_begin(now, state, name, type)) {
+    if (std::ranges::find(type.rows, 0, &shard_row::owner) == type.rows.end()) {
+      continue;
+    }
+    const std::vector<member_id> receivers = receivers_of(state, type, preferred_version::newest);
+    if (receivers.empty() || !may_begin(now, state, name, type)) {
       continue;
     }
     if (state.get().copies.contains(name)) {

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <span>
 
 #include "casty/core/error.hpp"
 #include "casty/remote/detail/remote_node.hpp"
 #include "casty/wire/bytes.hpp"
+#include "casty/wire/schema.hpp"
 #include "cluster/services/protocols.hpp"
 
 namespace casty::cluster {
@@ -20,6 +22,16 @@ byte_view bytes_of(const std::string& text) noexcept {
   return {reinterpret_cast<const std::byte*>(text.data()), text.size()};
 }
 
+// Reading them would create their proxies.
+void skip_refs(wire::byte_reader& reader) {
+  for (std::size_t left = reader.read_count(); left != 0; --left) {
+    reader.skip(reader.read_count());    // the address of the node
+    reader.skip(sizeof(std::uint64_t));  // its incarnation
+    (void)reader.read_varint();          // the number of the actor
+    reader.skip(reader.read_count());    // its path
+  }
+}
+
 }  // namespace
 
 shared_services::shared_services(actor_system& system, wire::ref_codec& refs, std::string address,
@@ -28,7 +40,8 @@ shared_services::shared_services(actor_system& system, wire::ref_codec& refs, st
   detail::share_services(detail::services_of(system_), *this);
 }
 
-// A value contains the fingerprints of the protocol's messages, and the refs.
+// A value contains the fingerprints of the protocol's messages, the refs, and the hashes of the
+// messages' names. Nodes of 94109b0 neither write nor read the hashes.
 void shared_services::share(std::string_view name, const void* protocol,
                             const std::vector<detail::actor_handle>& actors) {
   const wire::protocol_descriptor* const descriptor = detail::description_of(protocol);
@@ -52,6 +65,9 @@ void shared_services::share(std::string_view name, const void* protocol,
   value.append_varint(actors.size());
   for (const detail::actor_handle& each : actors) {
     refs_.write_ref(value, each, *descriptor);
+  }
+  for (unsigned at = 0; at < descriptor->count; ++at) {
+    value.append_number(wire::fingerprint_of_text(descriptor->messages[at].name));
   }
   const byte_view bytes = value.view();
   write_(std::move(key), std::string(reinterpret_cast<const char*>(bytes.data()), bytes.size()));
@@ -100,19 +116,26 @@ void shared_services::record_changed(member_id member, const std::string& key,
   }
 }
 
-// As for a lookup, one message with the same schema is enough. Others are refused when they are
-// sent.
+// One message with the same schema or name is enough. A message that does not fit is refused when
+// it is sent.
 bool shared_services::is_usable(member_id member, std::string_view name, const std::string& value,
                                 const wire::protocol_descriptor& descriptor) {
   std::string reason = "none of its messages has the same schema on both nodes";
+  const std::span messages(descriptor.messages, descriptor.count);
   try {
     wire::byte_reader reader(bytes_of(value));
     for (std::size_t left = reader.read_count(); left != 0; --left) {
-      const auto fingerprint = reader.read_number<std::uint64_t>();
-      if (std::any_of(descriptor.messages, descriptor.messages + descriptor.count,
-                      [&](const wire::message_descriptor& each) {
-                        return each.fingerprint == fingerprint;
-                      })) {
+      if (std::ranges::count(messages, reader.read_number<std::uint64_t>(),
+                             &wire::message_descriptor::fingerprint) != 0) {
+        return true;
+      }
+    }
+    skip_refs(reader);
+    while (reader.left() != 0) {
+      const auto hash = reader.read_number<std::uint64_t>();
+      if (std::ranges::any_of(messages, [&](const wire::message_descriptor& each) {
+            return !each.is_exact && wire::fingerprint_of_text(each.name) == hash;
+          })) {
         return true;
       }
     }

@@ -128,6 +128,11 @@ task<void> entity_base::recover() {
       if (++own_outages == own_outages_max) {
         throw error(outage);
       }
+    } catch (const error& failed) {
+      if (failed.code() == errc::schema_mismatch || failed.code() == errc::unknown_type) {
+        report_unreadable(failed);
+      }
+      throw;
     }
     if (!is_current_) {
       auto pause = sleeping(self_, outage_pause);
@@ -188,6 +193,7 @@ task<void> entity_base::replay_journal() {
   reset_state();
   requests_.clear();
   sequence_ = 0;
+  is_partial_ = false;
   if (codec() != nullptr) {
     auto loading =
         request_timed<snapshot_result>(self_, settings().journal, journal_operation::load,
@@ -260,6 +266,10 @@ task<void> entity_base::restore(const stored_snapshot& snapshot) {
   const outdated_snapshot outdated{settings().id, snapshot.sequence, snapshot.state.type.label(),
                                    codec()->type().label()};
   const bool is_outdated = !codec()->is_whole_state(snapshot.state.type);
+  const bool is_newer = is_outdated && codec()->is_newer_state(snapshot.state.type);
+  if (is_newer) {
+    become_partial(snapshot.state.type);
+  }
   if (is_outdated) {
     auto loading = load(0, 1).outcome();
     result<event_page> reply = co_await loading;
@@ -280,7 +290,7 @@ task<void> entity_base::restore(const stored_snapshot& snapshot) {
     throw unreadable_snapshot::from_current_exception(snapshot.sequence);
   }
   sequence_ = snapshot.sequence;
-  if (is_outdated) {
+  if (is_outdated && !is_newer) {
     log_defaulted(log_of(self_), outdated);
   }
 }
@@ -346,6 +356,10 @@ void entity_base::write_last_batch() noexcept { batch_->write_last(*this); }
 
 // Recovery does not read records of requests before the snapshot, so they are stored again.
 task<void> entity_base::save_snapshot() {
+  if (is_partial_) {
+    last_snapshot_ = sequence_;
+    co_return;
+  }
   const std::uint64_t sequence = sequence_;
   std::vector<stored_value> records =
       token_ == nullptr ? std::vector<stored_value>() : requests_.stored(*token_);

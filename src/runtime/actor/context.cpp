@@ -31,6 +31,8 @@ void set_recovering(cell* actor, bool is_recovering) {
   rare_data_of(actor).is_recovering = is_recovering;
 }
 
+void set_unreadable(cell* actor) { rare_data_of(actor).is_unreadable = true; }
+
 // Outside the function, where each ask to an entity would check a guard for its destructor.
 static constinit const std::shared_ptr<const fencing_token> no_token;
 

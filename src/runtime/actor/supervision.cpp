@@ -99,6 +99,8 @@ bool will_have_group_strategy(const cell* actor) noexcept {
   return false;
 }
 
+constexpr unsigned failed_starts_counted_max = 100;
+
 // Counts the failed starts of an entity. True if this failure is one.
 bool counts_failed_start(cell* actor) noexcept {
   rare_data* const rare = actor->rare;
@@ -107,7 +109,9 @@ bool counts_failed_start(cell* actor) noexcept {
   }
   const bool is_starting = actor->operations == nullptr || rare->is_recovering;
   rare->failed_starts =
-      is_starting ? static_cast<std::uint8_t>(std::min(rare->failed_starts + 1, 100)) : 0;
+      is_starting
+          ? static_cast<std::uint8_t>(std::min(rare->failed_starts + 1U, failed_starts_counted_max))
+          : 0;
   return is_starting;
 }
 
@@ -115,6 +119,26 @@ void report_entity_end(const cell* actor, entity_end reason) noexcept {
   if (const rare_data& rare = *actor->rare; rare.token != nullptr) {
     rare.token->host->entity_stops(handle_of(actor), reason, rare.failed_starts);
   }
+}
+
+// Ends an entity of a shard whose recovery has met data that it cannot read.
+bool ends_as_unreadable(cell* actor) noexcept {
+  if (actor->rare == nullptr || !std::exchange(actor->rare->is_unreadable, false)) {
+    return false;
+  }
+  bool is_entity = false;
+  for (interceptor* each = actor->rare->interceptors; each != nullptr; each = each->outer) {
+    is_entity = strategy_of(*each) != nullptr && strategy_of(*each)->is_entity_default;
+  }
+  if (is_entity) {
+    std::uint8_t& failed_starts = actor->rare->failed_starts;
+    failed_starts = static_cast<std::uint8_t>(
+        std::clamp<unsigned>(failed_starts + 1U, failed_starts_max, failed_starts_counted_max));
+    actor->rare->stop_reason = dead_letter_reason::unreadable;
+    report_entity_end(actor, entity_end::unreadable);
+    actor->flags |= stop_requested;
+  }
+  return is_entity;
 }
 
 void record_failure(system_services& system, const cell* actor, const envelope* message,
@@ -147,9 +171,12 @@ void worker::fail(cell* actor, envelope* message, const std::exception_ptr& fail
   if ((actor->flags & ending) != 0) {
     system.log.write_exception("actor failed while it stopped", failure,
                                any_ref(handle_of(actor)).path());
-    return;
+  } else if (ends_as_unreadable(actor)) {
+    system.log.write_exception("entity cannot be read, its messages fail", failure,
+                               any_ref(handle_of(actor)).path());
+  } else {
+    decide(actor, failure);
   }
-  decide(actor, failure);
 }
 
 // Applies the strategies, from the innermost to the outermost. If a strategy escalates, or has

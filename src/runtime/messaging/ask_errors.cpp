@@ -183,6 +183,9 @@ std::string text_of(const ask_failure& failure) {
       reason = unreachable().find(text);
     }
   }
+  if (failure.code == errc::schema_mismatch && failure.operations->has_entity_id) {
+    reason = "that node cannot read the request, or the entity's events; its log has the schemas";
+  }
   if (failure.code == errc::timeout && failure.timeout != UINT16_MAX) {
     text += " after " + text_of_timeout(failure.timeout);
   }

@@ -29,6 +29,8 @@ errc error_for(dead_letter_reason reason) noexcept {
       return errc::unavailable;
     case dead_letter_reason::start_failed:
       return errc::start_failed;
+    case dead_letter_reason::unreadable:
+      return errc::schema_mismatch;
     default:
       return errc::no_reply;
   }

@@ -14,6 +14,7 @@
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_times.hpp"
 #include "runtime/messaging/delivery.hpp"
+#include "runtime/messaging/open_requests.hpp"
 #include "runtime/messaging/traced_messages.hpp"
 #include "runtime/services/system_services.hpp"
 
@@ -122,6 +123,7 @@ ask_state* open_ask(system_services* system, const reply_operations& operations,
   if (receiver.actor != nullptr) {
     note_future(*system, block, now.count());
     sample_trace(*system);
+    count_request(*system, block);
   }
   return block;
 }
@@ -139,6 +141,7 @@ bool is_future_abandoned(const ask_state* block) noexcept {
 
 bool complete_future(ask_state* block) noexcept {
   const errc failure = block->failure;
+  const bool is_counted = is_counted_request(block);
   note_end_of_future(block);
   for (std::uint32_t seen = state_of(block);; seen = state_of(block)) {
     if (seen == expired || seen == left) {
@@ -160,6 +163,7 @@ bool complete_future(ask_state* block) noexcept {
     if (!moved) {
       continue;
     }
+    end_request_of(home, is_counted);
     if (seen == called) {
       call_then(block, failure);
     }
@@ -171,6 +175,7 @@ bool complete_future(ask_state* block) noexcept {
 // message `wake` that is on its way.
 void release_future(ask_state* block) noexcept {
   const std::uint32_t state = __atomic_exchange_n(&block->word, left, __ATOMIC_ACQ_REL);
+  end_request_of(*block->home, state != done && is_counted_request(block));
   if (state == done) {
     destroy_reply(block);
   } else if (state == expired) {

@@ -26,6 +26,8 @@ std::string_view to_string(dead_letter_reason reason) noexcept {
       return "peer_lost";
     case dead_letter_reason::start_failed:
       return "start_failed";
+    case dead_letter_reason::unreadable:
+      return "unreadable";
     case dead_letter_reason::late_reply:
       return "late_reply";
     case dead_letter_reason::system_terminated:

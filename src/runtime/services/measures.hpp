@@ -9,6 +9,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -128,6 +129,7 @@ struct system_measures {
   locked<std::optional<stall>> long_handler;
   locked<std::optional<stall>> slow_journal;
   log_limit journal_log;
+  locked<std::set<const void*>> newer_types;  // the labels of stored types that were logged
 
   // Losses are only kept for an observer.
   std::atomic<bool> is_observed = false;

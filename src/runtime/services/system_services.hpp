@@ -68,6 +68,7 @@ struct system_services {
   std::atomic<node_link*> node{nullptr};  // null for a system without a cluster
   std::atomic<std::uint64_t> next_number{1};
   std::atomic<bool> is_terminating{false};
+  std::atomic<bool> has_run_hooks{false};  // the first phase of the termination has ended
   std::atomic<bool> terminated{false};  // no actor can be spawned any more
   // A warning was logged that the configuration cannot supervise some actors.
   std::atomic<bool> has_logged_uncopyable{false};

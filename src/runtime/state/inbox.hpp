@@ -44,6 +44,7 @@ struct alignas(64) worker_inbox {
   worker* owner = nullptr;
   unsigned number = 0;
   std::atomic<const ask_state*> timed_future{nullptr};  // see ask_times.cpp
+  std::atomic<std::uint32_t> open_requests{0};          // see open_requests.hpp
 
   // False if the inbox is closed. Then the envelope still belongs to the caller.
   [[nodiscard]] bool push(envelope* message) noexcept {

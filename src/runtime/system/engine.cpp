@@ -19,7 +19,8 @@ engine::engine(const system_options& options, const casty::platform& requested)
 engine::engine(const system_options& options, const casty::platform& requested,
                const system_setup& settled)
     : worker_pool(settled.name, options.config, requested, settled.log, options.log_to),
-      shutdown_deadline(settled.shutdown_deadline) {
+      shutdown_deadline(settled.shutdown_deadline),
+      drain_timeout(settled.drain_timeout) {
   if (!is_system_name(name)) {
     throw error(errc::bad_name, name);
   }
@@ -122,12 +123,19 @@ bool engine::terminate(duration deadline) {
   if (worker::is_worker_thread()) {
     throw error(errc::would_block, "a system cannot be terminated by one of its actors");
   }
+  if (hooks->is_calling()) {
+    throw error(errc::would_block, "a system cannot be terminated by one of its hooks");
+  }
   // A second caller waits for the first one.
   const std::lock_guard once(terminate_mutex_);
   if (is_terminating.exchange(true, std::memory_order_acq_rel)) {
     return !has_left_threads_.load(std::memory_order_acquire);
   }
   interrupt_signal_waits();
+  if (!is_killed) {
+    hooks->run(*this, drain_timeout);
+  }
+  has_run_hooks.store(true, std::memory_order_seq_cst);
   node_link* const link = node.load(std::memory_order_acquire);
   if (link != nullptr && link->leave_cluster) {
     link->leave_cluster();

@@ -12,6 +12,7 @@
 #include "casty/runtime/platform.hpp"
 #include "runtime/scheduler/worker_pool.hpp"
 #include "runtime/system/spawn_config.hpp"
+#include "runtime/system/termination_hooks.hpp"
 
 namespace casty::detail {
 
@@ -28,6 +29,8 @@ struct engine final : worker_pool {
   bool run_until_signal();
 
   duration shutdown_deadline;
+  duration drain_timeout;
+  std::shared_ptr<termination_hooks> hooks = std::make_shared<termination_hooks>();
   std::mutex receptionist_mutex;
   actor_handle receptionist;  // spawned when it is first needed, see receptionist.cpp
 

@@ -42,10 +42,12 @@ system_setup settings_of(const system_options& requested) {
   made.log = requested.log != log_level::as_configured ? requested.log
              : file == nullptr                         ? plain.log.level
                                                        : file->log.level;
+  const auto chosen = [](duration in_code, double seconds) {
+    return in_code.count() >= 0 ? in_code : duration(std::chrono::duration<double>(seconds));
+  };
   made.shutdown_deadline =
-      requested.shutdown_deadline.count() >= 0
-          ? requested.shutdown_deadline
-          : duration(std::chrono::duration<double>(configured.shutdown_deadline_seconds));
+      chosen(requested.shutdown_deadline, configured.shutdown_deadline_seconds);
+  made.drain_timeout = chosen(requested.drain_timeout, configured.drain_timeout_seconds);
   return made;
 }
 

@@ -18,6 +18,7 @@ struct system_setup {
   unsigned workers;
   log_level log;
   duration shutdown_deadline;
+  duration drain_timeout;
 };
 
 [[nodiscard]] system_setup settings_of(const system_options& requested);

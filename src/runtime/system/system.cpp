@@ -1,6 +1,7 @@
 #include "casty/runtime/system.hpp"
 
 #include <new>
+#include <utility>
 
 #include "runtime/system/engine.hpp"
 
@@ -41,6 +42,15 @@ bool actor_system::drain(duration deadline) { return engine_of(*services_).drain
 
 bool actor_system::terminate(duration deadline) {
   return engine_of(*services_).terminate(deadline);
+}
+
+termination_hook detail::add_termination_hook(system_services* system, std::string_view name,
+                                              termination_call call) {
+  return engine_of(*system).hooks->add(name, std::move(call));
+}
+
+bool actor_system::is_terminating() const noexcept {
+  return services_->is_terminating.load(std::memory_order_acquire);
 }
 
 bool actor_system::run_until_signal() { return engine_of(*services_).run_until_signal(); }

@@ -1,5 +1,6 @@
 #include "cluster/services/shared_services.hpp"
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -228,7 +229,7 @@ TEST_CASE("cluster/shared_services: a node that has left finds only its own acto
   });
 }
 
-// Writes nothing for a ref, and reads each ref as one to the same actor.
+// Writes an empty address for a ref, and reads each ref as one to the same actor.
 class one_actor final : public casty::wire::ref_codec {
  public:
   one_actor(casty::actor_system& system, casty::detail::actor_handle actor)
@@ -236,12 +237,12 @@ class one_actor final : public casty::wire::ref_codec {
 
   void write_ref(casty::wire::byte_buffer& to, const casty::detail::actor_handle& /*actor*/,
                  const casty::wire::protocol_descriptor& /*descriptor*/) override {
-    to.append_varint(0);
+    to.append(empty_address.data(), empty_address.size());
   }
   casty::detail::actor_handle read_ref(
       casty::wire::byte_reader& from,
       const casty::wire::protocol_descriptor& /*descriptor*/) override {
-    (void)from.read_varint();
+    from.skip(empty_address.size());
     return actor_;
   }
   void write_reply_to(casty::wire::message_writer& /*to*/,
@@ -256,6 +257,8 @@ class one_actor final : public casty::wire::ref_codec {
   }
 
  private:
+  static constexpr std::array<char, 11> empty_address = {};  // node, incarnation, number and path
+
   casty::actor_system& system_;
   casty::detail::actor_handle actor_;
 };
@@ -284,6 +287,12 @@ TEST_CASE("cluster/shared_services: a service without a common schema is ignored
   CHECK(warnings.empty());
 
   value.at(1) = static_cast<char>(value.at(1) ^ 1);  // the fingerprint of the only message
+  services.record_changed(2, record, &value);
+  CHECK(desk.find(key).get().size() == 2);  // it may only have gained a field
+  CHECK(warnings.empty());
+
+  SUBCASE("another name") { value.back() = static_cast<char>(value.back() ^ 1); }
+  SUBCASE("a record of 94109b0, without names") { value.resize(value.size() - 8); }
   services.record_changed(2, record, &value);
   CHECK(desk.find(key).get().size() == 1);
   CHECK(warnings == std::vector<std::string>{"a service of another member cannot be used"});

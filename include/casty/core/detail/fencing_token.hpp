@@ -22,6 +22,7 @@ enum class entity_end : std::uint8_t {
   no_lease,       // another member may run it already
   cannot_start,   // it has no strategy of its own, and its start has failed several times
   restart_limit,  // of its own strategy
+  unreadable,     // this program cannot read its events, so no restart can help
 };
 
 /// The shard of an entity, as the runtime sees it.
@@ -76,6 +77,8 @@ struct entity_traits {
 void become_entity(cell* actor, std::shared_ptr<const fencing_token> token, entity_traits traits);
 /// A failure of an event-sourced actor counts as a failed start while the actor recovers.
 void set_recovering(cell* actor, bool is_recovering);
+/// The next failure of an entity of a shard ends it, whatever its strategy.
+void set_unreadable(cell* actor);
 /// Null for an actor that is not an entity of a shard.
 [[nodiscard]] const std::shared_ptr<const fencing_token>& fencing_token_of(
     const cell* actor) noexcept;

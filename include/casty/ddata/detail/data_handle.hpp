@@ -63,7 +63,8 @@ struct data_codec {
   const wire::type_label* label;
   void (*encode)(wire::byte_buffer& to, const void* value);
   /// Converts the bytes of another schema to the current one.
-  void (*recode)(wire::byte_buffer& to, const wire::type_label& stored, byte_view bytes);
+  void (*recode)(wire::byte_buffer& to, const wire::type_label& stored, byte_view bytes,
+                 bool skips_fields);
 };
 
 struct data_arguments {
@@ -82,6 +83,7 @@ struct data_outcome {
   byte_view value = {};
   std::shared_ptr<ddata::grant_owner> owner = {};  // of a new grant
   page_cursor* next = nullptr;
+  bool skips_fields = true;  // those of `value` that the handle does not know
 };
 
 /// The type of a reply.

@@ -68,12 +68,14 @@ consteval auto key_culprit_of() {
 
 // For a type that cannot be serialized, `data_codec_of` has the only error.
 template <class Value>
-[[nodiscard]] Value decode_value(const wire::type_label& stored, byte_view bytes) {
+[[nodiscard]] Value decode_value(const wire::type_label& stored, byte_view bytes,
+                                 bool skips_fields) {
   if constexpr (wire::serializable<Value>) {
     if (!wire::is_titled<Value>(stored.name)) {
       detail::throw_other_value(stored, wire::label_of<Value>);
     }
-    return wire::decode_stored<Value>(stored, bytes);
+    bool has_skipped = false;
+    return wire::decode_stored<Value>(stored, bytes, skips_fields ? &has_skipped : nullptr);
   } else {
     detail::throw_error(errc::bad_argument);
   }
@@ -84,8 +86,9 @@ template <class Value>
   if (outcome.label == nullptr) {
     return std::nullopt;
   }
-  return std::optional<Value>(std::in_place,
-                              detail::decode_value<Value>(*outcome.label, outcome.value));
+  return std::optional<Value>(
+      std::in_place,
+      detail::decode_value<Value>(*outcome.label, outcome.value, outcome.skips_fields));
 }
 
 template <class Value>
@@ -96,8 +99,8 @@ template <class Value>
         [](wire::byte_buffer& to, const void* value) {
           wire::encode(to, *static_cast<const Value*>(value));
         },
-        [](wire::byte_buffer& to, const wire::type_label& stored, byte_view bytes) {
-          wire::encode(to, detail::decode_value<Value>(stored, bytes));
+        [](wire::byte_buffer& to, const wire::type_label& stored, byte_view bytes, bool skips) {
+          wire::encode(to, detail::decode_value<Value>(stored, bytes, skips));
         }};
     return &codec;
   } else {

@@ -189,7 +189,11 @@ class entity final : public entity_base {
     if (!detail::is_stored_as<Event>(stored)) {
       return false;
     }
-    Event event = detail::decode_event<Event>(stored, parts_->entity_id, sequence);
+    bool has_skipped = false;
+    Event event = detail::decode_event<Event>(stored, parts_->entity_id, sequence, &has_skipped);
+    if (has_skipped) [[unlikely]] {
+      become_partial(stored.type);
+    }
     apply(event);
     return true;
   }

@@ -48,17 +48,19 @@ struct entity_settings {
 struct state_codec {
   stored_type (*type)();
   bool (*is_whole_state)(const stored_type& stored);
+  bool (*is_newer_state)(const stored_type& stored);
   stored_value (*save)(const void* state);
   void (*load)(void* state, const stored_snapshot& snapshot, std::string_view entity);
 };
 
 template <class State>
 inline constexpr state_codec codec_of_state = {
-    &stored_type::of<State>, &detail::holds_whole_state<State>,
+    &stored_type::of<State>, &detail::holds_whole_state<State>, &detail::holds_newer_state<State>,
     [](const void* state) { return stored_value::of(*static_cast<const State*>(state)); },
     [](void* state, const stored_snapshot& snapshot, std::string_view entity) {
+      bool has_skipped = false;  // `is_newer_state` has told that
       *static_cast<State*>(state) =
-          detail::decode_event<State>(snapshot.state, entity, snapshot.sequence);
+          detail::decode_event<State>(snapshot.state, entity, snapshot.sequence, &has_skipped);
     }};
 
 /// Keeps the state of a derived `entity` in step with its journal.
@@ -106,6 +108,9 @@ class entity_base {
     return sequence_ - last_snapshot_;
   }
 
+  /// A later program has stored this value, and the state lacks a part of it.
+  void become_partial(const stored_type& stored);
+
   /// Replies to a request that was applied before. False for a new request.
   [[nodiscard]] bool settle(const request_scope& request, const void* message);
   /// Stores the events of a command, together with its request and reply if it has an id.
@@ -150,6 +155,7 @@ class entity_base {
   [[nodiscard]] task<void> replay_journal();
   [[nodiscard]] bool replay_page(const event_page& page);
   [[nodiscard]] task<void> restore(const stored_snapshot& snapshot);
+  void report_unreadable(const error& failure);
   void after_snapshot(const result<journal_status>& reply, std::uint64_t sequence);
 
   cell* self_;
@@ -164,6 +170,7 @@ class entity_base {
   std::vector<std::uint64_t> snapshots_;  // sequence numbers of the newest ones, at most `keep`
   std::size_t records_in_flight_ = 0;     // of the last call of `persist`
   bool is_current_ = false;
+  bool is_partial_ = false;  // it saves no snapshot, and so deletes no event
 };
 
 }  // namespace detail

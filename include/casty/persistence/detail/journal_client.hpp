@@ -97,9 +97,15 @@ template <class State>
          (wire::is_titled<State>(stored.label().name) && wire::is_complete<State>(stored.label()));
 }
 
+template <class State>
+[[nodiscard]] bool holds_newer_state(const stored_type& stored) {
+  return wire::is_titled<State>(stored.label().name) && wire::is_newer<State>(stored.label());
+}
+
+// @param has_skipped  As for `wire::decode_stored`.
 template <class Value>
 [[nodiscard]] Value decode_event(const stored_value& stored, std::string_view entity,
-                                 std::uint64_t sequence) {
+                                 std::uint64_t sequence, bool* has_skipped = nullptr) {
   try {
     if (stored.type == stored_type::of<Value>()) {
       return wire::detail::decode_with<Value>(stored.bytes, wire::missing_fields::refused,
@@ -108,7 +114,7 @@ template <class Value>
     if (!wire::is_titled<Value>(stored.type.label().name)) {
       detail::throw_other_type(stored.type, wire::label_of<Value>);
     }
-    return wire::decode_stored<Value>(stored.type.label(), stored.bytes);
+    return wire::decode_stored<Value>(stored.type.label(), stored.bytes, has_skipped);
   } catch (const error& failed) {
     throw_unreadable(entity, sequence, stored.type.label().name, failed);
   }

@@ -8,6 +8,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -47,6 +49,26 @@ struct writer {
   static void write(output_archive& to, const Type& value) { to(value); }
 };
 
+// True if a field can be left out of the initializer of its struct, and be read afterwards.
+template <class Field>
+concept can_be_defaulted = !std::is_const_v<Field> && requires(void (*take)(Field)) { take({}); } &&
+                           std::is_default_constructible_v<Field>;
+
+// The number of fields up to the last one without a default.
+template <class Struct, std::size_t... Positions>
+consteval std::size_t count_required(std::index_sequence<Positions...> /*all*/) {
+  std::size_t count = 0;
+  ((count =
+        can_be_defaulted<
+            std::remove_reference_t<decltype(detail::member<Positions>(std::declval<Struct&>()))>>
+            ? count
+            : Positions + 1),
+   ...);
+  return count;
+}
+
+[[noreturn]] void throw_without_default(std::string_view type, std::uint64_t stored);
+
 template <class Type>
 struct maker {
   static Type make(input_archive& from) {
@@ -55,18 +77,35 @@ struct maker {
       from(value);
       return value;
     } else {
-      return make_fields(from, std::make_index_sequence<member_count<Type>>{});
+      constexpr std::size_t required =
+          detail::count_required<Type>(std::make_index_sequence<member_count<Type>>{});
+      return make_fields(from, std::make_index_sequence<required>{},
+                         std::make_index_sequence<member_count<Type> - required>{});
     }
   }
-  // Braces guarantee that the fields are read in order.
-  template <std::size_t... Positions>
-  static Type make_fields(input_archive& from, std::index_sequence<Positions...>) {
+  // Braces guarantee that the fields are read in order. The further fields get their default member
+  // initializers.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wmissing-field-initializers"
+  template <std::size_t... Positions, std::size_t... Further>
+  static Type make_fields(input_archive& from, std::index_sequence<Positions...>,
+                          std::index_sequence<Further...>) {
+    constexpr std::size_t required = sizeof...(Positions);
     from.enter();
-    (void)from.read_fields(member_count<Type>);
+    const std::uint64_t stored = from.read_fields(member_count<Type>);
+    if (stored < required) [[unlikely]] {
+      detail::throw_without_default(name_of<Type>, stored);
+    }
     Type made{maker<meta::at<members<Type>, Positions>>::make(from)...};
+    ((required + Further < stored ? (void)from(detail::member<required + Further>(made)) : void()),
+     ...);
+    if (stored > member_count<Type>) [[unlikely]] {
+      from.skip_fields(struct_key_of<Type>, member_count<Type>, stored);
+    }
     from.leave();
     return made;
   }
+#pragma GCC diagnostic pop
 };
 template <class Protocol>
 struct maker<actor_ref<Protocol>> {
@@ -142,6 +181,7 @@ void write_message(message_writer& to, const Type& value) {
       auto&& archive = detail::archive_for<output_archive, Type>();
       const detail::outer_value outer(archive);
       archive.begin(to.bytes(), &to);
+      archive.value().plan = to.plan();
       detail::writer<Type>::write(archive, value);
     } catch (const cereal::Exception& failed) {
       detail::throw_not_encoded(detail::label_name_of<Type>, failed.what());
@@ -155,12 +195,17 @@ void write_message(message_writer& to, const Type& value) {
 }
 
 /// Like `decode`, for messages between nodes.
+///
+/// @param plan  Null if the sender has no further fields.
 template <sendable Type>
-[[nodiscard]] Type decode_message(byte_view from, ref_resolver& refs) {
+[[nodiscard]] Type decode_message(byte_view from, ref_resolver& refs,
+                                  missing_fields missing = missing_fields::refused,
+                                  const field_plan* plan = nullptr) {
   try {
     auto&& archive = detail::archive_for<input_archive, Type>();
     const detail::outer_value outer(archive);
-    archive.begin(from, missing_fields::refused, &refs);
+    archive.begin(from, missing, &refs);
+    archive.value().plan = plan;
     Type value = detail::maker<Type>::make(archive);
     if (archive.bytes().left() != 0) [[unlikely]] {
       detail::throw_left_over(detail::label_name_of<Type>, archive.bytes().position(),

@@ -43,7 +43,7 @@ inline constexpr casty::detail::message_operations received_operations = [] {
 template <class Message>
 struct message_transfer {
   static void deliver(const casty::detail::actor_handle& to, unsigned position, byte_view bytes,
-                      message_source& source);
+                      message_source& source, const field_plan* plan);
   static void write(message_writer& to, const void* message);
 };
 
@@ -54,8 +54,10 @@ void message_transfer<Message>::write(message_writer& to, const void* message) {
 
 template <class Message>
 void message_transfer<Message>::deliver(const casty::detail::actor_handle& to, unsigned position,
-                                        byte_view bytes, message_source& source) {
-  Message message = wire::decode_message<Message>(bytes, source);
+                                        byte_view bytes, message_source& source,
+                                        const field_plan* plan) {
+  Message message = wire::decode_message<Message>(
+      bytes, source, plan == nullptr ? missing_fields::refused : missing_fields::defaulted, plan);
   const std::uint16_t tag = to.table == 0 ? static_cast<std::uint16_t>(position)
                                           : casty::detail::translate(to.table, position);
   casty::detail::envelope* const sealed =
@@ -72,7 +74,8 @@ inline constexpr message_descriptor message_descriptor_of{label_name_of<Message>
                                                           fingerprint_of<Message>,
                                                           &type_key<Message>,
                                                           &message_transfer<Message>::deliver,
-                                                          &message_transfer<Message>::write};
+                                                          &message_transfer<Message>::write,
+                                                          is_exact<Message>};
 
 // A proxy is a local actor that forwards its messages to an actor on another node. It has the same
 // handler for all messages.
@@ -125,8 +128,10 @@ template <class Reply>
 class pending_reply_of final : public pending_reply {
  public:
   explicit pending_reply_of(const reply_to<Reply>& asker) : asker_(asker) {}
+  // The replier has left out the fields that this node does not know, and may lack others.
   void take(byte_view bytes, ref_resolver& refs) override {
-    asker_.tell(wire::decode_message<Reply>(bytes, refs));
+    asker_.tell(wire::decode_message<Reply>(
+        bytes, refs, is_exact<Reply> ? missing_fields::refused : missing_fields::defaulted));
   }
   void fail(errc error) override { casty::detail::reply_access::fail(asker_, error); }
   [[nodiscard]] const casty::detail::ask_state* ask() const noexcept override {

@@ -13,6 +13,7 @@
 
 namespace casty::wire {
 
+class field_plan;
 class message_writer;
 class ref_resolver;
 class ref_codec;
@@ -46,8 +47,11 @@ class message_writer {
  public:
   /// @param refs  The resolver of the sending node.
   /// @param node  The address of the receiving node. It must outlive the message.
-  void begin(ref_codec& refs, std::string_view node, std::uint64_t incarnation) {
+  /// @param plan  For a reply: the schema of the asker, if it differs. It must outlive the message.
+  void begin(ref_codec& refs, std::string_view node, std::uint64_t incarnation,
+             const field_plan* plan = nullptr) {
     refs_ = &refs;
+    plan_ = plan;
     bytes_.clear();
     asks_.clear();
     node_ = node;
@@ -63,10 +67,12 @@ class message_writer {
   [[nodiscard]] std::string_view node() const noexcept { return node_; }
   /// The incarnation of the receiving node, which must reply to the asks in the message.
   [[nodiscard]] std::uint64_t incarnation() const noexcept { return incarnation_; }
+  [[nodiscard]] const field_plan* plan() const noexcept { return plan_; }
   void add_ask(std::uint64_t number) { asks_.push_back(number); }
 
  private:
   ref_codec* refs_ = nullptr;
+  const field_plan* plan_ = nullptr;
   byte_buffer bytes_;
   std::string_view node_;
   std::uint64_t incarnation_ = 0;
@@ -127,11 +133,12 @@ struct message_descriptor {
   std::uint64_t fingerprint;
   /// Different types can have the same fingerprint, for example a list and a vector.
   const void* type;
-  /// Decodes a message, and sends it to a local actor.
+  /// Decodes a message, and sends it to a local actor. `plan` is null for the same schema.
   void (*deliver)(const casty::detail::actor_handle& to, unsigned position, byte_view bytes,
-                  message_source& source);
+                  message_source& source, const field_plan* plan);
   /// Appends a message of this type, like `write_message`.
   void (*write)(message_writer& to, const void* message);
+  bool is_exact;
 };
 
 /// The result of sending a message to another node.

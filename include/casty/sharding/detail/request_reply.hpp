@@ -43,7 +43,9 @@ struct request_reply {
     return stored_value::of(detail::stored_reply<reply_type>(completed_ask));
   }
   static void reply(const void* request, const stored_value& stored) {
-    reply_to_in(request).tell(wire::decode_stored<reply_type>(stored.type.label(), stored.bytes));
+    bool has_skipped = false;  // the record keeps its bytes
+    reply_to_in(request).tell(
+        wire::decode_stored<reply_type>(stored.type.label(), stored.bytes, &has_skipped));
   }
   static void fail(const void* request, errc failure) {
     reply_access::fail(reply_to_in(request), failure);

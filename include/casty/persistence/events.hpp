@@ -1,0 +1,16 @@
+/// @file
+/// Events about event-sourced actors, published on the event stream.
+#pragma once
+
+#include <string>
+
+namespace casty {
+
+/// An event-sourced actor has failed, because this program cannot read one of its events, or its
+/// only snapshot. Usually a later version of the program has written it.
+struct entity_unreadable {
+  std::string entity;  ///< its `entity_id`
+  std::string reason;  ///< the sequence number, the type, and both schemas
+};
+
+}  // namespace casty

@@ -1,0 +1,62 @@
+/// @file
+/// Compares two schemas of a type, and tells the archives which fields only one of them has.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "casty/wire/bytes.hpp"
+#include "casty/wire/codec.hpp"
+#include "wire/schema_tree.hpp"
+
+namespace casty::wire {
+
+/// Two schemas fit if they differ only by fields at the end of structs. The exceptions:
+///
+/// - The other schema adds a field that cannot be skipped: it contains a ref, a `reply_to`, or a
+///   type with serialization functions of its own.
+/// - The other schema adds a field to the key of a map or set. Different keys could become equal.
+/// - A reply within a reply differs. Its writer does not know the other schema.
+///
+/// For a peer, the exceptions apply in both directions, and the names of structs must be equal.
+///
+/// @thread  Any.
+class field_plan {
+ public:
+  field_plan(std::string_view local, std::string_view other, detail::origin source);
+
+  [[nodiscard]] bool fits() const noexcept { return difference_.empty(); }
+  /// Why the schemas do not fit: "field 2 of Deposit: i64 here, text there".
+  [[nodiscard]] const std::string& difference() const noexcept { return difference_; }
+  /// The first field that only the other schema has: "field 3 of Deposit". Empty if there is none.
+  [[nodiscard]] const std::string& unknown_field() const noexcept { return unknown_field_; }
+  /// The first field that only the local schema has.
+  [[nodiscard]] const std::string& missing_field() const noexcept { return missing_field_; }
+  /// About the memory of this object.
+  [[nodiscard]] std::size_t bytes() const noexcept;
+
+  // `key` is the `detail::struct_key` of a local struct with `known` fields.
+
+  /// The number of fields that both schemas have.
+  [[nodiscard]] std::uint64_t common_fields(std::uint64_t key, std::uint64_t known) const noexcept;
+  /// Skips the fields from `known` to `stored`.
+  ///
+  /// @throws  `casty::error` with corrupt.
+  void skip_fields(byte_reader& from, std::uint64_t key, std::uint64_t known,
+                   std::uint64_t stored) const;
+
+ private:
+  class comparison;
+
+  std::string other_text_;
+  schema_tree other_;
+  std::map<std::uint64_t, const schema_node*> other_structs_;  // by the key of the local struct
+  std::string difference_;
+  std::string unknown_field_;
+  std::string missing_field_;
+};
+
+}  // namespace casty::wire

@@ -1,0 +1,111 @@
+// The program around `check_lock`.
+#include <algorithm>
+#include <cerrno>
+#include <cstddef>
+#include <exception>
+#include <filesystem>
+#include <fstream>
+#include <iostream>
+#include <span>
+#include <stdexcept>
+#include <string>
+#include <string_view>
+#include <system_error>
+#include <vector>
+
+#include "casty/wire/schema_lock.hpp"
+
+namespace casty::wire::detail {
+
+namespace {
+
+constexpr std::string_view lock_usage =
+    "usage: PROGRAM [--allow-no-rollback | --write] FILE\n\n"
+    "Compares the types of this program with FILE, the schemas of the last release.\n\n"
+    "  --allow-no-rollback  fails only if this program cannot read what that release writes\n"
+    "  --write              writes the schemas of this program to FILE, for a release\n";
+
+[[noreturn]] void throw_file_error(const std::string& text) {
+  throw std::system_error(errno, std::generic_category(), text);
+}
+
+std::string read_lock(const std::string& path) {
+  constexpr std::size_t lock_bytes_max = std::size_t{16} << 20U;
+  std::ifstream file(path, std::ios::binary);
+  if (!file) {
+    throw_file_error("cannot be opened (--write creates it)");
+  }
+  std::string text(lock_bytes_max + 1, '\0');
+  file.read(text.data(), static_cast<std::streamsize>(text.size()));
+  if (file.bad()) {
+    throw_file_error("cannot be read");
+  }
+  text.resize(static_cast<std::size_t>(file.gcount()));
+  if (text.size() > lock_bytes_max) {
+    throw std::length_error("a lock has at most 16 MiB");
+  }
+  return text;
+}
+
+// A full disk does not destroy the earlier file.
+void write_lock(const std::string& path, const std::string& text) {
+  const std::string draft = path + ".new";
+  std::ofstream file(draft, std::ios::binary);
+  file << text;
+  file.close();
+  if (!file) {
+    throw_file_error("cannot be written");
+  }
+  std::filesystem::rename(draft, path);
+}
+
+compatibility print_findings(const std::vector<lock_finding>& findings) {
+  compatibility worst = compatibility::same;
+  for (const lock_finding& each : findings) {
+    // A build step may hide the output, but shows the errors.
+    (each.verdict <= compatibility::compatible ? std::cout : std::cerr)
+        << each.type << ": " << to_string(each.verdict) << (each.reason.empty() ? "" : ": ")
+        << each.reason << '\n';
+    worst = std::max(worst, each.verdict);
+  }
+  return worst;
+}
+
+}  // namespace
+
+int lock_main(const locked_program& program, int count, const char* const* arguments) {
+  const std::span given(arguments, static_cast<std::size_t>(count));
+  std::vector<std::string> words(given.begin() + std::min(count, 1), given.end());
+  if (std::erase(words, "--help") != 0) {
+    std::cout << lock_usage;
+    return 0;
+  }
+  const bool writes = std::erase(words, "--write") != 0;
+  const bool allows_no_rollback = std::erase(words, "--allow-no-rollback") != 0;
+  if (words.size() != 1 || words.front().starts_with('-')) {
+    std::cerr << lock_usage;
+    return 2;
+  }
+  try {
+    if (writes) {
+      write_lock(words.front(), lock_text_of(program));
+      return 0;
+    }
+    const compatibility worst = print_findings(check_lock(program, read_lock(words.front())));
+    if (worst == compatibility::broken) {
+      std::cerr << "This program cannot read all that the locked release sends or has stored.\n";
+      return 1;
+    }
+    if (worst == compatibility::no_rollback && !allows_no_rollback) {
+      std::cerr << "The locked release cannot read all that this program may send or store. If "
+                   "that is intended, use --allow-no-rollback.\n";
+      return 1;
+    }
+    return 0;
+  } catch (const std::exception& failed) {
+    std::cerr << words.front() << ": " << failed.what() << '\n';
+    return 2;
+  }
+}
+
+}  // namespace casty::wire::detail

@@ -1,0 +1,153 @@
+#include "casty/wire/schema_lock.hpp"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "wire/field_plan.hpp"
+#include "wire/lock_file.hpp"
+
+namespace casty::wire {
+
+namespace {
+
+using detail::locked_type;
+using detail::origin;
+
+struct judgement {
+  compatibility verdict = compatibility::same;
+  std::string reason;
+};
+
+std::string text_of_changes(const field_plan& plan) {
+  const std::string added = plan.missing_field().empty() ? "" : plan.missing_field() + " is new";
+  const std::string removed =
+      plan.unknown_field().empty() ? "" : plan.unknown_field() + " is removed";
+  if (added.empty() && removed.empty()) {
+    return "a struct in it has another name";
+  }
+  return added + (added.empty() || removed.empty() ? "" : ", and ") + removed;
+}
+
+judgement judge_sent(const locked_type& type, const type_label& locked) {
+  const field_plan plan(type.label.description, locked.description, origin::peer);
+  if (!plan.fits()) {
+    return {compatibility::broken, plan.difference()};
+  }
+  if (type.is_exact) {
+    return {compatibility::broken, text_of_changes(plan) + ", but the type is exact"};
+  }
+  return {compatibility::compatible, text_of_changes(plan)};
+}
+
+// The decision of `decode_stored`, for equal versions. Empty if the reader can read the bytes.
+std::string obstacle_of(std::string_view reader, std::string_view writer, bool is_exact) {
+  if (extends(reader, writer)) {
+    return {};
+  }
+  const field_plan plan(reader, writer, origin::storage);
+  return plan.fits() && is_exact
+             ? plan.unknown_field() + " is not skipped, because the type is exact"
+             : plan.difference();
+}
+
+judgement judge_stored(const locked_type& type, const type_label& locked) {
+  const locked_type* reader = &type;
+  while (reader != nullptr && reader->label.version > locked.version) {
+    reader = reader->older;
+  }
+  const std::string versions = "version " + std::to_string(type.label.version) + " here, " +
+                               std::to_string(locked.version) + " there";
+  if (reader == nullptr || reader->label.version != locked.version) {
+    return {compatibility::broken, versions + ", and no upcaster reads that"};
+  }
+  const std::string_view own = reader->label.description;
+  if (std::string obstacle = obstacle_of(own, locked.description, reader->is_exact);
+      !obstacle.empty()) {
+    return {compatibility::broken, std::move(obstacle)};
+  }
+  if (reader != &type) {
+    return {compatibility::no_rollback, versions};
+  }
+  if (type.label.name != locked.name) {
+    return {compatibility::no_rollback, "its name was " + std::string(locked.name)};
+  }
+  if (std::string obstacle = obstacle_of(locked.description, own, type.is_exact);
+      !obstacle.empty()) {
+    return {compatibility::no_rollback, std::move(obstacle)};
+  }
+  return {compatibility::compatible,
+          text_of_changes(field_plan(own, locked.description, origin::storage))};
+}
+
+judgement judge(const locked_type& type, const lock_file& lock) {
+  const auto is_same = [&](const type_label& locked) {
+    return locked.description == type.label.description;
+  };
+  if (std::ranges::any_of(lock.types, is_same)) {
+    return {};
+  }
+  judgement worst;
+  for (const type_label& each : lock.types) {
+    if (type.is_titled(each.name)) {
+      judgement found = type.is_stored ? judge_stored(type, each) : judge_sent(type, each);
+      if (found.verdict > worst.verdict) {
+        worst = std::move(found);
+      }
+    }
+  }
+  if (worst.verdict == compatibility::same) {
+    return {compatibility::no_rollback, "the type is new"};
+  }
+  return worst;
+}
+
+}  // namespace
+
+std::string_view to_string(compatibility verdict) noexcept {
+  switch (verdict) {
+    case compatibility::same:
+      return "same";
+    case compatibility::compatible:
+      return "compatible";
+    case compatibility::no_rollback:
+      return "no_rollback";
+    case compatibility::broken:
+      break;
+  }
+  return "broken";
+}
+
+std::vector<lock_finding> detail::check_lock(const locked_program& program, std::string_view lock) {
+  const lock_file file = lock_file::parse(lock);
+  std::map<std::string_view, judgement> by_name;
+  const auto add = [&](std::string_view name, judgement found) {
+    if (judgement& known = by_name[name]; found.verdict > known.verdict) {
+      known = std::move(found);
+    }
+  };
+  for (const locked_type* const each : program.types) {
+    add(each->label.name, judge(*each, file));
+  }
+  for (const type_label& locked : file.types) {
+    const auto reads = [&](const locked_type* each) { return each->is_titled(locked.name); };
+    if (std::ranges::none_of(program.types, reads)) {
+      add(locked.name, {compatibility::broken, "the type is removed"});
+    }
+  }
+  for (const locked_sample& each : program.samples) {
+    const auto locked = file.samples.find(each.description);
+    if (locked != file.samples.end() && locked->second != digits_of(each.bytes)) {
+      add(each.description.substr(0, each.description.rfind('/')),
+          {compatibility::broken, "its sample has other bytes, but the same version"});
+    }
+  }
+  std::vector<lock_finding> findings;
+  findings.reserve(by_name.size());
+  for (auto& [name, found] : by_name) {
+    findings.push_back({std::string(name), found.verdict, std::move(found.reason)});
+  }
+  return findings;
+}
+
+}  // namespace casty::wire
