@@ -41,6 +41,14 @@ bool fits_as_field(std::string_view local, std::string_view remote) {
   return wire::field_plan(as_struct(local), as_struct(remote), wire::detail::origin::peer).fits();
 }
 
+// A message to an entity is a field of an envelope, which users do not know.
+std::string_view without_envelope(std::string_view layout) {
+  constexpr std::size_t message_field = 2;
+  const auto fields = fields_of(layout);
+  return layout.starts_with("shard:") && fields.size() > message_field ? fields[message_field]
+                                                                       : layout;
+}
+
 std::string first_difference(std::string_view local, std::string_view remote) {
   if (local.empty() || remote.empty()) {
     return local.empty() ? "not known here" : "not known there";
@@ -68,7 +76,7 @@ std::string first_difference(std::string_view local, std::string_view remote) {
 
 schema_mismatch schema_mismatch::of(std::string address, std::string type, std::string local,
                                     std::string remote) {
-  std::string field = first_difference(local, remote);
+  std::string field = first_difference(without_envelope(local), without_envelope(remote));
   return {std::move(address), std::move(type), std::move(field), std::move(local),
           std::move(remote)};
 }

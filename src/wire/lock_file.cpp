@@ -86,6 +86,11 @@ lock_file lock_file::parse(std::string_view text) {
     const std::string_view line = without_outer_spaces(text.substr(0, end));
     text.remove_prefix(end);
     text.remove_prefix(text.starts_with("\r\n") ? 2 : std::min<std::size_t>(text.size(), 1));
+    if (line.starts_with("<<<<<<<")) {
+      throw error(errc::corrupt, "line " + std::to_string(number) +
+                                     " of the lock begins a merge conflict; keep the lines of the "
+                                     "last release");
+    }
     if (!line.empty() && !add_line(file, line) && !line.starts_with('#')) {
       throw error(errc::corrupt, "line " + std::to_string(number) +
                                      " of the lock is not a schema with its fingerprint; restore "

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "casty/wire/schema_lock.hpp"
+#include "wire/lock_file.hpp"
 
 namespace casty::wire::detail {
 
@@ -33,7 +34,8 @@ std::string read_lock(const std::string& path) {
   constexpr std::size_t lock_bytes_max = std::size_t{16} << 20U;
   std::ifstream file(path, std::ios::binary);
   if (!file) {
-    throw_file_error("cannot be opened (--write creates it)");
+    throw_file_error(errno == ENOENT ? "cannot be opened (--write creates it)"
+                                     : "cannot be opened");
   }
   std::string text(lock_bytes_max + 1, '\0');
   file.read(text.data(), static_cast<std::streamsize>(text.size()));
@@ -44,19 +46,40 @@ std::string read_lock(const std::string& path) {
   if (text.size() > lock_bytes_max) {
     throw std::length_error("a lock has at most 16 MiB");
   }
+  if (lock_file::parse(text).types.empty()) {  // each change would pass as a new type
+    throw std::invalid_argument("has no schema; restore the file of the earlier release");
+  }
   return text;
 }
 
 // A full disk does not destroy the earlier file.
-void write_lock(const std::string& path, const std::string& text) {
-  const std::string draft = path + ".new";
-  std::ofstream file(draft, std::ios::binary);
-  file << text;
-  file.close();
-  if (!file) {
-    throw_file_error("cannot be written");
+void write_lock(const std::string& name, const std::string& text) {
+  namespace fs = std::filesystem;
+  const fs::path path = fs::weakly_canonical(name);  // a symbolic link stays one
+  const fs::file_status earlier = fs::status(path);
+  if (fs::exists(earlier) && !fs::is_regular_file(earlier)) {
+    throw std::invalid_argument("is not a regular file");
   }
-  std::filesystem::rename(draft, path);
+  if (fs::exists(earlier) && (earlier.permissions() & fs::perms::owner_write) == fs::perms::none) {
+    throw std::invalid_argument("is read-only");
+  }
+  const std::string draft = path.string() + ".new";
+  try {
+    std::ofstream file(draft, std::ios::binary);
+    file << text;
+    file.close();
+    if (!file) {
+      throw_file_error("cannot be written");
+    }
+    if (fs::exists(earlier)) {
+      fs::permissions(draft, earlier.permissions());
+    }
+    fs::rename(draft, path);
+  } catch (...) {
+    std::error_code ignored;
+    fs::remove(draft, ignored);
+    throw;
+  }
 }
 
 compatibility print_findings(const std::vector<lock_finding>& findings) {

@@ -13,11 +13,11 @@ TIMEOUT = 60
 # The output of the earlier and the later build, for an actor and for an entity.
 SHORTER = [
     "Deposit: field 3: nothing here, text there\n",
-    "shard:Deposit: field 3: Deposit/1{i64,reply<i64>} here, Deposit/1{i64,reply<i64>,text} there\n",
+    "shard:Deposit: field 3: nothing here, text there\n",
 ]
 LONGER = [
     "Deposit: field 3: text here, nothing there\n",
-    "shard:Deposit: field 3: Deposit/1{i64,reply<i64>,text} here, Deposit/1{i64,reply<i64>} there\n",
+    "shard:Deposit: field 3: text here, nothing there\n",
 ]
 
 

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <filesystem>
+#include <fstream>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -176,6 +178,7 @@ TEST_CASE("wire/schema_lock: a lock as an editor saves it gives the same finding
   }
   CHECK_THROWS_WITH(findings<stored<Paid>>("\r\n" + line + "}"), doctest::Contains("line 2 "));
   CHECK_THROWS_WITH(findings<stored<Paid>>({"\xFF\xFEP\0", 4}), doctest::Contains("UTF-8"));
+  CHECK_THROWS_WITH(findings<stored<Paid>>("<<<<<<< HEAD\n" + line), doctest::Contains("merge"));
 }
 
 template <class Type>
@@ -199,6 +202,28 @@ TEST_CASE("wire/schema_lock: lock_main fails unless the change can be rolled bac
   CHECK(status_of<AsText>({"--allow-no-rollback", file}) == 1);
   CHECK(status_of<Paid>({"--force", file}) == 2);
   CHECK(folder.file_count() == 1);
+}
+
+TEST_CASE("wire/schema_lock: lock_main refuses an empty lock, and keeps links and permissions") {
+  namespace fs = std::filesystem;
+  const support::folder folder;
+  const std::string target = folder.file("release.lock");
+  const std::string link = folder.file("schema.lock");
+  std::ofstream(target) << "# no types\n";
+  fs::create_symlink(target, link);
+  fs::permissions(target, fs::perms::owner_read);
+  const support::captured_stderr errors;
+
+  CHECK(status_of<Paid>({"--allow-no-rollback", link.c_str()}) == 2);
+  CHECK(status_of<Paid>({"--write", link.c_str()}) == 2);
+  CHECK(status_of<Paid>({"--write", folder.file(".").c_str()}) == 2);
+  fs::permissions(target, fs::perms::owner_all);
+  CHECK(status_of<Paid>({"--write", link.c_str()}) == 0);
+
+  CHECK(status_of<Paid>({target.c_str()}) == 0);
+  CHECK(fs::is_symlink(link));
+  CHECK(fs::status(target).permissions() == fs::perms::owner_all);
+  CHECK(folder.file_count() == 2);
 }
 
 }  // namespace schema_lock_test

@@ -186,6 +186,9 @@ std::string text_of(const ask_failure& failure) {
   if (failure.code == errc::schema_mismatch && failure.operations->has_entity_id) {
     reason = "that node cannot read the request, or the entity's events; its log has the schemas";
   }
+  if (failure.code == errc::system_terminated && failure.operations->has_entity_id) {
+    reason.clear();  // the state of the shard is not the cause
+  }
   if (failure.code == errc::timeout && failure.timeout != UINT16_MAX) {
     text += " after " + text_of_timeout(failure.timeout);
   }

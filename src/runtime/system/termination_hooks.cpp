@@ -67,6 +67,8 @@ void termination_hooks::call(system_services& system, const std::shared_ptr<entr
   if (!called) {
     return;
   }
+  // A hook that blocks cannot be interrupted. This line then names it.
+  logger(&system).info("a termination hook begins", {{"hook", hook->name}});
   const termination_hooks* const outer = std::exchange(calling_hooks(), this);
   try {
     shared_function<void()> releasing([self = shared_from_this(), hook] { self->release(*hook); });

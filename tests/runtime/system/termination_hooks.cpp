@@ -95,6 +95,19 @@ TEST_CASE("runtime/termination_hooks: a hold delays the end for the drain timeou
   CHECK(log == Lines{"a termination hook has not ended within the drain timeout: http"});
 }
 
+TEST_CASE("runtime/termination_hooks: the log names a hook while it blocks") {
+  Lines log;
+  casty::system_options options = logging_to(log);
+  options.log = casty::log_level::info;
+  casty::testkit::test_system system(1, options);
+  Lines seen;
+  const auto hook = system.before_termination("http", [&] { seen = log; });
+
+  CHECK(system.terminate());
+
+  CHECK(seen == Lines{"a termination hook begins: http"});
+}
+
 TEST_CASE("runtime/termination_hooks: a hook that throws is logged, and the others run") {
   Lines log;
   bool has_run = false;
