@@ -1,4 +1,4 @@
-// The event-sourced account of examples 17 and 18.
+// The event-sourced account of examples 17, 18 and 35.
 #pragma once
 
 #include <cstdint>

@@ -95,7 +95,10 @@ postgres_examples = {}
 if libpq.found()
   postgres_dependencies = {'18_postgres.cpp': casty_core_dep}
   if libcrypto.found() and libssl.found()
-    postgres_dependencies += {'26_durable_entities.cpp': casty_cluster_dep}
+    postgres_dependencies += {
+      '26_durable_entities.cpp': casty_cluster_dep,
+      '35_scaling.cpp': casty_cluster_dep,
+    }
   endif
   foreach program, dependency : postgres_dependencies
     postgres_examples += {

@@ -2,6 +2,7 @@
 public_headers = [
   'casty/actor.hpp',
   'casty/asio.hpp',
+  'casty/config/agreed_log_settings.hpp',
   'casty/config/cluster_profile.hpp',
   'casty/config/load.hpp',
   'casty/config/settings.hpp',

@@ -268,7 +268,17 @@ install_subdir('../tools/monitoring', install_dir: get_option('datadir') / 'cast
 
 # Nodes that talk, where there is OpenSSL.
 if libcrypto.found() and libssl.found()
-  cluster_sources = [
+  postgres_store_sources = []
+  if libpq.found()
+    postgres_store_sources += 'consensus/postgres/postgres_store.cpp'
+    configure_file(
+      input: 'consensus/postgres/cluster_sql.hpp.in',
+      output: '@BASENAME@',
+      configuration: {'SQL': import('fs').read('consensus/postgres/cluster.sql')},
+    )
+    install_data('consensus/postgres/cluster.sql', install_dir: get_option('datadir') / 'casty')
+  endif
+  cluster_sources = postgres_store_sources + [
     'cluster/admin/admin.cpp',
     'cluster/admin/admin_views.cpp',
     'cluster/admin/cluster_report.cpp',
@@ -277,7 +287,10 @@ if libcrypto.found() and libssl.found()
     'cluster/admin/data_admin.cpp',
     'cluster/driver/attached_services.cpp',
     'cluster/driver/membership_driver.cpp',
+    'cluster/driver/raft_engine.cpp',
     'cluster/driver/seed_names.cpp',
+    'cluster/driver/store_discovery.cpp',
+    'cluster/driver/store_engine.cpp',
     'cluster/membership/failure_detector.cpp',
     'cluster/membership/formation.cpp',
     'cluster/membership/gossip.cpp',
@@ -294,6 +307,7 @@ if libcrypto.found() and libssl.found()
     'cluster/node/node_membership.cpp',
     'cluster/node/node_observer.cpp',
     'cluster/node/socket_platform.cpp',
+    'cluster/node/store_options.cpp',
     'cluster/node/system.cpp',
     'cluster/services/copy_owners.cpp',
     'cluster/services/copy_reports.cpp',
@@ -310,6 +324,10 @@ if libcrypto.found() and libssl.found()
     'cluster/state/copy_placement.cpp',
     'cluster/state/copy_table.cpp',
     'cluster/state/shard_table.cpp',
+    'consensus/etcd/etcd_gateway.cpp',
+    'consensus/etcd/etcd_store.cpp',
+    'consensus/etcd/http_client.cpp',
+    'consensus/log_reader.cpp',
     'consensus/raft_codec.cpp',
     'consensus/raft_core.cpp',
     'consensus/raft_driver.cpp',
@@ -318,6 +336,8 @@ if libcrypto.found() and libssl.found()
     'consensus/raft_proposals.cpp',
     'consensus/request_window.cpp',
     'consensus/sqlite_storage.cpp',
+    'consensus/store_election.cpp',
+    'consensus/store_log.cpp',
     'consensus/voter_changes.cpp',
     'net/peer/connection.cpp',
     'net/peer/endpoint.cpp',
@@ -402,6 +422,7 @@ if libcrypto.found() and libssl.found()
     'simulation/node_scheduler.cpp',
     'simulation/run_state.cpp',
     'simulation/run.cpp',
+    'simulation/store_server.cpp',
     'simulation/world.cpp',
   ]
   sharding_files = []  # for tests with planted bugs
@@ -421,6 +442,7 @@ if libcrypto.found() and libssl.found()
     )
   endif
   cluster_options = observe_options + {
+    'cpp_args': [casty_warnings, direct_call_args, libpq.found() ? '-DCASTY_HAS_POSTGRES' : []],
     'dependencies': [threads, boost, casty_observe_dep, libcrypto, libssl],
   }
   if shared
@@ -478,7 +500,7 @@ if libcrypto.found() and libssl.found()
       command: [unity, '--into', '@OUTDIR@', arguments],
     )
   endif
-  ddata_options = cluster_options + {'dependencies': [threads, boost, casty_cluster_dep]}
+  ddata_options = observe_options + {'dependencies': [threads, boost, casty_cluster_dep]}
   if shared
     ddata_lib = shared_library('casty-ddata', ddata_sources, kwargs: ddata_options)
   else

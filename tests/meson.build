@@ -175,6 +175,7 @@ unit_tests = {
   'cluster': [
     'cluster/driver/seed_names.cpp',
     'cluster/members.cpp',
+    'cluster/node/store_options.cpp',
     'cluster/services/shared_services.cpp',
     'cluster/system.cpp',
     'cluster/system_cold.cpp',
@@ -276,8 +277,12 @@ unit_tests = {
     'consensus/request_window.cpp',
     'consensus/sqlite_storage.cpp',
     'consensus/sqlite_storage_crash.cpp',
+    'consensus/store_log.cpp',
     'consensus/voter_changes.cpp',
     'consensus/sqlite_storage_write_ahead_log.cpp',
+  ],
+  'engines': [
+    'cluster/driver/store_engine.cpp',
   ],
   'simulation': [
     'simulation/cluster.cpp',
@@ -379,6 +384,16 @@ if libpq.found() and postgres_tools.found()
     ],
   }
 endif
+etcd = find_program('etcd', required: false)
+has_stores = libpq.found() and postgres_tools.found() and etcd.found()
+if has_stores
+  unit_tests += {
+    'stores': [
+      'consensus/etcd/etcd_store.cpp',
+      'consensus/postgres/postgres_store.cpp',
+    ],
+  }
+endif
 
 postgres_args = postgres_tools.found() ? [
   '-DCASTY_POSTGRES_BIN="@0@"'.format(fs.parent(postgres_tools.full_path())),
@@ -398,7 +413,7 @@ doctest_main = static_library(
 )
 cluster_suites = [
   'cluster', 'consensus', 'membership', 'net', 'observe', 'remote', 'replication', 'sharding',
-  'simulation',
+  'engines', 'simulation', 'stores',
 ]
 # These tests cannot be in a namespace of tools/unity.py: they specialize templates, replace
 # functions of the C library, depend on the full names of their types, or repeat a name of support/.
@@ -442,7 +457,7 @@ foreach suite, listed : unit_tests
       depend_files: files(together),
     )
   endif
-  is_simulation = suite in ['consensus', 'ddata', 'membership', 'replication', 'sharding']
+  is_simulation = suite in ['consensus', 'ddata', 'engines', 'membership', 'replication', 'sharding']
   test(
     suite,
     executable(
@@ -450,7 +465,7 @@ foreach suite, listed : unit_tests
       sources,
       cpp_args: [
         test_args,
-        suite == 'postgres' ? postgres_args : [],
+        suite in ['postgres', 'stores'] ? postgres_args : [],
         suite == 'core' ? '-Wno-psabi' : [],  # g++ has a note for each over-aligned parameter
       ],
       include_directories: [private, include_directories('.')],
@@ -496,6 +511,31 @@ if libcrypto.found() and libssl.found() and not sanitized
       include_directories: [private, include_directories('.')],
       link_with: doctest_main,
       dependencies: [casty_core_dep, doctest],
+      override_options: simulation_level,
+    ),
+    suite: 'consensus',
+    timeout: 300,
+  )
+  test(
+    'store_planted_bugs',
+    executable(
+      'test_store_planted_bugs',
+      'consensus/store_log_planted_bugs.cpp',
+      custom_target(
+        'store_log_with_bugs',
+        input: [
+          '../src/consensus/log_reader.cpp',
+          '../src/consensus/store_election.cpp',
+          '../src/consensus/store_log.cpp',
+        ],
+        output: 'store_log_with_bugs.cc',
+        command: [python, files('support/store_planted_bugs.py'), '@INPUT@', '@OUTPUT@'],
+        depend_files: files('support/planted_bugs.py'),
+      ),
+      cpp_args: casty_warnings,
+      include_directories: [private, include_directories('.')],
+      link_with: doctest_main,
+      dependencies: [casty_cluster_dep, doctest],
       override_options: simulation_level,
     ),
     suite: 'consensus',
@@ -847,6 +887,25 @@ if libpq.found() and postgres_tools.found()
     priority: 1,  # it mostly waits, so other tests can run meanwhile
     timeout: 600,
   )
+endif
+
+if has_stores and not sanitized
+  foreach engine : ['Postgres', 'Etcd']
+    test(
+      'store_processes ' + engine,
+      python,
+      args: [
+        files('cluster/store_processes.py'),
+        casty_tool,
+        admin_node,
+        fs.parent(postgres_tools.full_path()),
+        engine,
+      ],
+      suite: 'processes',
+      priority: 1,  # it mostly waits
+      timeout: 600,
+    )
+  endforeach
 endif
 
 test(

@@ -1,4 +1,4 @@
-// Writes a configuration as TOML, without the secret of the cluster.
+// Writes a configuration as TOML, without secrets and passwords.
 #include <cstdio>
 #include <sstream>
 
@@ -20,7 +20,9 @@ class writer {
   explicit writer(toml::table& table) : table_(table) {}
 
   void value(std::string_view key, const std::string& field, const limits&) {
-    table_.insert_or_assign(key, field);
+    if (!field.empty()) {
+      table_.insert_or_assign(key, field);
+    }
   }
   void value(std::string_view key, bool field, const limits&) {
     table_.insert_or_assign(key, field);
@@ -89,10 +91,15 @@ std::string to_toml(const configuration& from) {
   detail::join_names(shown);
   shown.cluster.secret.reset();  // the text ends up in logs and bug reports
   shown.cluster.previous_secret.reset();
+  shown.cluster.log.conninfo.clear();
+  shown.cluster.log.password.clear();
   toml::table whole;
   detail::writer top(whole);
   detail::visit_keys(top, shown);
   std::string text = from.cluster.secret ? "# cluster.secret is set, and left out here.\n" : "";
+  if (shown.cluster.log != from.cluster.log) {
+    text += "# The conninfo or password of cluster.log is set, and left out here.\n";
+  }
   text += detail::text_of(whole);
   for (const named_actor_settings& each : shown.actors) {
     toml::table table;

@@ -51,6 +51,11 @@ struct words<cluster_profile> {
   static constexpr std::array<std::string_view, 2> texts{"default", "fast"};
 };
 template <>
+struct words<agreed_log_engine> {
+  static constexpr unsigned first = 0;
+  static constexpr std::array<std::string_view, 3> texts{"raft", "postgres", "etcd"};
+};
+template <>
 struct words<dispatcher> {
   static constexpr unsigned first = 1;
   static constexpr std::array<std::string_view, 2> texts{"shared", "blocking"};
@@ -129,6 +134,20 @@ void visit_keys(auto& v, maybe_const<tls_settings> auto& settings) {
   v.value("crl", settings.crl, limits{});
 }
 
+void visit_keys(auto& v, maybe_const<agreed_log_settings> auto& settings) {
+  v.value("engine", settings.engine, limits{});
+  v.value("member_lease_seconds", settings.member_lease_seconds, limits{0, 300});
+  v.value("conninfo", settings.conninfo, limits{});
+  v.value("endpoints", settings.endpoints, limits{});
+  v.value("prefix", settings.prefix, limits{});
+  v.value("user", settings.user, limits{});
+  v.value("password", settings.password, limits{});
+  v.value("password_file", settings.password_file, limits{});
+  v.value("ca", settings.ca, limits{});
+  v.value("certificate", settings.certificate, limits{});
+  v.value("key", settings.key, limits{});
+}
+
 void visit_keys(auto& v, maybe_const<cluster_settings> auto& settings) {
   v.value("host", settings.host, limits{});
   v.value("port", settings.port, limits{0, 65535});
@@ -146,6 +165,7 @@ void visit_keys(auto& v, maybe_const<cluster_settings> auto& settings) {
   v.value("data_dir", settings.data_dir, limits{});
   v.value("zone", settings.zone, limits{});
   v.value("profile", settings.profile, limits{});
+  v.section("log", settings.log);
   v.section("tls", settings.tls);
   v.section("gossip", settings.gossip);
   v.section("heartbeat", settings.heartbeat);

@@ -1,7 +1,7 @@
 /// @file
 /// The agreed log: commands that all members of a cluster apply in the same order.
 ///
-/// Raft implements it, see raft_driver.hpp. Every implementation must pass the conformance suite in
+/// See raft_driver.hpp and store_log.hpp. Every implementation must pass the conformance suite in
 /// tests/consensus/agreed_log_conformance.hpp.
 #pragma once
 
@@ -53,6 +53,11 @@ class agreed_log_events {
   virtual void committed(std::uint64_t index, byte_view command) = 0;
   /// A new leader has begun. In order with `committed`.
   virtual void term_started(std::uint64_t index, std::uint64_t term, log_id leader) = 0;
+  /// The same in a store, where a node may lead that is not a member. Then it describes itself.
+  virtual void candidate_won(std::uint64_t index, std::uint64_t term, log_id leader,
+                             byte_view /*description*/) {
+    term_started(index, term, leader);
+  }
   /// Replaces the whole state by the state after the command with this index.
   virtual void restore(std::uint64_t index, byte_view state) = 0;
   /// This copy of the log is lost, and the node must join as a new member.

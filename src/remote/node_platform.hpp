@@ -12,6 +12,7 @@
 #include "net/transport/transport.hpp"
 
 namespace casty::consensus {
+class log_store;
 class log_volume;
 }  // namespace casty::consensus
 
@@ -34,6 +35,8 @@ class node_platform {
   [[nodiscard]] virtual std::size_t descriptors_max() const noexcept { return SIZE_MAX; }
   /// Stores the agreed log of a node with `data_dir`. Null: a file in that folder does.
   [[nodiscard]] virtual consensus::log_volume* log_volume() noexcept { return nullptr; }
+  /// Keeps the agreed log, if the options of the node name a store.
+  [[nodiscard]] virtual consensus::log_store* log_store() noexcept { return nullptr; }
 
   /// Lets a simulation make the requests of the program `casty`.
   virtual void take_requests(const std::function<std::string(std::string_view)>& /*reply*/) {}

@@ -91,6 +91,22 @@ bool cluster::mend(const fault& fault) {
 
 void cluster::set_database(database_state to) { parts_.database.set(to); }
 
+void cluster::set_log_store(database_state to) { parts_.log_store.state = to; }
+
+void cluster::set_log_store(unsigned number, database_state to) {
+  (*this)[number].inside().store_link = to;
+}
+
+log_store_image cluster::save_log_store() const {
+  log_store_image image;
+  image.content_ = std::make_shared<const memory_store>(parts_.log_store.content);
+  return image;
+}
+
+void cluster::restore_log_store(const log_store_image& image) {
+  parts_.log_store.restore(image.content_ == nullptr ? memory_store() : *image.content_);
+}
+
 void cluster::heal() { parts_.heal(); }
 
 void cluster::always(std::string_view name, std::function<bool()> holds) {

@@ -33,6 +33,7 @@ node_process::node_process(detail::run_state& run, node::run_state& machine)
            std::max(run.settings.node.workers, 1U), run.is_adversarial),
       net(run.network, machine.address, runs.number(), &runs.time()),
       log(run.clockwork, machine.storage, runs),
+      store(run.clockwork, run.log_store, machine.store_link, net),
       incarnation(new_incarnation(run, machine.wall_clock_error)) {
   cluster_options settled = run.settings.node;
   settled.workers = 0;  // the scheduler determines it
@@ -44,7 +45,7 @@ node_process::node_process(detail::run_state& run, node::run_state& machine)
   system = std::make_unique<simulated_system>(
       settled, runs,
       std::make_unique<simulated_platform>(run.clockwork, runs, net, machine.address, incarnation,
-                                           request, log));
+                                           request, log, &store));
 }
 
 node::run_state::run_state(detail::run_state& shared, unsigned node_number)

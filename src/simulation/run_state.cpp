@@ -347,7 +347,9 @@ void run_state::heal() {
   network.heal();
   network.lose(0);
   database.set(database_state::good);
+  log_store.state = database_state::good;
   for (const auto& each : nodes) {
+    each->inside().store_link = database_state::good;
     each->resume();
     each->set_disk(disk_state::good);
     each->set_drift(0);

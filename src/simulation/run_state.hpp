@@ -19,6 +19,7 @@
 #include "simulation/fabric.hpp"
 #include "simulation/journal_server.hpp"
 #include "simulation/node_scheduler.hpp"
+#include "simulation/store_server.hpp"
 #include "simulation/transport.hpp"
 #include "simulation/world.hpp"
 
@@ -32,19 +33,21 @@ class simulated_platform final : public casty::remote::node_platform {
 
   simulated_platform(world& world, const node_scheduler& runs, simulated_transport& transport,
                      const std::string& address, std::uint64_t incarnation,
-                     local_requests& requests, disk_log& log)
+                     local_requests& requests, disk_log& log, store_connection* store = nullptr)
       : world_(world),
         runs_(runs),
         transport_(transport),
         address_(address),
         incarnation_(incarnation),
         requests_(requests),
-        log_(log) {}
+        log_(log),
+        store_(store) {}
 
   [[nodiscard]] net::transport& transport() noexcept override { return transport_; }
   [[nodiscard]] const std::string& listens_at() const noexcept override { return address_; }
   [[nodiscard]] std::uint64_t incarnation() const noexcept override { return incarnation_; }
   [[nodiscard]] consensus::log_volume* log_volume() noexcept override { return &log_; }
+  [[nodiscard]] consensus::log_store* log_store() noexcept override { return store_; }
   void take_requests(const local_requests& reply) override { requests_ = reply; }
   void start() override {}
   void stop() noexcept override {}
@@ -62,6 +65,7 @@ class simulated_platform final : public casty::remote::node_platform {
   std::uint64_t incarnation_;
   local_requests& requests_;
   disk_log& log_;
+  store_connection* store_;
 };
 
 class simulated_system final : public clustered_actor_system {
@@ -81,6 +85,7 @@ struct node_process {
   node_scheduler runs;
   simulated_transport net;
   disk_log log;
+  store_connection store;
   std::uint64_t incarnation;
   simulated_platform::local_requests request;
   std::unique_ptr<simulated_system> system;
@@ -100,6 +105,7 @@ struct node::run_state {
   std::int32_t drift = 0;
   std::uint32_t slowness = 1;
   duration wall_clock_error = {};
+  database_state store_link = database_state::good;
   std::optional<std::string> version;  // in place of that of the run
   actor_system::message_counts ended = {};
 
@@ -155,6 +161,7 @@ struct run_state {
   world clockwork;
   fabric network;
   journal_server database;
+  store_server log_store;
   testkit::seeded_random for_tests;
   duration begun_at;
   bool is_adversarial = false;

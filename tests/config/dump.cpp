@@ -87,6 +87,8 @@ TEST_CASE("config/dump: every key reads back with its value") {
   CAPTURE(text);
   changed.cluster.secret.reset();  // left out
   changed.cluster.previous_secret.reset();
+  changed.cluster.log.conninfo.clear();
+  changed.cluster.log.password.clear();
   CHECK(parse_config(text) == changed);
 }
 

@@ -30,6 +30,27 @@ std::shared_ptr<const casty::cluster::copy_view> copies_of(simulation::node& nod
       .view_of(name);
 }
 
+TEST_CASE("ddata/distributed: replicated values outlast a crash, with the agreed log in a store") {
+  simulation::options options = data_nodes();
+  options.node.seed_nodes.clear();
+  options.node.agreed_log.engine = casty::agreed_log_engine::postgres;
+
+  with_data(
+      [](data_cluster& nodes) {
+        for (unsigned crashed = 0; crashed < 3; ++crashed) {
+          const auto views = nodes[(crashed + 1) % 3].counter("views");
+          CHECK(views.increment(1).get() == crashed + 1);
+
+          nodes.c[crashed].kill();
+
+          CHECK(views.get().within(10s).get() == crashed + 1);
+          nodes.c[crashed].start();
+          nodes.c.run_for(10s);
+        }
+      },
+      open_in_memory, options);
+}
+
 void run_python_program(const casty::distributed_data& d) {
   const auto views = d.counter("page-views", {.shards = 50});
   CHECK(views.increment(100).get() == 100);

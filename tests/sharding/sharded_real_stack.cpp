@@ -68,12 +68,12 @@ simulation::report run_seed(std::uint64_t seed, const plan& drawn) {
       [&](simulation::cluster& c, history& seen) { run_plan(c, seen, drawn); });
 }
 
-TEST_CASE("sharding/sharded: the real stack keeps its promises under random faults") {
+void run_seeds(bool has_store) {
   const support::seed_range seeds = support::chosen_seeds();
   std::map<std::string, unsigned> reached;
 
   for (std::uint64_t seed = seeds.first; seed <= seeds.last; ++seed) {
-    const plan drawn = plan_drawing(seed).draw();
+    const plan drawn = plan_drawing(seed, has_store).draw();
     try {
       for (const auto& [state, runs] : run_seed(seed, drawn).reached) {
         reached[state] += runs;
@@ -88,6 +88,14 @@ TEST_CASE("sharding/sharded: the real stack keeps its promises under random faul
     CAPTURE(each.first);
     CHECK((each.second != 0 || !seeds.is_long()));
   }
+}
+
+TEST_CASE("sharding/sharded: the real stack keeps its promises under random faults") {
+  run_seeds(false);
+}
+
+TEST_CASE("sharding/sharded: the real stack keeps its promises with the agreed log in a store") {
+  run_seeds(true);
 }
 
 }  // namespace real_stack_test

@@ -19,7 +19,8 @@ TIMEOUT = 120  # seconds
 class PostgresServer:
     """A private server, with its socket and data in a temporary folder."""
 
-    def __init__(self, programs):
+    def __init__(self, programs, primary=None):
+        """With a primary, the server is its standby."""
         # The folder may contain links to only some of the programs.
         self.programs = (pathlib.Path(programs) / "pg_ctl").resolve().parent
         self.folder = tempfile.TemporaryDirectory()
@@ -29,7 +30,14 @@ class PostgresServer:
         if self.user:
             shutil.chown(self.folder.name, self.user)
         self.data = self.folder.name + "/data"
-        self.run("initdb", "-D", self.data, "-U", "casty", "-A", "trust", "--no-sync", "-E", "UTF8")
+        if primary:
+            self.run("pg_basebackup", "-D", self.data, "-d", primary.conninfo, "-R", "-N", "-c", "fast")
+        else:
+            self.run("initdb", "-D", self.data, "-U", "casty", "-A", "trust", "--no-sync", "-E", "UTF8")
+        self.start()
+
+    def start(self):
+        self.is_running = True
         settings = f"-c listen_addresses= -c unix_socket_directories={self.folder.name}"
         self.run("pg_ctl", "-D", self.data, "-w", "-l", self.folder.name + "/log", "-o", settings, "start")
 
@@ -41,8 +49,17 @@ class PostgresServer:
         """The command line of psql for this server."""
         return [self.programs / "psql", "--quiet", "--tuples-only", *arguments, self.conninfo]
 
-    def stop(self):
+    def halt(self):
+        """Ends the server like a crash, and keeps its data."""
         self.run("pg_ctl", "-D", self.data, "-m", "immediate", "-w", "stop")
+        self.is_running = False
+
+    def promote(self):
+        self.run("pg_ctl", "-D", self.data, "-w", "promote")
+
+    def stop(self):
+        if self.is_running:
+            self.halt()
         self.folder.cleanup()
 
     def journal(self):

@@ -44,6 +44,8 @@ class troublemaker {
         return disturb_database();
       case trouble::burst:
         return send_bursts();
+      case trouble::store_trouble:
+        return disturb_store();
     }
   }
 
@@ -164,6 +166,13 @@ class troublemaker {
     c_.set_database(c_.below(2) == 0 ? database_state::slow : database_state::down);
     c_.run_for(up_to(3000));
     c_.set_database(database_state::good);
+  }
+
+  void disturb_store() {
+    using simulation::database_state;
+    c_.set_log_store(c_.below(2) == 0 ? database_state::slow : database_state::down);
+    c_.run_for(up_to(9000));
+    c_.set_log_store(database_state::good);
   }
 
   // More messages at once than a bounded mailbox takes.

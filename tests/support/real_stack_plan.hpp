@@ -26,12 +26,13 @@ enum class trouble : std::uint8_t {
   wrong_wall_clock,
   database_trouble,
   burst,
+  store_trouble,  // only in plans with a store
 };
 
 inline constexpr std::array trouble_names{
     "crash", "quick_restart", "crash_of_majority", "restart_of_all",   "planned_leave",
     "pause", "partition",     "total_partition",   "wrong_wall_clock", "database_trouble",
-    "burst"};
+    "burst", "store_trouble"};
 
 struct plan {
   unsigned nodes = 3;
@@ -42,7 +43,8 @@ struct plan {
 
 class plan_drawing {
  public:
-  explicit plan_drawing(std::uint64_t seed) : random_(seed ^ 0x57AC4U) {}
+  explicit plan_drawing(std::uint64_t seed, bool has_store = false)
+      : random_(seed ^ 0x57AC4U), has_store_(has_store) {}
 
   [[nodiscard]] plan draw() {
     plan drawn;
@@ -69,8 +71,12 @@ class plan_drawing {
   [[nodiscard]] std::string draw_config() {
     std::string text = "[system]\nworkers = ";
     text += one_of({"1\n", "2\n"});
-    text += "[cluster]\nseed_nodes = ['node0:1', 'node1:1', 'node2:1']\n";
-    text += one_of({"", "data_dir = 'data'\n"});
+    if (has_store_) {
+      text += "[cluster]\nlog.engine = 'postgres'\n";
+    } else {
+      text += "[cluster]\nseed_nodes = ['node0:1', 'node1:1', 'node2:1']\n";
+      text += one_of({"", "data_dir = 'data'\n"});
+    }
     text += one_of({"", "", "", "", "profile = 'fast'\n"});
     text += one_of({"", "unreachable_timeout_seconds = 5.0\n"});
     if (one_of({false, true})) {
@@ -84,7 +90,8 @@ class plan_drawing {
 
   // Some faults leave damage that only a certain later fault shows, so these pairs come often.
   void add_episode(std::vector<trouble>& troubles) {
-    const auto first = static_cast<trouble>(random_.next() % trouble_names.size());
+    const auto first =
+        static_cast<trouble>(random_.next() % (trouble_names.size() - (has_store_ ? 0 : 1)));
     troubles.push_back(first);
     if (first == trouble::quick_restart) {
       troubles.push_back(trouble::total_partition);
@@ -96,6 +103,7 @@ class plan_drawing {
   }
 
   casty::testkit::seeded_random random_;
+  bool has_store_;
 };
 
 inline std::string text_of(const plan& drawn) {

@@ -7,7 +7,7 @@ namespace ledger {
 casty::replication_options replication_for(const casty::cluster_options& node) {
   // A write that fails repeats its whole batch, so a busy machine gets more time than the default.
   casty::replication_options options{.replicas = 2, .ack_timeout = casty::duration::seconds(30)};
-  if (node.seed_nodes.size() > 1) {
+  if (node.seed_nodes.size() > 1 || node.required_quorum > 1) {
     options.min_acks = 1;
   }
   return options;

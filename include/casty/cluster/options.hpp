@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "casty/config/agreed_log_settings.hpp"
 #include "casty/config/cluster_profile.hpp"
 #include "casty/config/shared_configuration.hpp"
 #include "casty/core/deprecated.hpp"
@@ -93,6 +94,8 @@ struct cluster_options {
   /// Any text, such as a rack or a data center. The copies of a replicated shard go to different
   /// zones where possible. Empty: the host of the node's address.
   std::string zone = {};
+  /// With PostgreSQL or etcd, the node is a member without `seed_nodes` and `data_dir`.
+  agreed_log_settings agreed_log = {};
 };
 #pragma GCC diagnostic pop
 

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "casty/config/agreed_log_settings.hpp"
 #include "casty/config/cluster_profile.hpp"
 #include "casty/core/deprecated.hpp"
 #include "casty/core/dispatcher.hpp"
@@ -181,6 +182,7 @@ struct cluster_settings {
   failure_detector_settings failure_detector = {};
   std::optional<std::string> zone = {};  ///< for the placement of copies; without it, the host
   double copied_unreachable_seconds = 10;
+  agreed_log_settings log = {};
 
   friend bool operator==(const cluster_settings&, const cluster_settings&);
 };

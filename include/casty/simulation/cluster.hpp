@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,11 +15,21 @@
 
 namespace casty::simulation {
 
-/// The state of the database behind `node::shared_journal`.
+/// The state of the database behind `node::shared_journal`, or of the store of the agreed log.
 enum class database_state : std::uint8_t {
   good,
   slow,  ///< calls take a hundred times as long
   down,  ///< calls fail with unavailable; a call that was sent before may have been executed
+};
+
+class memory_store;
+
+/// A backup of the store of the agreed log. The default is an empty store.
+class log_store_image {
+ private:
+  friend class cluster;
+
+  std::shared_ptr<const memory_store> content_;
 };
 
 /// All nodes of a simulation, the network between them, and the virtual time. Nothing runs unless
@@ -81,6 +92,16 @@ class cluster {
   bool mend(const fault& fault);
   /// Changes the database of all shared journals, until the next call or `heal`.
   void set_database(database_state to);
+  /// Changes the store of the agreed log, until the next call or `heal`. Nodes use this simulated
+  /// store if `cluster_options::agreed_log` names the engine `postgres` or `etcd`.
+  void set_log_store(database_state to);
+  /// The same for the requests of one node.
+  ///
+  /// @throws  `std::out_of_range`.
+  void set_log_store(unsigned number, database_state to);
+  [[nodiscard]] log_store_image save_log_store() const;
+  /// Restarts the store with an earlier content, as after a failover to a standby that lags.
+  void restore_log_store(const log_store_image& image);
   /// Ends all faults: repairs the network, disks, clocks and the database, resumes paused nodes,
   /// and starts nodes that are down. Also ends the time with random faults for this run, so that no
   /// more will occur.

@@ -89,6 +89,18 @@ std::string listed(const std::vector<std::string>& texts) {
   return result;
 }
 
+std::string store_text(const std::string& failure) {
+  return "The store of the agreed log cannot be used: " + failure + ".";
+}
+
+std::string idle_contact_text(const std::string& contact) {
+  return contact +
+         " runs, but its cluster admits no node, probably because the majority of its "
+         "voters is lost. Start them again. If they are gone for good, use casty cluster take-over "
+         "on " +
+         contact + ".";
+}
+
 std::string seconds_since(duration now, duration then) {
   return std::to_string((now - then).count() / duration::seconds(1).count());
 }
@@ -285,19 +297,26 @@ std::vector<std::string> admin::describe_shards() const {
   return types;
 }
 
-std::vector<admin::obstacle> admin::obstacles(duration now) const {
+std::vector<admin::obstacle> admin::membership_obstacles(duration now) const {
   const membership* const core = driver_.core();
+  if (driver_.has_left()) {
+    return {
+        {"left", "This node has left its cluster. It can join again when its program restarts."}};
+  }
+  if (const std::string failure = driver_.store_failure(); !failure.empty()) {
+    return {{"store", store_text(failure)}};
+  }
   if (core == nullptr) {
-    return {driver_.has_left()
-                ? obstacle{"left",
-                           "This node has left its cluster. It can join again when its "
-                           "program restarts."}
+    return {driver_.has_store()
+                ? obstacle{"joining", "This node joins the cluster in its store within a minute."}
                 : obstacle{"removed",
                            "This node was removed from its cluster, and joins again "
                            "within a minute."}};
   }
   std::vector<obstacle> found;
-  if (core->cluster_id() == 0) {
+  if (const std::string contact = core->idle_contact(); !contact.empty()) {
+    found.push_back({lost_majority, idle_contact_text(contact), {contact}});
+  } else if (core->cluster_id() == 0) {
     if (const std::string problem = seeds_.problem(); !problem.empty()) {
       found.push_back({"seed_nodes", problem + "."});
     }
@@ -315,7 +334,13 @@ std::vector<admin::obstacle> admin::obstacles(duration now) const {
   } else if (core->self() == 0) {
     found.push_back({"joining", "This node waits until the leader admits it."});
   }
-  if (core->self() == 0) {
+  return found;
+}
+
+std::vector<admin::obstacle> admin::obstacles(duration now) const {
+  const membership* const core = driver_.core();
+  std::vector<obstacle> found = membership_obstacles(now);
+  if (core == nullptr || core->self() == 0) {
     return found;
   }
   const auto& members = core->state()->members();
@@ -369,6 +394,12 @@ admin::obstacle admin::missing_leader(duration now) const {
       named.push_back(address + (is_lost ? " (has lost its log)" : ""));
     }
   }
+  if (driver_.has_store()) {
+    return {
+        "no_leader",
+        "This node has no contact with a leader. If that lasts, check that the nodes reach each "
+        "other at their advertised addresses, and have the same secret."};
+  }
   if (voters.size() - missing.size() >= needed ||
       now - core.leader_seen_at() <= core.heartbeats_to_all_delay() + silent_after) {
     return {"no_leader", "The cluster has no leader. An election should end this within seconds."};
@@ -382,11 +413,27 @@ admin::obstacle admin::missing_leader(duration now) const {
 
 std::string admin::missing_majority(duration now) const {
   const membership* const core = driver_.core();
+  if (core != nullptr && !core->idle_contact().empty()) {
+    return idle_contact_text(core->idle_contact());
+  }
   if (core == nullptr || core->state() == nullptr || !core->lacks_leader()) {
     return {};
   }
   obstacle found = missing_leader(now);
   return found.reason == lost_majority ? std::move(found.text) : std::string();
+}
+
+std::string admin::blockage(duration now) const {
+  const std::string failure = driver_.store_failure();
+  return failure.empty() ? missing_majority(now) : store_text(failure);
+}
+
+void admin::require_raft(const std::string& command) const {
+  if (driver_.has_store()) {
+    refuse(command +
+           " is not needed: the agreed log is in a store, so any node that reaches the "
+           "store continues the cluster by itself");
+  }
 }
 
 void admin::require_leader() const {
@@ -425,6 +472,7 @@ void admin::remove(const std::string& id) {
 
 // All missing founders must be named, so that the operator has thought of each.
 void admin::form(std::vector<std::string> excluded) {
+  require_raft("form");
   const membership* const core = driver_.core();
   if (core == nullptr || core->cluster_id() != 0 || !core->is_founder()) {
     refuse("only a founder that has no cluster yet can form one");
@@ -447,6 +495,7 @@ void admin::form(std::vector<std::string> excluded) {
 }
 
 void admin::take_over(duration now) {
+  require_raft("take-over");
   if (!driver_.can_take_over()) {
     refuse("only a member of a cluster without a leader can take it over");
   }

@@ -69,6 +69,8 @@ class admin {
 
   /// Names the missing voters, if the cluster cannot elect a leader. Otherwise empty.
   [[nodiscard]] std::string missing_majority(duration now) const;
+  /// The same, or the failure of the store.
+  [[nodiscard]] std::string blockage(duration now) const;
   /// @param request  A line, without its end.
   [[nodiscard]] std::string reply(duration now, std::string_view request);
 
@@ -99,10 +101,12 @@ class admin {
   [[nodiscard]] std::string describe(duration now, const member& described) const;
   [[nodiscard]] std::vector<std::string> describe_shards() const;
   [[nodiscard]] std::vector<obstacle> obstacles(duration now) const;
+  [[nodiscard]] std::vector<obstacle> membership_obstacles(duration now) const;
   [[nodiscard]] obstacle missing_leader(duration now) const;
   [[nodiscard]] std::optional<observe::finding> unreadiness(
       duration now, const std::vector<obstacle>& found) const;
   void require_leader() const;
+  void require_raft(const std::string& command) const;
   void leave();
   void remove(const std::string& id);
   void form(std::vector<std::string> excluded);

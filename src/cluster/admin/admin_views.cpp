@@ -12,10 +12,10 @@ namespace {
 constexpr duration lease_grace = duration::seconds(5);
 
 // The reasons of `admin::obstacles`. Each one has a series from the start.
-constexpr std::array<std::string_view, 13> obstacle_reasons{
-    "left",          "removed", "seed_nodes",  "missing_founders", "forming",
-    "no_leader",     "joining", "journal",     "lost_majority",    "missing_quorum",
-    "missing_hosts", "copies",  "lease_lapsed"};
+constexpr std::array<std::string_view, 14> obstacle_reasons{
+    "left",         "removed", "seed_nodes",    "missing_founders", "forming",       "no_leader",
+    "joining",      "journal", "lost_majority", "missing_quorum",   "missing_hosts", "copies",
+    "lease_lapsed", "store"};
 
 }  // namespace
 

@@ -6,92 +6,70 @@
 #include <variant>
 
 #include "casty/core/error.hpp"
-#include "consensus/raft_codec.hpp"
+#include "cluster/driver/raft_engine.hpp"
+#include "cluster/driver/store_engine.hpp"
 
 namespace casty::cluster {
 
 namespace {
 
-// The first byte of each message.
-enum class message_kind : std::uint8_t { membership = 1, log = 2, outdated = 3 };
-
-// Small states and records are sent over the control lane, where a connection exists already.
-constexpr std::size_t control_bytes_max = 16 * 1024;
 // The most commands of a lost cluster that this node may have missed.
 constexpr std::uint64_t missed_commands_max = std::uint64_t{1} << 20U;
-// Peers can invent log ids.
-constexpr std::size_t addresses_max = 10'000;
-constexpr duration storage_retry_interval = duration::milliseconds(100);
-
-consensus::raft_timing log_timing(const cluster_timing& timing) {
-  return {.election_timeout_min = timing.election_timeout,
-          .election_timeout_max = timing.election_timeout * 3 / 2,
-          .heartbeat = timing.voter_heartbeat,
-          .learner_heartbeat = timing.learner_heartbeat,
-          .lease_margin = timing.leader_lease_margin};
-}
 
 auto fields(const log_changed& status) {
   return std::tie(status.term, status.leader, status.acts_until, status.last_term,
-                  status.last_index, status.voters);
+                  status.last_index, status.voters, status.is_cut_off);
 }
 
 }  // namespace
 
 membership_driver::membership_driver(membership_driver_settings settings, membership_host& host)
-    : settings_(std::move(settings)), host_(host) {}
-
-void membership_driver::start() {
-  storage_ = host_.open_storage();
-  begin(storage_->load(), false);
-}
-
-// The log of the last incarnation is useless: this node was removed, or nobody continues it. After
-// a take-over, another log continues it. Only `continue_after` keeps it.
-void membership_driver::begin_again() {
-  std::optional<consensus::stored_log> successor;
-  storage_.reset();  // after a failure, it would keep the next one from opening the file
-  try {
-    storage_ = host_.open_storage();
-    if (succession_) {
-      successor = storage_->create({succession_->cluster_id, log_id_}, succession_->state);
-    } else if (keeps_log_) {
-      successor = storage_->load();
-    }
-  } catch (const error&) {
-    restart_ = host_.after(storage_retry_interval, [this] { begin_again(); });
-    return;
+    : settings_(std::move(settings)), host_(host) {
+  log_engine_host& self = *this;
+  if (has_store()) {
+    engine_ = std::make_unique<store_engine>(*settings_.store, host_, self);
+  } else {
+    engine_ = std::make_unique<raft_engine>(host_, self);
   }
-  keeps_log_ = false;
-  begin(successor, std::exchange(succession_, std::nullopt).has_value());
 }
 
-void membership_driver::begin(const std::optional<consensus::stored_log>& stored,
-                              bool is_candidate) {
-  log_id_ = stored ? stored->identity.id : std::max<std::uint64_t>(host_.random(), 1);
+void membership_driver::start() { engine_->open(describe_next(), first_settings()); }
+
+node_description membership_driver::describe_next() const {
+  return {.address = settings_.address,
+          .incarnation = next_incarnation_,
+          .roles = settings_.roles,
+          .version = settings_.version};
+}
+
+formation_settings membership_driver::first_settings() const {
   formation_settings first = settings_.first;
   first.epoch_base = std::max(first.epoch_base, epoch_base_);
-  membership_settings settings{.self = {.address = settings_.address,
-                                        .incarnation = next_incarnation_++,
-                                        .log_id = log_id_,
-                                        .roles = settings_.roles,
-                                        .version = settings_.version},
+  return first;
+}
+
+void membership_driver::begin(const opened_log& opened) {
+  membership_settings settings{.self = describe_next(),
                                .seed_nodes = founders_.addresses,
-                               .first = first,
+                               .first = first_settings(),
                                .duties = settings_.duties,
                                .founders_min = founders_.founders_min,
                                .excluded_founders = excluded_founders_,
-                               .stored_cluster_id = stored ? stored->identity.cluster_id : 0,
+                               .stored_cluster_id = opened.cluster_id,
                                .failures = failures_,
                                .gossip = settings_.gossip,
-                               .is_local = settings_.is_local};
+                               .is_local = settings_.is_local,
+                               .has_store = has_store()};
+  settings.self.log_id = opened.id;
+  ++next_incarnation_;
   has_ended_ = false;
   has_joined_ = false;
   wake_at_ = duration::max();
   log_status_ = {};
   core_.emplace(std::move(settings), host_.now());
-  if (stored) {
-    open_log(*stored, is_candidate);
+  if (opened.cluster_id != 0) {
+    excluded_founders_.clear();
+    engine_->resume();
   }
   step(tick{});
   for (const auto& [key, value] : records_) {
@@ -130,7 +108,8 @@ void membership_driver::handle(membership_output& output) {
     return;
   }
   if (output.start_log) {
-    start_log(*output.start_log);
+    engine_->create(*output.start_log);
+    excluded_founders_.clear();
   }
   if (output.has_new_members) {
     update_log_members();
@@ -139,7 +118,7 @@ void membership_driver::handle(membership_output& output) {
   // instead would end all members at once.
   if (output.saved &&
       output.saved->state->size() <= consensus::raft_settings().snapshot_bytes_max) {
-    call_log([&] { log_->save_snapshot(output.saved->index, output.saved->state); });
+    call_log([&] { engine_->log()->save_snapshot(output.saved->index, output.saved->state); });
   }
   for (const proposal& each : output.proposals) {
     propose(each);
@@ -186,73 +165,25 @@ void membership_driver::handle(membership_output& output) {
   }
 }
 
-void membership_driver::start_log(const log_start& started) {
-  consensus::snapshot founded;
-  addresses_.clear();
-  if (started.state != nullptr) {
-    founded = {.index = started.index, .voters = started.voters, .state = started.state};
-    const cluster_state founded_state(*started.state);
-    for (const auto& [id, each] : founded_state.members()) {
-      addresses_[each.node.log_id] = each.node.address;
-    }
-  }
-  open_log(storage_->create({started.cluster_id, log_id_}, std::move(founded)),
-           started.is_candidate);
-}
-
-void membership_driver::open_log(const consensus::stored_log& stored, bool is_candidate) {
-  excluded_founders_.clear();
-  learn_addresses(stored.state.entries);
-  log_timing_ = log_timing(settings_.first.timing);
-  consensus::raft_host& host = *this;
-  consensus::agreed_log_events& events = *this;
-  log_ = std::make_unique<consensus::raft_driver>(
-      consensus::raft_settings{.seed = host_.random(), .timing = log_timing_}, stored, *storage_,
-      host, events);
-  call_log([&] { log_->start(is_candidate); });
-}
-
-// Members that were admitted after the last snapshot are unknown until a leader commits the entries
-// again. Their votes may be needed to elect it.
-void membership_driver::learn_addresses(const std::vector<consensus::entry>& entries) {
-  try {
-    for (const consensus::entry& each : entries) {
-      if (each.kind != consensus::entry_kind::command) {
-        continue;
-      }
-      for (const change& agreed : decode_command(*each.data).changes) {
-        if (const auto* const admitted = std::get_if<admit>(&agreed)) {
-          addresses_[admitted->node.log_id] = admitted->node.address;
-        }
-      }
-    }
-  } catch (const error&) {
-    // A later version wrote this command. This incarnation ends when a leader commits it.
-  }
-}
-
 // A node that joins learns the timing of the cluster from its state. Until then it has no vote.
 void membership_driver::update_log_members() {
-  if (const consensus::raft_timing agreed = log_timing(core_->state()->get().timing);
-      agreed != log_timing_) {
-    log_timing_ = agreed;
-    log_->set_timing(agreed);
-  }
+  engine_->set_timing(core_->state()->get().timing);
   std::vector<consensus::log_member> members;
   for (const auto& [id, each] : core_->state()->members()) {
     members.push_back({each.node.log_id, each.status == member_status::leaving});
   }
-  call_log([&] { log_->set_members(std::move(members)); });
+  call_log([&] { engine_->log()->set_members(std::move(members)); });
 }
 
 void membership_driver::propose(const proposal& proposed) {
   call_log([&] {
-    log_->propose(proposed.command, proposed.term,
-                  [this, request = proposed.request](consensus::outcome result) {
-                    if (result != consensus::outcome::applied) {
-                      step(proposal_failed{request, result == consensus::outcome::unknown});
-                    }
-                  });
+    engine_->log()->propose(
+        proposed.command, proposed.term,
+        [this, request = proposed.request](consensus::outcome result) {
+          if (result != consensus::outcome::applied) {
+            step(proposal_failed{request, result == consensus::outcome::unknown});
+          }
+        });
   });
 }
 
@@ -261,20 +192,19 @@ void membership_driver::end(const ending& reason) {
   has_ended_ = true;
   has_left_ = is_leaving_ || !reason.restart_after;
   timer_.reset();
-  log_timer_.reset();
+  engine_->stop();
   failures_ = has_failed(reason) ? failures_ + 1 : 0;
   if (core_->state() != nullptr) {
     const cluster_state::content& last = core_->state()->get();
     epoch_base_ = std::max(epoch_base_, last.epoch_base + last.index + missed_commands_max);
   }
   restart_ = host_.after(duration(), [this, delay = reason.restart_after] {
-    log_.reset();
-    storage_.reset();
+    engine_->close();
     core_.reset();
     outputs_.clear();
     has_left_ = has_left_ || is_leaving_;
     if (!has_left_) {
-      restart_ = host_.after(*delay, [this] { begin_again(); });
+      restart_ = host_.after(*delay, [this] { start(); });
     }
   });
   host_.ended(reason);
@@ -299,6 +229,7 @@ void membership_driver::leave() {
     step(leave_requested{});
   } else if (!core_) {  // it waits to join again
     restart_.reset();
+    engine_->stop();
     has_left_ = true;
   }
 }
@@ -318,35 +249,14 @@ void membership_driver::form_without(std::vector<std::string> founders) {
   end({end_reason::changed, duration()});
 }
 
-// The state must contain the log id of this node. Otherwise the node could not propose to admit
-// itself.
 bool membership_driver::can_take_over() const noexcept {
-  return core_ && !has_ended_ && core_->state() != nullptr && !core_->has_leader() &&
-         core_->state()->find_log(log_id_) != nullptr;
+  return core() != nullptr && engine_->can_take_over();
 }
 
-// Entries that were not committed, as far as this node knows, are applied as well: they may be the
-// last ones that the lost majority has agreed on.
 bool membership_driver::take_over() {
-  cluster_state state = *core_->state();
-  const consensus::raft_log& entries = log_->core().log();
-  const std::uint64_t applied = std::max(state.get().index, entries.saved().index);
-  for (std::uint64_t index = applied + 1; index <= entries.last_index(); ++index) {
-    const consensus::entry& each = entries.at(index);
-    if (each.kind == consensus::entry_kind::command) {
-      state.apply(index, decode_command(*each.data));
-    }
-  }
-  if (state.find_log(log_id_) == nullptr) {
+  if (!engine_->take_over()) {
     return false;
   }
-  const std::uint64_t cluster_id = std::max<std::uint64_t>(host_.random(), 1);
-  state.take_over(cluster_id);
-  succession_ = {
-      .cluster_id = cluster_id,
-      .state = {.index = entries.last_index(),
-                .voters = {log_id_},
-                .state = std::make_shared<const std::vector<std::byte>>(state.snapshot())}};
   end({end_reason::changed, duration()});
   return true;
 }
@@ -369,7 +279,7 @@ void membership_driver::continue_after(std::uint64_t incarnation) {
   if (core_->self() == 0 && incarnation >= next_incarnation_ &&
       incarnation < UINT64_MAX - 2 * step_max) {
     next_incarnation_ = incarnation + 1 + host_.random() % step_max;
-    keeps_log_ = log_ != nullptr;
+    engine_->keep_log();
     end({end_reason::changed, duration()});
   }
 }
@@ -396,49 +306,10 @@ void membership_driver::receive(const std::string& from, byte_view message) {
   if (kind != message_kind::log) {
     throw error(errc::corrupt, "a message of an unknown kind");
   }
-  const auto cluster_id = reader.read_number<std::uint64_t>();
-  const auto sender = reader.read_number<consensus::log_id>();
-  if (reader.read_number<consensus::log_id>() != log_id_) {
-    return;  // for an earlier incarnation
-  }
-  const byte_view content = message.subspan(reader.position());
-  const member* const known = core_->state() ? core_->state()->find_log(sender) : nullptr;
-  if (consensus::sender_of(content) != sender ||
-      (known != nullptr && known->node.address != from)) {
-    throw error(errc::corrupt, "a message of another member's log came from " + from);
-  }
-  if (known == nullptr && !is_expected(sender)) {
-    return;
-  }
-  if (log_ == nullptr) {
-    step(log_contacted{cluster_id});
-  }
-  if (log_ != nullptr && core_->cluster_id() == cluster_id) {
-    learn_address(sender, from);
-    call_log([&] { log_->receive(content); });
-  }
-}
-
-// Without a leader, this node may have missed the admission of the next one. With a leader, nobody
-// else can become one.
-bool membership_driver::is_expected(consensus::log_id sender) const noexcept {
-  if (log_ == nullptr || !core_->has_leader()) {
-    return true;
-  }
-  const consensus::log_ids& voters = log_->core().log().voters();
-  return std::ranges::find(voters, sender) != voters.end();
-}
-
-// A node has one log at a time. So a peer that invents logs does not fill the memory.
-void membership_driver::learn_address(consensus::log_id log, const std::string& address) {
-  if (const auto known = addresses_.find(log);
-      known == addresses_.end() || known->second != address) {
-    if (known == addresses_.end() && addresses_.size() >= addresses_max) {
-      return;
-    }
-    std::erase_if(addresses_, [&](const auto& each) { return each.second == address; });
-    addresses_[log] = address;
-  }
+  const log_message_header header{.cluster_id = reader.read_number<std::uint64_t>(),
+                                  .sender = reader.read_number<consensus::log_id>(),
+                                  .receiver = reader.read_number<consensus::log_id>()};
+  engine_->receive(from, header, message.subspan(reader.position()));
 }
 
 void membership_driver::connection_refused(const std::string& address) {
@@ -449,32 +320,16 @@ void membership_driver::log_written() {
   call_log([] {});
 }
 
-// raft_host
+// log_engine_host
 
-void membership_driver::wake_at(duration deadline) {
-  log_timer_ = host_.after(std::max(deadline - host_.now(), duration()), [this] {
-    if (!has_ended_) {
-      call_log([this] { log_->wake(); });
-    }
-  });
+void membership_driver::log_contacted(std::uint64_t cluster_id) {
+  step(cluster::log_contacted{cluster_id});
 }
 
-void membership_driver::send(consensus::log_id to, consensus::message_lane lane,
-                             byte_view message) {
-  const member* const receiver = core_->state() == nullptr ? nullptr : core_->state()->find_log(to);
-  const auto known = addresses_.find(to);
-  if (has_ended_ || (receiver == nullptr && known == addresses_.end())) {
-    return;
+void membership_driver::log_lost() {
+  if (!has_ended_) {
+    end({end_reason::replaced, duration()});
   }
-  wire::byte_buffer bytes;
-  bytes.append_number(static_cast<std::uint8_t>(message_kind::log));
-  bytes.append_number(core_->cluster_id());
-  bytes.append_number(log_id_);
-  bytes.append_number(to);
-  bytes.append(message.data(), message.size());
-  host_.send(receiver == nullptr ? known->second : receiver->node.address,
-             message.size() <= control_bytes_max ? consensus::message_lane::control : lane,
-             bytes.view());
 }
 
 // agreed_log_events
@@ -497,6 +352,11 @@ void membership_driver::term_started(std::uint64_t index, std::uint64_t term,
   step(cluster::term_started{index, term, leader});
 }
 
+void membership_driver::candidate_won(std::uint64_t index, std::uint64_t term,
+                                      consensus::log_id leader, byte_view description) {
+  step(cluster::term_started{index, term, leader, description});
+}
+
 void membership_driver::restore(std::uint64_t index, byte_view state) {
   step(cluster::restored{index, state});
 }
@@ -509,9 +369,8 @@ void membership_driver::failed(const error& reason) {
 
 // Reads the status of the log after the call, because a change of leadership is not complete during
 // the events of the log.
-template <class Call>
-void membership_driver::call_log(const Call& call) {
-  if (log_ == nullptr || has_ended_) {
+void membership_driver::call_log(const std::function<void()>& call) {
+  if (engine_->log() == nullptr || has_ended_) {
     return;
   }
   ++log_calls_;
@@ -527,14 +386,7 @@ void membership_driver::call_log(const Call& call) {
 }
 
 void membership_driver::note_log_status() {
-  const consensus::leadership& seen = log_->current_leadership();
-  const consensus::raft_log& entries = log_->core().log();
-  log_changed status{.term = seen.term,
-                     .leader = seen.leader,
-                     .acts_until = seen.acts_until,
-                     .last_term = entries.last_term(),
-                     .last_index = entries.last_index(),
-                     .voters = entries.voters()};
+  log_changed status = engine_->status();
   if (fields(status) != fields(log_status_)) {
     log_status_ = status;
     step(std::move(status));

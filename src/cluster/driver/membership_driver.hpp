@@ -13,57 +13,13 @@
 #include <string>
 #include <vector>
 
+#include "cluster/driver/log_engine.hpp"
+#include "cluster/driver/membership_host.hpp"
 #include "cluster/driver/seed_names.hpp"
 #include "cluster/membership/membership.hpp"
-#include "consensus/raft_driver.hpp"
-#include "consensus/raft_host.hpp"
-#include "consensus/raft_storage.hpp"
-#include "net/transport/transport.hpp"
+#include "consensus/log_store.hpp"
 
 namespace casty::cluster {
-
-/// The functions that membership needs from its node, and the events that it reports.
-///
-/// @thread  The event loop.
-class membership_host {
- public:
-  /// A clock that also counts while the machine is suspended.
-  [[nodiscard]] virtual duration now() const = 0;
-  [[nodiscard]] virtual std::unique_ptr<net::operation> after(duration span,
-                                                              std::function<void()> then) = 0;
-  [[nodiscard]] virtual std::uint64_t random() = 0;
-  /// Best effort: the message may be lost, and must not be kept for a later connection.
-  virtual void send(const std::string& address, consensus::message_lane lane,
-                    byte_view message) = 0;
-  /// Opens the storage of the agreed log. The driver has closed the last one, whose writes may not
-  /// have ended yet.
-  ///
-  /// @throws  `casty::error` with unavailable: the driver tries again.
-  [[nodiscard]] virtual std::unique_ptr<consensus::raft_storage> open_storage() = 0;
-
-  /// The state of the cluster has changed. Before the events that follow from it.
-  virtual void state_changed() = 0;
-  /// Begins with the events that lead to the state in which this node has become a member.
-  virtual void happened(const cluster_event& event) = 0;
-  virtual void lease_changed(local_event changed) = 0;
-  /// After each step: the end of the member lease, until which this node may serve its shards.
-  virtual void lease_extended(duration until) = 0;
-  /// A message from a duty of the leader, which may repeat it.
-  virtual void service_message_received(const service_message& message) = 0;
-  /// A change of `request_change` has been applied, or never will be.
-  virtual void change_ended(const change_ended& ended) = 0;
-  /// A gossip record of another member has changed, or has ended with it. See
-  /// `membership::records`.
-  virtual void record_changed(member_id writer, const std::string& key) = 0;
-  /// A record of this node is too large.
-  virtual void record_refused(const std::string& reason) = 0;
-  /// A change waits for members of an earlier release.
-  virtual void level_missing(const missing_level& /*missing*/) {}
-  virtual void ended(const ending& reason) = 0;
-
- protected:
-  ~membership_host() = default;
-};
 
 /// Incarnations of a member that one process can have before it runs out of numbers.
 inline constexpr std::uint64_t incarnations_per_process = 4096;
@@ -77,10 +33,11 @@ struct membership_driver_settings {
   formation_settings first = {};
   gossip_pace gossip = {};
   bool is_local = false;  // see `formation`
+  consensus::log_store* store = nullptr;  // outlives the driver; null: the embedded Raft
 };
 
 /// @thread  The event loop.
-class membership_driver final : private consensus::raft_host, private consensus::agreed_log_events {
+class membership_driver final : private log_engine_host {
  public:
   /// @param host  Outlives the driver.
   membership_driver(membership_driver_settings settings, membership_host& host);
@@ -129,39 +86,40 @@ class membership_driver final : private consensus::raft_host, private consensus:
   [[nodiscard]] bool take_over();
   [[nodiscard]] bool can_take_over() const noexcept;
 
+  [[nodiscard]] bool has_store() const noexcept { return settings_.store != nullptr; }
+  /// The reason why the last request to the store has failed. Empty after a success.
+  [[nodiscard]] std::string store_failure() const { return engine_->store_failure(); }
+
   /// Null while this node waits to join again, and after it has left.
   [[nodiscard]] const membership* core() const noexcept {
     return core_ && !has_ended_ ? &*core_ : nullptr;
   }
 
  private:
-  // raft_host
-  [[nodiscard]] duration now() const override { return host_.now(); }
-  void wake_at(duration deadline) override;
-  void send(consensus::log_id to, consensus::message_lane lane, byte_view message) override;
+  // log_engine_host
+  [[nodiscard]] const membership& last_core() const noexcept override { return *core_; }
+  void call_log(const std::function<void()>& call) override;
+  void begin(const opened_log& opened) override;
+  void log_contacted(std::uint64_t cluster_id) override;
+  void log_lost() override;
   // agreed_log_events
   void check(consensus::log_id proposer, byte_view command) override;
   void committed(std::uint64_t index, byte_view command) override;
   void term_started(std::uint64_t index, std::uint64_t term, consensus::log_id leader) override;
+  void candidate_won(std::uint64_t index, std::uint64_t term, consensus::log_id leader,
+                     byte_view description) override;
   void restore(std::uint64_t index, byte_view state) override;
   void failed(const error& reason) override;
 
-  void begin(const std::optional<consensus::stored_log>& stored, bool is_candidate);
-  void begin_again();
+  [[nodiscard]] node_description describe_next() const;
+  [[nodiscard]] formation_settings first_settings() const;
   void notify_if_outdated(const node_incarnation& sender);
   void continue_after(std::uint64_t incarnation);
   void step(membership_event event);
   void handle(membership_output& output);
-  void start_log(const log_start& started);
-  void open_log(const consensus::stored_log& stored, bool is_candidate);
-  void learn_addresses(const std::vector<consensus::entry>& entries);
-  void learn_address(consensus::log_id log, const std::string& address);
-  [[nodiscard]] bool is_expected(consensus::log_id sender) const noexcept;
   void update_log_members();
   void propose(const proposal& proposed);
   void end(const ending& reason);
-  template <class Call>
-  void call_log(const Call& call);
   void note_log_status();
   void set_timer();
 
@@ -169,20 +127,11 @@ class membership_driver final : private consensus::raft_host, private consensus:
   membership_host& host_;
 
   std::map<std::string, std::string> records_;
-  // A log that begins with the state of an earlier one.
-  struct succession {
-    std::uint64_t cluster_id;
-    consensus::snapshot state;
-  };
-
   std::uint64_t next_incarnation_ = settings_.process_incarnation * incarnations_per_process;
-  bool keeps_log_ = false;  // the next incarnation continues the stored log
   founder_list founders_;
   std::vector<std::string> excluded_founders_;  // until this node has a cluster
-  std::optional<succession> succession_;        // begins the next incarnation
   std::uint64_t epoch_base_ = 0;                // if this process forms another cluster
   unsigned failures_ = 0;  // incarnations, one after the other, see `membership_settings`
-  consensus::log_id log_id_ = 0;
   std::optional<membership> core_;
   std::deque<membership_output> outputs_;
   bool is_handling_ = false;
@@ -194,13 +143,9 @@ class membership_driver final : private consensus::raft_host, private consensus:
   std::unique_ptr<net::operation> timer_;
   std::unique_ptr<net::operation> restart_;
 
-  consensus::raft_timing log_timing_;
-  std::unique_ptr<consensus::raft_storage> storage_;
-  std::unique_ptr<consensus::raft_driver> log_;
-  std::unique_ptr<net::operation> log_timer_;
+  std::unique_ptr<log_engine> engine_;
   unsigned log_calls_ = 0;  // that have not returned
   log_changed log_status_;
-  std::map<consensus::log_id, std::string> addresses_;  // of logs that the state does not contain
 };
 
 }  // namespace casty::cluster

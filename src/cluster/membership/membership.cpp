@@ -105,7 +105,14 @@ bool membership::has_lease_ended(member_id id) const noexcept {
 }
 
 std::vector<std::string> membership::missing_founders() const {
-  return formation_ ? formation_->missing(now_) : std::vector<std::string>();
+  return formation_ && idle_contact().empty() ? formation_->missing(now_)
+                                              : std::vector<std::string>();
+}
+
+// A leader admits a node within a second.
+std::string membership::idle_contact() const {
+  const bool is_current = now_ - last_contacted_at_ < duration::seconds(2);
+  return formation_ && is_current && now_ - contacted_at_ >= duration::seconds(3) ? contact_ : "";
 }
 
 bool membership::is_founder() const {
@@ -241,7 +248,12 @@ void membership::handle(const term_started& event) {
   if (lease_) {  // the leader confirms no renewal before this entry is committed
     lease_->renew_at_once();
   }
-  publish(agreed_state().start_term(event.index, event.leader));
+  std::vector<cluster_event> events =
+      agreed_state().start_term(event.index, event.leader, event.description);
+  if (!event.description.empty()) {
+    update_members();
+  }
+  publish(std::move(events));
 }
 
 void membership::handle(const restored& event) {

@@ -50,6 +50,7 @@ struct membership_settings {
   unsigned failures = 0;  // incarnations before this one that were removed, or had a corrupt log
   gossip_pace gossip = {};
   bool is_local = false;  // see `formation`
+  bool has_store = false;  // which keeps the agreed log, and alone decides about the cluster
   // Tests replace these two, to act as a later release.
   protocol_level level = current_level;
   protocol_level (*level_of)(const change&) = level_of_change;
@@ -77,6 +78,7 @@ struct log_changed {
   std::uint64_t last_term = 0;  // of the newest entry
   std::uint64_t last_index = 0;
   std::vector<std::uint64_t> voters = {};  // log ids
+  bool is_cut_off = false;                 // from the store, for longer than a member lease
 };
 struct committed {
   std::uint64_t index;
@@ -86,6 +88,7 @@ struct term_started {
   std::uint64_t index;
   std::uint64_t term;
   std::uint64_t leader;  // log id
+  byte_view description = {};  // see `cluster_state::start_term`
 };
 struct restored {
   std::uint64_t index;
@@ -137,10 +140,11 @@ struct change_ended {
 };
 enum class end_reason : std::uint8_t {
   left,
-  removed,  // by the leader, although the node is alive
-  gave_up,  // the cluster can never have a leader again, or an older one exists
-  corrupt,  // the agreed log contains bytes that this node cannot read, perhaps of a later version
-  changed,  // an operator forms the cluster, or continues it, without other nodes
+  removed,   // by the leader, although the node is alive
+  gave_up,   // the cluster can never have a leader again, or an older one exists
+  corrupt,   // the agreed log contains bytes that this node cannot read, perhaps of a later version
+  changed,   // an operator forms the cluster, or continues it, without other nodes
+  replaced,  // the store has lost entries, or holds another cluster
 };
 struct ending {
   end_reason reason = {};
@@ -217,6 +221,8 @@ class membership {
   [[nodiscard]] duration heartbeats_to_all_delay() const noexcept;
   /// Founders for which this node waits.
   [[nodiscard]] std::vector<std::string> missing_founders() const;
+  /// A member of an existing cluster that has not admitted this node for a while, or nothing.
+  [[nodiscard]] std::string idle_contact() const;
   /// This node takes part in forming a cluster. Otherwise it can only join one.
   [[nodiscard]] bool is_founder() const;
   /// All founders have ended, and would form another cluster soon after their restart. So this
@@ -329,6 +335,7 @@ class membership {
   std::string contact_;  // a member that has replied
   duration form_at_ = {};
   duration contacted_at_ = {};  // by the first member
+  duration last_contacted_at_ = {};
 
   // With a cluster.
   std::uint64_t cluster_id_ = 0;
@@ -361,6 +368,7 @@ class membership {
   std::uint64_t handed_off_at_ = 0;  // log index: this leaving member owns no shards any more
   std::optional<duration> known_to_all_at_;
   bool has_stopped_ = false;  // it serves no shards, and no member sends to them
+  bool is_removing_self_ = false;
 
   // On the leader.
   std::optional<leader_decisions> decisions_;

@@ -114,7 +114,7 @@ introduction membership::introduce() const {
 
 // Of the members that have no connection to a founder, only voters seek it.
 bool membership::seeks_founders() const {
-  return self_ != 0 && !state_->get().founders.empty() &&
+  return self_ != 0 && !settings_.has_store && !state_->get().founders.empty() &&
          std::ranges::all_of(state_->get().founders, [&](const node_description& founder) {
            const auto found = ids_by_address_.find(founder.address);
            return found == ids_by_address_.end() ? is_voter()
@@ -176,7 +176,7 @@ std::set<std::string> membership::possible_members() const {
 }
 
 void membership::consider_giving_up() {
-  if (!lacks_leader()) {
+  if (!lacks_leader() || settings_.has_store) {
     return;
   }
   // Without any entry, this node has nothing to give up.
@@ -216,6 +216,7 @@ void membership::receive(const node_incarnation& from, const heartbeat& received
       form_at_ = now_;
     }
     contact_ = from.address;
+    last_contacted_at_ = now_;
     send(from.address, newcomer{}, from.incarnation);
     return;
   }
@@ -263,7 +264,7 @@ void membership::receive(const node_incarnation& from, const newcomer& /*receive
 
 // Two clusters have met: one of them gives way, if the other has a leader.
 void membership::receive(const node_incarnation& from, const introduction& received) {
-  if (!state_ || received.cluster_id == cluster_id_) {
+  if (!state_ || received.cluster_id == cluster_id_ || settings_.has_store) {
     return;
   }
   const int order = compare_clusters(introduce(), received);

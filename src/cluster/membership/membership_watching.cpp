@@ -44,7 +44,9 @@ void membership::renew_lease() {
         .silent = {watch_->reports().begin(), watch_->reports().end()},
         .has_stopped = has_stopped_ && own->status == member_status::leaving};
     lease_->renewal_sent(now_);
-    if (log_.leader == settings_.self.log_id) {
+    if (log_.is_cut_off) {
+      asked_leader_ = {};  // this member would miss the changes of shards, so it must be removed
+    } else if (log_.leader == settings_.self.log_id) {
       asked_leader_ = identity(settings_.self);
       receive(asked_leader_, renewal);
     } else if (const member* const leader = state_->find_log(log_.leader); leader != nullptr) {
@@ -289,9 +291,14 @@ void membership::continue_leaving() {
     lease_->give_up();
     lease_->renew_at_once();  // tells the leader
   }
+  // A store outlives the last member. The next nodes would wait for it, unless it is removed.
+  const bool is_last = has_stopped_ && state_->members().size() == 1;
+  if (is_last && settings_.has_store && !std::exchange(is_removing_self_, true)) {
+    commands_.add({remove_members{{self_}}}, std::nullopt);
+  }
   const duration passed = now_ - *leaving_since_;
   if (passed >= leave_timeout || (passed >= leave_timeout_without_leader && !has_leader()) ||
-      (has_stopped_ && state_->members().size() == 1)) {
+      (is_last && !settings_.has_store)) {
     end(end_reason::left, std::nullopt);
   }
 }

@@ -16,6 +16,7 @@ namespace {
 constexpr double configured_ms_max = 600'000;
 constexpr double threshold_max = 100;
 constexpr double sample_size_max = 10'000;
+constexpr double member_lease_seconds_max = 300;
 constexpr double interval_seconds_min = 0.01;
 constexpr std::string_view beyond_range = "it is outside the range that a cluster supports";
 
@@ -50,7 +51,8 @@ double regular_silence_ms(const cluster_timing& timing) noexcept {
 
 // A member that is silent for this time still has its lease, whenever the silence begins.
 double bridged_silence_ms(const cluster_timing& timing) noexcept {
-  return in_ms(timing.member_lease - timing.member_lease / 4 - timing.member_lease_margin);
+  return in_ms(timing.member_lease - timing.member_lease_margin) -
+         (static_cast<double>(renewal_interval(timing).count()) / 1e6);
 }
 
 class key_limits {
@@ -71,7 +73,7 @@ class key_limits {
   std::vector<corrected_key>& corrections_;
 };
 
-void set_detector(cluster_timing& timing, const failure_detector_settings& keys,
+void set_detector(cluster_timing& timing, const failure_detector_settings& keys, bool has_store,
                   key_limits& limits) {
   timing.phi_threshold =
       limits.clamp("cluster.failure_detector.threshold", keys.threshold, 1, threshold_max,
@@ -89,21 +91,36 @@ void set_detector(cluster_timing& timing, const failure_detector_settings& keys,
       estimate == in_ms(timing.first_interval) ? std::max(estimate, heartbeat) : estimate,
       heartbeat, configured_ms_max, "heartbeats are not sent that often"));
   const double pause_min = std::ceil(bridged_silence_ms(timing) - regular_silence_ms(timing));
-  timing.acceptable_pause = from_ms(
-      limits.clamp("cluster.failure_detector.acceptable_heartbeat_pause_ms",
-                   keys.acceptable_heartbeat_pause_ms, std::max(pause_min, 1.0), configured_ms_max,
-                   "a member would count as unreachable while its lease is still valid"));
+  // With a store, the default follows the member lease without a warning.
+  const double pause = keys.acceptable_heartbeat_pause_ms;
+  const bool follows = has_store && pause == in_ms(timing.acceptable_pause);
+  timing.acceptable_pause = from_ms(limits.clamp(
+      "cluster.failure_detector.acceptable_heartbeat_pause_ms",
+      follows ? std::max(pause, pause_min) : pause, std::max(pause_min, 1.0), configured_ms_max,
+      "a member would count as unreachable while its lease is still valid"));
 }
 
 }  // namespace
 
-configured_timing timing_of(const cluster_settings& file, cluster_profile profile) {
+configured_timing timing_of(const cluster_settings& file, cluster_profile profile,
+                            const agreed_log_settings& log) {
   const cluster_settings keys = with_profile(file, profile);
   const cluster_timing usual = profile == cluster_profile::fast ? fast_timing() : cluster_timing();
   configured_timing made{.timing = usual};
   key_limits limits(made.corrections);
   cluster_timing& timing = made.timing;
 
+  const bool has_store = log.engine != agreed_log_engine::raft;
+  if (has_store) {
+    // Longer than with Raft, so that it outlasts an election of etcd and then one of casty.
+    const double usual_seconds = profile == cluster_profile::fast ? 1.2 : 4;
+    timing.member_lease =
+        from_ms(1000 * limits.clamp(
+                           "cluster.log.member_lease_seconds",
+                           log.member_lease_seconds == 0 ? usual_seconds : log.member_lease_seconds,
+                           in_ms(usual.member_lease) / 1000, member_lease_seconds_max,
+                           "a lease must outlast the election of a leader"));
+  }
   made.gossip.fanout = keys.gossip.fanout;
   made.gossip.interval =
       from_ms(1000 * limits.clamp("cluster.gossip.interval_seconds", keys.gossip.interval_seconds,
@@ -111,7 +128,7 @@ configured_timing timing_of(const cluster_settings& file, cluster_profile profil
   timing.heartbeat = from_ms(
       1000 * limits.clamp("cluster.heartbeat.interval_seconds", keys.heartbeat.interval_seconds,
                           interval_seconds_min, in_ms(timing.member_lease) / 1000));
-  set_detector(timing, keys.failure_detector, limits);
+  set_detector(timing, keys.failure_detector, has_store, limits);
 
   // The leader must not give up a member sooner than its watchers do.
   const auto silence_ms = [](const cluster_timing& each) {

@@ -27,6 +27,7 @@ struct configured_timing {
 
 /// @param profile  The profile of the node. It provides each key that has the default of the file's
 ///                 profile, because a program can choose another profile than its file.
-[[nodiscard]] configured_timing timing_of(const cluster_settings& file, cluster_profile profile);
+[[nodiscard]] configured_timing timing_of(const cluster_settings& file, cluster_profile profile,
+                                          const agreed_log_settings& log = {});
 
 }  // namespace casty::cluster

@@ -173,6 +173,9 @@ void node_membership::run_maintenance() {
   if (const std::string problem = admin_.missing_majority(this->now()); !problem.empty()) {
     system_.log().warning("this node waits for the majority of its cluster", {{"reason", problem}});
   }
+  if (const std::string failure = driver_.store_failure(); !failure.empty()) {
+    store_changed(failure);
+  }
   std::erase_if(sent_at_, [&](const auto& each) {
     const bool is_unused = now - each.second > unused_max;
     if (is_unused) {
@@ -221,7 +224,8 @@ void node_membership::check_timing(const cluster_timing& agreed) {
   system_.log().warning(
       "this node uses the profile, heartbeat and failure_detector with which its cluster has "
       "formed, not its own; they change when a new cluster forms",
-      {{"profile", agreed.member_lease == fast_timing().member_lease ? "fast" : "default"},
+      {{"profile", agreed.election_timeout == fast_timing().election_timeout ? "fast" : "default"},
+       {"member_lease_seconds", std::chrono::duration<double>(agreed.member_lease).count()},
        {"interval_seconds", std::chrono::duration<double>(agreed.heartbeat).count()},
        {"threshold", agreed.phi_threshold},
        {"max_sample_size", std::uint64_t{agreed.samples_max}},
@@ -293,6 +297,20 @@ void node_membership::level_missing(const missing_level& missing) {
                         {{"members", addresses}, {"level", std::uint64_t{missing.needed}}});
 }
 
+// The reason may change with each attempt, for example between the endpoints of etcd.
+void node_membership::store_changed(const std::string& failure) {
+  if (failure.empty()) {
+    if (std::exchange(is_store_failure_logged_, false)) {
+      system_.log().info("the store of the agreed log works again");
+    }
+  } else if (!store_failure_logged_at_ ||
+             now() - *store_failure_logged_at_ >= duration::seconds(5)) {
+    store_failure_logged_at_ = now();
+    is_store_failure_logged_ = true;
+    system_.log().warning("the store of the agreed log cannot be used", {{"reason", failure}});
+  }
+}
+
 // A link between members may be broken for a long time. Then the refs of the receptionist must be
 // replaced.
 void node_membership::refs_ended(const std::string& address) {
@@ -317,7 +335,8 @@ void node_membership::ended(const ending& reason) {
     case end_reason::left:
       return;
     case end_reason::removed:
-      text = "the other members could not reach this node";
+      text = driver_.store_failure().empty() ? "the other members could not reach this node"
+                                             : "this node could not read the agreed log";
       break;
     case end_reason::gave_up:
       text = "the cluster can no longer elect a leader, or has found an older cluster";
@@ -327,6 +346,9 @@ void node_membership::ended(const ending& reason) {
       break;
     case end_reason::changed:
       text = "an operator continues the cluster on this node";
+      break;
+    case end_reason::replaced:
+      text = "the store has lost entries of the agreed log, or holds another cluster";
       break;
   }
   if (was_member) {

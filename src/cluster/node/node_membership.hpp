@@ -56,6 +56,8 @@ class node_membership final : private membership_host, private remote::cluster_m
   [[nodiscard]] std::vector<cluster_member> members() const;
   /// Founders for which this node waits.
   [[nodiscard]] std::vector<std::string> missing_founders() const;
+  /// See `admin::blockage`.
+  [[nodiscard]] std::string blockage() const { return admin_.blockage(now()); }
   /// The names in `seed_nodes`. They matter while this node has no cluster.
   [[nodiscard]] const seed_names& seeds() const noexcept { return seeds_; }
   [[nodiscard]] bool is_forming() const noexcept { return driver_.is_forming(); }
@@ -102,6 +104,7 @@ class node_membership final : private membership_host, private remote::cluster_m
   }
   void record_refused(const std::string& reason) override;
   void level_missing(const missing_level& missing) override;
+  void store_changed(const std::string& failure) override;
   void ended(const ending& reason) override;
   // cluster_messages
   void received(const net::node_identity& from, byte_view message) override;
@@ -123,6 +126,8 @@ class node_membership final : private membership_host, private remote::cluster_m
   std::string address_;
   cluster_timing own_timing_;
   bool is_terminating_ = false;
+  std::optional<duration> store_failure_logged_at_;
+  bool is_store_failure_logged_ = false;     // and its end is not
   std::map<std::string, duration> sent_at_;  // the last message to each address
   std::unique_ptr<net::operation> maintenance_timer_;
   std::unique_ptr<net::operation> seed_lookup_;

@@ -7,6 +7,9 @@
 
 #include <sys/resource.h>
 
+#include "cluster/node/store_options.hpp"
+#include "consensus/threaded_store.hpp"
+
 namespace casty::cluster {
 
 namespace {
@@ -61,7 +64,11 @@ socket_platform::socket_platform(const logger& log, const cluster_options& optio
                                                  {{"reason", reason}});
                                      }}),
       listens_at_(bind(tcp_, options)),
-      tls_(tls_over(tcp_, log, options)) {}
+      tls_(tls_over(tcp_, log, options)) {
+  if (std::unique_ptr<consensus::store_client> client = connect_to_store(options)) {
+    store_ = std::make_unique<consensus::threaded_store>(std::move(client), tcp_);
+  }
+}
 
 net::transport& socket_platform::transport() noexcept {
   return tls_ != nullptr ? static_cast<net::transport&>(*tls_) : tcp_;

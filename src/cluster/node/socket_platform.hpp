@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "casty/cluster/system.hpp"
+#include "consensus/log_store.hpp"
 #include "net/transport/name_resolver.hpp"
 #include "net/transport/network_thread.hpp"
 #include "net/transport/tcp.hpp"
@@ -19,7 +20,7 @@ namespace casty::cluster {
 
 class socket_platform final : public remote::node_platform {
  public:
-  /// Binds the port of the node.
+  /// Binds the port of the node, and connects to the store of its agreed log.
   ///
   /// @throws  `casty::error` with unavailable.
   socket_platform(const logger& log, const cluster_options& options,
@@ -29,6 +30,7 @@ class socket_platform final : public remote::node_platform {
   [[nodiscard]] const std::string& listens_at() const noexcept override { return listens_at_; }
   [[nodiscard]] std::uint64_t incarnation() const noexcept override;
   [[nodiscard]] std::size_t descriptors_max() const noexcept override;
+  [[nodiscard]] consensus::log_store* log_store() noexcept override { return store_.get(); }
   void start() override { running_.emplace(tcp_); }
   void stop() noexcept override { running_.reset(); }
   void wait_until(const std::function<bool()>& done, duration timeout) override;
@@ -41,6 +43,7 @@ class socket_platform final : public remote::node_platform {
   net::tcp_transport tcp_;
   std::string listens_at_;
   std::unique_ptr<net::tls_transport> tls_;
+  std::unique_ptr<consensus::log_store> store_;
   std::optional<net::network_thread> running_;
 };
 

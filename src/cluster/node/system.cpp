@@ -17,6 +17,7 @@
 #include "cluster/node/node_membership.hpp"
 #include "cluster/node/node_observer.hpp"
 #include "cluster/node/socket_platform.hpp"
+#include "cluster/node/store_options.hpp"
 #include "cluster/services/protocols.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "remote/node.hpp"
@@ -96,7 +97,7 @@ std::string known_as(const cluster_options& options, const std::string& listens_
 
 bool is_member(const cluster_options& options) {
   return !options.seed_nodes.empty() || !options.roles.empty() || options.required_quorum != 0 ||
-         !options.data_dir.empty();
+         !options.data_dir.empty() || cluster::has_store(options);
 }
 
 // Throws if `config` has a section [cluster] that these options ignore.
@@ -161,6 +162,7 @@ void check(const cluster_options& options) {
   if (!options.advertise.empty()) {
     check_address("advertise", options.advertise);
   }
+  cluster::check_store_options(options);
   check_config(options);
 }
 
@@ -175,12 +177,13 @@ system_options system_options_of(const cluster_options& options) {
 cluster::configured_timing timing_in(const cluster_options& options) {
   const configuration* const config = options.config.get();
   return cluster::timing_of(config == nullptr ? cluster_settings() : config->cluster,
-                            options.profile);
+                            options.profile, options.agreed_log);
 }
 
 cluster::membership_driver_settings membership_of(const cluster_options& options,
                                                   const cluster::configured_timing& configured,
-                                                  const net::node_identity& self) {
+                                                  const net::node_identity& self,
+                                                  remote::node_platform& platform) {
   return {.address = self.address,
           .process_incarnation = self.incarnation,
           .roles = options.roles,
@@ -189,7 +192,8 @@ cluster::membership_driver_settings membership_of(const cluster_options& options
                     .timing = configured.timing,
                     .required_quorum = options.required_quorum},
           .gossip = configured.gossip,
-          .is_local = net::is_loopback(net::parts_of(self.address).host)};
+          .is_local = net::is_loopback(net::parts_of(self.address).host),
+          .store = cluster::has_store(options) ? platform.log_store() : nullptr};
 }
 
 }  // namespace
@@ -225,6 +229,7 @@ cluster_options cluster_options_of(const shared_configuration& from) {
   made.profile = section.profile;
   made.config = from;
   made.zone = section.zone.value_or("");
+  made.agreed_log = section.log;
   return made;
 }
 
@@ -251,7 +256,7 @@ struct clustered_actor_system::parts {
     node.facade = ::new (facade) clustered_actor_system(detail::services_of(system), this);
     node.listen(platform->listens_at());
     membership.emplace(system, node, platform->transport(),
-                       membership_of(options, configured, {address, incarnation}),
+                       membership_of(options, configured, {address, incarnation}, *platform),
                        cluster::seed_names(address, options.seed_nodes, options.required_quorum),
                        options.data_dir, platform->log_volume(),
                        options.zone.empty() ? net::parts_of(address).host : options.zone);
@@ -378,6 +383,9 @@ void clustered_actor_system::wait_for_members(const cluster_options& options) {
     const std::string problem = parts_->membership->seeds().problem();
     if (parts_->membership->is_forming() && !problem.empty()) {
       missing += "; " + problem;
+    }
+    if (const std::string blocked = parts_->membership->blockage(); !blocked.empty()) {
+      missing += ". " + blocked;
     }
   };
   parts_->platform->wait_until([&] { return is_complete = has_quorum(); }, options.start_timeout);

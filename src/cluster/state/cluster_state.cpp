@@ -53,6 +53,8 @@ std::uint64_t cluster_id_of(const std::vector<node_description>& founders) noexc
   return hash == 0 ? 1 : hash;
 }
 
+std::vector<std::byte> encode(const node_description& node) { return to_bytes(node); }
+
 std::vector<std::byte> encode(const command& proposed) { return to_bytes(proposed); }
 
 command decode_command(byte_view bytes) { return decode_stored<command>(bytes); }
@@ -325,18 +327,19 @@ command_result cluster_state::apply(std::uint64_t index, const command& agreed) 
   return result;
 }
 
-std::vector<cluster_event> cluster_state::start_term(std::uint64_t index, std::uint64_t leader) {
+std::vector<cluster_event> cluster_state::start_term(std::uint64_t index, std::uint64_t leader,
+                                                     byte_view description) {
   content_.index = index;
+  application applied{content_, 0};
+  if (!description.empty()) {
+    applied.apply(admit{decode_stored<node_description>(description)});
+  }
   const member* const found = find_log(leader);
   const member_id id = found == nullptr ? 0 : found->id;
-  if (id == content_.leader) {
-    return {};
+  if (std::exchange(content_.leader, id) != id && found != nullptr) {
+    applied.publish(member_event_kind::leads, *found);
   }
-  content_.leader = id;
-  if (found == nullptr) {
-    return {};
-  }
-  return {member_event{member_event_kind::leads, *found}};
+  return std::move(applied.events);
 }
 
 std::vector<cluster_event> cluster_state::advance_to(cluster_state later) {

@@ -43,6 +43,7 @@ struct node_description {
   return {node.address, node.incarnation, node.log_id};
 }
 [[nodiscard]] std::vector<node_incarnation> identities(const std::vector<node_description>& nodes);
+[[nodiscard]] std::vector<std::byte> encode(const node_description& node);
 /// The id with which these nodes form a cluster. A take-over changes the id, but not the founders.
 [[nodiscard]] std::uint64_t cluster_id_of(const std::vector<node_description>& founders) noexcept;
 
@@ -197,8 +198,11 @@ class cluster_state {
 
   /// @param index  Greater than all before it.
   command_result apply(std::uint64_t index, const command& agreed);
-  /// @param leader  The log id of the new leader.
-  std::vector<cluster_event> start_term(std::uint64_t index, std::uint64_t leader);
+  /// @param leader       The log id of the new leader.
+  /// @param description  Its encoded `node_description`, if the term also admits it.
+  /// @throws             `casty::error` with corrupt.
+  std::vector<cluster_event> start_term(std::uint64_t index, std::uint64_t leader,
+                                        byte_view description = {});
   /// An operator continues the cluster although its majority is lost. It is another cluster from
   /// now on, and wins over the rest of the earlier one. Its epochs are greater, so the writes of
   /// former shard owners are refused.

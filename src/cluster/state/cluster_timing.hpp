@@ -3,6 +3,7 @@
 /// if all members use the same.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 
@@ -74,7 +75,7 @@ struct gossip_pace {
 
 /// The interval at which members renew their leases.
 [[nodiscard]] inline duration renewal_interval(const cluster_timing& timing) noexcept {
-  return timing.member_lease / 4;
+  return std::min(timing.member_lease / 4, std::chrono::milliseconds(750));
 }
 
 }  // namespace casty::cluster

@@ -89,6 +89,25 @@ TEST_CASE("cluster/admin: a survivor takes over when the majority is lost") {
   });
 }
 
+TEST_CASE("cluster/admin: new nodes name a survivor that waits for its lost majority") {
+  under_seeds(4, [](simulation::cluster& c) {
+    c[3].kill();
+    wait_until_whole(c, {0, 1, 2});
+    c.run_for(duration::seconds(2));
+    c[0].cut_power();
+    c[1].cut_power();
+
+    c[3].start();
+    c.run_for(duration::seconds(8));
+
+    const std::string status = admin_request(c, 3, "status");
+    CHECK(contains(status, "use casty cluster take-over on " + c[2].address()));
+    CHECK_FALSE(contains(status, "missing_founders"));
+    CHECK_FALSE(contains(admin_request(c, 2, "take-over"), "error"));
+    wait_until_whole(c, {2, 3});
+  });
+}
+
 TEST_CASE("cluster/admin: a take-over never strands a node that has left before the last voter") {
   simulation::options options = support::three_founders(1);
   options.node.data_dir = "data";

@@ -1,5 +1,5 @@
 // A member of a cluster, for the tests with processes: admin_node ADDRESS DATA_DIR [SEED...].
-// With CASTY_TEST_FAST, it has the profile `fast`.
+// With CASTY_TEST_FAST, it has the profile `fast`. CASTY_TEST_LOG has the keys of [cluster.log].
 //
 // For each line on its standard input, it asks 24 entities, and prints a line with the members that
 // run them. "-" stands for an entity that does not reply within a second.
@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "casty/cluster.hpp"
+#include "casty/config/load.hpp"
 #include "casty/persistence.hpp"
 #include "casty/persistence/postgres_journal.hpp"
 
@@ -104,6 +105,9 @@ int main(int argument_count, char** arguments) {
   try {
     const std::string address = arguments[1];
     const std::size_t colon = address.rfind(':');
+    const char* const log_keys = std::getenv("CASTY_TEST_LOG");
+    const casty::configuration config =
+        casty::parse_config(std::string("[cluster.log]\n") + (log_keys == nullptr ? "" : log_keys));
     casty::clustered_actor_system node(
         {.name = "bank",
          .host = address.substr(0, colon),
@@ -115,7 +119,8 @@ int main(int argument_count, char** arguments) {
          .profile = std::getenv("CASTY_TEST_FAST") != nullptr ? casty::cluster_profile::fast
                                                               : casty::cluster_profile::standard,
          .workers = 1,
-         .log = casty::log_level::error});
+         .log = casty::log_level::error,
+         .agreed_log = config.cluster.log});
     const char* const conninfo = std::getenv("CASTY_TEST_JOURNAL");
     const casty::journal journal = open_journal(conninfo);
     const auto entity = [=](const std::string& id) { return counter(id, journal, address); };

@@ -1,0 +1,75 @@
+/// @file
+/// The agreed log in the embedded Raft: its storage, its messages, and the take-over.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cluster/driver/log_engine.hpp"
+#include "cluster/driver/membership_host.hpp"
+#include "consensus/raft_driver.hpp"
+
+namespace casty::cluster {
+
+/// @thread  The event loop.
+class raft_engine final : public log_engine, private consensus::raft_host {
+ public:
+  /// Both outlive the engine.
+  raft_engine(membership_host& host, log_engine_host& driver) : host_(host), driver_(driver) {}
+
+  void open(const node_description& self, const formation_settings& first) override;
+  void resume() override;
+  void create(const log_start& started) override;
+  void stop() override;
+  void close() override;
+  [[nodiscard]] consensus::agreed_log* log() noexcept override { return log_.get(); }
+  [[nodiscard]] log_changed status() const override;
+  void receive(const std::string& from, const log_message_header& header,
+               byte_view message) override;
+  void set_timing(const cluster_timing& agreed) override;
+  void keep_log() override { keeps_log_ = log_ != nullptr; }
+  [[nodiscard]] bool can_take_over() const noexcept override;
+  [[nodiscard]] bool take_over() override;
+
+ private:
+  // A log that begins with the state of an earlier one.
+  struct succession {
+    std::uint64_t cluster_id = 0;
+    consensus::snapshot state;
+  };
+
+  // raft_host
+  [[nodiscard]] duration now() const override { return host_.now(); }
+  void wake_at(duration deadline) override;
+  void send(consensus::log_id to, consensus::message_lane lane, byte_view message) override;
+
+  void open_again();
+  void begin();
+  void start_log(const consensus::stored_log& stored, bool is_candidate);
+  void learn_addresses(const std::vector<consensus::entry>& entries);
+  void learn_address(consensus::log_id log, const std::string& address);
+  [[nodiscard]] bool is_expected(consensus::log_id sender) const noexcept;
+  [[nodiscard]] const member* member_of(consensus::log_id log) const noexcept;
+
+  membership_host& host_;
+  log_engine_host& driver_;
+
+  cluster_timing own_timing_;
+  bool keeps_log_ = false;                       // the next incarnation continues the stored log
+  std::optional<succession> succession_;         // begins the next incarnation
+  std::optional<consensus::stored_log> stored_;  // until `resume`
+  consensus::log_id log_id_ = 0;                 // 0 before the first incarnation
+  bool is_stopped_ = false;
+
+  consensus::raft_timing timing_;
+  std::unique_ptr<consensus::raft_storage> storage_;
+  std::unique_ptr<consensus::raft_driver> log_;
+  std::unique_ptr<net::operation> timer_;
+  std::map<consensus::log_id, std::string> addresses_;  // of logs that the state does not contain
+};
+
+}  // namespace casty::cluster

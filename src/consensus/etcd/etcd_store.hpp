@@ -1,0 +1,27 @@
+/// @file
+/// The store of the agreed log in etcd. The keys of a cluster are below PREFIX/NAME/:
+///
+///   head              the cluster id and the index of the newest entry
+///   hash, lead, beat  see `log_head` and `append_entry`
+///   log/INDEX         an entry
+///   snapshot          its name and the number of its pieces, and then the last piece
+///   pieces/NAME/N     the other pieces, because a request has at most 1.5 MiB
+///
+/// Numbers have 20 decimal digits.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "casty/config/agreed_log_settings.hpp"
+#include "consensus/log_store.hpp"
+
+namespace casty::consensus {
+
+/// Connects to the first endpoint that replies, and checks the rights of the user.
+///
+/// @throws  `casty::error` with bad_argument or unavailable.
+[[nodiscard]] std::unique_ptr<store_client> connect_to_etcd(const agreed_log_settings& settings,
+                                                            const std::string& cluster);
+
+}  // namespace casty::consensus

@@ -1,0 +1,187 @@
+#include "consensus/etcd/etcd_store.hpp"
+
+#include <csignal>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+#include "support/certificates.hpp"
+#include "support/etcd_server.hpp"
+#include "support/store_requests.hpp"
+
+namespace {
+
+namespace consensus = casty::consensus;
+using casty::agreed_log_settings;
+using support::etcd_server;
+using support::store_error_of;
+using support::pg::has;
+
+std::string refusal_of(const agreed_log_settings& settings) {
+  return store_error_of([&] { (void)consensus::connect_to_etcd(settings, "bank"); });
+}
+
+std::string error_of_read(consensus::store_client& store) {
+  return store_error_of([&] { (void)store.execute(consensus::read_log{}); });
+}
+
+// The user `teller` may use the keys below /casty/, and `reader` may only read them.
+void require_passwords(const etcd_server& server) {
+  const auto add = [&](const std::string& name) {
+    server.post("auth/user/add", R"({"name": ")" + name + R"(", "password": "ses\"ame"})");
+    server.post("auth/role/add", R"({"name": ")" + name + "\"}");
+    server.post("auth/user/grant", R"({"user": ")" + name + R"(", "role": ")" + name + "\"}");
+    server.post("auth/role/grant",
+                R"({"name": ")" + name + R"(", "perm": {"permType": ")" +
+                    (name == "reader" ? "READ" : "READWRITE") +
+                    R"(", "key": "L2Nhc3R5Lw==", "range_end": "L2Nhc3R5MA=="}})");
+  };
+  add("root");
+  add("teller");
+  add("reader");
+  REQUIRE(has(server.post("auth/enable", "{}"), "header"));
+}
+
+TEST_CASE("consensus/etcd_store: keeps the promises of the agreed log") {
+  const etcd_server server;
+
+  support::check_real_store([&](const std::string& cluster) {
+    return consensus::connect_to_etcd({.endpoints = {server.url()}}, cluster);
+  });
+}
+
+TEST_CASE("consensus/etcd_store: a prefix separates clusters, and a compaction loses nothing") {
+  const etcd_server server;
+  const auto store = consensus::connect_to_etcd({.endpoints = {server.url() + '/'}}, "bank");
+  const auto other =
+      consensus::connect_to_etcd({.endpoints = {server.url()}, .prefix = "/b/"}, "bank");
+  REQUIRE(store->execute(consensus::first_content(0, 1, 1, {})).is_written);
+  REQUIRE(store->execute(consensus::append_entry{{1, 1, 1}, support::patterned_bytes(1, 0), 2})
+              .is_written);
+
+  REQUIRE(has(server.post("kv/compaction", R"({"revision": "3", "physical": true})"), "header"));
+
+  CHECK(store->execute(consensus::read_log{}).snapshot != nullptr);
+  CHECK(store->execute(consensus::read_log{1}).entries.size() == 1);
+  CHECK(other->execute(consensus::read_log{}).head.cluster_id == 0);
+}
+
+TEST_CASE("consensus/etcd_store: a wrong password or right fails at once, without the password") {
+  const etcd_server server;
+  require_passwords(server);
+  const support::folder folder;
+  folder.put(folder.file("password"), "\xEF\xBB\xBFses\"ame\r\n");
+  agreed_log_settings settings{.endpoints = {server.url()}};
+  CHECK(has(refusal_of(settings), "user name is empty"));
+  settings.user = "teller";
+  settings.password = "barley";
+  CHECK(has(refusal_of(settings), "invalid user ID or password"));
+  CHECK_FALSE(has(refusal_of(settings), "barley"));
+  settings.password_file = folder.file("missing");
+  CHECK(has(refusal_of(settings), "must be a readable file"));
+  settings.password_file = folder.file("password");
+  CHECK(refusal_of(settings) == "");
+  settings.user = "reader";
+  CHECK(has(refusal_of(settings), "the user needs readwrite for the prefix /casty/bank/"));
+}
+
+TEST_CASE("consensus/etcd_store: a token that the server has dropped is replaced") {
+  const etcd_server server;
+  require_passwords(server);
+  const auto store = consensus::connect_to_etcd(
+      {.endpoints = {server.url()}, .user = "teller", .password = "ses\"ame"}, "bank");
+  support::check_store_requests(*store);
+  const casty::duration timeout = casty::duration::seconds(30);
+  consensus::http_client root(consensus::http_endpoint::parse(server.url()), {}, timeout);
+  const std::string login =
+      root.post("/v3/auth/authenticate", R"({"name": "root", "password": "ses\"ame"})", {}, timeout)
+          .body;
+  const std::size_t begin = login.find("\"token\":\"") + 9;
+
+  REQUIRE(root.post("/v3/auth/user/changepw", R"({"name": "teller", "password": "ses\"ame"})",
+                    login.substr(begin, login.find('"', begin) - begin), timeout)
+              .status == 200);
+
+  CHECK(error_of_read(*store) == "");
+}
+
+TEST_CASE("consensus/etcd_store: TLS checks the server, and presents the client's certificate") {
+  const support::certificates made;
+  made.make_ca("ca");
+  made.make_ca("other");
+  made.make_node("ca", "server", "--host " + etcd_server::host());
+  made.make_node("ca", "client", "--host client");
+  const auto own = made.of("ca", "client");
+  const auto arguments_for = [&](const std::string& name) {
+    const auto files = made.of("ca", name);
+    return std::vector<std::string>{"--cert-file=" + files.certificate_file,
+                                    "--key-file=" + files.key_file,
+                                    "--trusted-ca-file=" + files.ca_file, "--client-cert-auth"};
+  };
+  const etcd_server server(arguments_for("server"),
+                           {own.ca_file, own.certificate_file, own.key_file});
+  agreed_log_settings settings{.endpoints = {server.url()}, .ca = own.ca_file};
+  CHECK(has(refusal_of(settings), "certificate"));
+  settings.certificate = own.certificate_file;
+  settings.key = own.key_file;
+  support::check_store_requests(*consensus::connect_to_etcd(settings, "bank"));
+
+  // The same server, under an address that its certificate lacks.
+  settings.endpoints = {"https://[::ffff:" + etcd_server::host() + ']' +
+                        server.url().substr(server.url().rfind(':'))};
+  CHECK(has(refusal_of(settings), "IP address mismatch"));
+  settings.endpoints = {server.url()};
+  settings.ca = made.file("other/ca.pem");
+  CHECK(has(refusal_of(settings), "the certificate of the server is refused"));
+  settings.ca = made.file("missing.pem");
+  CHECK(has(refusal_of(settings), "missing.pem"));
+}
+
+TEST_CASE(
+    "consensus/etcd_store: a silent or stopped endpoint fails a request, and the next one serves") {
+  etcd_server first;
+  etcd_server second;
+  const agreed_log_settings settings{.endpoints = {first.url(), second.url()}};
+  const auto store = consensus::connect_to_etcd(settings, "bank");
+  const std::uint64_t server = store->execute(consensus::read_log{}).server;
+
+  first.send_signal(SIGSTOP);
+  support::pg::await(
+      [&] { return has(error_of_read(*store), first.url().substr(7) + ": no reply"); });
+  CHECK(store->execute(consensus::read_log{}).server != server);
+  first.stop();
+  CHECK(refusal_of(settings) == "");
+  second.stop();
+  CHECK(has(refusal_of(settings), "refused; etcd at " + second.url().substr(7)));
+}
+
+TEST_CASE("consensus/etcd_store: a full server refuses writes with its reason, and can be read") {
+  const etcd_server server({"--quota-backend-bytes=1000000"});
+  const auto store = consensus::connect_to_etcd({.endpoints = {server.url()}}, "bank");
+
+  const std::string refusal = store_error_of([&] {
+    (void)store->execute(
+        consensus::first_content(0, 1, 1, *support::patterned_bytes(8'000'000, 0)));
+    support::pg::await([&] {
+      return !store->execute(consensus::store_snapshot{1, support::patterned_bytes(400'000, 0), 0})
+                  .is_written;
+    });
+  });
+
+  CHECK(has(refusal, "database space exceeded"));
+  CHECK(error_of_read(*store) == "");
+}
+
+TEST_CASE("consensus/etcd_store: an endpoint that is not a URL is refused, without its password") {
+  for (const char* const wrong : {"etcd:2379", "ftp://etcd:2379", "http://etcd",
+                                  "http://a:1,http://b:1", "http://a:1/v3", "http://a:1\r\nX: y"}) {
+    CHECK(has(refusal_of({.endpoints = {wrong}}), "is not a valid endpoint"));
+  }
+  CHECK_FALSE(has(refusal_of({.endpoints = {"http://me:sesame@etcd:1"}}), "sesame"));
+  CHECK(has(refusal_of({.endpoints = {"http://etcd:1"}, .ca = "ca.pem"}), "begin it with https"));
+}
+
+}  // namespace

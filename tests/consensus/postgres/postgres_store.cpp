@@ -1,0 +1,85 @@
+#include "consensus/postgres/postgres_store.hpp"
+
+#include <cstdint>
+#include <string>
+
+#include <doctest/doctest.h>
+
+#include "support/pgbouncer.hpp"
+#include "support/postgres_journals.hpp"
+#include "support/source_path.hpp"
+#include "support/store_requests.hpp"
+
+namespace {
+
+namespace consensus = casty::consensus;
+using support::store_error_of;
+using support::pg::has;
+
+std::string refusal_at(const std::string& conninfo) {
+  return store_error_of([&] { (void)consensus::connect_to_postgres(conninfo, "bank"); });
+}
+
+TEST_CASE("consensus/postgres_store: keeps the promises of the agreed log") {
+  const support::postgres_server server;
+
+  support::check_real_store([&](const std::string& cluster) {
+    return consensus::connect_to_postgres(server.conninfo(), cluster);
+  });
+}
+
+TEST_CASE("consensus/postgres_store: works behind PgBouncer, with the documented rights") {
+  const support::postgres_server server;
+  support::pg::administrator owner(server.conninfo());
+  owner.run("CREATE ROLE teller LOGIN");
+  const support::pg::pgbouncer pooler(server, "transaction");
+  const std::string conninfo = pooler.route(server.conninfo() + " user=teller");
+  CHECK(has(refusal_at(conninfo), "PostgreSQL: the tables of the cluster do not exist"));
+  owner.run(support::folder::text_of(support::source_path("src/consensus/postgres/cluster.sql")));
+  owner.run(
+      "GRANT USAGE ON SCHEMA casty_cluster TO teller;"
+      "GRANT SELECT, INSERT, UPDATE ON ALL TABLES IN SCHEMA casty_cluster TO teller");
+  CHECK(has(refusal_at(conninfo), "permission denied for table entries"));
+
+  owner.run("GRANT DELETE ON ALL TABLES IN SCHEMA casty_cluster TO teller");
+
+  support::check_real_store([&](const std::string& cluster) {
+    return consensus::connect_to_postgres(conninfo, cluster);
+  });
+}
+
+TEST_CASE("consensus/postgres_store: a wrong address or role fails at once, without the password") {
+  const support::postgres_server server;
+  const support::folder empty;
+
+  for (const std::string& wrong : {" host=" + empty.file(""), std::string(" user=nobody"),
+                                   std::string(" dbname=none"), std::string(" 'x")}) {
+    const std::string refusal = refusal_at(server.conninfo() + " password=sesame" + wrong);
+
+    CAPTURE(refusal);
+    CHECK(has(refusal, "PostgreSQL: "));
+    CHECK_FALSE(has(refusal, "sesame"));
+  }
+}
+
+TEST_CASE(
+    "consensus/postgres_store: a standby is not read, and a failover shows as another server") {
+  support::postgres_server primary;
+  const auto first = consensus::connect_to_postgres(primary.conninfo(), "bank");
+  REQUIRE(first->execute(consensus::first_content(0, 1, 1, {})).is_written);
+  support::postgres_server standby(&primary);
+  CHECK(has(refusal_at(standby.conninfo()), "read-only"));
+  const auto store = consensus::connect_to_postgres(
+      primary.conninfo() + " host=" + standby.host() + ',' + primary.host(), "bank");
+  const std::uint64_t server = store->execute(consensus::read_log{}).server;
+
+  primary.stop();
+  CHECK(has(store_error_of([&] { (void)store->execute(consensus::read_log{}); }), "PostgreSQL: "));
+  standby.promote();
+
+  const consensus::store_reply reply = store->execute(consensus::read_log{});
+  CHECK(reply.head.cluster_id == 1);
+  CHECK(reply.server != server);
+}
+
+}  // namespace
