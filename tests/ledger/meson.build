@@ -82,4 +82,13 @@ if is_variable('ledger_core_dep') and ledger_tests.length() > 0
     suite: 'ledger',
     timeout: 300,
   )
+  if has_stores and not sanitized
+    test(
+      'ledger_deploy_cli',
+      find_program('/usr/bin/python3', 'python3'),  # Debian installs PyYAML for its own Python
+      args: [files('deploy_cli.py'), ledger, fs.parent(postgres_tools.full_path())],
+      suite: 'processes',
+      timeout: 400,
+    )
+  endif
 endif
