@@ -93,6 +93,8 @@ std::string to_toml(const configuration& from) {
   shown.cluster.previous_secret.reset();
   shown.cluster.log.conninfo.clear();
   shown.cluster.log.password.clear();
+  std::erase_if(shown.cluster.log.endpoints,
+                [](const std::string& url) { return url.find('@') != std::string::npos; });
   toml::table whole;
   detail::writer top(whole);
   detail::visit_keys(top, shown);

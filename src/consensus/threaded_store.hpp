@@ -5,6 +5,7 @@
 #include <exception>
 #include <functional>
 #include <memory>
+#include <string>
 #include <utility>
 
 #include "consensus/log_store.hpp"
@@ -25,13 +26,21 @@ class threaded_store final : public log_store {
           try {
             *reply = client_->execute(request);
           } catch (const std::exception& failed) {
-            reply->failure = failed.what();
+            reply->failure = in_one_line(failed.what());
           }
         },
         [reply, done = std::move(done)] { done(*reply); });
   }
 
  private:
+  // libpq puts its hints on further lines, behind a tab.
+  [[nodiscard]] static std::string in_one_line(std::string text) {
+    for (auto at = text.find("\n\t"); at != std::string::npos; at = text.find("\n\t", at)) {
+      text.replace(at, 2, ". ");
+    }
+    return text;
+  }
+
   std::unique_ptr<store_client> client_;
   net::blocking_thread thread_;
 };

@@ -78,10 +78,10 @@ std::vector<store_id> promotion::ask(const std::vector<store_id>& stores) {
 }
 
 std::vector<promotion::candidate> promotion::candidates() const {
-  std::vector<candidate> found{{context_->view->self, &own_->state()}};
+  std::vector<candidate> found{{context_->view->self, &own_->state(), context_->store}};
   for (const auto& [store, each] : peers_) {
     if (each.has_reported) {
-      found.push_back({each.member, &each.report.copy});
+      found.push_back({each.member, &each.report.copy, store});
     }
   }
   return found;
@@ -107,16 +107,30 @@ promotion_step promotion::decide_in_set(const std::vector<store_id>& in_sync) {
   if (own_->is_verified() && is_complete(own_->state())) {
     return continue_with(candidates().front());
   }
-  const std::vector<store_id> missing = ask(in_sync);
-  const std::vector<candidate> copies = candidates();
+  const bool doubts_set = context_->view->may_be_restored && context_->is_durable;
+  const std::vector<store_id> missing = ask(doubts_set ? all_stores() : in_sync);
+  std::vector<candidate> copies = candidates();
+  std::erase_if(copies,
+                [&](const candidate& each) { return doubts_set && !has(in_sync, each.store); });
+  const bool are_opening = doubts_set && context_->view->users_without_store != 0;
   const bool is_alone = copies.size() == 1 && in_sync.size() > 1;
-  if ((!missing.empty() || is_alone) && !has_waited(comparison_timeout)) {
+  if ((!missing.empty() || is_alone || are_opening) && !has_waited(comparison_timeout)) {
     return {.reason = "the owner compares its copy with the other in-sync copies"};
   }
   const candidate best = best_of(copies, rank_of_copy);
   if (!has_all_confirmed(*best.copy, copies)) {
     return wait_for_operator("the copies that are present lack confirmed events; in sync were " +
                              context_->names_of(in_sync));
+  }
+  // The file of another cluster has no record in common.
+  const auto is_newer = [&best](const candidate& each) {
+    return each.copy->confirmed > last_position(*best.copy) &&
+           (best.copy->end == 0 || common_index(*each.copy, *best.copy) != 0);
+  };
+  if (std::ranges::any_of(candidates(), is_newer)) {
+    return wait_for_operator(
+        "a file outside the in-sync set has newer events, as after a restore of the agreed log; "
+        "once all nodes with files run, recover loses nothing");
   }
   promotion_step step = continue_with(best);
   if (is_alone && step.next == begin && !std::exchange(context_->has_logged_lone_start, true)) {
@@ -159,11 +173,15 @@ bool promotion::waits_for_new_stores(const streams::store_list& list) const noex
           (view.others_without_store != 0 && context_->is_durable && !has_waited(spawn_timeout)));
 }
 
-promotion_step promotion::decide_without_set() {
+std::vector<store_id> promotion::all_stores() const {
   std::vector<store_id> stores;
   std::ranges::transform(context_->view->stores, std::back_inserter(stores),
                          &cluster::store_row::id);
-  if (const std::vector<store_id> missing = ask(stores); !missing.empty()) {
+  return stores;
+}
+
+promotion_step promotion::decide_without_set() {
+  if (const std::vector<store_id> missing = ask(all_stores()); !missing.empty()) {
     return {.reason = "the owner waits for the state of " + context_->names_of(missing)};
   }
   const std::vector<candidate> copies = candidates();

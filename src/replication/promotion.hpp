@@ -3,7 +3,8 @@
 ///
 /// A copy in the in-sync set has all confirmed records, unless its file was replaced by an older
 /// one. So an owner that has just opened its store first compares its copy with the others. Without
-/// a set, it compares with all stores that may have records.
+/// a set, or with one that may come from a backup, it compares with all stores that may have
+/// records.
 #pragma once
 
 #include <cstdint>
@@ -46,6 +47,7 @@ class promotion {
   struct candidate {
     member_id member = 0;
     const copy_state* copy = nullptr;  // null: none
+    store_id store = 0;
   };
 
   /// Returns the stores that are present and have not reported.
@@ -55,6 +57,7 @@ class promotion {
   [[nodiscard]] promotion_step continue_with(const candidate& best) const;
   /// The own copy is the first.
   [[nodiscard]] std::vector<candidate> candidates() const;
+  [[nodiscard]] std::vector<store_id> all_stores() const;
   [[nodiscard]] std::vector<store_id> absent_of(std::vector<store_id> stores) const;
   [[nodiscard]] streams::store_list newest_list() const;
   [[nodiscard]] bool waits_for_new_stores(const streams::store_list& list) const noexcept;

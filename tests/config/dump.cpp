@@ -92,6 +92,17 @@ TEST_CASE("config/dump: every key reads back with its value") {
   CHECK(parse_config(text) == changed);
 }
 
+TEST_CASE("config/dump: an endpoint with a password is left out") {
+  configuration made;
+  made.cluster.log.endpoints = {"https://bank:sesame@etcd-0:2379", "https://etcd-1:2379"};
+
+  const std::string text = to_toml(made);
+
+  CHECK(text.find("sesame") == std::string::npos);
+  CHECK(text.find("left out") != std::string::npos);
+  CHECK(text.find("etcd-1") != std::string::npos);
+}
+
 TEST_CASE("config/dump: an entry without keys is kept") {
   configuration made;
   made.actors.push_back({"plain", {}, {}});

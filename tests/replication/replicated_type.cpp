@@ -309,6 +309,38 @@ TEST_CASE(
   CHECK(log.count("has confirmed events that the cluster lacks") == 1);
 }
 
+TEST_CASE("replication/replicated_type: a log that is restored while no node runs loses nothing") {
+  drawn_run drawn = quiet_run({.replication = {.replicas = 1}}, 4);
+  drawn.options.node = {.required_quorum = 1,
+                        .agreed_log = {.engine = casty::agreed_log_engine::etcd}};
+  drawn.is_watched = false;
+
+  (void)run_drawn(drawn, [&](checked_run& run) {
+    run.expect_all_copies();
+    REQUIRE(append(run.c[0], run.seen.list_at(0, 0), 1));
+    const simulation::log_store_image backup = run.c.save_log_store();
+    for (const unsigned node : run.in_sync(shard_of_first_list(run))) {
+      run.c[node].kill();
+      run.expect_all_copies(duration::seconds(120));
+    }
+    const unsigned survivor = run.running_nodes().front();
+    REQUIRE(append(run.c[survivor], run.seen.list_at(survivor, 0), 2));
+    run.c.run_for(duration::seconds(1));
+    for (const unsigned node : run.running_nodes()) {
+      run.c[node].kill();
+    }
+    run.c.restore_log_store(backup);
+    run.c.heal();
+    run.c.run_for(duration::seconds(30));
+
+    CHECK(contains(error_text(append(run.c[0], run.seen.list_at(0, 0), 3)), "newer events"));
+    (void)support::admin_request(run.c, 0, "recover " + type_name);
+    run.expect_service();
+    const numbers stored = run.stored_lists().at(0);
+    CHECK(std::ranges::count(stored, 2U) == 1);
+  });
+}
+
 TEST_CASE("replication/replicated_type: a node with weaker options does not weaken the cluster") {
   drawn_run drawn = quiet_run();
   (void)run_drawn(drawn, [](checked_run& run) {

@@ -43,6 +43,8 @@ struct copy_view {
   std::vector<shard_copies> shards = {};
   /// The log index at which the view was made. Another index alone causes no new view.
   std::uint64_t index = 0;
+  /// The agreed log is in a service that may go back to a backup while no node runs.
+  bool may_be_restored = false;
 
   friend bool operator==(const copy_view&, const copy_view&) = default;
 };

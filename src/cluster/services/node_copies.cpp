@@ -75,8 +75,8 @@ std::string refusal_text(store_refusal refusal, const cluster_state& state,
       return "the type is pinned, or the id of the store or its zone is not valid";
     case store_refusal::in_use:
       return "the member " + find_store(state.get().copies.at(opened.type), opened.id)->address +
-             " has a store with the same id; if the journal file was copied, give this node an "
-             "empty one";
+             " has a store with the same id; if that member was this node before a restart, wait "
+             "for its removal; if the journal file was copied, give this node an empty one";
     case store_refusal::not_replicated:
       return "other members host the type without replication; give all nodes the same kind of "
              "journal, and the same options";
@@ -215,6 +215,7 @@ void node_copies::update_view(const std::string& name, open_type& type) {
   const cluster_state* const state = host_.state();
   copy_view view =
       state == nullptr ? copy_view() : head_of_view(*state, host_.self(), name, type.role);
+  view.may_be_restored = state != nullptr && may_be_restored_;
   const type_version current = version_of(name);
   if (std::exchange(type.seen, current) == current && view == type.head) {
     return;

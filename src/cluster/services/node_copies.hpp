@@ -25,11 +25,13 @@ namespace casty::cluster {
 /// @thread  The network's, except for the functions of `copy_directory`.
 class node_copies final : public copy_directory, public cluster_service {
  public:
-  node_copies(logger log, net::transport& transport, service_host& host, std::string zone)
+  node_copies(logger log, net::transport& transport, service_host& host, std::string zone,
+              bool may_be_restored = false)
       : log_(std::move(log)),
         transport_(transport),
         host_(host),
         zone_(std::move(zone)),
+        may_be_restored_(may_be_restored),
         reports_(host) {}
 
   // copy_directory
@@ -86,6 +88,7 @@ class node_copies final : public copy_directory, public cluster_service {
   net::transport& transport_;
   service_host& host_;
   std::string zone_;
+  bool may_be_restored_;  // see `copy_view`
   copy_reports reports_;
   std::function<void()> on_obstacle_ = [] {};
   std::map<std::string, open_type> types_;
