@@ -80,6 +80,8 @@ unit_tests = {
     'runtime/scheduler/migration_groups.cpp',
     'runtime/scheduler/migration_in_flight.cpp',
     'runtime/scheduler/migration_seeds.cpp',
+    'runtime/scheduler/placement.cpp',
+    'runtime/scheduler/placement_plan.cpp',
     'runtime/actor/lifecycle.cpp',
     'runtime/actor/lifecycle_destructors.cpp',
     'runtime/actor/lifecycle_hooks.cpp',

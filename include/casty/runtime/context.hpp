@@ -38,17 +38,31 @@ namespace detail {
 [[nodiscard]] actor_system& facade_of(cell* actor) noexcept;
 [[nodiscard]] actor_handle spawn_child(cell* parent, behavior_base&& first, std::string_view name,
                                        const spawn_options& options);
-// Position in the children of an actor: first those on the same worker, then those on dedicated
-// threads.
-struct child_place {
-  const cell* near = nullptr;
-  std::uint32_t dedicated = 0;  // position on dedicated threads, from 1; 0 without `near`: end
+struct child_list;
+// A position in the children of an actor; by default the end. It lists them at its first use, so a
+// comparison of the first position with the end takes constant time.
+class child_cursor {
+ public:
+  child_cursor() noexcept = default;
+  explicit child_cursor(const cell* parent) noexcept;
+  child_cursor(const child_cursor& other) noexcept;
+  child_cursor& operator=(child_cursor other) noexcept;
+  ~child_cursor();
 
-  friend bool operator==(const child_place&, const child_place&) = default;
+  [[nodiscard]] actor_handle child() const;
+  void advance();
+  friend bool operator==(const child_cursor& left, const child_cursor& right) noexcept {
+    return left.parent_ == right.parent_ && left.at_ == right.at_;
+  }
+
+ private:
+  [[nodiscard]] const child_list& list() const;
+
+  const cell* parent_ = nullptr;
+  actor_handle any_child_;  // stands in if all children stop before they are listed
+  mutable child_list* list_ = nullptr;
+  std::uint32_t at_ = 0;
 };
-[[nodiscard]] child_place first_child(const cell* parent) noexcept;
-[[nodiscard]] child_place next_child(const cell* parent, const child_place& place) noexcept;
-[[nodiscard]] actor_handle child_at(const cell* parent, const child_place& place) noexcept;
 void request_stop(const actor_handle& actor) noexcept;
 // Stops an actor if it is idle after the messages that are in its mailbox now. An idle actor has no
 // queued or stashed messages, does not wait for a reply, and has only idle children.
@@ -111,30 +125,26 @@ template <class Protocol, class Reply, class Mapper>
 }  // namespace detail
 
 /// The running children of an actor, beginning with the youngest. Children may be spawned and
-/// stopped during the iteration.
+/// stopped during the iteration, and a coroutine may wait in it. It does not visit new children.
 class child_range {
  public:
   class iterator {
    public:
-    iterator(const detail::cell* parent, detail::child_place place) noexcept
-        : parent_(parent), place_(place) {}
-    [[nodiscard]] any_ref operator*() const noexcept {
-      return any_ref(detail::child_at(parent_, place_));
-    }
+    explicit iterator(const detail::child_cursor& place) noexcept : place_(place) {}
+    [[nodiscard]] any_ref operator*() const noexcept { return any_ref(place_.child()); }
     iterator& operator++() noexcept {
-      place_ = detail::next_child(parent_, place_);
+      place_.advance();
       return *this;
     }
     friend bool operator==(const iterator&, const iterator&) noexcept = default;
 
    private:
-    const detail::cell* parent_;
-    detail::child_place place_;
+    detail::child_cursor place_;
   };
 
   explicit child_range(const detail::cell* parent) noexcept : parent_(parent) {}
-  [[nodiscard]] iterator begin() const noexcept { return {parent_, detail::first_child(parent_)}; }
-  [[nodiscard]] iterator end() const noexcept { return {parent_, {}}; }
+  [[nodiscard]] iterator begin() const noexcept { return iterator(detail::child_cursor(parent_)); }
+  [[nodiscard]] iterator end() const noexcept { return iterator(detail::child_cursor()); }
 
  private:
   const detail::cell* parent_;

@@ -77,8 +77,9 @@ class actor_system {
 
   [[nodiscard]] std::string_view name() const noexcept;
 
-  /// Starts an actor without a parent. New actors are assigned to the workers in turn. If the
-  /// system is a node, other nodes can look up the actor by its name: see `clustered_actor_system`.
+  /// Starts an actor without a parent. New actors start on the workers in turn, or in blocks if one
+  /// handler spawns many, and may migrate later. If the system is a node, other nodes can look up
+  /// the actor by its name: see `clustered_actor_system`.
   ///
   /// @param name  Unique among running actors without a parent; see `actor_context::spawn`.
   /// @throws      `casty::error` with name_taken, bad_name or system_terminated. With bad_behavior

@@ -45,50 +45,6 @@ actor_handle parent_of(const cell* actor) noexcept {
   return parent == nullptr ? actor_handle() : handle_of(parent);
 }
 
-namespace {
-
-// The next living child on another worker, after the child `number` in the order of `child_at`. A
-// child that has stopped may still be listed, although its watchers have been notified.
-child_place next_dedicated_child(const cell* parent, std::uint32_t number) noexcept {
-  const std::size_t count =
-      parent->rare->dedicated_children.size() + parent->rare->migrated_children.size();
-  for (std::uint32_t each = number + 1; each <= count; ++each) {
-    const actor_handle child = child_at(parent, {nullptr, each});
-    if (__atomic_load_n(&child.actor->generation, __ATOMIC_ACQUIRE) == child.generation) {
-      return {nullptr, each};
-    }
-  }
-  return {};
-}
-
-}  // namespace
-
-child_place first_child(const cell* parent) noexcept {
-  if (parent->rare == nullptr) {
-    return {};
-  }
-  return parent->rare->first_child == 0 ? next_dedicated_child(parent, 0)
-                                        : child_place{cell_at(parent->rare->first_child), 0};
-}
-
-child_place next_child(const cell* parent, const child_place& place) noexcept {
-  if (place.near != nullptr) {
-    return place.near->next_sibling == 0 ? next_dedicated_child(parent, 0)
-                                         : child_place{cell_at(place.near->next_sibling), 0};
-  }
-  return next_dedicated_child(parent, place.dedicated);
-}
-
-actor_handle child_at(const cell* parent, const child_place& place) noexcept {
-  if (place.near != nullptr) {
-    return handle_of(place.near);
-  }
-  const std::size_t position = place.dedicated - 1;
-  const std::vector<actor_handle>& dedicated = parent->rare->dedicated_children;
-  return position < dedicated.size() ? dedicated[position]
-                                     : parent->rare->migrated_children[position - dedicated.size()];
-}
-
 void* stable_context(cell* self) { return rare_data_of(self).context; }
 
 void* suspend(cell* self, envelope* message, const task_operations& operations) {

@@ -11,6 +11,7 @@ namespace casty::detail {
 
 void worker::terminate() noexcept {
   shutting_down = true;
+  inbox->refuse_actors();
   for (std::uint32_t next = first_top; next != 0; next = cell_at(next)->next_sibling) {
     request_stop(cell_at(next));
   }
@@ -123,7 +124,7 @@ void worker::handle_system_message(envelope* message) noexcept {
       forget_migrated(actor, payload_of<migrated_child_end>(message).child);
       break;
     case system_message::migrate:
-      receive_actors(payload_of<migrated_actors>(message).first);
+      receive_actors(payload_of<migrated_actors>(message));
       break;
     case system_message::blocked_send:
       on_blocked_send(*this, lives() ? actor : nullptr, payload_of<blocked_send>(message));

@@ -97,7 +97,7 @@ struct trim_state {
 
 // The parts of `trim_some`. One thread at a time.
 void return_own_blocks() noexcept;
-void return_own_cells() noexcept;
+void return_own_cells(unsigned count_min = 0) noexcept;  // unless the thread has fewer
 void count_idle_blocks(trim_counts& counts) noexcept;
 void count_idle_cells(trim_counts& counts) noexcept;
 [[nodiscard]] bool release_idle_blocks(trim_counts& counts) noexcept;

@@ -1,6 +1,7 @@
 #include "runtime/messaging/delivery.hpp"
 
 #include <mutex>
+#include <utility>
 #include <vector>
 
 #include "core/assert.hpp"
@@ -8,6 +9,7 @@
 #include "runtime/messaging/bounded_mailbox.hpp"
 #include "runtime/messaging/dead_letters.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
+#include "runtime/state/traffic_sample.hpp"
 
 namespace casty::detail {
 
@@ -37,22 +39,72 @@ void post_to_released_cell(envelope* message) noexcept {
          load(message->actor->generation) != message->generation;
 }
 
-// A traced message to the same worker is delivered directly, so that it keeps its order.
-[[gnu::noinline]] void post_traced(envelope* message) noexcept {
-  attach_current_trace(message);
-  if (__atomic_load_n(&message->actor->owner, __ATOMIC_ACQUIRE) == current_inbox) {
-    current_worker->deliver(message);
-  } else {
+// The sample that records the sends of the current turn, or null.
+[[nodiscard]] traffic_sample* sample_of_turn() noexcept {
+  const worker* const sender = current_worker;
+  const bool is_sampled = sender != nullptr && sender->traffic != nullptr &&
+                          sender->running != nullptr && !sender->traffic->is_full();
+  return is_sampled ? sender->traffic : nullptr;
+}
+
+// A traced or sampled message to the same worker is delivered directly, and keeps its order.
+[[gnu::noinline]] void post_slowly(envelope* message) noexcept {
+  if (current_trace.is_active()) [[unlikely]] {
+    attach_current_trace(message);
+  }
+  if (__atomic_load_n(&message->actor->owner, __ATOMIC_ACQUIRE) != current_inbox) {
     post_to_other_worker(message);
+    return;
+  }
+  if (traffic_sample* const sample = sample_of_turn()) {
+    sample->add_local_send(message);
+    if (sample->is_full()) {
+      worker::set_current(current_worker);  // the rest of a long turn sends directly
+    }
+  }
+  current_worker->deliver(message);
+}
+
+[[gnu::noinline]] void end_sampled_send(traffic_sample& sample, worker_inbox& to, envelope* message,
+                                        bool is_taken) noexcept {
+  const bool is_recorded = load(to.system) == &current_worker->system;
+  const bool wakes = is_recorded && to.asleep.load(std::memory_order_relaxed) != 0;
+  if (is_recorded) {
+    sample.add_send({.type = traffic_entry::kind::remote_send, .value = to.number});
+  }
+  const std::int64_t began = wakes ? sample.now() : 0;
+  end_send(to, message, is_taken);
+  if (wakes) {
+    sample.add_send({.type = traffic_entry::kind::wake_up, .value = sample.now() - began});
   }
 }
 
-[[gnu::noinline]] void post_slowly(envelope* message) noexcept {
-  if (current_trace.is_active()) [[unlikely]] {
-    post_traced(message);
-  } else {
-    post_to_other_worker(message);
+[[nodiscard]] bool continues_run(const envelope* first, const envelope* next) noexcept {
+  return next != nullptr && next->actor == first->actor && next->generation == first->generation &&
+         next->flags == first->flags && next->kind == envelope_kind::message &&
+         first->kind == envelope_kind::message;
+}
+
+// Delivers consecutive messages of the inbox to one actor. Their sender reads the cell for each
+// message, so the cell is written only once. Returns the next message.
+[[nodiscard]] envelope* deliver_run(worker& receiver, envelope* first) noexcept {
+  cell* const actor = first->actor;
+  envelope* last = first;
+  envelope* next = first->next;
+  if (load(actor->generation) == first->generation && (actor->flags & watchful) == 0) {
+    envelope* before_last = nullptr;
+    std::uint64_t further = 0;
+    for (; continues_run(first, next); next = next->next, ++further) {
+      before_last = std::exchange(last, next);
+    }
+    receiver.arrived += further;
+    receiver.exchanged.received += (first->flags & envelope::from_outside) == 0 ? further : 0;
+    envelope_queue run;
+    run.assign(first, before_last);
+    actor->mail.append(run);
   }
+  receiver.deliver(last);
+  return next;
 }
 
 }  // namespace
@@ -114,10 +166,16 @@ void worker::drain_inbox() noexcept {
     envelope* next = message->next;
     if ((message->flags & envelope::from_outside) == 0) {
       ++exchanged.received;
+      worked_ = worked_ || !chooses_;  // a drain may wait for this message, even if no turn follows
+      if (traffic != nullptr) [[unlikely]] {
+        traffic->add_arrival(message);
+      }
     }
     if (message->actor != nullptr && load(message->actor->owner) == migrating_to(*inbox))
         [[unlikely]] {
       early_messages_.push(message);
+    } else if (continues_run(message, next) && traffic == nullptr) {
+      next = deliver_run(*this, message);
     } else {
       deliver(message);
     }
@@ -228,6 +286,8 @@ void post_reply(cell* actor, std::uint32_t generation, envelope* message) noexce
     post_to_released_cell(message);
   } else if (to == current_inbox) [[unlikely]] {
     current_worker->keep_early_message(message);
+  } else if (traffic_sample* const sample = sample_of_turn()) [[unlikely]] {
+    end_sampled_send(*sample, *to, message, is_taken);
   } else {
     end_send(*to, message, is_taken);
   }

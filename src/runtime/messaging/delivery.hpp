@@ -22,7 +22,10 @@ void send_by(worker_inbox& to, envelope* message, std::int64_t due) noexcept;
 [[nodiscard]] inline bool push_to(worker_inbox& to, envelope* message) noexcept {
   worker* worker = worker::current();
   if (worker != nullptr && &worker->system == __atomic_load_n(&to.system, __ATOMIC_ACQUIRE)) {
-    ++worker->exchanged.sent;
+    constexpr unsigned sender_interval = 31;  // a prime, so that it follows no pattern of targets
+    if (++worker->exchanged.sent % sender_interval == 0) {
+      to.last_sender.store(worker->number, std::memory_order_relaxed);
+    }
     message->flags &= envelope::mailbox_flags | traced_flag;
   } else {
     message->flags |= envelope::from_outside;

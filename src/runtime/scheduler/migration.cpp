@@ -16,6 +16,11 @@
 // actor. Messages from senders that have read the new owner wait there for the actor. So the
 // messages of each sender stay in order. Messages that the new worker itself sends wait in the same
 // queue, until all are delivered.
+//
+// placement.hpp also sends actors to a worker that has not requested them. `expect_actors` then
+// takes the place of the promise.
+#include "runtime/scheduler/migration.hpp"
+
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -71,19 +76,6 @@ constexpr unsigned rounds_without = 64;
          (actor->rare == nullptr || (actor->rare->children == 0 && actor->rare->timers == nullptr));
 }
 
-// An actor stays while it starts, restarts or stops. Actors that restart together stay together,
-// with their parent.
-[[nodiscard]] bool may_leave(const cell* actor) noexcept {
-  constexpr unsigned movable =
-      scheduled | migrated | waiting | resumable | idle_timed | defers_replies | bounded;
-  if ((actor->flags & ~movable) != 0) {
-    return false;
-  }
-  const rare_data* rare = actor->rare;
-  return rare == nullptr ||
-         (rare->restart == nullptr && !rare->has_group && !has_group_strategy(*rare));
-}
-
 // The children of an actor that leaves stay. From now on their parent is on another worker.
 // @throws  `std::bad_alloc`, before anything has changed.
 void leave_children(worker& worker, cell* parent) {
@@ -103,6 +95,19 @@ void leave_children(worker& worker, cell* parent) {
 }
 
 }  // namespace
+
+// An actor stays while it starts, restarts or stops. Actors that restart together stay together,
+// with their parent.
+bool may_leave(const cell* actor) noexcept {
+  constexpr unsigned movable =
+      scheduled | migrated | waiting | resumable | idle_timed | defers_replies | bounded;
+  if ((actor->flags & ~movable) != 0) {
+    return false;
+  }
+  const rare_data* rare = actor->rare;
+  return rare == nullptr ||
+         (rare->restart == nullptr && !rare->has_group && !has_group_strategy(*rare));
+}
 
 void worker::balance_load(std::int64_t spent, unsigned turns) noexcept {
   if (migration_target_ != nullptr) {
@@ -156,6 +161,40 @@ void worker::offer_work() noexcept {
       return;
     }
   }
+}
+
+bool worker::offer_actors(const leaving_actors& actors) noexcept {
+  for (const auto& each : pool_of(system).workers) {
+    if (each.get() != this && each->inbox->wants_work.load(std::memory_order_relaxed) &&
+        promise_work(*each->inbox)) {
+      detach_all(actors);
+      return true;
+    }
+  }
+  return false;
+}
+
+bool worker::send_actors(const leaving_actors& actors, worker_inbox& to) noexcept {
+  if (!to.expect_actors()) {
+    return false;
+  }
+  migration_target_ = &to;
+  is_migration_requested_ = false;
+  detach_all(actors);
+  return true;
+}
+
+// Actors at the end of a very long run queue stay.
+void worker::detach_all(const leaving_actors& actors) noexcept {
+  runnable_.remove_if(checked_actors_max, [&](cell* actor) {
+    return actors.contains(actor) && detach_actor(actor, *migration_target_);
+  });
+  for (cell* const actor : actors.all()) {
+    if ((actor->flags & (scheduled | unadopted)) == 0) {
+      (void)detach_actor(actor, *migration_target_);
+    }
+  }
+  finish_migration();
 }
 
 // If the scheduler chooses the turns, they take no time. So random numbers decide which worker
@@ -232,6 +271,7 @@ bool worker::promise_work(worker_inbox& to) noexcept {
   if (migration_target_ == nullptr && to.wants_work.exchange(false, std::memory_order_acq_rel)) {
     pool_of(system).workers_wanting_work.fetch_sub(1, std::memory_order_relaxed);
     migration_target_ = &to;
+    is_migration_requested_ = true;
   }
   return migration_target_ != nullptr;
 }
@@ -264,13 +304,15 @@ void worker::detach_idle_actors(worker_inbox& to) noexcept {
 // False if there is no memory to list the actor at its parent.
 bool worker::detach_actor(cell* actor, worker_inbox& to) noexcept {
   const bool is_listed = (actor->flags & migrated) != 0 || actor->parent == nullptr;
+  bool is_added = false;
   try {
     if (!is_listed) {
       actor->parent->rare->migrated_children.push_back(handle_of(actor));
+      is_added = true;
     }
     leave_children(*this, actor);
   } catch (...) {
-    if (!is_listed) {
+    if (is_added) {
       actor->parent->rare->migrated_children.pop_back();
     }
     return false;
@@ -306,11 +348,18 @@ void worker::finish_migration() noexcept {
   drain_inbox();
   send_to(*std::exchange(migration_target_, nullptr),
           make_system_message<migrated_actors>(system_message::migrate, actor_handle{},
-                                               std::exchange(outgoing_, nullptr)));
+                                               std::exchange(outgoing_, nullptr),
+                                               is_migration_requested_));
 }
 
-void worker::receive_actors(cell* first) noexcept {
-  has_requested_work_ = false;
+void worker::receive_actors(const migrated_actors& actors) noexcept {
+  if (actors.were_requested) {
+    has_requested_work_ = false;
+  } else {
+    inbox->count_arrival();
+  }
+  last_number_ = next_number_;  // the numbers of an actor's children must keep growing
+  cell* first = actors.first;
   for (cell* actor = first; actor != nullptr; actor = actor->run_next) {
     CASTY_ASSERT(load(actor->owner) == migrating_to(*inbox),
                  "senders use the new inbox before the actor arrives");
@@ -347,13 +396,15 @@ void worker::deliver_early_messages() noexcept {
   for (bool any = true; any;) {
     any = false;
     envelope_queue waited = std::exchange(early_messages_, envelope_queue());
+    // Those for another migration go back first, so that no message of a callback overtakes them.
+    envelope_queue due;
     while (!waited.empty()) {
       envelope* message = waited.pop();
+      (load(message->actor->owner) == migrating_to(*inbox) ? early_messages_ : due).push(message);
+    }
+    while (!due.empty()) {
+      envelope* message = due.pop();
       cell* actor = message->actor;
-      if (load(actor->owner) == migrating_to(*inbox)) {
-        early_messages_.push(message);
-        continue;
-      }
       any = true;
       const bool is_counted = (message->flags & envelope::has_permit) != 0 &&
                               (actor->flags & (bounded | ending)) == bounded;
@@ -372,7 +423,7 @@ void worker::deliver_early_messages() noexcept {
 // messages of other threads. In the inbox, later messages could overtake it once the actor is here.
 // A message for another incarnation need not wait.
 void worker::keep_early_message(envelope* message) noexcept {
-  message->flags &= envelope::mailbox_flags;
+  message->flags &= envelope::mailbox_flags | traced_flag;
   if (load(message->actor->generation) == message->generation) {
     early_messages_.push(message);
   } else {

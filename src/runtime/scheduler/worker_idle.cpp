@@ -58,6 +58,11 @@ void worker::announce_idle() noexcept {
 }
 
 void worker::wait_for_work() noexcept {
+  // Neighbouring cells share cache lines. The depot sorts them, so that actors that start together,
+  // and probably migrate together, are neighbours.
+  if (pool_of(system).workers.size() > 1) {
+    return_own_cells(2 * batch_size);
+  }
   announce_idle();
   // The worker that waits for I/O does not spin, but leaves the core to other processes.
   const bool waits = number == 0 && system.platform.scheduler->has_io_driver();

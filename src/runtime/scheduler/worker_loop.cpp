@@ -5,6 +5,8 @@
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/dead_letters.hpp"
 #include "runtime/messaging/delivery.hpp"
+#include "runtime/scheduler/placement.hpp"
+#include "runtime/scheduler/stream_pacer.hpp"
 #include "runtime/scheduler/worker_pool.hpp"
 
 namespace casty::detail {
@@ -62,8 +64,35 @@ void worker::end_future_timeouts() noexcept {
   }
 }
 
+void worker::restart_round() noexcept {
+  now = system.now().count();
+  round_began_ = now;
+}
+
+// Sends take the path for other workers, where they are recorded. So others need no check.
+unsigned worker::run_sampled_turns(unsigned turns) noexcept {
+  unsigned turns_run = 0;
+  std::int64_t time = traffic->now();
+  while (turns_run < turns && !runnable_.empty() && !traffic->is_full() &&
+         (turns_run == 0 || !is_turn_over())) {
+    actor_key actor = actor_key_of(handle_of(runnable_.first()));
+    if ((actor.actor->flags & gone) != 0) {
+      --actor.generation;  // the cell has the generation of its next actor already
+    }
+    const std::uint64_t handled_before = handled;
+    direct_inbox = &no_inbox;
+    turns_run += run_turns(1);
+    time = traffic->add_turn(actor, time, handled - handled_before);
+  }
+  set_current(this);
+  return turns_run;
+}
+
 void worker::run() noexcept {
   set_current(this);
+  placement placing(*this);
+  stream_pacer pacing(*this);
+  const bool has_peers = use == worker_use::actors && pool_of(system).workers.size() > 1;
   for (unsigned turns = 0; !finished();) {
     now = system.now().count();
     const std::int64_t spent = now - std::exchange(round_began_, now);
@@ -77,19 +106,31 @@ void worker::run() noexcept {
     if (is_turn_over()) {
       store(turn_is_over_, false);
     }
+    if (has_peers) {
+      pacing.before_drain(spent);
+    }
     ask_timeouts.begin_spans(now);
     drain_inbox();
     const bool has_expired = expire();
     has_used_memory_ = has_expired || has_used_memory_;
     balance_load(spent, turns);
     poll_io();
-    turns = migrates_at_once_ ? 0 : run_turns(turns_a_round_);
+    if (has_peers) {
+      placing.review();
+    }
+    if (migrates_at_once_) {
+      turns = 0;
+    } else {
+      turns = traffic == nullptr ? run_turns(turns_a_round_) : run_sampled_turns(turns_a_round_);
+    }
     if (turns == 0 && !has_expired && inbox->empty() && migration_target_ == nullptr &&
         !finished()) {
       store(stats.busy_since, worker_stats::resting);
+      placing.note_pause();
       wait_for_work();
     }
   }
+  traffic = nullptr;
   store(stats.busy_since, worker_stats::resting);
   set_current(nullptr);
   leave();

@@ -237,8 +237,8 @@ worker_inbox* last_owner_of(const cell* released) noexcept {
   return __atomic_load_n(&chunk_of(released).last_owner, __ATOMIC_ACQUIRE);
 }
 
-void return_own_cells() noexcept {
-  if (own_cells != nullptr) {
+void return_own_cells(unsigned count_min) noexcept {
+  if (own_cells != nullptr && own_cells->free.count >= count_min) {
     give_all(own_cells->free, shared_cells);
   }
 }

@@ -34,6 +34,10 @@ struct worker;
 struct alignas(64) worker_inbox {
   std::atomic<envelope*> head{nullptr};
   std::atomic<bool> wants_work{false};  // the worker requests actors: see migration.cpp
+  // The worker that has sent a recent message. Workers write it with a few of their messages.
+  std::atomic<unsigned> last_sender{0};
+  // Migrations to this worker that it has not requested, and the bit `refuses_actors`.
+  std::atomic<std::uint32_t> migrations{0};
   alignas(64) std::atomic<std::uint32_t> asleep{0};
   std::atomic<std::uint32_t> wakers{0};
   std::atomic<std::uint64_t> refused{0};  // messages that arrived after the inbox was closed
@@ -85,7 +89,22 @@ struct alignas(64) worker_inbox {
     return head.load(std::memory_order_seq_cst) == nullptr;
   }
 
+  // False if the worker is terminating. Otherwise it does not end before `count_arrival`.
+  [[nodiscard]] bool expect_actors() noexcept {
+    std::uint32_t seen = migrations.load();
+    while (seen < refuses_actors && !migrations.compare_exchange_weak(seen, seen + 1)) {
+    }
+    return seen < refuses_actors;
+  }
+  void count_arrival() noexcept { migrations.fetch_sub(1); }
+  void refuse_actors() noexcept { migrations.fetch_or(refuses_actors); }
+  [[nodiscard]] bool expects_actors() const noexcept {
+    return migrations.load() % refuses_actors != 0;
+  }
+
  private:
+  static constexpr std::uint32_t refuses_actors = 1U << 31;
+
   static envelope* closed() noexcept { return reinterpret_cast<envelope*>(1); }
   static envelope* oldest_first(envelope* newest) noexcept {
     envelope* reversed = nullptr;

@@ -30,6 +30,24 @@ class run_queue {
     }
     return taken;
   }
+  [[nodiscard]] const cell* first() const noexcept { return first_; }
+  // Calls `takes` with each of the first `most` actors. If it returns true, the actor has left the
+  // queue, and `takes` may have used its link.
+  template <class Takes>
+  void remove_if(unsigned most, const Takes& takes) {
+    for (cell** link = &first_; link != end_ && most > 0; --most) {
+      cell* const actor = *link;
+      const bool is_last = end_ == &actor->run_next;
+      cell* const next = is_last ? nullptr : actor->run_next;
+      if (!takes(actor)) {
+        link = &actor->run_next;
+      } else if (is_last) {
+        end_ = link;
+      } else {
+        *link = next;
+      }
+    }
+  }
   // The number of actors, counted up to `most`.
   [[nodiscard]] unsigned count(unsigned most) const noexcept {
     unsigned counted = 0;

@@ -103,6 +103,7 @@ struct idle_stop_request {
 };
 struct migrated_actors {
   cell* first;  // linked by `run_next`
+  bool were_requested;
 };
 
 inline void free_envelope(envelope* message) noexcept {

@@ -32,8 +32,8 @@ struct trace_context {
 /// Only `set_trace` changes it.
 __attribute__((
     tls_model("initial-exec"))) extern constinit thread_local trace_context current_trace;
-/// Equals `current_inbox` outside of traces. Senders compare with it, so traced messages take the
-/// path for other workers, and all others need no further check.
+/// Equals `current_inbox` outside of traces and samples. Senders compare with it, so traced
+/// messages take the path for other workers, and all others need no further check.
 __attribute__((
     tls_model("initial-exec"))) extern constinit thread_local const worker_inbox* direct_inbox;
 

@@ -21,6 +21,8 @@
 
 namespace casty::detail {
 
+class leaving_actors;
+class traffic_sample;
 struct sibling_action;
 struct system_services;
 struct timers_of_system;
@@ -108,8 +110,16 @@ struct worker {
   void leave() noexcept;
   [[nodiscard]] bool finished() const noexcept {
     return shutting_down && first_top == 0 && runnable_.empty() && migrated_in == 0 &&
-           migration_target_ == nullptr && !has_requested_work_;
+           migration_target_ == nullptr && !has_requested_work_ && !inbox->expects_actors();
   }
+
+  // For placement.hpp. The two migrations return false if no worker takes the actors.
+  [[nodiscard]] bool may_begin_migration() const noexcept {
+    return !shutting_down && migration_target_ == nullptr;
+  }
+  [[nodiscard]] bool send_actors(const leaving_actors& actors, worker_inbox& to) noexcept;
+  [[nodiscard]] bool offer_actors(const leaving_actors& actors) noexcept;
+  void restart_round() noexcept;  // the time so far does not count as time of the actors
 
   // Messages.
   void deliver(envelope* message) noexcept;
@@ -147,6 +157,8 @@ struct worker {
     }
     return next_number_++;
   }
+  // The number of actors without a parent that the current handler has spawned, with this one.
+  [[nodiscard]] std::size_t count_top_spawn() noexcept;
   void announce_start(cell* actor) noexcept;
   void request_stop(cell* actor) noexcept;
   // The two steps of `stop_when_idle`, in one turn: the request is taken from the mailbox, and
@@ -165,7 +177,8 @@ struct worker {
   worker_inbox* inbox;
   unsigned number;
   const worker_use use;
-  cell* running = nullptr;  // whose turn it is; other threads read it through `load`
+  cell* running = nullptr;            // whose turn it is; other threads read it through `load`
+  traffic_sample* traffic = nullptr;  // while the worker takes a sample
   bool shutting_down = false;
   std::uint32_t first_top = 0;    // the list of top-level actors
   std::uint32_t migrated_in = 0;  // actors here that a parent lists in `migrated_children`
@@ -235,7 +248,8 @@ struct worker {
   void detach_idle_actors(worker_inbox& to) noexcept;
   [[nodiscard]] bool detach_actor(cell* actor, worker_inbox& to) noexcept;
   void finish_migration() noexcept;
-  void receive_actors(cell* first) noexcept;
+  void detach_all(const leaving_actors& actors) noexcept;
+  void receive_actors(const migrated_actors& actors) noexcept;
   void deliver_early_messages() noexcept;
   void take_from_migrated(cell* parent, cell* child) noexcept;
   void forget_migrated(cell* parent, cell* child) noexcept;
@@ -245,6 +259,7 @@ struct worker {
 
   // Turns.
   [[nodiscard]] unsigned run_turns(unsigned turns) noexcept;
+  [[nodiscard]] unsigned run_sampled_turns(unsigned turns) noexcept;
   void run_chosen_turn() noexcept;
   template <bool Traced>
   bool run_turn(cell* actor, unsigned messages) noexcept;
@@ -315,6 +330,9 @@ struct worker {
   cell* outgoing_ = nullptr;                  // these actors, linked by `run_next`
   std::uint64_t migration_epoch_ = 0;         // the epoch of this migration; 0: not taken yet
   bool has_requested_work_ = false;           // has requested actors, and none have arrived
+  bool is_migration_requested_ = false;       // by `migration_target_`
+  std::uint64_t spawning_message_ = 0;        // `handled` at the last `count_top_spawn`
+  std::size_t top_spawns_ = 0;                // of that message
   unsigned turns_a_round_ = turns_a_round_max;
   unsigned heavy_rounds_ = 0;                 // consecutive rounds with long turns
   bool migrates_at_once_ = false;             // after a long turn: no turn until actors have left

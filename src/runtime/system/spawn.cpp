@@ -189,7 +189,33 @@ actor_handle spawn_on(system_services& system, worker& home, const spawn_request
   return self_of(actor);
 }
 
+// Many actors that one handler spawns often exchange messages with their neighbours, whose cells
+// also share cache lines. So after some for each worker, they start in blocks, the first one on the
+// handler's worker. Larger blocks slow down `bench_unbalanced_cobwebbed_tree`.
+worker& first_worker_of_top(worker_pool& pool) noexcept {
+  constexpr std::size_t single_per_worker = 16;
+  constexpr std::size_t block_actors = 128;
+  worker* const spawner = worker::current();
+  if (spawner == nullptr || &spawner->system != &pool || spawner->use != worker_use::actors) {
+    return pool.next_worker();
+  }
+  const std::size_t count = spawner->count_top_spawn();
+  worker& of_block =
+      *pool.workers[(spawner->number + (count / block_actors)) % pool.workers.size()];
+  const bool is_blocked = &of_block != spawner && of_block.has_long_turns();
+  return count <= single_per_worker * pool.workers.size() || is_blocked ? pool.next_worker()
+                                                                        : of_block;
+}
+
 }  // namespace
+
+// If the scheduler chooses the turns, all actors are spread, so that tests see more orders.
+std::size_t worker::count_top_spawn() noexcept {
+  if (std::exchange(spawning_message_, handled) != handled || chooses_) {
+    top_spawns_ = 0;
+  }
+  return ++top_spawns_;
+}
 
 // Spawns an actor that has no name, interceptors, bounded mailbox or dedicated thread.
 actor_handle worker::spawn_plain(cell* parent, behavior_base& first) {
@@ -256,7 +282,7 @@ actor_handle spawn_top(system_services* system, behavior_base&& first, std::stri
       })) {
     return made;
   }
-  return spawn_on(*system, pool_of(*system).next_worker(), request);
+  return spawn_on(*system, first_worker_of_top(pool_of(*system)), request);
 }
 
 actor_handle spawn_internal(system_services* system, behavior_base&& first, std::string_view path,

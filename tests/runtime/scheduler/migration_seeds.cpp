@@ -2,6 +2,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include <doctest/doctest.h>
@@ -144,6 +145,49 @@ TEST_CASE("runtime/scheduler/migration_seeds: messages of each sender stay in or
       },
       workers);
   all_take_part(turns);
+}
+
+struct Visit {
+  casty::reply_to<std::string> reply_to;
+};
+
+casty::task<behavior<Visit>> visit_children(casty::actor_context<Visit>& ctx, Visit visit) {
+  const auto idle = [] { return behaviors::receive<Work>(behaviors::ignore<Work>); };
+  std::vector<casty::actor_ref<Work>> children;
+  for (const char* const name : {"a", "b", "c", "d", "e", "f"}) {
+    children.push_back(ctx.spawn(idle(), name));
+  }
+  std::string visited;
+  for (int round = 0; round < 2; ++round) {
+    for (const casty::any_ref child : ctx.children()) {
+      visited += child.path().view().back();
+      for (const auto& each : children) {
+        each.tell(Work{});
+      }
+      if (visited == "fe") {
+        ctx.stop(child);
+        ctx.stop(children[2]);
+        children = {children[0], children[1], children[3], children[5]};
+      }
+      auto pause = ctx.sleep(casty::duration::milliseconds(1));
+      co_await pause;
+    }
+  }
+  visit.reply_to.tell(visited);
+  co_return behaviors::same;
+}
+
+TEST_CASE("runtime/scheduler/migration_seeds: a loop over children may wait while they migrate") {
+  support::under_seeds<int>(
+      [](test_system& system, int& /*unused*/) {
+        const auto parent = system.spawn(
+            behaviors::receive<Visit>([](casty::actor_context<Visit>& ctx, Visit visit) {
+              return visit_children(ctx, visit);
+            }));
+
+        CHECK(system.ask<Visit>(parent).get() == "fedbafdba");
+      },
+      workers);
 }
 
 // A subscriber that runs while a worker drains its inbox is a sender, too: its actors may arrive
