@@ -61,6 +61,7 @@ public_headers = [
   'casty/persistence/journal.hpp',
   'casty/persistence/detail/journal_client.hpp',
   'casty/persistence/detail/request_records.hpp',
+  'casty/persistence/detail/spare_records.hpp',
   'casty/persistence/postgres_journal.hpp',
   'casty/persistence/projection.hpp',
   'casty/persistence/sqlite_journal.hpp',

@@ -47,6 +47,7 @@ core_sources = [
   'persistence/journal.cpp',
   'persistence/detail/journal_client.cpp',
   'persistence/detail/request_records.cpp',
+  'persistence/detail/spare_records.cpp',
   'persistence/detail/unreadable_snapshot.cpp',
   'persistence/memory_journal.cpp',
   'persistence/projection.cpp',

@@ -17,12 +17,14 @@
 #include <span>
 #include <string>
 #include <thread>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
 #include "casty/persistence/journal.hpp"
 #include "persistence/commit_counter.hpp"
 #include "persistence/numbers.hpp"
+#include "persistence/returning_writers.hpp"
 #include "persistence/store_requests.hpp"
 
 namespace casty::detail {
@@ -66,6 +68,7 @@ class group_writer {
       const std::lock_guard lock(mutex_);
       was_empty = waiting_.empty();
       waiting_.push_back(std::move(made));
+      returns_.count_operation();
     }
     if (was_empty) {
       changed_.notify_one();
@@ -108,6 +111,7 @@ class group_writer {
     virtual ~operation() = default;
 
     [[nodiscard]] virtual std::uint64_t transaction(Store& store) const = 0;
+    [[nodiscard]] virtual bool is_append() const noexcept = 0;
     // These functions are called again if another operation of the transaction has failed.
     virtual void prepare(Store& store) = 0;
     virtual void send(Store& store) = 0;
@@ -128,6 +132,9 @@ class group_writer {
         return store.transaction_of(request_);
       }
       return 0;
+    }
+    [[nodiscard]] bool is_append() const noexcept override {
+      return std::is_same_v<Request, append_request>;
     }
     void prepare(Store& store) override {
       if constexpr (requires { store.prepare(request_); }) {
@@ -206,6 +213,9 @@ class group_writer {
   }
 
   [[nodiscard]] batch take(bool waits) {
+    if (waits) {
+      returns_.wait();
+    }
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [this, waits] { return !waits || ends_ || !waiting_.empty(); });
     const auto count = std::min(waiting_.size(), group_max_);
@@ -241,6 +251,8 @@ class group_writer {
     } catch (const std::exception& failed) {
       return undo(failed);
     }
+    returns_.expect(
+        static_cast<std::uint64_t>(std::ranges::count_if(operations, &operation::is_append)));
     for (const auto& each : operations) {
       each->reply(store_);
     }
@@ -284,6 +296,7 @@ class group_writer {
   std::optional<journal_status> is_broken_;  // writer's thread only: why nothing is written now
   bool is_undone_ = true;  // writer's thread only: the last failed transaction was undone
   std::atomic<std::uint64_t> commits_ = 0;
+  returning_writers returns_;
   std::mutex mutex_;
   std::condition_variable changed_;
   std::deque<std::unique_ptr<operation>> waiting_;

@@ -1,15 +1,18 @@
 #include "persistence/memory_journal.hpp"
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <mutex>
 #include <string>
 #include <unordered_map>
 #include <utility>
 
+#include "casty/persistence/detail/spare_records.hpp"
 #include "casty/persistence/journal.hpp"
 #include "persistence/admission.hpp"
 #include "persistence/numbers.hpp"
+#include "persistence/packed_values.hpp"
 #include "persistence/page_budget.hpp"
 
 namespace casty {
@@ -18,7 +21,7 @@ namespace {
 
 struct kept_entity {
   std::uint64_t deleted = 0;  // events up to this number are deleted
-  std::vector<stored_value> events;
+  detail::packed_values events;
   std::vector<stored_snapshot> snapshots;  // by sequence number
 
   [[nodiscard]] std::uint64_t last() const noexcept { return deleted + events.size(); }
@@ -84,14 +87,14 @@ class memory_journal final : public event_journal, public streams::memory_stream
         page.last = kept.last();
         const std::uint64_t size_before = std::max(previous, kept.deleted);
         if (size_before < kept.last()) {
-          const auto first = kept.events.begin() + static_cast<long>(size_before - kept.deleted);
+          const std::size_t first = size_before - kept.deleted;
           const auto count = std::min<std::uint64_t>(count_max, kept.last() - size_before);
           detail::page_budget budget;
           page.first = size_before + 1;
-          page.events.assign(first, std::find_if(first, first + static_cast<long>(count),
-                                                 [&budget](const stored_value& each) {
-                                                   return !budget.takes(each.bytes.size());
-                                                 }));
+          for (std::size_t at = first;
+               at != first + count && budget.takes(kept.events.bytes_at(at).size()); ++at) {
+            page.events.push_back(kept.events.copy_of(at));
+          }
         }
       }
     }
@@ -141,8 +144,7 @@ class memory_journal final : public event_journal, public streams::memory_stream
         kept_entity& kept = found->second;
         const std::uint64_t until = std::min(sequence, kept.last());
         if (until > kept.deleted) {
-          kept.events.erase(kept.events.begin(),
-                            kept.events.begin() + static_cast<long>(until - kept.deleted));
+          kept.events.erase_first(until - kept.deleted);
           deleted_places_ += until - kept.deleted;
           kept.deleted = until;
           forget_deleted_places();
@@ -179,11 +181,11 @@ class memory_journal final : public event_journal, public streams::memory_stream
         if (sequence <= entity.deleted || name.starts_with(detail::claims_prefix)) {
           continue;
         }
-        const stored_value& event = entity.events[sequence - entity.deleted - 1];
-        if (!budget.takes(event.bytes.size())) {
+        const std::size_t event = sequence - entity.deleted - 1;
+        if (!budget.takes(entity.events.bytes_at(event).size())) {
           break;
         }
-        page.events.push_back({at->position, name, sequence, event});
+        page.events.push_back({at->position, name, sequence, entity.events.copy_of(event)});
       }
     }
     done.tell(std::move(page));
@@ -204,10 +206,11 @@ class memory_journal final : public event_journal, public streams::memory_stream
     if (previous != stored.last()) {
       return detail::conflict_after(previous, std::to_string(stored.last() + 1) + " is the next");
     }
-    for (stored_value& each : events) {
-      stored.events.push_back(std::move(each));
+    for (const stored_value& each : events) {
+      stored.events.push_back(each);
       places_.push_back({++last_position_, &named, stored.last()});
     }
+    detail::recycle_records(events);
     return {};
   }
   void forget_deleted_places() {
@@ -224,7 +227,7 @@ class memory_journal final : public event_journal, public streams::memory_stream
 
   std::mutex mutex_;
   std::map<std::string, kept_entity, std::less<>> entities_;  // `places_` points to its elements
-  std::vector<place> places_;                                 // by position
+  std::deque<place> places_;                                  // by position
   std::unordered_map<std::string, std::uint64_t> writers_;    // newest epochs, by group
   std::uint64_t deleted_places_ = 0;
   std::uint64_t last_position_ = 0;

@@ -28,6 +28,9 @@ struct next_of<void> {
   outcome next = outcome::same;
 };
 
+template <class Commands, class Events, class Parts>
+class entity;
+
 template <class Events>
 struct any_event_of;
 template <class... Events>
@@ -61,6 +64,8 @@ class persisted_events {
  private:
   template <class, class>
   friend class effect;
+  template <class, class, class>
+  friend class detail::entity;
 
   std::tuple<Events...> events_;
   detail::next_of<Protocol> next_;

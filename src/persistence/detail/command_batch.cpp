@@ -105,6 +105,7 @@ void command_batch::append(decision& made) {
   }
   records_.insert(records_.end(), std::make_move_iterator(made.records.begin()),
                   std::make_move_iterator(made.records.end()));
+  recycle_records(made.records);
   replies_.take(made.replies);
   bytes_ += made.bytes;
   ++commands_;

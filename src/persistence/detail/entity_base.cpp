@@ -32,8 +32,15 @@ template <class Reply, class Begin>
 pending<Reply> request_timed(cell* self, const journal& named, journal_operation operation,
                              Begin begin) {
   begin_journal_call(self, &*named, operation);
-  const trace_switch untraced;
-  return request_journal<Reply>(self, std::move(begin));
+  ask_state* const block = [&] {
+    const trace_switch untraced;
+    pending<Reply> reply = request_journal<Reply>(self, std::move(begin));
+    return ask_access::take(reply);
+  }();
+  if (block->phase != ask_phase::ready) {
+    wait_for_journal_call(self);
+  }
+  return ask_access::make<pending<Reply>>(block);
 }
 
 template <class Reply>

@@ -8,8 +8,9 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
+
+#include <boost/unordered/unordered_flat_map.hpp>
 
 #include "persistence/streams/stream_store.hpp"
 
@@ -53,7 +54,6 @@ class stream_copy {
     }
   };
 
-  // Without `noexcept`, libstdc++ stores the hashes, and a search reads fewer names.
   struct name_hash {
     using is_transparent = void;
     std::size_t operator()(std::string_view name) const {
@@ -72,7 +72,7 @@ class stream_copy {
   std::vector<slot> slots_;        // by index
   std::size_t visible_slots_ = 0;  // the first ones
   std::size_t empty_slots_ = 0;    // all of them are visible
-  std::unordered_map<std::string, entity_index, name_hash, std::equal_to<>> entities_;
+  boost::unordered_flat_map<std::string, entity_index, name_hash, std::equal_to<>> entities_;
   // The names for `entities`, which moves new ones into the set. Few copies need their order.
   mutable std::set<std::string, std::less<>> listed_;
   mutable std::vector<std::string> newly_listed_;

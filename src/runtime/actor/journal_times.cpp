@@ -84,13 +84,22 @@ void begin_journal_call(cell* actor, const void* journal, journal_operation oper
   journal_call& call = rare_data_of(actor).journal;
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wconversion"  // to bit-fields that are wide enough
-  call.began_us = worker.system.now().count() / 1000;
+  call.began_us = (current_trace.is_active() ? worker.system.now().count() : worker.now) / 1000;
   call.journal = number;
 #pragma GCC diagnostic pop
   call.operation = operation;
   call.is_open = true;
   if (!timer_wheel::is_set(worker.stats.journal_check) && worker.system.owned_platform != nullptr) {
     check_later(worker);
+  }
+}
+
+void wait_for_journal_call(cell* actor) noexcept {
+  if (!current_trace.is_active()) {
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wconversion"
+    actor->rare->journal.began_us = worker::current()->system.now().count() / 1000;
+#pragma GCC diagnostic pop
   }
 }
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <new>
+#include <tuple>
 #include <type_traits>
 #include <utility>
 #include <variant>
@@ -16,6 +17,7 @@
 #include "casty/persistence/detail/entity_handlers.hpp"
 #include "casty/persistence/detail/journal_client.hpp"
 #include "casty/persistence/detail/request_records.hpp"
+#include "casty/persistence/detail/spare_records.hpp"
 #include "casty/persistence/effect.hpp"
 #include "casty/persistence/journal.hpp"
 #include "casty/runtime/context.hpp"
@@ -41,7 +43,7 @@ class entity final : public entity_base {
       served_by<Commands, command_tag, typename decltype(Parts::on_command)::types>;
   using event_plan = served_by<Events, event_tag, typename decltype(Parts::on_event)::types>;
   using effect_type = effect<Events, Commands>;
-  using plain_handler = effect_type (*)(entity&, void*);
+  using plain_handler = behavior_base (*)(entity&, void*, std::vector<stored_value>&);
 
  public:
   using inner = typename recoverable_protocol<messages_of<Commands>>::type;
@@ -67,10 +69,7 @@ class entity final : public entity_base {
   template <class Message>
   [[nodiscard]] task<behavior<inner>> handle(Message& message) {
     using called = decltype(call(message));
-    using made = std::conditional_t<is_task<called>, called, effect_type>;
-    made (*const handler)(entity&, void*) = [](entity& self, void* command) {
-      return made(self.call(*static_cast<Message*>(command)));
-    };
+    const auto handler = &entity::start<Message>;
     if (has_batches()) [[unlikely]] {
       if constexpr (!is_task<called>) {
         return run_in_batch(&message, handler);
@@ -81,7 +80,7 @@ class entity final : public entity_base {
         return task_access::without_frame<behavior<inner>>();
       }
     }
-    return run<made>(&message, handler);
+    return run(&message, handler);
   }
 
   // The one coroutine for all work that is compiled in the library.
@@ -95,8 +94,22 @@ class entity final : public entity_base {
   static constexpr auto tag_in_protocol =
       static_cast<std::uint16_t>(meta::index_of<messages_of<inner>, Message>);
 
+  // Returns the task of a handler that is a coroutine. For another one, see `apply_all`.
+  template <class Message>
+  static auto start(entity& self, void* command, std::vector<stored_value>& records) {
+    Message& message = *static_cast<Message*>(command);
+    if constexpr (is_task<decltype(self.call(message))>) {
+      return self.call(message);
+    } else {
+      return self.apply_all(self.call(message), records);
+    }
+  }
+
+  // With a plain handler, the frame fits into a pooled block.
   template <class Made>
-  [[nodiscard]] task<behavior<inner>> run(void* command, Made (*handler)(entity&, void*)) {
+  [[nodiscard]] task<behavior<inner>> run(void* command,
+                                          Made (*handler)(entity&, void*,
+                                                          std::vector<stored_value>&)) {
     const request_scope request(is_sharded() ? self() : nullptr);
     if (!is_current()) {
       auto again = recover();  // the last command has failed
@@ -107,16 +120,16 @@ class entity final : public entity_base {
     }
     const ask_reference asked(request.has_id() ? request.operations().ask_of(command) : nullptr);
     deferred_replies hold(self());
-    effect_type made(outcome::same);
+    behavior_base next(outcome::same);
+    std::vector<stored_value> records;
     if constexpr (is_task<Made>) {
-      auto started = handler(*this, command);
+      auto started = handler(*this, command, records);
       auto result = co_await started;
-      made = effect_type(std::move(result));
+      next = apply_all(std::move(result), records);
     } else {
-      made = handler(*this, command);
+      next = handler(*this, command, records);
     }
-    if (!made.events().empty()) {
-      std::vector<stored_value> records = apply_all(made.events());
+    if (!records.empty()) {
       auto pending_reply = begin_write(records, request, asked.get(), hold).outcome();
       result<journal_status> reply = co_await pending_reply;
       end_write(std::move(reply), hold);
@@ -126,7 +139,6 @@ class entity final : public entity_base {
       auto saving = save_snapshot();
       co_await saving;
     }
-    behavior_base next = std::move(made).next();
     if (next.operations() == nullptr) {
       co_return next.as_outcome();
     }
@@ -150,21 +162,39 @@ class entity final : public entity_base {
     return detail::call_handler<command_tag>(function, ctx_, std::as_const(state_), message);
   }
 
-  // Until the new events are durable, the state is not current. If persisting fails, the entity
-  // recovers from the journal before its next command.
-  [[nodiscard, gnu::always_inline]] std::vector<stored_value> apply_all(
-      std::vector<any_event<Events>>& events) {
-    std::vector<stored_value> records;
-    records.reserve(events.size());
+  // Encodes the events of a handler's result into `records`, applies them, and returns the next
+  // behavior. Until the new events are durable, the state is not current. If persisting fails, the
+  // entity recovers from the journal before its next command.
+  template <class Then, class... Persisted>
+  [[nodiscard]] behavior_base apply_all(persisted_events<Then, Persisted...> made,
+                                        std::vector<stored_value>& records) {
+    detail::reserve_records(records, sizeof...(Persisted));
+    std::apply(
+        [&](Persisted&... each) {
+          (detail::add_record(records, each), ...);
+          begin_change();
+          (this->apply(each), ...);
+        },
+        made.events_);
+    return behavior_base(std::move(made.next_.next));
+  }
+  template <class Result>
+  [[nodiscard]] behavior_base apply_all(Result result, std::vector<stored_value>& records) {
+    effect_type made(std::move(result));
+    if (!made.events().empty()) {
+      apply_events(made.events(), records);
+    }
+    return std::move(made).next();
+  }
+  void apply_events(std::vector<any_event<Events>>& events, std::vector<stored_value>& records) {
+    detail::reserve_records(records, events.size());
     for (const any_event<Events>& each : events) {
-      records.push_back(
-          std::visit([](const auto& event) { return stored_value::of(event); }, each));
+      std::visit([&records](const auto& event) { detail::add_record(records, event); }, each);
     }
     begin_change();
     for (any_event<Events>& each : events) {
       std::visit([this](auto& event) { this->apply(event); }, each);
     }
-    return records;
   }
   template <class Event>
   void apply(Event& event) {
@@ -203,9 +233,7 @@ class entity final : public entity_base {
   }
   [[nodiscard]] behavior_base decide(plain_command command,
                                      std::vector<stored_value>& records) override {
-    effect_type made = reinterpret_cast<plain_handler>(command.handler)(*this, command.message);
-    records = apply_all(made.events());
-    return std::move(made).next();
+    return reinterpret_cast<plain_handler>(command.handler)(*this, command.message, records);
   }
   void reset_state() override { state_ = parts_->initial_state; }
   [[nodiscard]] bool replay(const stored_value& event, std::uint64_t sequence) override {
