@@ -12,6 +12,7 @@ bench_programs = [
   'micro/ask_from_thread.cpp',
   'micro/ask_inside.cpp',
   'micro/asks_in_flight.cpp',
+  'micro/chatty_groups.cpp',
   'micro/encode.cpp',
   'micro/fan_in.cpp',
   'micro/idle_system.cpp',
@@ -158,7 +159,7 @@ if is_variable('casty_cluster_dep')
     executable(
       'bench_counter_node',
       'replication/counter_node.cpp',
-      cpp_args: casty_warnings,
+      cpp_args: [casty_warnings, libpq.found() ? '-DCASTY_HAS_POSTGRES' : []],
       include_directories: private,
       dependencies: cluster_dep,
     ),

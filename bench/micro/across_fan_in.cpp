@@ -71,13 +71,17 @@ casty::behavior<Starter> starter(flood& progress, casty::actor_ref<Sink> to, std
   });
 }
 
-void across(benchmark::State& state, std::int64_t senders, std::int64_t burst) {
+void across(benchmark::State& state, std::int64_t senders, std::int64_t burst,
+            bench::placement actors = bench::placement::apart) {
   flood progress;
-  bench::two_workers workers;
+  bench::two_workers workers(actors);
   casty::actor_system& system = workers.system;
   const auto to = system.spawn(sink(progress));
   const auto from = system.spawn(starter(progress, to, senders, burst));
-  bench::measure_in_lines(state, senders, 1'000'000, [&](std::int64_t items) {
+  // The programs of other libraries count the messages of the senders to themselves, too.
+  const std::int64_t per_item = actors == bench::placement::free ? 2 : 1;
+  bench::measure_in_lines(state, per_item * senders, 1'000'000, [&](std::int64_t messages) {
+    const std::int64_t items = messages / per_item;
     progress.left = items;
     progress.sum = 0;
     const auto spent = system.ask<Start>(from, items / senders).within(bench::timeout_max).get();
@@ -88,6 +92,11 @@ void across(benchmark::State& state, std::int64_t senders, std::int64_t burst) {
 
 void across_fan_in(benchmark::State& state) { across(state, state.range(0), 1); }
 BENCHMARK(across_fan_in)->Apply(bench::nanoseconds)->ArgName("senders")->Arg(1)->Arg(100);
+
+void placed_fan_in(benchmark::State& state) {
+  across(state, state.range(0), 1, bench::placement::free);
+}
+BENCHMARK(placed_fan_in)->Apply(bench::nanoseconds)->ArgName("senders")->Arg(100);
 
 void across_stream(benchmark::State& state) { across(state, 1, 64); }
 BENCHMARK(across_stream)->Apply(bench::nanoseconds);

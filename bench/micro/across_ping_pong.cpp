@@ -59,10 +59,11 @@ casty::behavior<Referee> referee(match& game) {
       });
 }
 
-// The two players of each pair run on different workers.
+// The two players of each pair start on different workers.
+template <bench::placement Actors>
 void across(benchmark::State& state) {
   match game;
-  bench::two_workers workers;
+  bench::two_workers workers(Actors);
   casty::actor_system& system = workers.system;
   const auto decides = system.spawn(referee(game));
   for (std::int64_t pair = 0; pair < state.range(0); ++pair) {
@@ -82,8 +83,14 @@ void across(benchmark::State& state) {
     return spent;
   });
 }
-BENCHMARK(across)
+BENCHMARK(across<bench::placement::apart>)
     ->Name("across_ping_pong")
+    ->Apply(bench::nanoseconds)
+    ->ArgName("pairs")
+    ->Arg(1)
+    ->Arg(1000);
+BENCHMARK(across<bench::placement::free>)
+    ->Name("placed_ping_pong")
     ->Apply(bench::nanoseconds)
     ->ArgName("pairs")
     ->Arg(1)

@@ -3,7 +3,8 @@
 ///
 ///     PROGRAM ROLE ADDRESS JOURNAL PROFILE SHARDS MIN_ACKS WORKERS SEED...
 ///
-/// ROLE is host or client, JOURNAL a SQLite file or "memory", and MIN_ACKS "-" if it is not set.
+/// ROLE is host or client, JOURNAL a SQLite file, "memory" or "postgres:CONNINFO", and MIN_ACKS "-"
+/// if it is not set.
 ///
 /// The program reads commands from its standard input, and prints a line of JSON for each. `ping`
 /// does nothing; like all commands, it waits until the node is a member. At the end of the input,
@@ -23,6 +24,7 @@
 #include <vector>
 
 #include "casty/cluster.hpp"
+#include "casty/persistence/postgres_journal.hpp"
 #include "casty/persistence/sqlite_journal.hpp"
 #include "cluster/services/node_shards.hpp"
 
@@ -42,9 +44,18 @@ class host_node {
   /// It outlives the actors.
   [[nodiscard]] const std::string& address() const noexcept { return words_[1]; }
   [[nodiscard]] casty::journal open_journal() const {
+#ifdef CASTY_HAS_POSTGRES
+    if (has_postgres()) {
+      return casty::postgres_journal(words_[2].substr(words_[2].find(':') + 1),
+                                     {.concurrent_appends = true});
+    }
+#endif
     return words_[2] == "memory" ? casty::in_memory_journal() : casty::sqlite_journal(words_[2]);
   }
   [[nodiscard]] casty::sharding_options sharding() const {
+    if (has_postgres()) {
+      return {.num_shards = number(words_[4]), .role = "host", .passivate_after = {}};
+    }
     return {.num_shards = number(words_[4]),
             .role = "host",
             .passivate_after = {},
@@ -76,6 +87,7 @@ class host_node {
   }
 
  private:
+  [[nodiscard]] bool has_postgres() const noexcept { return words_[2].starts_with("postgres:"); }
   [[nodiscard]] static std::uint32_t number(const std::string& text) {
     return static_cast<std::uint32_t>(std::stoul(text));
   }

@@ -1,10 +1,12 @@
 """The performance goals of casty, with the benchmark of each, and whether it is met."""
 
 import dataclasses
+import pathlib
 import statistics
 
 PATH = "Messages on one worker"
 CORES = "Two cores; L is the time in which a cache line moves between them"
+SCALING = "Time on two workers, relative to one"
 FAR = "Two processes"
 ENTITIES = "Sharded entities, relative to plain actors"
 SIMULATED = "Simulated clusters"
@@ -93,6 +95,19 @@ def two_cores():
     yield Goal(CORES, "L itself", "across_ping_pong/pairs:1/L")
 
 
+# The programs of savina whose actors compute independently of each other.
+COMPUTING = ("nqueens", "pi_precision", "quicksort", "shortest_paths", "sieve", "trapezoid",
+             "unbalanced_cobwebbed_tree")
+
+
+def scaling():
+    groups = [f"chatty_groups/{each}" for each in ("few", "many", "children")]
+    programs = sorted(each.stem for each in pathlib.Path(__file__).parents[1].glob("savina/*.cpp"))
+    for name in groups + programs:
+        limit = 1 / 1.6 if name in groups or name in COMPUTING else 1.1
+        yield Goal(SCALING, name, f"{name}/workers:2", limit, over=f"{name}/workers:1", unit="x")
+
+
 def two_processes():
     # 333 ns: at least 3 million messages per second.
     for workers in (1, 2):
@@ -125,6 +140,8 @@ def bytes_and_journals():
     yield Goal(KEPT, "cereal on a stream, encode", "cereal_encode")
     yield Goal(KEPT, "cereal on a stream, decode", "cereal_decode")
     yield Goal(KEPT, "store an event in memory, with its command", "persist_memory", 333)
+    yield Goal(KEPT, "the same, relative to a plain ask", "persist_memory", 6,
+               over="in_a_running_handler", unit="x")
     # At least 0.8 times the throughput of SQLite alone with the same rows.
     yield Goal(KEPT, "SQLite, one entity, relative to SQLite alone", "one_entity", 1.25,
                over="bare/a_transaction:1", unit="x")
@@ -221,6 +238,7 @@ def replication():
         ("SQLite: 1 in flight", "sqlite/single", {"redis": 1, "etcd": 2}),
         ("SQLite: 10,000 entities, 64 in flight", "sqlite/many", {"redis": 2, "etcd": 4}),
         ("SQLite: one entity, 64 in flight", "sqlite/busy", {"redis": 2, "etcd": 6}),
+        ("PostgreSQL, one copy: 10,000 entities, 64 in flight", "postgres/many", {"etcd": 2}),
     ):
         yield Goal(REPLICATED, what, bench, unit="/s", rates=rates, is_rate=True)
         yield Goal(REPLIES, what, f"{bench}/p99", **milliseconds)
@@ -290,13 +308,14 @@ def build_cost():
 
 def beside_rivals():
     tenfold = {"caf": 10, "sobjectizer": 3, "erlang": 3}
+    threefold = {**tenfold, "caf": 3}
     sixfold = {**tenfold, "caf": 6}
     yield Goal(BESIDE, "ping-pong", "ping_pong", rates=tenfold)
     yield Goal(BESIDE, "ring of 100", "ring/members:100/tokens:1", rates=tenfold)
     yield Goal(BESIDE, "fan-in of 100", "fan_in/senders:100", rates=tenfold)
     yield Goal(BESIDE, "100 asks in flight", "asks_in_flight_awaited", rates=sixfold)
-    yield Goal(BESIDE, "ping-pong, 2 workers", "across_ping_pong/pairs:1")
-    yield Goal(BESIDE, "fan-in of 100, 2 workers", "across_fan_in/senders:100")
+    yield Goal(BESIDE, "ping-pong, 2 workers", "placed_ping_pong/pairs:1", rates=threefold)
+    yield Goal(BESIDE, "fan-in of 100, 2 workers", "placed_fan_in/senders:100", rates=threefold)
     yield Goal(BESIDE, "ask from a thread", "ask", scale=1e-3, unit="us")
     yield Goal(BESIDE, "spawn an idle actor", "cold/state:16")
     yield Goal(BESIDE, "idle actor, resident", "cold/state:16/bytes", unit="B")
@@ -318,12 +337,8 @@ def beside_rivals():
 
 
 def all_goals():
-    return [*message_path(), *aged(), *two_cores(), *two_processes(), *entities(), *simulated(),
-            *bytes_and_journals(), *linear_time(), *build_cost(), *beside_rivals()]
-
-
-# The programs of savina that also exist for other libraries. All of micro is needed.
-SAVINA = "counting|skynet|fork_join_throughput|chameneos|big|bank_transaction"
+    return [*message_path(), *aged(), *two_cores(), *scaling(), *two_processes(), *entities(),
+            *simulated(), *bytes_and_journals(), *linear_time(), *build_cost(), *beside_rivals()]
 
 
 def in_unit(goal, value):

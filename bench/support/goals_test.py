@@ -76,7 +76,7 @@ class Verdicts(unittest.TestCase):
 
     def test_each_replicated_figure_has_a_goal(self):
         names = {f"{medium}/{name}" for medium in increments.MEDIA
-                 for name in (*increments.LOADS, *increments.KILLS)}
+                 for name in (*increments.LOADS, *increments.KILLS)} | {"postgres/many"}
         self.assertEqual(names, {goal.bench for goal in goals.replication() if goal.rates})
 
     def test_each_goal_stands_once_in_its_table(self):
@@ -116,7 +116,7 @@ class Failures(unittest.TestCase):
 class Plot(unittest.TestCase):
     def test_bars_are_as_long_as_the_figures(self):
         bars = [("casty", 10, "10 ns"), ("CAF", 100, "100 ns")]
-        drawn = plot.plot("Times", [("ping-pong", bars)])
+        drawn = plot.plot({"Times": [("ping-pong", bars)]})
         widths = [float(width) for width in re.findall(r'<rect[^>]* width="([\d.]+)"', drawn)]
         self.assertEqual(widths, [plot.BARS / 10, plot.BARS])
         self.assertIn(">100 ns</text>", drawn)

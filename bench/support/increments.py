@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from support.failures import Figure
+from support.postgres import postgres_programs, postgres_server
 from support.servers import Servers, servers_in
 from support.stores import Casty, Etcd, Load, NodeOptions, Redis, Store
 
@@ -71,6 +72,13 @@ def rates(options: argparse.Namespace, start: Callable[[Servers], Store], server
     return found
 
 
+def postgres_rates(options: argparse.Namespace, node: NodeOptions, servers: Servers,
+                   names: list[str]) -> dict[str, float]:
+    with postgres_server(options.build, options.scratch) as conninfo:
+        start = functools.partial(Casty, options=dataclasses.replace(node, conninfo=conninfo))
+        return rates(options, start, servers, names)
+
+
 def casty_failover(node: NodeOptions, servers: Servers, names: list[str]) -> dict[str, float]:
     [name] = names
     store = Casty(servers, dataclasses.replace(node, profile="fast"))
@@ -96,10 +104,12 @@ def steps(options: argparse.Namespace, redis: tuple[str, str] | None,
         elif redis:
             start = partial(Redis, program=redis[0], build=options.build, is_on_disk=is_on_disk)
             yield Step("redis", names, partial(rates, options, start))
+    shared = ["postgres/many"] if postgres_programs(options.build) else []
+    yield Step("casty", shared, partial(postgres_rates, options, nodes["sqlite"]))
     kills = {f"{medium}/{kill}": nodes[medium] for medium in MEDIA for kill in KILLS}
     if etcd:
         start_etcd = partial(Etcd, program=etcd[0], build=options.build)
-        names = [f"sqlite/{load}" for load in LOADS]
+        names = [f"sqlite/{load}" for load in LOADS] + shared
         yield Step("etcd", names, partial(rates, options, start_etcd))
         yield Step("etcd", list(kills), partial(etcd_failover, start_etcd))
     for name, node in kills.items():

@@ -18,11 +18,11 @@ def text(x, y, words, kind="", anchor="start"):
     return f'<text class="{kind}" {place}>{html.escape(words)}</text>'
 
 
-def plot(title, groups):
+def add_chart(parts, top, title, groups):
     """`groups`: (label, [(library, value, text of the value)...]), all values in one unit."""
     greatest = max(value for _, bars in groups for _, value, _ in bars)
-    parts = [text(0, 16, title, "title")]
-    y = 30
+    parts.append(text(0, top + 16, title, "title"))
+    y = top + 30
     for label, bars in groups:
         y += LINE
         parts.append(text(0, y, label))
@@ -36,5 +36,14 @@ def plot(title, groups):
             )
             parts.append(text(round(LABELS + width + 6), y + BAR - 1, shown))
             y += LINE
+    return y
+
+
+def plot(charts):
+    """`charts`: {title: groups}. Each chart has its own scale."""
+    parts, y = [], -LINE
+    for title, groups in charts.items():
+        y = add_chart(parts, y + LINE, title, groups)
+    title = ". ".join(charts)
     head = f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {y + 4}" role="img">'
     return "\n".join([head, f"<title>{html.escape(title)}</title>", STYLE, *parts, "</svg>"]) + "\n"

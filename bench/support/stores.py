@@ -69,6 +69,7 @@ class NodeOptions:
     profile: str = "standard"
     shards: int = 100
     min_acks: int | None = 1
+    conninfo: str = ""  # of a journal in PostgreSQL, which replaces the replicas
 
 
 class Casty(Store):
@@ -89,9 +90,10 @@ class Casty(Store):
 
     def start(self, role: str, address: str) -> Process:
         options, name = self.options, f"{role}-{port_of(address)}"
+        journal = f"{name}.db" if options.is_on_disk and role == "host" else "memory"
         return self.servers.start(
             name, options.build.resolve() / self.PROGRAM, role, address,
-            f"{name}.db" if options.is_on_disk and role == "host" else "memory", options.profile,
+            f"postgres:{options.conninfo}" if options.conninfo else journal, options.profile,
             options.shards, "-" if options.min_acks is None else options.min_acks,
             options.workers if role == "host" else 1, *self.seeds)
 
@@ -100,6 +102,9 @@ class Casty(Store):
 
     def is_settled(self) -> bool:
         """All copies are in sync, and no shard has to move."""
+        if self.options.conninfo:
+            owners = {self.read("settled", keys)["owner"] for keys in range(1, 30)}
+            return len(owners) == len(self.hosts)
         status = self.status()
         owned = [status["owners"].get(address, 0) for address in self.hosts]
         return bool(status["copies"] == len(self.hosts) and sum(owned) == self.options.shards

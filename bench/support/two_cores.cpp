@@ -7,6 +7,8 @@
 #include <thread>
 #include <vector>
 
+#include "runtime/state/worker.hpp"
+
 namespace bench {
 
 namespace {
@@ -88,12 +90,15 @@ double line_transfer() {
 casty::behavior<Settle> settler() {
   return casty::behaviors::receive<Settle>([](const Settle& m) {
     keep_to(m.core);
+    if (m.actors == placement::apart) {
+      casty::detail::worker::current()->inbox->refuse_actors();
+    }
     m.reply.tell(static_cast<unsigned long>(::pthread_self()));
     return casty::behaviors::stopped;
   });
 }
 
-two_workers::two_workers() {
+two_workers::two_workers(placement actors) {
   // On a busy machine, the other worker may take over an actor that its own worker has not started
   // in time.
   constexpr int attempts = 100;
@@ -101,7 +106,8 @@ two_workers::two_workers() {
     std::array<unsigned long, 2> threads{};
     for (std::size_t worker = 0; worker < threads.size(); ++worker) {
       const auto actor = system.spawn(settler());
-      threads[worker] = system.ask<Settle>(actor, two_cores()[worker]).within(timeout_max).get();
+      threads[worker] =
+          system.ask<Settle>(actor, two_cores()[worker], actors).within(timeout_max).get();
     }
     if (threads[0] != threads[1]) {
       return;

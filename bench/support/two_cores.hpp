@@ -19,8 +19,12 @@ void keep_to(int core) noexcept;
 /// alternately write to a cache line. Takes a few milliseconds.
 [[nodiscard]] double line_transfer();
 
+/// Whether chatty actors may come to share a worker, as they do in the programs of users.
+enum class placement { free, apart };
+
 struct Settle {
   int core;
+  placement actors;
   casty::reply_to<unsigned long> reply;  // the thread on which the actor runs
 };
 [[nodiscard]] casty::behavior<Settle> settler();
@@ -29,7 +33,7 @@ struct Settle {
 /// beginning with the first one.
 class two_workers {
  public:
-  two_workers();
+  explicit two_workers(placement actors = placement::free);
 
   casty::actor_system system{{.name = "bench", .workers = 2, .log = casty::log_level::warning}};
 };

@@ -211,10 +211,10 @@ double ask_from_thread(const rival::rows& rows) {
 
 void take_path(const rival::rows& rows) {
   const bool two = rows.workers() > 1;
-  rows.take(two ? "across_ping_pong/pairs:1" : "ping_pong", "ns", [&] { return hop(rows, 2); });
+  rows.take(two ? "placed_ping_pong/pairs:1" : "ping_pong", "ns", [&] { return hop(rows, 2); });
   rows.take(two ? "ring/workers:2" : "ring/members:100/tokens:1", "ns",
             [&] { return hop(rows, 100); });
-  rows.take(two ? "across_fan_in/senders:100" : "fan_in/senders:100", "ns",
+  rows.take(two ? "placed_fan_in/senders:100" : "fan_in/senders:100", "ns",
             [&] { return fan_in(rows); });
   rows.take(two ? "asks_in_flight/workers:2" : "asks_in_flight_awaited", "ns",
             [&] { return asks_in_flight(rows); });

@@ -19,9 +19,9 @@ main(Arguments) ->
 
 path(Workers) ->
     Two = Workers > 1,
-    take(name(Two, "across_ping_pong/pairs:1", "ping_pong"), "ns", fun() -> hop(2) end),
+    take(name(Two, "placed_ping_pong/pairs:1", "ping_pong"), "ns", fun() -> hop(2) end),
     take(name(Two, "ring/workers:2", "ring/members:100/tokens:1"), "ns", fun() -> hop(100) end),
-    take(name(Two, "across_fan_in/senders:100", "fan_in/senders:100"), "ns", fun fan_in/0),
+    take(name(Two, "placed_fan_in/senders:100", "fan_in/senders:100"), "ns", fun fan_in/0),
     take(name(Two, "asks_in_flight/workers:2", "asks_in_flight_awaited"), "ns",
          fun asks_in_flight/0),
     take(name(Two, "ask/workers:2", "ask"), "ns", fun ask/0),
