@@ -83,17 +83,11 @@ void across(benchmark::State& state) {
     return spent;
   });
 }
-BENCHMARK(across<bench::placement::apart>)
-    ->Name("across_ping_pong")
-    ->Apply(bench::nanoseconds)
-    ->ArgName("pairs")
-    ->Arg(1)
-    ->Arg(1000);
-BENCHMARK(across<bench::placement::free>)
-    ->Name("placed_ping_pong")
-    ->Apply(bench::nanoseconds)
-    ->ArgName("pairs")
-    ->Arg(1)
-    ->Arg(1000);
+
+void by_pairs(benchmark::internal::Benchmark* bench) {
+  bench->Apply(bench::nanoseconds)->ArgName("pairs")->Arg(1)->Arg(1000);
+}
+BENCHMARK(across<bench::placement::apart>)->Name("across_ping_pong")->Apply(by_pairs);
+BENCHMARK(across<bench::placement::free>)->Name("placed_ping_pong")->Apply(by_pairs);
 
 }  // namespace

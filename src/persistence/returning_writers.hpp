@@ -10,6 +10,8 @@
 #include <cstdint>
 #include <utility>
 
+#include "runtime/memory/brief_wait.hpp"
+
 namespace casty::detail {
 
 /// @thread  The journal's, except `count_operation`.
@@ -33,9 +35,7 @@ class returning_writers {
     }
     std::uint64_t seen = operations_.load(std::memory_order_relaxed);
     for (unsigned spins = 0; seen < expected && spins < spins_max; ++spins) {
-#if defined(__x86_64__) || defined(__i386__)
-      __builtin_ia32_pause();
-#endif
+      relax();
       seen = operations_.load(std::memory_order_relaxed);
     }
     skips_ = seen >= expected ? skips_ / 2 : std::min((2 * skips_) + 1, skips_max);

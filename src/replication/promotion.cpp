@@ -130,7 +130,7 @@ promotion_step promotion::decide_in_set(const std::vector<store_id>& in_sync) {
   if (std::ranges::any_of(candidates(), is_newer)) {
     return wait_for_operator(
         "a file outside the in-sync set has newer events, as after a restore of the agreed log; "
-        "once all nodes with files run, recover loses nothing");
+        "start all nodes with files before recover, which takes the newest copy");
   }
   promotion_step step = continue_with(best);
   if (is_alone && step.next == begin && !std::exchange(context_->has_logged_lone_start, true)) {

@@ -38,7 +38,7 @@ pending<Reply> request_timed(cell* self, const journal& named, journal_operation
     return ask_access::take(reply);
   }();
   if (block->phase != ask_phase::ready) {
-    wait_for_journal_call(self);
+    time_pending_journal_call(self);
   }
   return ask_access::make<pending<Reply>>(block);
 }

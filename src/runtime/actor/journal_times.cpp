@@ -94,7 +94,7 @@ void begin_journal_call(cell* actor, const void* journal, journal_operation oper
   }
 }
 
-void wait_for_journal_call(cell* actor) noexcept {
+void time_pending_journal_call(cell* actor) noexcept {
   if (!current_trace.is_active()) {
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wconversion"

@@ -15,8 +15,8 @@ namespace casty::detail {
 
 /// @param journal  The address of the `event_journal`.
 void begin_journal_call(cell* actor, const void* journal, journal_operation operation);
-/// The journal has not replied at once. Only then is the time of the call worth reading the clock.
-void wait_for_journal_call(cell* actor) noexcept;
+/// Reads the clock for a call whose reply is pending. A call with an immediate reply saves that.
+void time_pending_journal_call(cell* actor) noexcept;
 /// Does nothing if no operation is open.
 ///
 /// @param events  Those that a successful `persist` has stored.

@@ -7,6 +7,13 @@
 
 namespace casty::detail {
 
+/// One step of a spin loop.
+inline void relax() noexcept {
+#if defined(__x86_64__) || defined(__i386__)
+  __builtin_ia32_pause();
+#endif
+}
+
 /// Returns when `is_done()` is true. Spins first, and then sleeps between two calls, because the
 /// other thread may need this core. It does not yield: on a busy machine, each `sched_yield` gives
 /// a whole time slice to another process.
@@ -20,9 +27,7 @@ template <class Condition>
       continue;
     }
     ++spins;
-#if defined(__x86_64__) || defined(__i386__)
-    __builtin_ia32_pause();
-#endif
+    relax();
   }
 }
 

@@ -206,9 +206,7 @@ class depot {
       if (lock_.try_lock()) {
         return true;
       }
-#if defined(__x86_64__) || defined(__i386__)
-      __builtin_ia32_pause();
-#endif
+      relax();
     }
     return false;
   }

@@ -7,6 +7,7 @@
 
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
+#include "runtime/scheduler/migration.hpp"
 
 namespace casty::detail {
 
@@ -85,10 +86,8 @@ class census_step : public worker_call {
     return !work_->siblings.empty() || !work_->migrated.empty();
   }
 
-  [[nodiscard]] bool is_local(const actor_handle& actor) const noexcept {
-    return __atomic_load_n(&actor.actor->owner, __ATOMIC_ACQUIRE) == worker_->inbox &&
-           load(actor.actor->generation) == actor.generation &&
-           (actor.actor->flags & unadopted) == 0;
+  [[nodiscard]] static bool is_local(const actor_handle& actor) noexcept {
+    return lives_here(actor_key_of(actor)) && (actor.actor->flags & unadopted) == 0;
   }
 
   void visit(const cell& actor) {

@@ -17,7 +17,7 @@
 // messages of each sender stay in order. Messages that the new worker itself sends wait in the same
 // queue, until all are delivered.
 //
-// placement.hpp also sends actors to a worker that has not requested them. `expect_actors` then
+// placement.hpp also sends actors to a worker that has not requested them. `announce_actors` then
 // takes the place of the promise.
 #include "runtime/scheduler/migration.hpp"
 
@@ -94,6 +94,16 @@ void leave_children(worker& worker, cell* parent) {
   }
 }
 
+// Null if no other worker requests work.
+[[nodiscard]] worker_inbox* inbox_wanting_work(const worker& giver) noexcept {
+  for (const auto& each : pool_of(giver.system).workers) {
+    if (each.get() != &giver && each->inbox->wants_work.load(std::memory_order_relaxed)) {
+      return each->inbox;
+    }
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 // An actor stays while it starts, restarts or stops. Actors that restart together stay together,
@@ -155,27 +165,22 @@ bool worker::is_runnable(const cell* actor) const noexcept {
 }
 
 void worker::offer_work() noexcept {
-  for (const auto& each : pool_of(system).workers) {
-    if (each.get() != this && each->inbox->wants_work.load(std::memory_order_relaxed)) {
-      start_migration(*each->inbox);
-      return;
-    }
+  if (worker_inbox* const idle = inbox_wanting_work(*this)) {
+    start_migration(*idle);
   }
 }
 
 bool worker::offer_actors(const leaving_actors& actors) noexcept {
-  for (const auto& each : pool_of(system).workers) {
-    if (each.get() != this && each->inbox->wants_work.load(std::memory_order_relaxed) &&
-        promise_work(*each->inbox)) {
-      detach_all(actors);
-      return true;
-    }
+  worker_inbox* const idle = inbox_wanting_work(*this);
+  if (idle == nullptr || !promise_work(*idle)) {
+    return false;
   }
-  return false;
+  detach_all(actors);
+  return true;
 }
 
 bool worker::send_actors(const leaving_actors& actors, worker_inbox& to) noexcept {
-  if (!to.expect_actors()) {
+  if (!to.announce_actors()) {
     return false;
   }
   migration_target_ = &to;
@@ -396,7 +401,7 @@ void worker::deliver_early_messages() noexcept {
   for (bool any = true; any;) {
     any = false;
     envelope_queue waited = std::exchange(early_messages_, envelope_queue());
-    // Those for another migration go back first, so that no message of a callback overtakes them.
+    // Messages for another migration go back first, so that a callback's cannot overtake them.
     envelope_queue due;
     while (!waited.empty()) {
       envelope* message = waited.pop();

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "runtime/memory/brief_wait.hpp"
 #include "runtime/memory/trim.hpp"
 #include "runtime/scheduler/worker_pool.hpp"
 #include "runtime/services/futex_word.hpp"
@@ -22,12 +23,6 @@ constexpr std::int64_t tick_ns = std::int64_t{1} << 20;
 // The end of the tick in which a timer is due.
 [[nodiscard]] constexpr std::int64_t end_of_tick(std::int64_t due) noexcept {
   return due > INT64_MAX - tick_ns ? due : (due + tick_ns - 1) & ~(tick_ns - 1);
-}
-
-void relax() noexcept {
-#if defined(__x86_64__) || defined(__i386__)
-  __builtin_ia32_pause();
-#endif
 }
 
 }  // namespace

@@ -69,7 +69,7 @@ void worker::restart_round() noexcept {
   round_began_ = now;
 }
 
-// Sends take the path for other workers, where they are recorded. So others need no check.
+// Sampled sends take the path for other workers, which records them. Plain sends need no check.
 unsigned worker::run_sampled_turns(unsigned turns) noexcept {
   unsigned turns_run = 0;
   std::int64_t time = traffic->now();

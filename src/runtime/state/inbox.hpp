@@ -90,7 +90,7 @@ struct alignas(64) worker_inbox {
   }
 
   // False if the worker is terminating. Otherwise it does not end before `count_arrival`.
-  [[nodiscard]] bool expect_actors() noexcept {
+  [[nodiscard]] bool announce_actors() noexcept {
     std::uint32_t seen = migrations.load();
     while (seen < refuses_actors && !migrations.compare_exchange_weak(seen, seen + 1)) {
     }

@@ -192,7 +192,7 @@ actor_handle spawn_on(system_services& system, worker& home, const spawn_request
 // Many actors that one handler spawns often exchange messages with their neighbours, whose cells
 // also share cache lines. So after some for each worker, they start in blocks, the first one on the
 // handler's worker. Larger blocks slow down `bench_unbalanced_cobwebbed_tree`.
-worker& first_worker_of_top(worker_pool& pool) noexcept {
+worker& home_for_top_actor(worker_pool& pool) noexcept {
   constexpr std::size_t single_per_worker = 16;
   constexpr std::size_t block_actors = 128;
   worker* const spawner = worker::current();
@@ -200,11 +200,11 @@ worker& first_worker_of_top(worker_pool& pool) noexcept {
     return pool.next_worker();
   }
   const std::size_t count = spawner->count_top_spawn();
-  worker& of_block =
-      *pool.workers[(spawner->number + (count / block_actors)) % pool.workers.size()];
-  const bool is_blocked = &of_block != spawner && of_block.has_long_turns();
-  return count <= single_per_worker * pool.workers.size() || is_blocked ? pool.next_worker()
-                                                                        : of_block;
+  if (count <= single_per_worker * pool.workers.size()) {
+    return pool.next_worker();
+  }
+  worker& home = *pool.workers[(spawner->number + (count / block_actors)) % pool.workers.size()];
+  return &home == spawner || !home.has_long_turns() ? home : pool.next_worker();
 }
 
 }  // namespace
@@ -282,7 +282,7 @@ actor_handle spawn_top(system_services* system, behavior_base&& first, std::stri
       })) {
     return made;
   }
-  return spawn_on(*system, first_worker_of_top(pool_of(*system)), request);
+  return spawn_on(*system, home_for_top_actor(pool_of(*system)), request);
 }
 
 actor_handle spawn_internal(system_services* system, behavior_base&& first, std::string_view path,

@@ -171,11 +171,11 @@ TEST_CASE("runtime/scheduler/placement: messages keep their order while the load
 
 TEST_CASE("runtime/scheduler/placement: a worker that terminates waits for announced actors only") {
   casty::detail::worker_inbox inbox;
-  REQUIRE(inbox.expect_actors());
+  REQUIRE(inbox.announce_actors());
 
   inbox.refuse_actors();
 
-  CHECK(!inbox.expect_actors());
+  CHECK(!inbox.announce_actors());
   CHECK(inbox.expects_actors());
   inbox.count_arrival();
   CHECK(!inbox.expects_actors());
