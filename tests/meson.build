@@ -82,6 +82,7 @@ unit_tests = {
     'runtime/scheduler/migration_seeds.cpp',
     'runtime/scheduler/placement.cpp',
     'runtime/scheduler/placement_plan.cpp',
+    'runtime/scheduler/spin_budget.cpp',
     'runtime/actor/lifecycle.cpp',
     'runtime/actor/lifecycle_destructors.cpp',
     'runtime/actor/lifecycle_hooks.cpp',

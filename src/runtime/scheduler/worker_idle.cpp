@@ -4,6 +4,7 @@
 
 #include "runtime/memory/brief_wait.hpp"
 #include "runtime/memory/trim.hpp"
+#include "runtime/scheduler/spin_budget.hpp"
 #include "runtime/scheduler/worker_pool.hpp"
 #include "runtime/services/futex_word.hpp"
 
@@ -13,12 +14,12 @@ namespace {
 
 // The longest pause between two attempts to release memory, if none could be released.
 constexpr std::int64_t memory_is_kept_ns_max = 60'000'000'000;
-// The number of times that an idle worker checks its inbox before it parks: some 20 µs.
-constexpr unsigned spins = 2000;
 // The shortest time between two polls for I/O by a busy worker.
 constexpr std::int64_t poll_io_every_ns = 20'000;
 // The shortest time between two wake-ups for timers: all timers of one tick share a wake-up.
 constexpr std::int64_t tick_ns = std::int64_t{1} << 20;
+
+constinit thread_local spin_budget own_spin_budget;
 
 // The end of the tick in which a timer is due.
 [[nodiscard]] constexpr std::int64_t end_of_tick(std::int64_t due) noexcept {
@@ -62,8 +63,10 @@ void worker::wait_for_work() noexcept {
   // The worker that waits for I/O does not spin, but leaves the core to other processes.
   const bool waits = number == 0 && system.platform.scheduler->has_io_driver();
   const bool is_releasing = trim_state_.pass != 0;
+  const unsigned spins = own_spin_budget.spins();
   for (unsigned spin = 0; spin < spins && !is_releasing && !waits; ++spin) {
     if (!inbox->empty()) {
+      own_spin_budget.note_hit();
       return;
     }
     if (spin == spins / 2) {
@@ -73,6 +76,8 @@ void worker::wait_for_work() noexcept {
   }
   if (is_releasing || waits) {
     request_work();
+  } else {
+    own_spin_budget.note_miss();
   }
   if (trim_memory()) {
     return;  // checks the inbox and the clock before the next piece

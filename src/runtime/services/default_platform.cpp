@@ -5,9 +5,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/post.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <cerrno>
 #include <chrono>
 #include <ctime>
@@ -35,23 +32,15 @@ constexpr duration turn_max = duration::milliseconds(1);
 // long.
 constexpr duration interruptions_max = duration::milliseconds(8);
 
-steady::time_point point_of(duration time) noexcept {
-  return steady::time_point(std::chrono::nanoseconds(time.count()));
-}
-
 }  // namespace
 
 __attribute__((tls_model("initial-exec"))) constinit thread_local boot_time_reading last_boot_time;
 
-// A worker's thread parks in its io_context or in the I/O driver. A thread that wakes it may choose
-// the wrong one, so `is_woken` records the wake-up.
+// A worker's thread parks at the futex `is_woken`, or in the I/O driver. A thread that wakes it may
+// choose the wrong one, so both check `is_woken` first.
 struct worker_thread {
-  boost::asio::io_context context{1};
-  boost::asio::executor_work_guard<boost::asio::io_context::executor_type> guard{
-      context.get_executor()};
-  boost::asio::steady_timer timer{context};
   std::atomic<bool> is_in_io_driver{false};
-  std::atomic<bool> is_woken{false};
+  std::atomic<std::uint32_t> is_woken{0};
   std::thread thread;
 };
 
@@ -133,7 +122,7 @@ bool default_platform::add(unsigned worker) {
   try {
     threads_[worker] = std::make_unique<worker_thread>();
     run(worker);
-  } catch (const std::exception&) {  // no file descriptor or thread left
+  } catch (const std::exception&) {  // no thread left
     threads_[worker].reset();
     return false;
   }
@@ -164,9 +153,9 @@ bool default_platform::stop(duration until) noexcept {
 
 void default_platform::wake(unsigned worker) noexcept {
   worker_thread& woken = *threads_[worker];
-  woken.is_woken.store(true, std::memory_order_seq_cst);
+  woken.is_woken.store(1, std::memory_order_seq_cst);
   if (!woken.is_in_io_driver.load(std::memory_order_seq_cst)) {
-    boost::asio::post(woken.context, [] {});
+    notify(word_of(woken.is_woken));
     return;
   }
   io_driver_in_use_.fetch_add(1, std::memory_order_seq_cst);
@@ -213,38 +202,23 @@ bool default_platform::wait_for_io(worker_thread& thread, duration until) noexce
   bool has_waited = true;
   io_driver_in_use_.fetch_add(1, std::memory_order_seq_cst);
   thread.is_in_io_driver.store(true, std::memory_order_seq_cst);
-  if (thread.is_woken.load(std::memory_order_seq_cst)) {
-    thread.context.poll();  // removes the wake-up from the io_context
-  } else {
+  if (thread.is_woken.load(std::memory_order_seq_cst) == 0) {
     io_driver* const from = io_driver_.load(std::memory_order_seq_cst);
     has_waited = from != nullptr && from->wait(until);
   }
   thread.is_in_io_driver.store(false, std::memory_order_seq_cst);
   io_driver_in_use_.fetch_sub(1, std::memory_order_seq_cst);
-  return thread.is_woken.exchange(false, std::memory_order_seq_cst) || has_waited;
+  return has_waited;
 }
 
 void default_platform::park(unsigned worker, duration until) noexcept {
   awake_.fetch_sub(1, std::memory_order_relaxed);
-  wait_on_timer(worker, until);
-  begin_work();
-}
-
-void default_platform::wait_on_timer(unsigned worker, duration until) noexcept {
   worker_thread& thread = *threads_[worker];
-  if (worker == 0 && wait_for_io(thread, until)) {
-    return;
+  if (worker != 0 || !wait_for_io(thread, until)) {
+    wait(word_of(thread.is_woken), 0, until);
   }
-  if (until != duration::max()) {
-    thread.timer.expires_at(point_of(until));
-    thread.timer.async_wait([](const boost::system::error_code&) {});
-  }
-  thread.context.run_one();
-  if (until != duration::max()) {
-    // Otherwise the end of this timer could cut the next wait short.
-    thread.timer.cancel();
-    thread.context.poll();
-  }
+  thread.is_woken.exchange(0, std::memory_order_seq_cst);
+  begin_work();
 }
 
 bool default_platform::wait(const std::uint32_t& word, std::uint32_t value,

@@ -1,5 +1,5 @@
 /// @file
-/// The default platform: worker threads, the steady clock, and timers of Asio.
+/// The default platform: worker threads, the steady clock, and futexes.
 #pragma once
 
 #include <atomic>
@@ -39,7 +39,6 @@ struct default_platform final : clock, scheduler, random {
   void run(unsigned worker);
   void interrupt_turns() noexcept;
   void begin_work() noexcept;
-  void wait_on_timer(unsigned worker, duration until) noexcept;
   [[nodiscard]] bool wait_for_io(worker_thread& thread, duration until) noexcept;
 
   // Never resized, because a sender may wake one thread while another is added. Null for threads

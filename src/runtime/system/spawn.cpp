@@ -191,10 +191,11 @@ actor_handle spawn_on(system_services& system, worker& home, const spawn_request
 
 // Many actors that one handler spawns often exchange messages with their neighbours, whose cells
 // also share cache lines. So after some for each worker, they start in blocks, the first one on the
-// handler's worker. Larger blocks slow down `bench_unbalanced_cobwebbed_tree`.
+// handler's worker. Each border between two blocks slows down `bench_chatty_groups`, and larger
+// blocks leave `bench_unbalanced_cobwebbed_tree` on one worker.
 worker& home_for_top_actor(worker_pool& pool) noexcept {
   constexpr std::size_t single_per_worker = 16;
-  constexpr std::size_t block_actors = 128;
+  constexpr std::size_t block_actors = 512;
   worker* const spawner = worker::current();
   if (spawner == nullptr || &spawner->system != &pool || spawner->use != worker_use::actors) {
     return pool.next_worker();
@@ -203,7 +204,8 @@ worker& home_for_top_actor(worker_pool& pool) noexcept {
   if (count <= single_per_worker * pool.workers.size()) {
     return pool.next_worker();
   }
-  worker& home = *pool.workers[(spawner->number + (count / block_actors)) % pool.workers.size()];
+  worker& home =
+      *pool.workers[(spawner->number + ((count - 1) / block_actors)) % pool.workers.size()];
   return &home == spawner || !home.has_long_turns() ? home : pool.next_worker();
 }
 

@@ -201,8 +201,8 @@ TEST_CASE("runtime/scheduler/placement: many actors of one handler start in bloc
 
   const auto workers = system.ask<Spawn>(spawner).within(casty::duration::seconds(60)).get();
 
-  CHECK(std::count(workers.begin() + 32, workers.begin() + 127, 1U) == 0);
-  CHECK(std::count(workers.begin() + 127, workers.end(), 1U) > 0);
+  CHECK(std::count(workers.begin() + 32, workers.begin() + 512, 1U) == 0);
+  CHECK(std::count(workers.begin() + 512, workers.end(), 1U) > 0);
 }
 
 }  // namespace
