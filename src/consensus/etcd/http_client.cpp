@@ -123,7 +123,7 @@ struct http_client::parts {
     }
     tls->async_handshake(asio::ssl::stream_base::client, handler());
     try {
-      wait(timeout, "TLS");
+      wait(timeout, "no TLS handshake with the server");
     } catch (const error&) {
       if (const auto result = SSL_get_verify_result(session); result != X509_V_OK) {
         throw error(errc::unavailable, std::string("the certificate of the server is refused: ") +
