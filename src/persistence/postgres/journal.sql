@@ -67,9 +67,25 @@ CREATE TABLE IF NOT EXISTS casty.writers(
   name bytea PRIMARY KEY,
   epoch bigint NOT NULL);
 
+-- Takes the lock of appends in the mode of the layout, and returns the layout.
+CREATE OR REPLACE FUNCTION casty.lock_appends() RETURNS bigint AS $$
+  DECLARE
+    stored bigint := (SELECT max(version) FROM casty.layout);
+  BEGIN
+    IF stored = 3 THEN
+      PERFORM pg_advisory_xact_lock_shared(7161121870143);
+    ELSE
+      PERFORM pg_advisory_xact_lock(7161121870143);
+    END IF;
+    RETURN stored;
+  END
+$$ LANGUAGE plpgsql;
+
 -- Stores events of several entities, each named once. The result has a number for each: 0 if its
 -- events are stored, 1 if it has another last event, 2 if its writer has been replaced.
-CREATE OR REPLACE FUNCTION casty.append(
+-- The caller has the lock of appends. An event gets its position after its predecessor has been
+-- committed, so each entity keeps its order.
+CREATE OR REPLACE FUNCTION casty.append_locked(
     writers bytea[], epochs bigint[], names bytea[], last_known bigint[], counts bigint[],
     places integer[], sequences bigint[], types integer[], payloads bytea[])
   RETURNS integer[] AS $$
@@ -79,7 +95,6 @@ CREATE OR REPLACE FUNCTION casty.append(
     ids bigint[];
     results integer[];
   BEGIN
-    PERFORM pg_advisory_xact_lock(7161121870143);
     FOR asked IN SELECT * FROM unnest(writers, epochs, names, last_known, counts)
                    AS each(writer, epoch, name, after, added) LOOP
       found_id := NULL;
@@ -103,6 +118,18 @@ CREATE OR REPLACE FUNCTION casty.append(
           AS event(place, sequence, type, payload, number)
         WHERE ids[place] <> 0 ORDER BY number;
     RETURN results;
+  END
+$$ LANGUAGE plpgsql;
+
+-- For programs of release 94109b0.
+CREATE OR REPLACE FUNCTION casty.append(
+    writers bytea[], epochs bigint[], names bytea[], last_known bigint[], counts bigint[],
+    places integer[], sequences bigint[], types integer[], payloads bytea[])
+  RETURNS integer[] AS $$
+  BEGIN
+    PERFORM pg_advisory_xact_lock(7161121870143);
+    RETURN casty.append_locked(writers, epochs, names, last_known, counts,
+                               places, sequences, types, payloads);
   END
 $$ LANGUAGE plpgsql;
 
@@ -137,6 +164,7 @@ CREATE OR REPLACE FUNCTION casty.save_snapshot(named bytea, number bigint, of_ty
 $$ LANGUAGE plpgsql;
 
 -- What an upgrade adds gets the owner and the users of the events, whoever runs this script.
+-- New functions get the users of casty.admit.
 DO $$
   DECLARE
     owner_id oid := (SELECT relowner FROM pg_class WHERE oid = 'casty.events'::regclass);
@@ -147,12 +175,19 @@ DO $$
           WHERE oid = 'casty.writers'::regclass AND relowner <> owner_id
         UNION ALL SELECT 'FUNCTION', oid::regprocedure::text FROM pg_proc
           WHERE pronamespace = 'casty'::regnamespace AND proowner <> owner_id
-            AND proname IN ('append', 'admit', 'delete_events') LOOP
+            AND proname IN ('append', 'append_locked', 'lock_appends', 'admit', 'delete_events') LOOP
       EXECUTE format('ALTER %s %s OWNER TO %s', found_row.kind, found_row.name, owner_id::regrole);
     END LOOP;
     FOR found_row IN SELECT privilege_type, grantee FROM pg_class, aclexplode(relacl)
                        WHERE oid = 'casty.events'::regclass LOOP
       EXECUTE format('GRANT %s ON casty.writers TO %s', found_row.privilege_type,
+                     CASE found_row.grantee WHEN 0 THEN 'PUBLIC'
+                       ELSE found_row.grantee::regrole::text END);
+    END LOOP;
+    FOR found_row IN SELECT grantee FROM pg_proc,
+                         aclexplode(coalesce(proacl, acldefault('f', proowner)))
+                       WHERE oid = 'casty.admit'::regproc LOOP
+      EXECUTE format('GRANT EXECUTE ON FUNCTION casty.append_locked, casty.lock_appends TO %s',
                      CASE found_row.grantee WHEN 0 THEN 'PUBLIC'
                        ELSE found_row.grantee::regrole::text END);
     END LOOP;

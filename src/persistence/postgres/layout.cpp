@@ -23,6 +23,14 @@ layout find_layout(connection& server) {
   return layout_of(server.ask(("SELECT " + std::string(stored_layout)).c_str()).number(0, 0));
 }
 
+bool find_append_functions(connection& server) {
+  return server
+      .ask(
+          "SELECT has_function_privilege(to_regproc('casty.lock_appends'), 'EXECUTE') AND "
+          "has_function_privilege(to_regproc('casty.append_locked'), 'EXECUTE')")
+      .truth(0, 0);
+}
+
 layout create_tables(connection& server, layout found) {
   try {
     server.execute(journal_sql);

@@ -22,6 +22,9 @@ inline constexpr std::string_view stored_layout = "(SELECT max(version) FROM cas
 /// @throws  `failure` for a layout of a later release.
 [[nodiscard]] layout layout_of(std::int64_t stored);
 [[nodiscard]] layout find_layout(connection& server);
+/// Whether the user can call `casty.lock_appends` and `casty.append_locked`. They are no part of a
+/// layout: a journal of an earlier release lacks them until journal.sql runs again.
+[[nodiscard]] bool find_append_functions(connection& server);
 
 /// Runs journal.sql, and returns the layout after that. The errors of this function and the next
 /// one state what an administrator can do instead.

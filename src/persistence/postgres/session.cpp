@@ -55,7 +55,7 @@ session::session(std::string conninfo, const postgres_options& options)
       fence_(new_fence()) {
   connect();
   if (layout_ == layout::none) {
-    layout_ = create_tables(*server_, layout_);
+    set_layout(create_tables(*server_, layout_));
   }
   const bool is_shared = layout_ == layout::shared_appends;
   if (options.concurrent_appends.value_or(is_shared) != is_shared) {
@@ -72,7 +72,12 @@ void session::connect() {
   if (options_.exclusive) {
     lock_.take(*server_, conninfo_, limit_);
   }
-  layout_ = find_layout(*server_);
+  set_layout(find_layout(*server_));
+}
+
+void session::set_layout(layout found) {
+  layout_ = found;
+  has_append_functions_ = found >= layout::exclusive_appends && find_append_functions(*server_);
 }
 
 // Attempts are limited while the server cannot be reached, because each one may take long.
@@ -165,10 +170,13 @@ std::vector<rows> session::write(const std::string& statements) {
   return without_first(server_->execute(begin_write(options_.timeout) + statements));
 }
 
-// The statements of the layouts 1 and 2 need the exclusive lock. Those of layout 3 work with both.
+// Without the functions, the statements of the layouts 1 and 2 need the exclusive lock. All others
+// work with both.
 std::vector<rows> session::append(const std::string& statements) {
   std::string columns = std::string(stored_layout) + ", ";
-  if (layout_ == layout::shared_appends) {
+  if (has_append_functions_) {
+    columns = "casty.lock_appends()";
+  } else if (layout_ == layout::shared_appends) {
     columns += "CASE " + std::string(stored_layout) + " WHEN 3 THEN " + std::string(share_appends) +
                " ELSE " + std::string(lock_appends) + " END";
   } else {
@@ -196,10 +204,10 @@ std::vector<rows> session::read_between_appends(const std::string& statements, d
 
 void session::need_writers() {
   if (layout_ == layout::without_writers) {
-    layout_ = find_layout(*server_);
+    set_layout(find_layout(*server_));
   }
   if (layout_ == layout::without_writers) {
-    layout_ = create_tables(*server_, layout_);
+    set_layout(create_tables(*server_, layout_));
   }
 }
 

@@ -37,6 +37,7 @@ class session {
   /// Changes when what was learned about the database may not hold any more.
   [[nodiscard]] std::uint64_t generation() const noexcept { return generation_; }
   [[nodiscard]] layout known_layout() const noexcept { return layout_; }
+  [[nodiscard]] bool has_append_functions() const noexcept { return has_append_functions_; }
   [[nodiscard]] std::int64_t write_epoch() const noexcept { return write_epoch_; }
   /// The condition under which an append of the current write epoch may take effect.
   [[nodiscard]] std::string is_current_write() const;
@@ -56,6 +57,7 @@ class session {
 
  private:
   void connect();
+  void set_layout(layout found);
   /// True if the connection is new.
   bool need_connection();
   void lose(const error& failed);
@@ -69,6 +71,7 @@ class session {
   std::unique_ptr<connection> server_;
   std::uint64_t generation_ = 0;
   layout layout_ = layout::none;
+  bool has_append_functions_ = false;
   bool is_writer_ = false;  // so it must not read from a standby, which may lack its events
 
   std::chrono::steady_clock::time_point reconnect_at_ = {};

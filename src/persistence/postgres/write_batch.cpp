@@ -67,11 +67,7 @@ class write_round {
 
   // Each result has one text: the digits of the appends, or an empty one.
   [[nodiscard]] std::string statements(const session& database) const {
-    std::string sql;
-    if (appends_ != 0) {
-      sql = database.known_layout() == layout::exclusive_appends ? call_of_append(database)
-                                                                 : own_append(database);
-    }
+    std::string sql = appends_ == 0 ? std::string() : append_statement(database);
     if (!saved_names_.empty()) {
       sql +=
           "SELECT string_agg(casty.save_snapshot(name, sequence, type, state, keep)::text, '') "
@@ -100,14 +96,18 @@ class write_round {
            event_types_.literal("integer") + ',' + payloads_.literal("bytea");
   }
 
-  // The server keeps the plans of a function, so this is the faster way for few events.
-  [[nodiscard]] std::string call_of_append(const session& database) const {
-    return "SELECT array_to_string(casty.append(" + append_arrays() + ',' + event_arrays() +
-           "), '') WHERE " + database.is_current_write() + ';';
+  // The server keeps the plans of a function, so a call is the faster way.
+  [[nodiscard]] std::string append_statement(const session& database) const {
+    if (!database.has_append_functions() && database.known_layout() != layout::exclusive_appends) {
+      return own_append(database);
+    }
+    const std::string function = database.has_append_functions() ? "append_locked" : "append";
+    return "SELECT array_to_string(casty." + function + '(' + append_arrays() + ',' +
+           event_arrays() + "), '') WHERE " + database.is_current_write() + ';';
   }
 
-  // The same as `casty.append`, which takes the exclusive lock, and which layout 1 lacks. An event
-  // gets its position after its predecessor has been committed, so each entity keeps its order.
+  // The same as `casty.append_locked`. `casty.append` takes the exclusive lock, and layout 1 lacks
+  // it.
   [[nodiscard]] std::string own_append(const session& database) const {
     const char* const is_admitted =
         database.known_layout() == layout::without_writers

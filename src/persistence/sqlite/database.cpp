@@ -1,6 +1,8 @@
 #include "persistence/sqlite/database.hpp"
 
+#include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 
 #include <utility>
 
@@ -182,7 +184,12 @@ void database::keep_log_at_close() noexcept {
   ::sqlite3_db_config(open_.get(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, static_cast<int*>(nullptr));
 }
 
+// `stat` also asks for the times of the file. Since Linux 6.13, the next write then changes the
+// inode, which slows down its sync. `stat` remains for sandboxes that forbid `statx`.
 database::placed_file database::file_at(const char* path) {
+  if (struct statx place = {}; ::statx(AT_FDCWD, path, 0, STATX_INO, &place) == 0) {
+    return {path, makedev(place.stx_dev_major, place.stx_dev_minor), place.stx_ino};
+  }
   struct stat found = {};
   return ::stat(path, &found) == 0 ? placed_file{path, found.st_dev, found.st_ino}
                                    : placed_file{path};

@@ -19,6 +19,7 @@ std::string layout_in(database& db) { return db.admin.run("SELECT version FROM c
 
 const std::string script = "src/persistence/postgres/journal.sql";
 const std::string dump_of_layout_1 = "tests/releases/1bf866f/journal.sql";
+const std::string dump_of_layout_2 = "tests/releases/94109b0/journal.sql";
 
 void run_file(const std::string& conninfo, const std::string& path) {
   administrator(conninfo).run(support::folder::text_of(support::source_path(path)));
@@ -44,6 +45,34 @@ TEST_CASE("persistence/postgres/layout: both layouts conform, with only the docu
 
     CHECK(layout_in(db) == (is_concurrent ? "3" : "2"));
   }
+}
+
+TEST_CASE(
+    "persistence/postgres/layout: a journal of 94109b0 conforms without the newer functions") {
+  for (const bool is_concurrent : {false, true}) {
+    database db;
+    run_file(db.conninfo, dump_of_layout_2);
+    db.admin.run("TRUNCATE casty.entities CASCADE");
+    db.admin.grant_documented_rights();
+
+    check_conformance(db.of_teller, {.concurrent_appends = is_concurrent});
+
+    CHECK(db.admin.run("SELECT to_regproc('casty.append_locked') IS NULL") == "t");
+  }
+}
+
+TEST_CASE("persistence/postgres/layout: the script adds functions for the users of the others") {
+  database db;
+  run_file(db.conninfo, dump_of_layout_2);
+  db.admin.grant_documented_rights();
+  db.admin.run("ALTER DEFAULT PRIVILEGES REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC");
+  blocking_journal running = journal_at(db.of_teller);
+
+  run_file(db.conninfo, script);
+
+  CHECK(running.persist("new", 0, entry(1)).detail == "");
+  db.admin.run("DROP FUNCTION casty.append");
+  CHECK(journal_at(db.of_teller).persist("new", 1, entry(2)).detail == "");
 }
 
 TEST_CASE("persistence/postgres/layout: first opens at the same time work with each isolation") {
