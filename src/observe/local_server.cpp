@@ -139,6 +139,21 @@ std::vector<std::string> local_socket_folders() {
   return folders;
 }
 
+// A process that restarts may take the name between a check and the removal. So the socket is
+// checked under a name of this process.
+void remove_unused_socket(const std::string& path) {
+  const std::string aside =
+      filesystem::path(path).replace_filename(std::to_string(::getpid()) + ".old");
+  if (aside.size() > path_bytes_max || ::rename(path.c_str(), aside.c_str()) != 0) {
+    return;
+  }
+  if (is_in_use(aside)) {
+    (void)::rename(aside.c_str(), path.c_str());
+  } else {
+    ::unlink(aside.c_str());
+  }
+}
+
 struct local_server::listener : std::enable_shared_from_this<listener> {
   // Exists until its last callback has run.
   struct client {

@@ -61,6 +61,21 @@ TEST_CASE("observe/local_server: servers that start at the same time get their o
   }
 }
 
+TEST_CASE("observe/local_server: a late removal leaves the socket of a restarted process") {
+  const support::folder sockets;
+  const std::string folder = sockets.file("sockets");
+  io_threads threads;
+  auto server = serve(threads, folder, "a:1");
+
+  casty::observe::remove_unused_socket(server->path());
+  CHECK(reply_at(server->path()) == "a:1");
+
+  std::filesystem::rename(server->path(), folder + "/killed.sock");
+  server.reset();
+  casty::observe::remove_unused_socket(folder + "/killed.sock");
+  CHECK(std::filesystem::is_empty(folder));
+}
+
 TEST_CASE("observe/local_server: uses no folder that others can open, and no link to a folder") {
   const support::folder parent;
   io_threads threads;

@@ -113,6 +113,18 @@ class Updates(CliTest):
                 env=self.environment, stderr=log)
         self.addCleanup(self.kill, node)
 
+    def status(self, node):
+        if (code := self.nodes[node].poll()) is not None:
+            self.fail(f"{node} has ended with {code}")
+        return super().status(node)
+
+    def wait_for(self, node, condition):
+        try:
+            return super().wait_for(node, condition)
+        except AssertionError as failure:
+            failure.add_note(self.casty("members", "--node", node).stderr + self.logs())
+            raise
+
     def settle(self, nodes):
         for node in nodes:
             self.wait_for(node, lambda status: is_whole(status, nodes)

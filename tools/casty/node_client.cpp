@@ -64,9 +64,10 @@ std::optional<std::string> ask(const std::string& path, const std::string& reque
   ::setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &reply_timeout, sizeof(reply_timeout));
   if (::connect(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof(address)) != 0) {
     if (errno == ECONNREFUSED) {
-      ::unlink(path.c_str());
+      casty::observe::remove_unused_socket(path);
+      return std::nullopt;
     }
-    if (errno == ECONNREFUSED || errno == ENOENT) {
+    if (errno == ENOENT) {
       return std::nullopt;
     }
     fail(path);

@@ -120,9 +120,15 @@ class node_observer::source final : public observe::node_source {
 
 node_observer::node_observer(const parts& observed, const std::string& address)
     : station_(observe::station::of_system(observed.system, address)),
-      http_(station_->serve_http({})),
       source_(std::make_shared<source>(observed)) {
   station_->views().set_node(source_);
+  // Last: without the node, `/ready` would not wait for its cluster.
+  try {
+    http_ = station_->serve_http({});
+  } catch (...) {
+    source_->close();
+    throw;
+  }
 }
 
 node_observer::~node_observer() { source_->close(); }
