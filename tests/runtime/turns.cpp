@@ -18,7 +18,21 @@ namespace behaviors = casty::behaviors;
 using casty::behavior;
 using namespace std::chrono_literals;
 
-// Worker threads whose turns the test can interrupt.
+// Ignores the platform's interruptions, which depend on the load of the machine.
+struct uninterrupted_loop final : casty::worker_loop {
+  void run(unsigned worker) noexcept override { loops->run(worker); }
+  bool step(unsigned worker) noexcept override { return loops->step(worker); }
+  [[nodiscard]] bool has_ended(unsigned worker) const noexcept override {
+    return loops->has_ended(worker);
+  }
+  [[nodiscard]] casty::duration next_due(unsigned worker) const noexcept override {
+    return loops->next_due(worker);
+  }
+
+  casty::worker_loop* loops = nullptr;
+};
+
+// Worker threads whose turns only the test interrupts.
 struct interrupted_threads final : casty::scheduler {
   explicit interrupted_threads(unsigned count) : threads(count) {}
 
@@ -26,7 +40,8 @@ struct interrupted_threads final : casty::scheduler {
   [[nodiscard]] unsigned workers() const noexcept override { return threads.workers(); }
   void start(casty::worker_loop& started) override {
     loops = &started;
-    threads.start(started);
+    uninterrupted.loops = &started;
+    threads.start(uninterrupted);
   }
   bool stop(casty::duration until) noexcept override { return threads.stop(until); }
   void wake(unsigned worker) noexcept override { threads.wake(worker); }
@@ -42,6 +57,7 @@ struct interrupted_threads final : casty::scheduler {
   }
   void notify(const std::uint32_t& word) noexcept override { threads.notify(word); }
 
+  uninterrupted_loop uninterrupted;
   casty::detail::default_platform threads;
   casty::worker_loop* loops = nullptr;
   std::atomic<int> parked{0};
@@ -202,6 +218,31 @@ TEST_CASE("runtime/turns: actors do not start behind a long message") {
           1);  // while the message takes its time
   }
   work.permits.release();
+}
+
+TEST_CASE("runtime/turns: if all workers are busy, actors start behind the youngest message") {
+  slow_work blocking;
+  slow_work brief;
+  interrupted_threads threads(2);
+  casty::actor_system system({.name = "turns"}, threads.as_platform());
+  const auto blocked = system.spawn(slow(blocking, threads));
+  const auto delayed = system.spawn(slow(brief, threads));
+  blocked.tell(Work{});
+  wait_for_begun(blocking, 1);
+  delayed.tell(Work{});
+  delayed.tell(Work{});
+  brief.permits.release();
+  wait_for_begun(brief, 2);  // in a later round than the first message
+  threads.loops->interrupt_turns();
+  threads.loops->interrupt_turns();
+
+  const auto first = system.spawn(quick(blocking));
+  const auto second = system.spawn(quick(blocking));
+  brief.permits.release();
+
+  CHECK(system.ask<Ping>(first).get() == 1);
+  CHECK(system.ask<Ping>(second).get() == 1);
+  blocking.permits.release();
 }
 
 struct Count {

@@ -1,5 +1,6 @@
 #include "runtime/scheduler/worker_pool.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "runtime/messaging/delivery.hpp"
@@ -182,7 +183,11 @@ worker& worker_pool::next_worker() noexcept {
       return next;
     }
   }
-  return *workers[first % workers.size()];
+  // A worker that has only lost its core for a moment also counts as busy. It must still win over a
+  // worker that is blocked.
+  const std::int64_t time = now().count();
+  return **std::ranges::min_element(
+      workers, {}, [time](const auto& each) { return each->stats.round_age(time); });
 }
 
 actor_system::message_counts worker_pool::totals() const noexcept {

@@ -29,7 +29,7 @@ struct worker_pool : system_services, worker_loop {
   [[nodiscard]] duration next_due(unsigned worker) const noexcept override;
 
   /// The worker for the next top-level actor. Workers take turns; a worker that is busy with a long
-  /// message is skipped.
+  /// message is skipped. If all are, it is the worker whose message has begun last.
   [[nodiscard]] worker& next_worker() noexcept;
   /// Calls `use` while no worker can end. False if workers may have ended already.
   template <class Use>
