@@ -55,7 +55,7 @@ session::session(std::string conninfo, const postgres_options& options)
       fence_(new_fence()) {
   connect();
   if (layout_ == layout::none) {
-    set_layout(create_tables(*server_, layout_));
+    inspect_layout(create_tables(*server_, layout_));
   }
   const bool is_shared = layout_ == layout::shared_appends;
   if (options.concurrent_appends.value_or(is_shared) != is_shared) {
@@ -72,10 +72,10 @@ void session::connect() {
   if (options_.exclusive) {
     lock_.take(*server_, conninfo_, limit_);
   }
-  set_layout(find_layout(*server_));
+  inspect_layout(find_layout(*server_));
 }
 
-void session::set_layout(layout found) {
+void session::inspect_layout(layout found) {
   layout_ = found;
   has_append_functions_ = found >= layout::exclusive_appends && find_append_functions(*server_);
 }
@@ -173,14 +173,15 @@ std::vector<rows> session::write(const std::string& statements) {
 // Without the functions, the statements of the layouts 1 and 2 need the exclusive lock. All others
 // work with both.
 std::vector<rows> session::append(const std::string& statements) {
-  std::string columns = std::string(stored_layout) + ", ";
+  std::string columns;
   if (has_append_functions_) {
     columns = "casty.lock_appends()";
   } else if (layout_ == layout::shared_appends) {
-    columns += "CASE " + std::string(stored_layout) + " WHEN 3 THEN " + std::string(share_appends) +
-               " ELSE " + std::string(lock_appends) + " END";
+    columns = std::string(stored_layout) + ", CASE " + std::string(stored_layout) +
+              " WHEN 3 THEN " + std::string(share_appends) + " ELSE " + std::string(lock_appends) +
+              " END";
   } else {
-    columns += lock_appends;
+    columns = std::string(stored_layout) + ", " + std::string(lock_appends);
   }
   is_writer_ = true;
   std::vector<rows> results;
@@ -204,10 +205,10 @@ std::vector<rows> session::read_between_appends(const std::string& statements, d
 
 void session::need_writers() {
   if (layout_ == layout::without_writers) {
-    set_layout(find_layout(*server_));
+    inspect_layout(find_layout(*server_));
   }
   if (layout_ == layout::without_writers) {
-    set_layout(create_tables(*server_, layout_));
+    inspect_layout(create_tables(*server_, layout_));
   }
 }
 

@@ -57,7 +57,7 @@ class session {
 
  private:
   void connect();
-  void set_layout(layout found);
+  void inspect_layout(layout found);
   /// True if the connection is new.
   bool need_connection();
   void lose(const error& failed);
