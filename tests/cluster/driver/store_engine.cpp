@@ -1,6 +1,7 @@
 // Clusters over the simulated store, with event-sourced entities and a singleton.
 #include "cluster/driver/store_engine.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <string>
@@ -58,6 +59,11 @@ struct Run {
       ++found;
     }
     return found;
+  }
+  [[nodiscard]] std::string cluster_id_field() const {
+    const std::string status = support::admin_request(c, 0, "status");
+    const std::size_t begin = status.find(R"("cluster_id":)");
+    return status.substr(begin, status.find(',', begin) - begin);
   }
   [[nodiscard]] node_list without(unsigned node) const {
     node_list others = running();
@@ -160,8 +166,15 @@ void restore(const Run& run) {
   c[crashed].start();
   for (std::uint64_t left = 1 + c.below(2); left != 0; --left) {
     run.settle();
+    const std::string old_id = run.cluster_id_field();
     c.restore_log_store(backup);
-    c.run_for(duration::seconds(1));
+    // The old cluster serves until then. A request that the restart has lost must time out first.
+    const auto has_ended = [&] {
+      return std::ranges::none_of(run.running(),
+                                  [&](unsigned each) { return run.status_has(each, old_id); });
+    };
+    c.check("all nodes notice the restore",
+            poll_until(c, has_ended, c.now() + duration::seconds(4)));
   }
 }
 
