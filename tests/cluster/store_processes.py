@@ -122,6 +122,14 @@ class Postgres(StoreTest):
     def test_the_cluster_scales_at_new_addresses(self):
         self.check_scaling()
 
+    def test_form_and_take_over_are_refused_without_a_question(self):
+        self.scale_to(1)
+
+        for command in (["take-over"], ["form", "--without", "127.0.0.1:1"]):
+            refused = self.casty(*command)
+            self.assert_done(refused, 1, "is not needed")
+            self.assertEqual(len(refused.stderr.splitlines()), 1, refused.stderr)
+
     def test_a_restart_of_the_server_removes_no_member(self):
         def restart():
             self.server.halt()

@@ -145,21 +145,33 @@ int remove(const arguments& asked, const tool::node_client& node) {
               }));
 }
 
+// Such a node refuses `form` and `take-over`, so there is no change to confirm.
+bool has_log_store(const json::object& status) {
+  const json::value* const found = status.if_contains("has_log_store");
+  return found != nullptr && found->as_bool();
+}
+
 int form(const arguments& asked, const tool::node_client& node) {
   std::string excluded;
   for (const std::string& each : asked.excluded) {
     excluded += ' ' + each;
   }
-  confirm(asked, "The cluster forms without" + excluded +
-                     ". Make sure that none of them belongs to another cluster of the same nodes.");
+  if (!has_log_store(node.status())) {
+    confirm(asked,
+            "The cluster forms without" + excluded +
+                ". Make sure that none of them belongs to another cluster of the same nodes.");
+  }
   return show(asked, change(node, "form" + excluded, is_member));
 }
 
 int take_over(const arguments& asked, const tool::node_client& node) {
   const json::object before = node.status();
-  confirm(asked, json::value_to<std::string>(before.at("node")) +
-                     " continues the cluster alone. Changes that only the lost members know are "
-                     "lost. If the lost majority still runs, two clusters exist until they meet.");
+  if (!has_log_store(before)) {
+    confirm(asked,
+            json::value_to<std::string>(before.at("node")) +
+                " continues the cluster alone. Changes that only the lost members know are lost. "
+                "If the lost majority still runs, two clusters exist until they meet.");
+  }
   const auto cluster_id = json::value_to<std::string>(before.at("cluster_id"));
   return show(asked, change(node, "take-over", [&](const json::object& status) {
                 return is_member(status) &&

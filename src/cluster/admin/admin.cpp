@@ -226,6 +226,7 @@ std::string admin::status(duration now) const {
        {"cluster", json_string(settings_.cluster)},
        {"cluster_id", json_string(std::to_string(cluster_id))},
        {"log_index", std::to_string(core == nullptr ? 0 : core->log().last_index)},
+       {"has_log_store", json_bool(driver_.has_store())},
        {"is_member", json_bool(is_member)},
        {"may_act", json_bool(is_member && now < core->may_act_until())},
        {"leader", leader},
