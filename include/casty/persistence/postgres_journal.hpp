@@ -56,9 +56,9 @@ struct postgres_options {
 ///
 /// @param conninfo  Connection string of libpq: `host=/run/postgresql dbname=bank`, or a URI.
 /// @throws          `casty::error` with unavailable if the server cannot be reached, if the user
-///                  lacks a right, or if a later version of casty has created the journal. With
-///                  bad_argument if `options.timeout` is not positive, if libpq cannot parse
-///                  `conninfo`, or if `options.exclusive` meets a pooler in transaction mode.
+///                  may not read or create the journal, or if a later version of casty has created
+///                  it. With bad_argument if `options.timeout` is not positive, if libpq cannot
+///                  parse `conninfo`, or if `options.exclusive` meets a pooler in transaction mode.
 ///                  Errors do not repeat passwords. `std::system_error` if a thread cannot be
 ///                  created.
 [[nodiscard]] journal postgres_journal(const std::string& conninfo,

@@ -164,7 +164,7 @@ CREATE OR REPLACE FUNCTION casty.save_snapshot(named bytea, number bigint, of_ty
 $$ LANGUAGE plpgsql;
 
 -- What an upgrade adds gets the owner and the users of the events, whoever runs this script.
--- New functions get the users of casty.admit.
+-- The users of casty.admit may run the new functions, besides those with a default right.
 DO $$
   DECLARE
     owner_id oid := (SELECT relowner FROM pg_class WHERE oid = 'casty.events'::regclass);
@@ -175,7 +175,8 @@ DO $$
           WHERE oid = 'casty.writers'::regclass AND relowner <> owner_id
         UNION ALL SELECT 'FUNCTION', oid::regprocedure::text FROM pg_proc
           WHERE pronamespace = 'casty'::regnamespace AND proowner <> owner_id
-            AND proname IN ('append', 'append_locked', 'lock_appends', 'admit', 'delete_events') LOOP
+            AND proname IN ('append', 'append_locked', 'lock_appends', 'admit', 'delete_events',
+                            'save_snapshot') LOOP
       EXECUTE format('ALTER %s %s OWNER TO %s', found_row.kind, found_row.name, owner_id::regrole);
     END LOOP;
     FOR found_row IN SELECT privilege_type, grantee FROM pg_class, aclexplode(relacl)

@@ -42,9 +42,7 @@ layout create_tables(connection& server, layout found) {
                           ? "the tables of the journal do not exist, and cannot be created"
                           : "sharding and concurrent_appends need layout 2 of the journal, and the "
                             "upgrade from layout 1 has failed") +
-              "; as the owner of the schema casty, run on the primary server: psql -f "
-              "PREFIX/share/casty/journal.sql; the reason: " +
-              reason_of(refused),
+              "; " + std::string(script_remedy) + "; the reason: " + reason_of(refused),
           false);
     }
   }

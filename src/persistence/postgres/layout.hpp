@@ -19,6 +19,11 @@ enum class layout : std::uint8_t {
 /// rows.
 inline constexpr std::string_view stored_layout = "(SELECT max(version) FROM casty.layout)";
 
+/// What an error advises if tables or functions are missing.
+inline constexpr std::string_view script_remedy =
+    "as the owner of the schema casty, run on the primary server: psql -f "
+    "PREFIX/share/casty/journal.sql";
+
 /// @throws  `failure` for a layout of a later release.
 [[nodiscard]] layout layout_of(std::int64_t stored);
 [[nodiscard]] layout find_layout(connection& server);

@@ -13,6 +13,8 @@ namespace {
 constexpr std::chrono::milliseconds reconnect_pause_min{100};
 constexpr std::chrono::milliseconds reconnect_pause_max{1000};
 constexpr std::string_view read_only_state = "25006";
+constexpr std::string_view missing_right_state = "42501";
+constexpr std::string_view missing_function_state = "42883";
 
 [[nodiscard]] std::string new_fence() {
   std::random_device random;
@@ -167,7 +169,23 @@ std::vector<rows> session::read(std::vector<statement> statements) {
 
 std::vector<rows> session::write(const std::string& statements) {
   is_writer_ = true;
-  return without_first(server_->execute(begin_write(options_.timeout) + statements));
+  return without_first(execute_write(begin_write(options_.timeout) + statements));
+}
+
+// An administrator may have changed the functions or their rights since the last inspection.
+std::vector<rows> session::execute_write(const std::string& sql) {
+  try {
+    return server_->execute(sql);
+  } catch (const refusal& refused) {
+    const bool lacks_function = refused.has_state(missing_function_state);
+    if (lacks_function || refused.has_state(missing_right_state)) {
+      inspect_layout(layout_);
+    }
+    if (lacks_function) {
+      throw refusal(missing_function_state, reason_of(refused) + "; " + std::string(script_remedy));
+    }
+    throw;
+  }
 }
 
 // Without the functions, the statements of the layouts 1 and 2 need the exclusive lock. All others
@@ -186,7 +204,7 @@ std::vector<rows> session::append(const std::string& statements) {
   is_writer_ = true;
   std::vector<rows> results;
   try {
-    results = server_->execute(begin_write(options_.timeout, columns) + statements);
+    results = execute_write(begin_write(options_.timeout, columns) + statements);
   } catch (const refusal&) {
     throw;
   } catch (...) {

@@ -62,6 +62,7 @@ class session {
   bool need_connection();
   void lose(const error& failed);
   void end_lost_write();
+  [[nodiscard]] std::vector<rows> execute_write(const std::string& sql);
 
   std::string conninfo_;
   postgres_options options_;

@@ -75,6 +75,33 @@ TEST_CASE("persistence/postgres/layout: the script adds functions for the users 
   CHECK(journal_at(db.of_teller).persist("new", 1, entry(2)).detail == "");
 }
 
+TEST_CASE("persistence/postgres/layout: a running journal continues without the newer functions") {
+  for (const char* const change : {"DROP FUNCTION casty.lock_appends",
+                                   "REVOKE EXECUTE ON FUNCTION casty.lock_appends FROM PUBLIC"}) {
+    database db;
+    run_file(db.conninfo, script);
+    db.admin.grant_documented_rights();
+    blocking_journal running = journal_at(db.of_teller);
+
+    db.admin.run(change);
+
+    CHECK(has(running.persist("a", 0, entry(1)).detail, "lock_appends"));
+    CHECK(running.persist("a", 0, entry(1)).detail == "");
+  }
+}
+
+TEST_CASE("persistence/postgres/layout: a write that lacks a function gets the remedy") {
+  database db;
+  blocking_journal running = journal_at(db.conninfo);
+
+  db.admin.run("DROP FUNCTION casty.append_locked, casty.admit");
+
+  CHECK(has(running.persist("a", 0, entry(1)).detail, "psql -f PREFIX/share/casty/journal.sql"));
+  CHECK(has(running.admit({"shard", 1}).detail, "psql -f PREFIX/share/casty/journal.sql"));
+  run_file(db.conninfo, script);
+  CHECK(running.persist("a", 0, entry(1)).detail == "");
+}
+
 TEST_CASE("persistence/postgres/layout: first opens at the same time work with each isolation") {
   for (const char* const isolation : {"repeatable read", "serializable"}) {
     database db;
@@ -153,6 +180,7 @@ TEST_CASE("persistence/postgres/layout: the owner keeps its journal if a superus
   database db;
   db.admin.run("GRANT CREATE ON DATABASE " + db.name + " TO teller");
   run_file(db.of_teller, dump_of_layout_1);
+  db.admin.run("DROP FUNCTION casty.save_snapshot");
 
   run_file(db.conninfo, script);
 
