@@ -392,7 +392,9 @@ void read_actors(const toml::table& from, configuration& config, std::vector<pro
     const actor_settings whole = inherit(made.settings, config.defaults);
     check_together(*node, whole, problems);
     if (made.settings.mailbox.overflow && !whole.mailbox.capacity) {
-      problems.push_back({node->source().begin, "'overflow' of a mailbox needs a 'capacity'"});
+      problems.push_back(
+          {node->source().begin, "'overflow' of a mailbox needs a 'capacity': set one in [actors." +
+                                     made.name + ".mailbox], or in [defaults.mailbox]"});
     }
     config.actors.push_back(std::move(made));
   }

@@ -124,7 +124,8 @@ constexpr Broken broken[] = {
     {"[actors._guard]\n", 1, 9,
      "'_guard' never applies: names that begin with '_' belong to casty"},
     {"[actors.orders]\nmailbox = { overflow = \"drop_oldest\" }\n", 1, 1,
-     "'overflow' of a mailbox needs a 'capacity'"},
+     "'overflow' of a mailbox needs a 'capacity': set one in [actors.orders.mailbox], or in "
+     "[defaults.mailbox]"},
     {"[defaults.supervision]\nbackoff_min_seconds = 31\n", 1, 1,
      "'backoff_min_seconds' is more than 'backoff_max_seconds'"},
 };

@@ -90,7 +90,8 @@ std::string listed(const std::vector<std::string>& texts) {
 }
 
 std::string store_text(const std::string& failure) {
-  return "The store of the agreed log cannot be used: " + failure + ".";
+  return "The store of the agreed log cannot be used: " + failure +
+         (failure.ends_with('?') || failure.ends_with('.') ? "" : ".");
 }
 
 std::string idle_contact_text(const std::string& contact) {

@@ -44,6 +44,15 @@ TEST_CASE(
   check(refusal_of_keys("", etcd), "is not a valid endpoint");
 }
 
+TEST_CASE("cluster/store_options: one error names all mistakes") {
+  const std::string refusal =
+      refusal_of_keys("seed_nodes = ['a:1']\ndata_dir = 'data'",
+                      "engine = 'postgres'\nendpoints = ['http://127.0.0.1:1']");
+
+  CHECK(refusal.find("seed_nodes, data_dir, endpoints have no effect") != std::string::npos);
+  CHECK(refusal.find("needs conninfo") != std::string::npos);
+}
+
 TEST_CASE("cluster/store_options: the failure detector follows the member lease of a store") {
   const auto timing_of = [](casty::cluster_profile profile, double seconds) {
     return casty::cluster::timing_of(
