@@ -87,7 +87,7 @@ void schedule_resume(worker& worker, cell* actor, std::coroutine_handle<> handle
                                                              actor_handle{}, block, duration()));
 }
 
-[[gnu::noinline]] void abandon_ask(ask_state* block) noexcept {
+void abandon_ask(ask_state* block) noexcept {
   if (block->phase == ask_phase::awaited || block->phase == ask_phase::expired) {
     forget_awaited(block);
   }
@@ -95,39 +95,16 @@ void schedule_resume(worker& worker, cell* actor, std::coroutine_handle<> handle
   block->phase = ask_phase::abandoned;
 }
 
-}  // namespace
-
-void forget_awaited(const ask_state* block) noexcept {
-  const worker* const current = worker::current();
-  if (current != nullptr && current->running != nullptr && current->running->rare != nullptr &&
-      current->running->rare->awaited == block) {
-    current->running->rare->awaited = nullptr;
-  }
+// Returns the block, so that its caller needs no register across the call.
+[[gnu::noinline]] ask_state* begin_timed_ask(worker& worker, ask_state* block) noexcept {
+  begin_timing(worker, block);
+  return block;
 }
 
-void cancel_timeout(ask_state* block) noexcept {
-  if (!block->has_timeout) {
-    return;
-  }
-  block->has_timeout = false;
-  if (block->home == current_inbox) [[likely]] {
-    timer_wheel::cancel(block->timer);
-    note_end_of_ask(*current_worker, block);
-  } else {
-    cancel_timeout_on_other_worker(block);
-  }
-}
-
-ask_state* open_ask(cell* asker, const reply_operations& operations, const actor_handle& receiver) {
+[[gnu::always_inline]] inline ask_state* open_ask_in(void* storage, cell* asker,
+                                                     const reply_operations& operations,
+                                                     const actor_handle& receiver) noexcept {
   worker& worker = *worker::current();
-  (void)rare_data_of(asker);  // allocates the extension, which awaiting and piping use
-  // With a constant size, the allocation need not wait for the load of `operations.bytes`.
-  constexpr std::uint32_t usual_bytes = reply_bytes<std::int64_t>;
-  constexpr std::uint32_t entity_bytes = usual_bytes + entity_id_text_bytes;
-  void* const storage = __builtin_expect(operations.bytes == usual_bytes, 1)
-                            ? allocate_block(usual_bytes)
-                        : operations.bytes == entity_bytes ? allocate_block(entity_bytes)
-                                                           : allocate_block(operations.bytes);
   // Futures and pipes write the fields that only they use. All other fields are written once here,
   // so that the compiler combines the writes of neighbouring fields. Reading these fields back at
   // once would be slow.
@@ -154,10 +131,71 @@ ask_state* open_ask(cell* asker, const reply_operations& operations, const actor
   if (receiver.actor != nullptr) [[likely]] {  // not a sleep, or an operation of a journal
     ++worker.stats.asks;
     if (worker.stats.may_time_ask) [[unlikely]] {
-      begin_timing(worker, block);
+      return begin_timed_ask(worker, block);
     }
   }
   return block;
+}
+
+// All cases of `open_ask`. Not inlined: the common case needs no stack frame.
+[[gnu::noinline]] ask_state* open_ask_slowly(cell* asker, const reply_operations& operations,
+                                             const actor_handle& receiver) {
+  (void)rare_data_of(asker);  // allocates the extension, which awaiting and piping use
+  return open_ask_in(allocate_block(operations.bytes), asker, operations, receiver);
+}
+
+[[nodiscard]] bool has_free_block(std::uint32_t bytes) noexcept {
+  return own_blocks[units_of(bytes) - 1].first != nullptr;
+}
+
+// All cases of `release_asker`. Not inlined: the common case needs no stack frame.
+[[gnu::noinline]] void release_asker_slowly(ask_state* block) noexcept {
+  if (block->of_thread) {
+    release_future(block);
+  } else if (block->phase == ask_phase::ready) {
+    destroy_reply(block);
+    release_holder(block);
+  } else {
+    abandon_ask(block);
+  }
+}
+
+}  // namespace
+
+void forget_awaited(const ask_state* block) noexcept {
+  const worker* const current = worker::current();
+  if (current != nullptr && current->running != nullptr && current->running->rare != nullptr &&
+      current->running->rare->awaited == block) {
+    current->running->rare->awaited = nullptr;
+  }
+}
+
+void cancel_timeout(ask_state* block) noexcept {
+  if (!block->has_timeout) {
+    return;
+  }
+  block->has_timeout = false;
+  if (block->home == current_inbox) [[likely]] {
+    timer_wheel::cancel(block->timer);
+    note_end_of_ask(*current_worker, block);
+  } else {
+    cancel_timeout_on_other_worker(block);
+  }
+}
+
+ask_state* open_ask(cell* asker, const reply_operations& operations, const actor_handle& receiver) {
+  // With a constant size, the allocation need not wait for the load of `operations.bytes`.
+  constexpr std::uint32_t usual_bytes = reply_bytes<std::int64_t>;
+  constexpr std::uint32_t entity_bytes = usual_bytes + entity_id_text_bytes;
+  if (asker->rare != nullptr) [[likely]] {
+    if (operations.bytes == usual_bytes && has_free_block(usual_bytes)) [[likely]] {
+      return open_ask_in(allocate_block(usual_bytes), asker, operations, receiver);
+    }
+    if (operations.bytes == entity_bytes && has_free_block(entity_bytes)) {
+      return open_ask_in(allocate_block(entity_bytes), asker, operations, receiver);
+    }
+  }
+  return open_ask_slowly(asker, operations, receiver);
 }
 
 void destroy_reply(ask_state* block) noexcept {
@@ -175,13 +213,11 @@ void release_holder(ask_state* block) noexcept {
 }
 
 [[gnu::flatten]] void release_asker(ask_state* block) noexcept {
-  if (block->of_thread) [[unlikely]] {
-    release_future(block);
-  } else if (block->phase == ask_phase::ready) [[likely]] {
-    destroy_reply(block);
+  if (!block->of_thread && block->phase == ask_phase::ready &&
+      block->head.operations->destroy == nullptr) [[likely]] {
     release_holder(block);
   } else {
-    abandon_ask(block);
+    release_asker_slowly(block);
   }
 }
 
