@@ -93,6 +93,7 @@ core_sources = [
   'runtime/messaging/ask_errors.cpp',
   'runtime/messaging/ask_timeouts.cpp',
   'runtime/messaging/ask_times.cpp',
+  'runtime/messaging/pipes.cpp',
   'runtime/messaging/bounded_mailbox.cpp',
   'runtime/messaging/dead_letters.cpp',
   'runtime/messaging/deferred_replies.cpp',

@@ -21,14 +21,6 @@ namespace {
 
 [[nodiscard]] bool has_reply(const ask_state* block) noexcept { return block->failure == errc{}; }
 
-void destroy_pipe(pipe* mapper) noexcept {
-  *mapper->link = mapper->next;
-  if (mapper->next != nullptr) {
-    mapper->next->link = mapper->link;
-  }
-  mapper->destroy(mapper);
-}
-
 // The asker gets the timeout as its message. A reply that arrives later becomes a dead letter.
 void end_pipe_by_timeout(worker& worker, ask_state* block) noexcept {
   cell* actor = block->head.actor;
@@ -233,20 +225,6 @@ bool await_reply(ask_state* block, std::coroutine_handle<> waiting) {
   return true;
 }
 
-void link_pipe(cell* actor, pipe* mapper, envelope* holder) {
-  pipe*& first = rare_data_of(actor).piped;
-  mapper->holder = holder;
-  mapper->next = first;
-  mapper->link = &first;
-  if (first != nullptr) {
-    first->link = &mapper->next;
-  }
-  first = mapper;
-  if (current_trace.is_active()) [[unlikely]] {
-    keep_trace_of_pipe(actor, mapper);
-  }
-}
-
 void pipe_reply(ask_state* block, pipe* mapper) noexcept {
   worker& worker = *worker::current();
   cell* actor = block->head.actor;
@@ -310,70 +288,6 @@ void end_by_timeout(worker& worker, ask_state* block) noexcept {
     schedule_resume(worker, actor, std::coroutine_handle<>::from_address(block->waiting));
   } else if (phase == ask_phase::piped) {
     end_pipe_by_timeout(worker, block);
-  }
-}
-
-void abandon_piped(cell* actor) noexcept {
-  if (actor->rare->traces != nullptr) {
-    actor->rare->traces->piped.clear();
-  }
-  while (pipe* mapper = actor->rare->piped) {
-    if (mapper->holder->kind == envelope_kind::system) {
-      payload_of<piped_end>(mapper->holder).mapper = nullptr;
-    } else {
-      ask_state* block = ask_of(mapper->holder);
-      block->waiting = nullptr;
-      if (block->phase == ask_phase::piped) {
-        cancel_timeout(block);
-        block->phase = ask_phase::abandoned;
-      }
-    }
-    destroy_pipe(mapper);
-  }
-}
-
-void drop_piped_reply(ask_state* block) noexcept {
-  if (block->waiting != nullptr) {
-    destroy_pipe(static_cast<pipe*>(block->waiting));
-  }
-  destroy_reply(block);
-  release_holder(block);
-}
-
-envelope* unwrap_piped_reply(cell* actor, envelope* message) {
-  const actor_handle self = handle_of(actor);
-  envelope* made = nullptr;
-  const auto pass_trace = [&](const pipe* mapper) {
-    if (actor->rare->traces != nullptr) [[unlikely]] {
-      attach_trace_of_pipe(actor, mapper, made);
-    }
-  };
-  if (message->kind == envelope_kind::reply) {
-    ask_state* block = ask_of(message);
-    if (auto* mapper = static_cast<pipe*>(block->waiting)) {
-      const bool has_failed = block->failure != errc{};
-      made = mapper->make(mapper, self, block,
-                          has_failed ? failure_of(block, block->failure) : ask_failure{});
-      pass_trace(mapper);
-    }
-    drop_piped_reply(block);
-  } else {
-    const auto& end = payload_of<piped_end>(message);
-    if (end.mapper != nullptr) {
-      made = end.mapper->make(end.mapper, self, end.block, end.failure);
-      pass_trace(end.mapper);
-    }
-    discard(message);
-  }
-  return made;
-}
-
-piped_end::~piped_end() {
-  if (mapper != nullptr) {
-    destroy_pipe(mapper);
-  }
-  if (block != nullptr) {
-    release_future(block);
   }
 }
 

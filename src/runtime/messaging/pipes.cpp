@@ -1,0 +1,98 @@
+// The pipes of an actor: each turns a reply, or the failure of its ask, into a message.
+#include "casty/runtime/ask.hpp"
+#include "runtime/messaging/ask.hpp"
+#include "runtime/messaging/traced_messages.hpp"
+
+namespace casty::detail {
+
+namespace {
+
+void destroy_pipe(pipe* mapper) noexcept {
+  *mapper->link = mapper->next;
+  if (mapper->next != nullptr) {
+    mapper->next->link = mapper->link;
+  }
+  mapper->destroy(mapper);
+}
+
+}  // namespace
+
+void link_pipe(cell* actor, pipe* mapper, envelope* holder) {
+  pipe*& first = rare_data_of(actor).piped;
+  mapper->holder = holder;
+  mapper->next = first;
+  mapper->link = &first;
+  if (first != nullptr) {
+    first->link = &mapper->next;
+  }
+  first = mapper;
+  if (current_trace.is_active()) [[unlikely]] {
+    keep_trace_of_pipe(actor, mapper);
+  }
+}
+
+void abandon_piped(cell* actor) noexcept {
+  if (actor->rare->traces != nullptr) {
+    actor->rare->traces->piped.clear();
+  }
+  while (pipe* mapper = actor->rare->piped) {
+    if (mapper->holder->kind == envelope_kind::system) {
+      payload_of<piped_end>(mapper->holder).mapper = nullptr;
+    } else {
+      ask_state* block = ask_of(mapper->holder);
+      block->waiting = nullptr;
+      if (block->phase == ask_phase::piped) {
+        cancel_timeout(block);
+        block->phase = ask_phase::abandoned;
+      }
+    }
+    destroy_pipe(mapper);
+  }
+}
+
+void drop_piped_reply(ask_state* block) noexcept {
+  if (block->waiting != nullptr) {
+    destroy_pipe(static_cast<pipe*>(block->waiting));
+  }
+  destroy_reply(block);
+  release_holder(block);
+}
+
+envelope* unwrap_piped_reply(cell* actor, envelope* message) {
+  const actor_handle self = handle_of(actor);
+  envelope* made = nullptr;
+  const auto pass_trace = [&](const pipe* mapper) {
+    if (actor->rare->traces != nullptr) [[unlikely]] {
+      attach_trace_of_pipe(actor, mapper, made);
+    }
+  };
+  if (message->kind == envelope_kind::reply) {
+    ask_state* block = ask_of(message);
+    if (auto* mapper = static_cast<pipe*>(block->waiting)) {
+      const bool has_failed = block->failure != errc{};
+      made = mapper->make(mapper, self, block,
+                          has_failed ? failure_of(block, block->failure) : ask_failure{});
+      pass_trace(mapper);
+    }
+    drop_piped_reply(block);
+  } else {
+    const auto& end = payload_of<piped_end>(message);
+    if (end.mapper != nullptr) {
+      made = end.mapper->make(end.mapper, self, end.block, end.failure);
+      pass_trace(end.mapper);
+    }
+    discard(message);
+  }
+  return made;
+}
+
+piped_end::~piped_end() {
+  if (mapper != nullptr) {
+    destroy_pipe(mapper);
+  }
+  if (block != nullptr) {
+    release_future(block);
+  }
+}
+
+}  // namespace casty::detail
