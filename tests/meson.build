@@ -178,6 +178,7 @@ unit_tests = {
   'cluster': [
     'cluster/driver/seed_names.cpp',
     'cluster/members.cpp',
+    'cluster/node/socket_platform.cpp',
     'cluster/node/store_options.cpp',
     'cluster/services/shared_services.cpp',
     'cluster/system.cpp',

@@ -15,7 +15,6 @@ namespace casty::cluster {
 namespace {
 
 constexpr duration poll_again_after = duration::milliseconds(2);
-constexpr duration poll_pause_max = duration::milliseconds(20);
 
 std::string address_text(const std::string& host, std::uint16_t port) {
   const bool is_six = host.find(':') != std::string::npos;
@@ -46,6 +45,10 @@ std::unique_ptr<net::tls_transport> tls_over(net::tcp_transport& below, const lo
 
 }  // namespace
 
+duration poll_pause_max(std::size_t required_quorum) noexcept {
+  return duration::milliseconds(std::clamp<std::size_t>(required_quorum / 5, 2, 20));
+}
+
 // Several threads may terminate a node at once.
 struct socket_platform::waiting_thread {
   const std::function<bool()>& done;
@@ -64,6 +67,7 @@ socket_platform::socket_platform(const logger& log, const cluster_options& optio
                                                  {{"reason", reason}});
                                      }}),
       listens_at_(bind(tcp_, options)),
+      poll_pause_max_(poll_pause_max(options.required_quorum)),
       tls_(tls_over(tcp_, log, options)) {
   if (std::unique_ptr<consensus::store_client> client = connect_to_store(options)) {
     store_ = std::make_unique<consensus::threaded_store>(std::move(client), tcp_);
@@ -93,9 +97,8 @@ void socket_platform::poll(waiting_thread& waiting) {
     waiting.ended.set_value();
     return;
   }
-  // Many nodes on one machine would otherwise spend their time on these polls.
   const duration pause =
-      std::exchange(waiting.pause, std::min(waiting.pause + poll_again_after, poll_pause_max));
+      std::exchange(waiting.pause, std::min(waiting.pause + poll_again_after, poll_pause_max_));
   waiting.next_poll = tcp_.after(pause, [this, &waiting] { poll(waiting); });
 }
 

@@ -2,6 +2,7 @@
 /// The platform of real nodes: sockets, and a thread that runs them.
 #pragma once
 
+#include <cstddef>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -17,6 +18,11 @@
 #include "remote/node_platform.hpp"
 
 namespace casty::cluster {
+
+/// The longest pause between two polls of a wait. Nodes notice their quorum up to this time apart,
+/// so it is short. It grows with the quorum, because many nodes on one machine would otherwise
+/// spend their time on these polls.
+[[nodiscard]] duration poll_pause_max(std::size_t required_quorum) noexcept;
 
 class socket_platform final : public remote::node_platform {
  public:
@@ -42,6 +48,7 @@ class socket_platform final : public remote::node_platform {
 
   net::tcp_transport tcp_;
   std::string listens_at_;
+  duration poll_pause_max_;
   std::unique_ptr<net::tls_transport> tls_;
   std::unique_ptr<consensus::log_store> store_;
   std::optional<net::network_thread> running_;
