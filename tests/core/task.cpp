@@ -79,6 +79,43 @@ TEST_CASE("core/task: a task that ends without co_return fails") {
                        casty::error);
 }
 
+task<bool> truth(bool value) { co_return value; }
+task<int> number(int value) { co_return value; }
+task<int> awaits_in_if(std::shared_ptr<int> result) {
+  if (co_await truth(true)) {
+    co_return *result;
+  }
+  co_return 0;
+}
+task<int> awaits_in_while(std::shared_ptr<int> result) {
+  while (co_await truth(false)) {
+  }
+  co_return *result;
+}
+task<int> awaits_in_switch(std::shared_ptr<int> result) {
+  switch (co_await number(2)) {
+    case 2:
+      co_return *result;
+    default:
+      co_return 0;
+  }
+}
+
+TEST_CASE("core/task: an await in a condition works, or throws an error that names g++ 12") {
+  const auto result = std::make_shared<int>(7);
+  for (const auto coroutine : {&awaits_in_if, &awaits_in_while, &awaits_in_switch}) {
+    try {
+      const int returned = coroutine(result).take();
+      CHECK(returned == 7);
+    } catch (const casty::error& failure) {
+      CHECK(casty::detail::is_gcc_before_13);
+      CHECK(failure.what() == doctest::Contains("g++ 12"));
+      CHECK(failure.what() == doctest::Contains("in a variable first"));
+    }
+    CHECK(result.use_count() == 1);
+  }
+}
+
 TEST_CASE("core/task: a task can await other tasks") { CHECK(sum().take() == 10); }
 
 TEST_CASE("core/task: a task can be moved, assigned, and dropped with its value") {

@@ -17,10 +17,11 @@
 namespace casty::detail {
 
 #if defined(__GNUC__) && !defined(__clang__) && __GNUC__ < 13
-inline constexpr bool destroys_temporaries_twice = true;
+inline constexpr bool is_gcc_before_13 = true;
 #else
-inline constexpr bool destroys_temporaries_twice = false;
+inline constexpr bool is_gcc_before_13 = false;
 #endif
+inline constexpr bool destroys_temporaries_twice = is_gcc_before_13;
 
 // Recognizes lambdas with captures: their types have no default constructor and no assignment.
 template <class Type>

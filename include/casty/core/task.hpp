@@ -8,6 +8,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "casty/core/await_separately.hpp"
 #include "casty/core/detail/envelope.hpp"
 
 namespace casty {
@@ -36,6 +37,19 @@ inline void free_frame(void* frame) noexcept {
 
 // A coroutine has ended without `co_return`, which g++ does not report.
 [[noreturn]] void throw_without_result();
+
+// If a coroutine awaits in a condition and has no local variable, g++ 12.2 puts the value of the
+// condition at the beginning of the frame. The handle then points behind it, and resuming or
+// destroying the coroutine would crash. A correct handle has the alignment of `allocate_frame`.
+[[noreturn]] void throw_misplaced_frame();
+template <class Promise>
+[[nodiscard]] std::coroutine_handle<Promise> checked_frame_of(Promise& promise) {
+  const auto frame = std::coroutine_handle<Promise>::from_promise(promise);
+  if (is_gcc_before_13 && reinterpret_cast<std::size_t>(frame.address()) % block_unit != 0) {
+    throw_misplaced_frame();
+  }
+  return frame;
+}
 
 struct task_access;
 
@@ -74,7 +88,7 @@ struct task_promise : task_promise_base {
     }
   }
 
-  [[nodiscard]] auto get_return_object() noexcept;
+  [[nodiscard]] auto get_return_object();
 
   template <class Other>
     requires std::is_convertible_v<Other, Value>
@@ -100,7 +114,7 @@ struct task_promise : task_promise_base {
 
 template <>
 struct task_promise<void> : task_promise_base {
-  [[nodiscard]] auto get_return_object() noexcept;
+  [[nodiscard]] auto get_return_object();
   void return_void() const noexcept {}
   void take() const {
     if (failure) {
@@ -187,12 +201,12 @@ struct task_access {
 };
 
 template <class Value>
-auto task_promise<Value>::get_return_object() noexcept {
-  return task<Value>(std::coroutine_handle<task_promise>::from_promise(*this));
+auto task_promise<Value>::get_return_object() {
+  return task<Value>(detail::checked_frame_of(*this));
 }
 
-inline auto task_promise<void>::get_return_object() noexcept {
-  return task<void>(std::coroutine_handle<task_promise>::from_promise(*this));
+inline auto task_promise<void>::get_return_object() {
+  return task<void>(detail::checked_frame_of(*this));
 }
 
 template <class Type>

@@ -59,6 +59,12 @@ void throw_without_result() {
   throw error(errc::bad_behavior, "a coroutine has ended without co_return");
 }
 
+void throw_misplaced_frame() {
+  throw error(errc::bad_behavior,
+              "g++ 12 has miscompiled a co_await in the condition of an if, while or switch; "
+              "store its result in a variable first");
+}
+
 void resume_soon(std::coroutine_handle<> handle) noexcept {
   worker& worker = *worker::current();
   cell* actor = worker.running;
