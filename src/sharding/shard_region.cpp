@@ -284,6 +284,11 @@ bool is_too_late(const system_services* asker) noexcept {
   return asker->has_run_hooks.load(std::memory_order_relaxed) && !worker::is_worker_thread();
 }
 
+void name_receiver(ask_state* ask, const actor_handle& shard) noexcept {
+  (ask->of_thread ? ask->head.actor : ask->receiver) = shard.actor;
+  (ask->of_thread ? ask->head.generation : ask->asked_generation) = shard.generation;
+}
+
 void check_deadline(duration deadline) {
   if (deadline <= duration()) {
     throw error(errc::bad_argument, "the deadline of exactly_once must be positive");

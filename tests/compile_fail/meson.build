@@ -87,6 +87,7 @@ compile_fail_programs = [
   'runtime/timers_once_foreign.cpp',
   'sharding/entity_ref_exactly_once_move_only.cpp',
   'sharding/entity_ref_exactly_once_ref.cpp',
+  'sharding/entity_ref_lambda_without_id.cpp',
   'sharding/sharded_factory.cpp',
   'testkit/behavior_kit_ask_foreign.cpp',
   'testkit/behavior_kit_ask_no_request.cpp',

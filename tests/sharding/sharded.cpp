@@ -81,6 +81,69 @@ TEST_CASE("sharding/sharded: each node reaches the same entity") {
   });
 }
 
+TEST_CASE("sharding/sharded: an ask with a lambda reaches an entity, also in an envelope") {
+  on_formed_clusters<State>(3, spawn, [](simulation::cluster& c, State& state) {
+    const auto& accounts = state.accounts.at(0);
+    auto& node = c[0].system();
+    const auto request = [](auto reply) { return GetBalance{reply}; };
+    const auto envelope = [](auto reply) { return casty::shard_envelope{"al", GetBalance{reply}}; };
+    accounts["al"].tell(Deposit{150});
+
+    CHECK(node.ask(accounts["al"], request).get() == 150);
+    CHECK(node.ask(accounts["bob"], request).get() == 0);
+    CHECK(node.ask(accounts, envelope).get() == 150);
+    CHECK_THROWS_WITH(node.ask(accounts["al"].exactly_once(), request).get(),
+                      doctest::Contains("not_event_sourced"));
+  });
+}
+
+TEST_CASE("sharding/sharded: the error of an ask with an envelope names its entity") {
+  on_formed_clusters<State>(1, spawn, [](simulation::cluster& c, State& state) {
+    auto asked = c[0].system().ask(state.accounts.at(0), [](auto /*reply*/) {
+      return casty::shard_envelope{"alice", GetBalance{}};
+    });
+
+    CHECK_THROWS_WITH(asked.get(), doctest::Contains("alice"));
+  });
+}
+
+TEST_CASE("sharding/sharded: schedule and tick send to an entity, until they are cancelled") {
+  on_formed_clusters<State>(3, spawn, [](simulation::cluster& c, State& state) {
+    const auto alice = state.accounts.at(0)["alice"];
+    auto& node = c[0].system();
+    REQUIRE(node.ask<GetBalance>(alice).get() == 0);
+
+    node.schedule("once", alice, Deposit{100}, duration::seconds(3));
+    node.schedule("never", alice, Deposit{1000}, duration::seconds(3));
+    node.tick("interest", alice, Deposit{1}, duration::seconds(2));
+    node.cancel_schedule("never");
+    CHECK(node.ask<GetBalance>(alice).get() == 0);
+    c.run_for(duration::seconds(5));
+    node.cancel_schedule("interest");
+    c.run_for(duration::seconds(5));
+
+    CHECK(node.ask<GetBalance>(alice).get() == 102);
+  });
+}
+
+TEST_CASE("sharding/sharded: an actor schedules for an entity, and asks it with a lambda") {
+  on_formed_clusters<State>(3, spawn, [](simulation::cluster& c, State& state) {
+    const auto alice = state.accounts.at(0)["alice"];
+    const auto teller = c[0].system().spawn(behaviors::receive<GetBalance>(
+        [alice](casty::actor_context<GetBalance>& ctx,
+                GetBalance m) -> casty::task<casty::behavior<GetBalance>> {
+          ctx.schedule("pay", alice, Deposit{5}, duration::seconds(1));
+          co_await ctx.sleep(duration::seconds(2));
+          auto asked = ctx.ask(alice, [](auto reply) { return GetBalance{reply}; });
+          const std::int64_t balance = co_await asked;
+          m.reply_to.tell(balance);
+          co_return behaviors::same;
+        }));
+
+    CHECK(c[0].system().ask<GetBalance>(teller).get() == 5);
+  });
+}
+
 TEST_CASE("sharding/sharded: entities run on all members") {
   on_formed_clusters<State>(3, spawn, [](simulation::cluster& c, State& state) {
     std::set<std::string> places;

@@ -240,6 +240,12 @@ class actor_context {
   auto ask(const actor_ref<Other>& ref, Make make) {
     return detail::ask_with_lambda<pending>(actor_, ref, make);
   }
+  /// The same for an `entity_ref`. For a `sharded_ref`, `make` returns a `shard_envelope`.
+  template <class Ref, class Make, class = typename Ref::entity_protocol,
+            detail::if_takes_reply<Make> = 0>
+  auto ask(const Ref& ref, Make make) {
+    return ref.template ask_with_lambda_from<pending>(actor_, make);
+  }
   template <class MessageNeedsExactlyOneReplyTo, template <class> class Ref, class Other,
             class... Fields>
     requires detail::asks_no_request<MessageNeedsExactlyOneReplyTo, Other>
@@ -313,10 +319,16 @@ class actor_context {
                 duration delay) {
     detail::set_timer_once(actor_, key, to, std::forward<Message>(message), delay);
   }
-  template <class Other, class NotInProtocol>
+  /// The same for an entity. The timer is in the memory of this node, and is lost with it.
+  template <class Other, class Message>
+    requires accepts<Other, std::remove_cvref_t<Message>>
+  void schedule(std::string_view key, const entity_ref<Other>& to, Message&& message,
+                duration delay) {
+    to.schedule_from(actor_, key, std::forward<Message>(message), delay);
+  }
+  template <template <class> class Ref, class Other, class NotInProtocol>
     requires(!accepts<Other, std::remove_cvref_t<NotInProtocol>>)
-  void schedule(std::string_view key, const actor_ref<Other>& to, NotInProtocol,
-                duration delay) = delete;
+  void schedule(std::string_view key, const Ref<Other>& to, NotInProtocol, duration delay) = delete;
 
   /// Sends a copy of `message` to this actor whenever it has handled no message for `span`. Ends
   /// with `cancel_receive_timeout`, with a restart, or when the actor stops. An actor is not idle

@@ -120,6 +120,12 @@ class actor_system {
   auto ask(const actor_ref<Protocol>& ref, Make make) {
     return detail::ask_with_lambda<future>(services_, ref, make);
   }
+  /// The same for an `entity_ref`. For a `sharded_ref`, `make` returns a `shard_envelope`.
+  template <class Ref, class Make, class = typename Ref::entity_protocol,
+            detail::if_takes_reply<Make> = 0>
+  auto ask(const Ref& ref, Make make) {
+    return ref.template ask_with_lambda_from<future>(services_, make);
+  }
   template <class MessageNeedsExactlyOneReplyTo, template <class> class Ref, class Protocol,
             class... Fields>
     requires detail::asks_no_request<MessageNeedsExactlyOneReplyTo, Protocol>
@@ -136,9 +142,16 @@ class actor_system {
                 duration delay) {
     detail::set_timer_once(services_, key, to, std::forward<Message>(message), delay);
   }
-  template <class Protocol, class NotInProtocol>
+  /// The same for an entity. The timer is in the memory of this node, and is lost with it.
+  template <class Protocol, class Message>
+    requires accepts<Protocol, std::remove_cvref_t<Message>>
+  void schedule(std::string_view key, const entity_ref<Protocol>& to, Message&& message,
+                duration delay) {
+    to.schedule_from(services_, key, std::forward<Message>(message), delay);
+  }
+  template <template <class> class Ref, class Protocol, class NotInProtocol>
     requires(!accepts<Protocol, std::remove_cvref_t<NotInProtocol>>)
-  void schedule(std::string_view key, const actor_ref<Protocol>& to, NotInProtocol,
+  void schedule(std::string_view key, const Ref<Protocol>& to, NotInProtocol,
                 duration delay) = delete;
   /// Sends a copy of `message` to `to` after each `interval`, at a fixed rate, until
   /// `cancel_schedule` or until the actor stops. Messages that could not be sent in time are
@@ -151,11 +164,18 @@ class actor_system {
             duration interval) {
     detail::set_timer_again(services_, key, to, message, interval);
   }
-  template <class Protocol, class NotACopyableMessageOfProtocol>
+  /// The same for an entity. Each message starts the entity if it does not run.
+  template <class Protocol, class Message>
+    requires accepts<Protocol, Message> && std::is_copy_constructible_v<Message>
+  void tick(std::string_view key, const entity_ref<Protocol>& to, const Message& message,
+            duration interval) {
+    to.tick_from(services_, key, message, interval);
+  }
+  template <template <class> class Ref, class Protocol, class NotACopyableMessageOfProtocol>
     requires(!accepts<Protocol, NotACopyableMessageOfProtocol> ||
              !std::is_copy_constructible_v<NotACopyableMessageOfProtocol>)
-  void tick(std::string_view key, const actor_ref<Protocol>& to,
-            const NotACopyableMessageOfProtocol&, duration interval) = delete;
+  void tick(std::string_view key, const Ref<Protocol>& to, const NotACopyableMessageOfProtocol&,
+            duration interval) = delete;
   /// Cancels a `schedule` or `tick`. Does nothing if there is none with this key.
   void cancel_schedule(std::string_view key) { detail::cancel_timer(services_, key); }
 

@@ -11,6 +11,9 @@
 
 namespace casty {
 
+template <class Protocol>
+class entity_ref;
+
 namespace detail {
 
 struct system_services;

@@ -16,6 +16,7 @@
 #include "casty/actor.hpp"
 #include "casty/cluster/system.hpp"
 #include "casty/persistence/journal.hpp"
+#include "casty/sharding/detail/entity_ask.hpp"
 #include "casty/sharding/detail/shard_messages.hpp"
 #include "casty/sharding/detail/shard_number.hpp"
 #include "casty/sharding/detail/typed_request.hpp"
@@ -49,61 +50,11 @@ void check_deadline(duration deadline);
 /// @throws  `casty::error` with bad_argument if the actor is not an entity of this protocol.
 void passivate_entity(const actor_handle& entity, const void* protocol);
 
-/// True if an ask of this thread must fail unsent, because its node leaves the cluster.
-[[nodiscard]] bool is_too_late(const system_services* asker) noexcept;
-[[nodiscard]] constexpr bool is_too_late(const cell* /*asker*/) noexcept { return false; }
-
 /// The shard actors of a type on this node, by number.
 using shard_actors = std::shared_ptr<const std::vector<actor_handle>>;
 
 /// @throws  `casty::error` with bad_argument if there is no such shard.
 [[nodiscard]] journal events_of_shard(const shard_actors& shards, std::uint32_t shard);
-
-// Returns the message that `build` constructs in the given storage.
-template <class Message, class Build>
-[[nodiscard]] Message built(const Build& build) {
-  struct holder {
-    alignas(Message) unsigned char storage[sizeof(Message)];
-    Message* made = nullptr;
-    ~holder() {
-      if (made != nullptr) {
-        made->~Message();
-      }
-    }
-  } held;
-  build(static_cast<void*>(held.storage));
-  held.made = std::launder(reinterpret_cast<Message*>(held.storage));
-  return std::move(*held.made);
-}
-
-// Opens an ask, and passes the request to `send`.
-template <template <class> class Ask, class Message, class Asker, class Send, class... Fields>
-[[nodiscard]] auto ask_entity(Asker* asker, const actor_handle& shard, std::string_view id,
-                              const Send& send, Fields&&... fields) {
-  using reply_type = reply_of<Message>;
-  constexpr unsigned leading = reply_at<Message>;
-  constexpr unsigned trailing = sizeof...(Fields);
-  static_assert(trailing >= leading, "casty: fields before the reply_to are missing");
-  static_assert(alignof(reply_type) <= block_unit,
-                "casty: a reply is aligned to more than 64 bytes");
-  ask_state* const block =
-      detail::open_ask(asker, entity_reply_operations_of<reply_type, Message>, shard);
-  detail::name_entity(block, id);
-  awaitable_with<Ask<reply_type>, Fields...> made = ask_access::make<Ask<reply_type>>(block);
-  reply_to<reply_type> reply = reply_access::make<reply_type>(block);
-  if (detail::is_too_late(asker)) [[unlikely]] {
-    reply_access::fail(reply, errc::system_terminated);
-    return made;
-  }
-  meta::argument_pack<std::make_integer_sequence<unsigned, trailing>, Fields...> pack{
-      {std::forward<Fields>(fields)}...};
-  send(block, detail::built<Message>([&](void* storage) {
-         detail::build_request<Message>(storage, std::make_integer_sequence<unsigned, leading>{},
-                                        std::make_integer_sequence<unsigned, trailing - leading>{},
-                                        pack, std::move(reply));
-       }));
-  return made;
-}
 
 }  // namespace detail
 
@@ -114,6 +65,11 @@ template <class Protocol>
 class exactly_once_ref {
  public:
   // For `ask` of a system and of a context.
+  using entity_protocol = Protocol;
+  template <template <class> class Ask, class Asker, class Make>
+  [[nodiscard]] auto ask_with_lambda_from(Asker* asker, Make& make) const {
+    return detail::ask_entity_with_lambda<Ask, detail::made_by<Make>>(*this, asker, make);
+  }
   template <template <class> class Ask, class Message, class Asker, class... Fields>
   [[nodiscard]] auto ask_from(Asker* asker, Fields&&... fields) const {
     if constexpr (!detail::can_be_copied<Message>) {
@@ -147,7 +103,7 @@ class exactly_once_ref {
   duration deadline_;
 };
 
-/// A message and the id of its entity, for `sharded_ref::tell`.
+/// A message and the id of its entity, for `sharded_ref::tell`, and for an ask with a lambda.
 template <class Message>
 struct shard_envelope {
   std::string id;
@@ -218,6 +174,11 @@ class entity_ref {
     return left.shard_ == right.shard_ && left.id_ == right.id_;
   }
   // For `ask` of a system and of a context.
+  using entity_protocol = Protocol;
+  template <template <class> class Ask, class Asker, class Make>
+  [[nodiscard]] auto ask_with_lambda_from(Asker* asker, Make& make) const {
+    return detail::ask_entity_with_lambda<Ask, detail::made_by<Make>>(*this, asker, make);
+  }
   template <template <class> class Ask, class Message, class Asker, class... Fields>
   [[nodiscard]] auto ask_from(Asker* asker, Fields&&... fields) const {
     return detail::ask_entity<Ask, Message>(
@@ -226,6 +187,16 @@ class entity_ref {
           send<Message>(std::move(request), detail::kind_of_asker(asker));
         },
         std::forward<Fields>(fields)...);
+  }
+  // For `schedule` and `tick`. The shard actor finds the entity when the timer expires.
+  template <class Owner, class Message>
+  void schedule_from(Owner* owner, std::string_view key, Message&& message, duration delay) const {
+    detail::routed<std::remove_cvref_t<Message>> sent{{}, id_, std::forward<Message>(message)};
+    detail::set_timer_once(owner, key, shard(), std::move(sent), delay);
+  }
+  template <class Owner, class Message>
+  void tick_from(Owner* owner, std::string_view key, const Message& message, duration span) const {
+    detail::set_timer_again(owner, key, shard(), detail::routed<Message>{{}, id_, message}, span);
   }
 
  private:
@@ -284,6 +255,31 @@ class sharded_ref {
   /// @throws  `casty::error` with bad_argument if `shard` is not below `num_shards()`.
   [[nodiscard]] journal events_of(std::uint32_t shard) const {
     return detail::events_of_shard(shards_, shard);
+  }
+
+  // For `ask` of a system and of a context.
+  using entity_protocol = Protocol;
+  template <template <class> class Ask, class Asker, class Make, class Made = detail::made_by<Make>>
+  [[nodiscard]] auto ask_with_lambda_from(Asker* asker, Make& make) const {
+    if constexpr (detail::is_shard_envelope<Made>) {
+      return detail::ask_entity_with_lambda<Ask, decltype(Made::message)>(*this, asker, make);
+    } else {
+      lambda_makes_no_shard_envelope<Made>::see();
+      return detail::ask_access::make<detail::refused<Ask, Made>>(nullptr);
+    }
+  }
+  // The lambda needs the open ask, so the ask gets its receiver afterwards.
+  template <template <class> class Ask, class Message, class Asker, class Make>
+  [[nodiscard]] auto ask_from(Asker* asker, detail::request_lambda<Make> lambda) const {
+    return detail::ask_entity<Ask, Message, shard_envelope<Message>>(
+        asker, shards_->front(), "",
+        [this, asker](detail::ask_state* ask, shard_envelope<Message>&& sent) {
+          const entity_ref<Protocol> entity = (*this)[std::move(sent.id)];
+          detail::name_receiver(ask, entity.shard_);
+          detail::name_entity(ask, entity.id_);
+          entity.template send<Message>(std::move(sent.message), detail::kind_of_asker(asker));
+        },
+        std::move(lambda));
   }
 
  private:
