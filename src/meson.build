@@ -37,6 +37,7 @@ core_sources = [
   'core/behavior.cpp',
   'core/error.cpp',
   'core/field_numbers.cpp',
+  'core/fork_locks.cpp',
   'core/detail/interceptor.cpp',
   'core/ref_tables.cpp',
   'core/version.cpp',

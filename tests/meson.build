@@ -74,6 +74,7 @@ unit_tests = {
     'runtime/coroutines.cpp',
     'runtime/endings.cpp',
     'runtime/events.cpp',
+    'runtime/threads_fork.cpp',
     'runtime/actor/idle_stop.cpp',
     'runtime/actor/interceptors.cpp',
     'runtime/scheduler/migration.cpp',

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "casty/core/ref.hpp"
+#include "core/fork_locks.hpp"
 
 namespace casty::detail {
 
@@ -25,6 +26,8 @@ registry& tables() {
   static auto* const tables = new registry;  // never destroyed: static destructors may use refs
   return *tables;
 }
+
+[[gnu::constructor]] void hold_tables_during_fork() { hold_during_fork(tables().mutex); }
 
 std::array<std::atomic<const std::uint16_t*>, tables_max> by_number;
 

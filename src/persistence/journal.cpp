@@ -6,6 +6,8 @@
 #include <unordered_map>
 #include <utility>
 
+#include "core/fork_locks.hpp"
+
 namespace casty {
 
 namespace {
@@ -33,6 +35,8 @@ label_table& labels() {
   static auto* const labels = new label_table;  // never destroyed: static destructors may use it
   return *labels;
 }
+
+[[gnu::constructor]] void hold_labels_during_fork() { detail::hold_during_fork(labels().mutex); }
 
 const wire::type_label* keep(const wire::type_label& label) {
   const std::uint64_t hash = wire::fingerprint_of_text(label.name) ^

@@ -55,6 +55,7 @@ TOPICS = {
     "remote/storm",
     "remote/two_schemas",
     "runtime/threads",
+    "runtime/threads_fork",
     "runtime/threads_mailboxes",
     "runtime/turns",
 }

@@ -19,6 +19,7 @@
 #include "cluster/node/socket_platform.hpp"
 #include "cluster/node/store_options.hpp"
 #include "cluster/services/protocols.hpp"
+#include "core/fork_locks.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "remote/node.hpp"
 #include "remote/node_platform.hpp"
@@ -40,6 +41,10 @@ struct protocol_table {
 protocol_table& protocols() {
   static auto* const table = new protocol_table;
   return *table;
+}
+
+[[gnu::constructor]] void hold_protocols_during_fork() {
+  detail::hold_during_fork(protocols().mutex);
 }
 
 // One hostile host must leave file descriptors for other peers, and for the program.

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "casty/core/detail/block.hpp"
+#include "core/fork_locks.hpp"
 #include "runtime/memory/aligned_mmap.hpp"
 #include "runtime/memory/sanitizers.hpp"
 #include "runtime/memory/thread_cache.hpp"
@@ -72,6 +73,13 @@ struct slab_table {
 slab_table& slabs() {
   static auto* const table = new slab_table;  // never destroyed: static destructors may send
   return *table;
+}
+
+[[gnu::constructor]] void hold_blocks_during_fork() {
+  hold_during_fork(slabs().mutex);
+  for (auto& each : depots) {
+    each.hold_during_fork();
+  }
 }
 
 // The caller holds the lock.

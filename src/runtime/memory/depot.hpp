@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/assert.hpp"
+#include "core/fork_locks.hpp"
 #include "runtime/memory/brief_wait.hpp"
 
 namespace casty::detail {
@@ -198,6 +199,7 @@ class depot {
   [[nodiscard]] std::size_t take_least() noexcept {
     return least_.exchange(held(), std::memory_order_relaxed);
   }
+  void hold_during_fork() { detail::hold_during_fork(lock_); }
 
  private:
   [[nodiscard]] bool lock_soon() noexcept {

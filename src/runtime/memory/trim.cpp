@@ -2,6 +2,8 @@
 
 #include <mutex>
 
+#include "core/fork_locks.hpp"
+
 namespace casty::detail {
 
 namespace {
@@ -18,6 +20,8 @@ struct trim_pass {
 };
 
 constinit trim_pass shared;
+
+[[gnu::constructor]] void hold_trim_during_fork() { hold_during_fork(shared.guard); }
 
 // Clocks of systems may differ. A time far behind or ahead of `now` is not recent.
 [[nodiscard]] bool is_recent(std::int64_t then, std::int64_t now) noexcept {

@@ -13,6 +13,7 @@
 #include <string>
 #include <unordered_map>
 
+#include "core/fork_locks.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
 #include "runtime/services/printable_text.hpp"
@@ -52,6 +53,7 @@ class failed_requests {
     const entry& found = entries_[number % entries_.size()];
     return found.number == number ? found.text : "";
   }
+  [[nodiscard]] std::mutex& mutex() noexcept { return mutex_; }
 
  private:
   struct entry {
@@ -86,6 +88,7 @@ class unreachable_nodes {
         reasons_, [&](const auto& each) { return lookup.ends_with(" on " + each.first); });
     return found == reasons_.end() ? "" : found->second;
   }
+  [[nodiscard]] std::mutex& mutex() noexcept { return mutex_; }
 
  private:
   static constexpr std::size_t nodes_max = 1000;
@@ -115,6 +118,7 @@ class described_receivers {
     const auto found = receivers_.find({failure.receiver, failure.generation});
     return found == receivers_.end() ? std::nullopt : std::optional(found->second());
   }
+  [[nodiscard]] std::mutex& mutex() noexcept { return mutex_; }
 
  private:
   std::mutex mutex_;
@@ -125,6 +129,12 @@ class described_receivers {
 described_receivers& receivers() {
   static auto* const table = new described_receivers;
   return *table;
+}
+
+[[gnu::constructor]] void hold_error_texts_during_fork() {
+  hold_during_fork(last_failed_requests.mutex());
+  hold_during_fork(unreachable().mutex());
+  hold_during_fork(receivers().mutex());
 }
 
 // The first byte is the size of the id, up to one more than fits.

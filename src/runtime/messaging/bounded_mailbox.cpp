@@ -11,6 +11,7 @@
 #include "casty/core/reply_to.hpp"
 #include "casty/runtime/ask.hpp"
 #include "core/assert.hpp"
+#include "core/fork_locks.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/messaging/dead_letters.hpp"
@@ -59,6 +60,8 @@ permit_table& permits() {
   static auto* const table = new permit_table;  // never destroyed: static destructors may send
   return *table;
 }
+
+[[gnu::constructor]] void hold_permits_during_fork() { hold_during_fork(permits().mutex); }
 
 permit_counter& counter_at(std::uint32_t number) noexcept {
   return __atomic_load_n(&chunks[number >> chunk_bits],

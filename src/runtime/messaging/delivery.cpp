@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/assert.hpp"
+#include "core/fork_locks.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/bounded_mailbox.hpp"
 #include "runtime/messaging/dead_letters.hpp"
@@ -107,17 +108,20 @@ void post_to_released_cell(envelope* message) noexcept {
   return next;
 }
 
+constinit std::mutex inboxes_mutex;
+
+[[gnu::constructor]] void hold_inboxes_during_fork() { hold_during_fork(inboxes_mutex); }
+
 }  // namespace
 
 worker_inbox* make_inbox(system_services* system, worker* owner, unsigned number) {
+  const std::lock_guard lock(inboxes_mutex);
   // Never freed. The list lets leak checkers reach the inboxes.
-  static std::mutex mutex;
   static auto* const inboxes = new std::vector<std::unique_ptr<worker_inbox>>;
   auto made = std::make_unique<worker_inbox>();
   made->system = system;
   made->owner = owner;
   made->number = number;
-  const std::lock_guard lock(mutex);
   return inboxes->emplace_back(std::move(made)).get();
 }
 

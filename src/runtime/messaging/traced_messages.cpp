@@ -5,6 +5,7 @@
 #include <new>
 #include <unordered_map>
 
+#include "core/fork_locks.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
@@ -21,9 +22,20 @@ struct trace_table {
 };
 
 // Never destroyed: threads may send after `main`.
-trace_table& table_for(const envelope* message) {
+std::array<trace_table, 16>& trace_tables() {
   static auto* const tables = new std::array<trace_table, 16>;
-  return (*tables)[reinterpret_cast<std::uintptr_t>(message) / block_unit % tables->size()];
+  return *tables;
+}
+
+trace_table& table_for(const envelope* message) {
+  auto& tables = trace_tables();
+  return tables[reinterpret_cast<std::uintptr_t>(message) / block_unit % tables.size()];
+}
+
+[[gnu::constructor]] void hold_traces_during_fork() {
+  for (trace_table& each : trace_tables()) {
+    hold_during_fork(each.mutex);
+  }
 }
 
 void attach(envelope* message, trace_context context) noexcept {

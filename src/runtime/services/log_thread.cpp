@@ -17,6 +17,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/fork_locks.hpp"
+
 namespace casty::detail {
 
 namespace {
@@ -113,7 +115,8 @@ class stderr_writer {
   }
 
   const pid_t process_;
-  spdlog::sinks::stderr_color_sink_mt stderr_;
+  // Without spdlog's global lock of the console, which a child of `fork` could inherit locked.
+  spdlog::sinks::stderr_color_sink_st stderr_;
   std::mutex mutex_;
   std::condition_variable has_lines_;
   std::condition_variable is_written_;
@@ -126,6 +129,9 @@ class stderr_writer {
 
 // Never destroyed: systems and their threads may outlive static objects.
 std::atomic<stderr_writer*> current_writer = nullptr;
+constinit std::mutex writer_start_mutex;
+
+[[gnu::constructor]] void hold_writer_during_fork() { hold_during_fork(writer_start_mutex); }
 
 [[nodiscard]] stderr_writer* writer_of_this_process() noexcept {
   stderr_writer* const writer = current_writer.load(std::memory_order_acquire);
@@ -134,8 +140,7 @@ std::atomic<stderr_writer*> current_writer = nullptr;
 
 // A child process has the memory of its parent, but not the thread.
 [[nodiscard]] stderr_writer& start_writer() {
-  static std::mutex mutex;
-  const std::lock_guard lock(mutex);
+  const std::lock_guard lock(writer_start_mutex);
   if (stderr_writer* const started = writer_of_this_process()) {
     return *started;
   }

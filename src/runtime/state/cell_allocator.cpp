@@ -12,6 +12,7 @@
 #include <new>
 #include <utility>
 
+#include "core/fork_locks.hpp"
 #include "runtime/memory/aligned_mmap.hpp"
 #include "runtime/memory/sanitizers.hpp"
 #include "runtime/memory/thread_cache.hpp"
@@ -129,6 +130,11 @@ struct cell_traits {
 
 constinit depot<cell_traits> shared_cells;
 constinit trim_threshold<cell_traits> threshold;
+
+[[gnu::constructor]] void hold_cells_during_fork() {
+  hold_during_fork(chunks_mutex);
+  shared_cells.hold_during_fork();
+}
 
 struct thread_cells {
   free_chain<cell> free;

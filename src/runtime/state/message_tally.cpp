@@ -2,6 +2,8 @@
 
 #include <mutex>
 
+#include "core/fork_locks.hpp"
+
 namespace casty::detail {
 
 namespace {
@@ -20,6 +22,8 @@ struct label_text {
 constinit std::mutex labels_mutex;
 constinit std::array<label_text, message_labels_max> label_texts;
 constinit std::size_t labels_used = 1;
+
+[[gnu::constructor]] void hold_labels_during_fork() { hold_during_fork(labels_mutex); }
 
 }  // namespace
 
