@@ -1,7 +1,7 @@
 project(
   'casty',
   'cpp',
-  version: '0.1.0',
+  version: '0.4.0',
   license: 'MIT',
   meson_version: '>=1.0.1',
   default_options: [
@@ -22,7 +22,9 @@ python = find_program('python3')
 # Boost: Hana and PFR stand in public headers, Asio in src/ only, all of them without a library.
 # cereal: headers too, seen by whoever includes casty/wire.
 threads = dependency('threads')
-boost = dependency('boost', version: '>=1.81')
+boost_version_min = '1.81'
+cereal_version_min = '1.3.2'
+boost = dependency('boost', version: '>=' + boost_version_min)
 spdlog = dependency('spdlog', version: '>=1.10')
 sqlite = dependency('sqlite3', version: '>=3.40')
 libpq = dependency('libpq', version: '>=14', required: get_option('postgres'))
@@ -56,6 +58,8 @@ if unity_build
   # g++ takes a source file that a unit includes for a header.
   casty_warnings += cpp.get_supported_arguments('-Wno-subobject-linkage')
 endif
+# For code off the paths of messages and writes.
+lightly_optimized = get_option('optimization') in ['2', '3'] ? ['optimization=1'] : []
 
 public = include_directories('include')
 private = include_directories('src')
@@ -74,8 +78,14 @@ endif
 
 # A project that uses casty gets the library and nothing else.
 if not meson.is_subproject()
-  cli11 = dependency('CLI11')
-  subdir('tools/casty')
+  if get_option('cli').allowed() or get_option('examples').allowed()
+    cli11 = dependency('CLI11')
+  endif
+  if get_option('cli').allowed()
+    subdir('tools/casty')
+  else
+    casty_tool = disabler()  # leaves out the tests that run it
+  endif
   if get_option('examples').allowed()
     subdir('examples')
   endif

@@ -23,8 +23,7 @@ if libpq.found()
   )
   install_data('persistence/postgres/journal.sql', install_dir: get_option('datadir') / 'casty')
 endif
-core_sources = [
-  postgres_sources,
+core_sources = postgres_sources + [
   'config/deprecated.cpp',
   'config/dump.cpp',
   'config/load.cpp',
@@ -159,61 +158,6 @@ core_sources = [
   'wire/shared_objects.cpp',
   'wire/skipping.cpp',
 ]
-if unity_build
-  arguments = ['core', meson.current_source_dir(), core_sources]
-  core_sources = custom_target(
-    'core_units',
-    output: run_command(unity, arguments, check: true).stdout().split(),
-    command: [unity, '--into', '@OUTDIR@', arguments],
-  )
-endif
-
-# Until 1.0, each minor version may change the ABI.
-version_parts = meson.project_version().split('.')
-soversion = version_parts[0] == '0' ? '0.' + version_parts[1] : version_parts[0]
-
-exports = meson.current_source_dir() / 'exports.map'
-exports_args = cpp.get_supported_link_arguments('-Wl,--version-script=' + exports)
-
-# Programs do not replace casty's functions, so calls within a library are direct.
-direct_call_args = ['-fno-semantic-interposition', '-fno-plt']
-library_link_args = [
-  exports_args,
-  # nodelete: the log's thread and signal handlers outlive `dlclose`.
-  cpp.get_supported_link_arguments('-Wl,-Bsymbolic-functions', '-Wl,-z,nodelete'),
-]
-
-core_options = {
-  'cpp_args': [
-    casty_warnings,
-    '-DCASTY_VERSION="@0@"'.format(meson.project_version()),
-    direct_call_args,
-  ],
-  'link_args': library_link_args,
-  'link_depends': 'exports.map',
-  'include_directories': [public, private],
-  'dependencies': [threads, boost, cereal, libpq, spdlog, sqlite, tomlplusplus],
-  'version': meson.project_version(),
-  'soversion': soversion,
-  'install': true,
-}
-# pkg-config fails, even for --cflags, when a package of Requires.private is not installed. Meson lists
-# the dependencies of a `library` there. It omits them for a `shared_library`, whose users need none.
-# `build_target` with that type does not have this effect.
-shared = get_option('default_library') == 'shared'
-if shared
-  core_lib = shared_library('casty-core', core_sources, kwargs: core_options)
-else
-  core_lib = library('casty-core', core_sources, kwargs: core_options)
-endif
-# spdlog, toml++ and Asio stay behind the library: users link casty-core and include Boost's headers.
-casty_core_dep = declare_dependency(
-  include_directories: public,
-  link_with: core_lib,
-  dependencies: [threads, boost.partial_dependency(compile_args: true, includes: true), cereal],
-)
-meson.override_dependency('casty-core', casty_core_dep)
-pkg.generate(core_lib, description: 'Actors whose protocols the compiler checks')
 
 observe_sources = [
   'observe/access.cpp',
@@ -240,39 +184,9 @@ foreach file : ['index.html', 'icon.svg', 'page.css', 'page.js', 'parts.js', 'vi
   page_files += {file.underscorify(): import('fs').read('observe/page' / file)}
 endforeach
 configure_file(input: 'observe/page/page_files.hpp.in', output: '@BASENAME@', configuration: page_files)
-if unity_build
-  arguments = ['observe', meson.current_source_dir(), observe_sources]
-  observe_sources = custom_target(
-    'observe_units',
-    output: run_command(unity, arguments, check: true).stdout().split(),
-    command: [unity, '--into', '@OUTDIR@', arguments],
-  )
-endif
-observe_options = {
-  'cpp_args': [casty_warnings, direct_call_args],
-  'link_args': library_link_args,
-  'link_depends': 'exports.map',
-  'include_directories': [public, private],
-  'dependencies': [threads, boost, casty_core_dep],
-  'version': meson.project_version(),
-  'soversion': soversion,
-  'install': true,
-  # The search path of a program does not apply to the libraries that only another library needs.
-  'install_rpath': '$ORIGIN',
-}
-if shared
-  observe_lib = shared_library('casty-observe', observe_sources, kwargs: observe_options)
-else
-  observe_lib = library('casty-observe', observe_sources, kwargs: observe_options)
-endif
-casty_observe_dep = declare_dependency(link_with: observe_lib, dependencies: casty_core_dep)
-meson.override_dependency('casty-observe', casty_observe_dep)
-pkg.generate(
-  observe_lib,
-  description: 'Metrics, health checks and an inspector page for actor systems',
-  requires: core_lib,
-)
 install_subdir('../tools/monitoring', install_dir: get_option('datadir') / 'casty')
+
+library_sources = {'core': core_sources, 'observe': observe_sources}
 
 # Nodes that talk, where there is OpenSSL.
 if libcrypto.found() and libssl.found()
@@ -433,48 +347,6 @@ if libcrypto.found() and libssl.found()
     'simulation/store_server.cpp',
     'simulation/world.cpp',
   ]
-  sharding_files = []  # for tests with planted bugs
-  replication_files = []  # the same
-  foreach source : cluster_sources
-    sharding_files += source.startswith('sharding/') ? files(source) : []
-    foreach folder : ['cluster/services/', 'cluster/state/', 'replication/']
-      replication_files += source.startswith(folder) ? files(source) : []
-    endforeach
-  endforeach
-  if unity_build
-    arguments = ['cluster', meson.current_source_dir(), cluster_sources]
-    cluster_sources = custom_target(
-      'cluster_units',
-      output: run_command(unity, arguments, check: true).stdout().split(),
-      command: [unity, '--into', '@OUTDIR@', arguments],
-    )
-  endif
-  cluster_options = observe_options + {
-    'cpp_args': [casty_warnings, direct_call_args, libpq.found() ? '-DCASTY_HAS_POSTGRES' : []],
-    'dependencies': [threads, boost, casty_observe_dep, libcrypto, libssl],
-  }
-  if shared
-    cluster_lib = shared_library('casty-cluster', cluster_sources, kwargs: cluster_options)
-  else
-    cluster_lib = library('casty-cluster', cluster_sources, kwargs: cluster_options)
-  endif
-  casty_cluster_dep = declare_dependency(
-    include_directories: public,
-    link_with: cluster_lib,
-    dependencies: casty_observe_dep,
-  )
-  meson.override_dependency('casty-cluster', casty_cluster_dep)
-  install_data(
-    '../tools/casty-cert',
-    install_dir: get_option('bindir'),
-    install_mode: 'rwxr-xr-x',
-  )
-  pkg.generate(
-    cluster_lib,
-    description: 'Actors of several nodes, and the cluster they live in',
-    requires: observe_lib,
-  )
-
   ddata_sources = [
     'ddata/batch_lanes.cpp',
     'ddata/claim_table.cpp',
@@ -499,52 +371,154 @@ if libcrypto.found() and libssl.found()
     'ddata/structure.cpp',
     'ddata/survey.cpp',
   ]
-  ddata_files = files(ddata_sources)  # for tests with planted bugs
-  if unity_build
-    arguments = ['ddata', meson.current_source_dir(), ddata_sources]
-    ddata_sources = custom_target(
-      'ddata_units',
-      output: run_command(unity, arguments, check: true).stdout().split(),
-      command: [unity, '--into', '@OUTDIR@', arguments],
-    )
-  endif
-  ddata_options = observe_options + {'dependencies': [threads, boost, casty_cluster_dep]}
-  if shared
-    ddata_lib = shared_library('casty-ddata', ddata_sources, kwargs: ddata_options)
-  else
-    ddata_lib = library('casty-ddata', ddata_sources, kwargs: ddata_options)
-  endif
-  casty_ddata_dep = declare_dependency(
-    include_directories: public,
-    link_with: ddata_lib,
-    dependencies: casty_cluster_dep,
-  )
-  meson.override_dependency('casty-ddata', casty_ddata_dep)
-  pkg.generate(
-    ddata_lib,
-    description: 'Counters, maps, queues and locks that the nodes of a cluster share',
-    requires: cluster_lib,
+  library_sources += {'cluster': cluster_sources, 'ddata': ddata_sources}
+  install_data(
+    '../tools/casty-cert',
+    install_dir: get_option('bindir'),
+    install_mode: 'rwxr-xr-x',
   )
 endif
 
-# `find_package(casty)` of CMake. Static libraries need their private dependencies, too: for these
-# there is pkg-config.
-if shared
-  libdir_to_prefix = []
-  foreach folder : get_option('libdir').split('/')
-    libdir_to_prefix += '..'
-  endforeach
-  package_settings = configuration_data({
-    'VERSION': meson.project_version(),
-    'LIBDIR_TO_PREFIX': '/'.join(libdir_to_prefix),
-    'INCLUDEDIR': get_option('includedir'),
-  })
-  foreach file : ['casty-config.cmake', 'casty-config-version.cmake']
-    configure_file(
-      input: file + '.in',
-      output: file,
-      configuration: package_settings,
-      install_dir: get_option('libdir') / 'cmake/casty',
+# Each library uses the one before it. `needs` are dependencies that its users do not include.
+# The sources in the folders of a unit are compiled together: see decision 58.
+libraries = {
+  'core': {
+    'description': 'Actors whose protocols the compiler checks',
+    'needs': [libpq, spdlog, sqlite, tomlplusplus],
+    'defines': '-DCASTY_VERSION="@0@"'.format(meson.project_version()),
+    'units': {
+      'runtime': ['core', 'runtime', 'wire'],
+      'persistence': ['persistence'],
+      'config': ['testkit', 'config'],
+    },
+  },
+  'observe': {
+    'description': 'Metrics, health checks and an inspector page for actor systems',
+    'units': {'observe': ['observe']},
+  },
+  'cluster': {
+    'description': 'Actors of several nodes, and the cluster they live in',
+    'needs': [libcrypto, libssl],
+    'defines': libpq.found() ? '-DCASTY_HAS_POSTGRES' : [],
+    'units': {
+      'remote': ['net', 'remote'],
+      'sharding': ['replication', 'sharding'],
+      'membership': ['cluster/membership', 'cluster/services', 'cluster/state'],
+      'node': ['cluster/admin', 'cluster/driver', 'cluster/node', 'simulation'],
+      'consensus': ['consensus'],
+    },
+  },
+  'ddata': {
+    'description': 'Counters, maps, queues and locks that the nodes of a cluster share',
+    'units': {'ddata': ['ddata']},
+  },
+}
+# The other units are on the paths of messages and writes. They come first in their library, because
+# the linker keeps the first copy of an inline function.
+levels = {
+  'config': lightly_optimized,
+  'observe': lightly_optimized,
+  'membership': lightly_optimized,
+  'node': lightly_optimized,
+  'consensus': lightly_optimized,
+}
+
+# Until 1.0, each minor version may change the ABI.
+version_parts = meson.project_version().split('.')
+soversion = version_parts[0] == '0' ? '0.' + version_parts[1] : version_parts[0]
+
+exports = meson.current_source_dir() / 'exports.map'
+exports_args = cpp.get_supported_link_arguments('-Wl,--version-script=' + exports)
+
+# Programs do not replace casty's functions, so calls within a library are direct.
+direct_call_args = ['-fno-semantic-interposition', '-fno-plt']
+library_link_args = [
+  exports_args,
+  # nodelete: the log's thread and signal handlers outlive `dlclose`.
+  cpp.get_supported_link_arguments('-Wl,-Bsymbolic-functions', '-Wl,-z,nodelete'),
+]
+
+shared = get_option('default_library') == 'shared'
+public_dependencies = [threads, boost.partial_dependency(compile_args: true, includes: true), cereal]
+# Neither has a file for pkg-config, so that of casty-core has their flags.
+header_libraries = []
+foreach each : [boost, cereal]
+  header_libraries += each.type_name() == 'internal' ? [] : each
+endforeach
+
+unit_files = {}  # these two are for tests with planted bugs
+unit_objects = {}
+lower_library = []
+lower_dependency = public_dependencies
+foreach name, sources : library_sources
+  settings = libraries[name]
+  objects = []
+  foreach unit, folders : settings['units']
+    listed = []
+    foreach folder : folders
+      foreach source : sources
+        listed += source.startswith(folder + '/') ? source : []
+      endforeach
+    endforeach
+    unit_files += {unit: files(listed)}
+    if unity_build
+      listed = custom_target(
+        output: unit + '.cc',
+        command: [unity, '--into', '@OUTDIR@', unit, meson.current_source_dir(), listed],
+      )
+    endif
+    # Only a target can have its own level of optimization.
+    compiled = static_library(
+      'unit-' + unit,
+      listed,
+      cpp_args: [casty_warnings, direct_call_args, settings.get('defines', [])],
+      include_directories: [public, private],
+      dependencies: [public_dependencies, settings.get('needs', [])],
+      override_options: levels.get(unit, []),
+      pic: get_option('default_library') != 'static' or get_option('b_staticpic'),
+      build_by_default: false,
     )
+    unit_objects += {unit: compiled.extract_all_objects(recursive: false)}
+    objects += unit_objects[unit]
   endforeach
-endif
+
+  options = {
+    'objects': objects,
+    'link_language': 'cpp',
+    'link_args': library_link_args,
+    'link_depends': 'exports.map',
+    'dependencies': [lower_dependency, settings.get('needs', [])],
+    'version': meson.project_version(),
+    'soversion': soversion,
+    'install': true,
+    # The search path of a program does not apply to the libraries that only another library needs.
+    'install_rpath': name == 'core' ? '' : '$ORIGIN',
+  }
+  # pkg-config fails, even for --cflags, when a package of Requires.private is not installed. Meson
+  # lists the dependencies of a `library` there. It omits them for a `shared_library`, whose users need
+  # none. `build_target` with that type does not have this effect.
+  if shared
+    built = shared_library('casty-' + name, kwargs: options)
+  else
+    built = library('casty-' + name, kwargs: options)
+  endif
+  pkg.generate(
+    built,
+    description: settings['description'] + '; needs the headers of Boost and cereal',
+    requires: lower_library,
+    libraries: name == 'core' ? header_libraries : [],
+    variables: {'boost_version_min': boost_version_min, 'cereal_version_min': cereal_version_min},
+  )
+  lower_library = built
+  lower_dependency = declare_dependency(
+    include_directories: public,
+    link_with: built,
+    dependencies: lower_dependency,
+  )
+  meson.override_dependency('casty-' + name, lower_dependency)
+  # core_lib and casty_core_dep, and likewise for the others.
+  set_variable(name + '_lib', built)
+  set_variable('casty_@0@_dep'.format(name), lower_dependency)
+endforeach
+
+subdir('cmake')

@@ -463,28 +463,35 @@ foreach suite, listed : unit_tests
     )
   endif
   is_simulation = suite in ['consensus', 'ddata', 'engines', 'membership', 'replication', 'sharding']
+  program = executable(
+    'test_' + suite,
+    sources,
+    cpp_args: [
+      test_args,
+      suite in ['postgres', 'stores'] ? postgres_args : [],
+      suite == 'core' ? '-Wno-psabi' : [],  # g++ has a note for each over-aligned parameter
+    ],
+    include_directories: [private, include_directories('.')],
+    link_with: doctest_main,
+    dependencies: [
+      suite in cluster_suites ? casty_cluster_dep : casty_core_dep,
+      suite == 'ddata' ? casty_ddata_dep : [],
+      doctest,
+      rapidcheck,
+      suite == 'journal' ? sqlite : [],
+      suite == 'net' ? [libcrypto, libssl] : [],
+    ],
+    override_options: is_simulation ? simulation_level : unoptimized,
+  )
+  # A test of the suite seeds runs the same program with all its seeds.
+  has_more_seeds = is_simulation and is_optimized and not sanitized
+  if has_more_seeds
+    test(suite + ' with all seeds', program, suite: 'seeds', timeout: 900)
+  endif
   test(
     suite,
-    executable(
-      'test_' + suite,
-      sources,
-      cpp_args: [
-        test_args,
-        suite in ['postgres', 'stores'] ? postgres_args : [],
-        suite == 'core' ? '-Wno-psabi' : [],  # g++ has a note for each over-aligned parameter
-      ],
-      include_directories: [private, include_directories('.')],
-      link_with: doctest_main,
-      dependencies: [
-        suite in cluster_suites ? casty_cluster_dep : casty_core_dep,
-        suite == 'ddata' ? casty_ddata_dep : [],
-        doctest,
-        rapidcheck,
-        suite == 'journal' ? sqlite : [],
-        suite == 'net' ? [libcrypto, libssl] : [],
-      ],
-      override_options: is_simulation ? simulation_level : unoptimized,
-    ),
+    program,
+    env: has_more_seeds ? {'CASTY_QUICK_SEEDS': 'yes'} : {},
     suite: suite,
     priority: is_simulation or suite == 'postgres' ? 1 : 0,  # the longest tests start first
     timeout: is_simulation or suite == 'postgres' ? 600 : 300,
@@ -518,7 +525,7 @@ if libcrypto.found() and libssl.found() and not sanitized
       dependencies: [casty_core_dep, doctest],
       override_options: simulation_level,
     ),
-    suite: 'consensus',
+    suite: 'planted_bugs',
     timeout: 300,
   )
   test(
@@ -543,7 +550,7 @@ if libcrypto.found() and libssl.found() and not sanitized
       dependencies: [casty_cluster_dep, doctest],
       override_options: simulation_level,
     ),
-    suite: 'consensus',
+    suite: 'planted_bugs',
     timeout: 300,
   )
   # The same for the membership core, which the tests of sharding also use. Raft comes from the
@@ -588,7 +595,7 @@ if libcrypto.found() and libssl.found() and not sanitized
       dependencies: [casty_cluster_dep, doctest],
       override_options: simulation_level,
     ),
-    suite: 'membership',
+    suite: 'planted_bugs',
     timeout: 300,
   )
   test(
@@ -619,7 +626,7 @@ if libcrypto.found() and libssl.found() and not sanitized
       dependencies: [casty_cluster_dep, doctest],
       override_options: simulation_level,
     ),
-    suite: 'sharding',
+    suite: 'planted_bugs',
     timeout: 300,
   )
   test(
@@ -629,7 +636,7 @@ if libcrypto.found() and libssl.found() and not sanitized
       'sharding/journal_claims_planted_bugs.cpp',
       custom_target(
         'claims_with_bugs',
-        input: sharding_files,  # they replace those of the library
+        input: unit_files['sharding'],  # they replace those of the library
         output: 'claims_with_bugs.cc',
         command: [python, files('support/claim_planted_bugs.py'), '@INPUT@', '@OUTPUT@'],
         depend_files: files('support/planted_bugs.py'),
@@ -640,11 +647,11 @@ if libcrypto.found() and libssl.found() and not sanitized
       dependencies: [casty_cluster_dep, doctest],
       override_options: unoptimized,
     ),
-    suite: 'sharding',
+    suite: 'planted_bugs',
     timeout: 300,
   )
-  # Calls within a shared library stay in it. So the program takes the library's objects from an
-  # archive, except those of the folders with the bugs.
+  # Calls within a shared library stay in it. So the program takes the library's objects, except
+  # those of the units with the bugs.
   test(
     'replication_planted_bugs',
     executable(
@@ -653,7 +660,8 @@ if libcrypto.found() and libssl.found() and not sanitized
       custom_target(
         'replication_with_bugs',
         input: [
-          replication_files,
+          unit_files['membership'],
+          unit_files['sharding'],
           '../src/persistence/detail/command_batch.cpp',
           '../src/persistence/detail/entity_base.cpp',
         ],
@@ -663,14 +671,12 @@ if libcrypto.found() and libssl.found() and not sanitized
       ),
       cpp_args: '-w',
       include_directories: [private, include_directories('.')],
-      link_with: [
-        doctest_main,
-        static_library('cluster_objects', objects: cluster_lib.extract_all_objects(recursive: false)),
-      ],
+      link_with: doctest_main,
+      objects: [unit_objects['remote'], unit_objects['node'], unit_objects['consensus']],
       dependencies: [casty_observe_dep, doctest, libcrypto, libssl],
       override_options: unoptimized,
     ),
-    suite: 'replication',
+    suite: 'planted_bugs',
     timeout: 600,
   )
   test(
@@ -680,7 +686,7 @@ if libcrypto.found() and libssl.found() and not sanitized
       'ddata/data_shard_planted_bugs.cpp',
       custom_target(
         'ddata_with_bugs',
-        input: ddata_files,
+        input: unit_files['ddata'],
         output: 'ddata_with_bugs.cc',
         command: [python, files('support/ddata_planted_bugs.py'), '@INPUT@', '@OUTPUT@'],
         depend_files: files('support/planted_bugs.py'),
@@ -691,7 +697,7 @@ if libcrypto.found() and libssl.found() and not sanitized
       dependencies: [casty_cluster_dep, doctest],
       override_options: unoptimized,
     ),
-    suite: 'ddata',
+    suite: 'planted_bugs',
     timeout: 600,
   )
 endif

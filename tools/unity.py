@@ -3,13 +3,13 @@
 
 usage: unity.py [--isolate] [--into OUTPUT_FOLDER] NAME FOLDER SOURCE...
 
-Without --into, it prints the names of the units, which begin with NAME. A unit contains the sources
-of one folder. Each SOURCE is relative to FOLDER, which must be on the include path. Unlike the
-units of Meson, these contain no absolute path, so clones can share a compiler cache.
+Without --into, it prints the names of the units. All sources are in one unit, NAME.cc. Each SOURCE
+is relative to FOLDER, which must be on the include path. Unlike the units of Meson, these contain
+no absolute path, so clones can share a compiler cache.
 
 --isolate puts each source into a namespace of its own, so that tests can use the same names. Their
 headers are included first, outside these namespaces. Such a source cannot specialize a template or
-open a namespace of casty.
+open a namespace of casty. Many sources are dealt out to several units, NAME_0.cpp and so on.
 """
 
 import argparse
@@ -23,12 +23,12 @@ ISOLATED_SOURCES_MAX = 12
 
 
 def units_of(name: str, sources: list[str], isolates: bool) -> dict[str, list[str]]:
+    if not isolates:
+        return {f"{name}.cc": sources}
     units: dict[str, list[str]] = {}
     count = math.ceil(len(sources) / ISOLATED_SOURCES_MAX)
     for at, source in enumerate(sources):
-        folders = pathlib.PurePath(source).parts[:-1]
-        suffix = [str(at * count // len(sources))] if isolates else folders
-        units.setdefault("_".join([name, *suffix]) + ".cpp", []).append(source)
+        units.setdefault(f"{name}_{at * count // len(sources)}.cpp", []).append(source)
     return units
 
 

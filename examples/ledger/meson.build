@@ -48,11 +48,9 @@ ledger_sources = [
   libpq.found() ? 'journal/postgres_place.cpp' : 'journal/no_postgres_place.cpp',
 ]
 if unity_build
-  arguments = ['ledger', meson.current_source_dir(), ledger_sources]
   ledger_sources = custom_target(
-    'ledger_units',
-    output: run_command(unity, arguments, check: true).stdout().split(),
-    command: [unity, '--into', '@OUTDIR@', arguments],
+    output: 'ledger.cc',
+    command: [unity, '--into', '@OUTDIR@', 'ledger', meson.current_source_dir(), ledger_sources],
   )
 endif
 
@@ -64,6 +62,7 @@ if utf8proc.found() and libcrypto.found() and libssl.found()
     cpp_args: casty_warnings,
     include_directories: ledger_include,
     dependencies: [casty_cluster_dep, libcrypto, libpq, sqlite, utf8proc],
+    override_options: lightly_optimized,
   )
   ledger_core_dep = declare_dependency(
     include_directories: ledger_include,
@@ -76,5 +75,6 @@ if utf8proc.found() and libcrypto.found() and libssl.found()
     'options.cpp',
     cpp_args: casty_warnings,
     dependencies: [ledger_core_dep, cli11],
+    override_options: lightly_optimized,
   )
 endif

@@ -32,7 +32,7 @@ std::vector<account_balance> richest(std::span<const account_balance> balances) 
   return top;
 }
 
-std::string seconds_text(double seconds) {
+std::string exact_seconds_text(double seconds) {
   std::array<char, 32> text = {};
   std::snprintf(text.data(), text.size(), "%.3f", seconds);
   return text.data();
@@ -73,7 +73,7 @@ std::string summary_text(const summary& run) {
   add("rejected", std::to_string(run.rejected));
   add("accounts", std::to_string(run.balances.size()));
   add("total_cents", to_string(total_cents(run.balances)));
-  add("seconds", seconds_text(run.seconds));
+  add("seconds", exact_seconds_text(run.seconds));
   add("transactions_per_second", std::to_string(static_cast<std::uint64_t>(rate)));
   add("verified", verified_text(run.verified));
   for (const account_balance& each : richest(run.balances)) {

@@ -13,7 +13,7 @@ namespace ledger {
 
 namespace {
 
-constexpr casty::duration look_up_after = casty::duration::seconds(1);
+constexpr casty::duration check_again_after = casty::duration::seconds(1);
 
 // A journal that has all events in one order.
 class single_journal final : public stored_journal {
@@ -36,7 +36,7 @@ class single_journal final : public stored_journal {
   void add_to(const std::shared_ptr<audit>& result, std::uint64_t last_batch) override {
     const auto reached = system_.spawn(milestone());
     system_.spawn(go_through(journal_, result, last_batch, reached));
-    while (!system_.ask<WhenReached>(reached, last_batch).within(look_up_after).wait()) {
+    while (!system_.ask<WhenReached>(reached, last_batch).within(check_again_after).wait()) {
       failure_.check();
       stopped_.check();
     }

@@ -75,7 +75,7 @@ class writer {
   toml::table& table_;
 };
 
-std::string text_of(const toml::table& table) {
+std::string toml_text_of(const toml::table& table) {
   std::ostringstream text;
   text << toml::toml_formatter(table) << '\n';
   return text.str();
@@ -102,7 +102,7 @@ std::string to_toml(const configuration& from) {
   if (shown.cluster.log != from.cluster.log) {
     text += "# The conninfo or password of cluster.log is set, and left out here.\n";
   }
-  text += detail::text_of(whole);
+  text += detail::toml_text_of(whole);
   for (const named_actor_settings& each : shown.actors) {
     toml::table table;
     detail::writer section(table);
@@ -111,7 +111,7 @@ std::string to_toml(const configuration& from) {
     named.insert_or_assign(each.name, std::move(table));
     toml::table actors;
     actors.insert_or_assign("actors", std::move(named));
-    text += "\n" + detail::text_of(actors);
+    text += "\n" + detail::toml_text_of(actors);
   }
   return text;
 }

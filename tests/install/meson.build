@@ -3,8 +3,8 @@ if libcrypto.found() and libssl.found()
   installed_targets += [cluster_lib, ddata_lib, casty_tool]
 endif
 
-# casty as others use it. A subproject is slow: it compiles the libraries again, unoptimized.
-foreach way : ['subproject', 'installed']
+# casty as others use it. All ways but the first are slow: they compile the libraries again.
+foreach way, suite : {'installed': 'install', 'static': 'slow', 'subproject': 'slow', 'wrap': 'wrap'}
   test(
     way,
     python,
@@ -18,7 +18,7 @@ foreach way : ['subproject', 'installed']
       cpp.cmd_array(),
     ],
     depends: installed_targets,
-    suite: way == 'subproject' ? 'slow' : 'install',
+    suite: suite,
     timeout: 1800,
   )
 endforeach

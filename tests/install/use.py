@@ -1,10 +1,13 @@
 #!/usr/bin/env python3
 """Uses casty from a foreign project, as its users do, and runs what it built.
 
-usage: use.py subproject|installed MESON SOURCE_ROOT BUILD_ROOT WORK_FOLDER COMPILER...
+usage: use.py WAY MESON SOURCE_ROOT BUILD_ROOT WORK_FOLDER COMPILER...
 
-subproject: through a wrap, as a subproject that builds the library and nothing else. Also
-            without the unity build, which hides missing includes in casty's sources.
+wrap:       through a wrap with the git URL of SOURCE_ROOT, as a subproject that builds the libraries
+            and nothing else. It takes the last commit.
+subproject: the same with the present files, and without the unity build, which hides missing
+            includes in casty's sources.
+static:     static libraries without the program casty, found through pkg-config and CMake.
 installed:  installed to a staging folder, found through pkg-config, which finds no other package,
             and through find_package of CMake, if CMake is installed. Checks the names that programs
             load the libraries by.
@@ -43,20 +46,39 @@ def lay_out(source_root, work):
         shutil.copy2(source_root / "tests/install/consumer" / name, work)
 
 
-def as_subproject(meson, source_root, work, environment):
+def as_subproject(meson, source_root, work, environment, is_cloned):
     subprojects = work / "subprojects"
-    subprojects.mkdir(exist_ok=True)
-    shutil.copy2(source_root / "tests/install/consumer/casty.wrap", subprojects)
-    if not (subprojects / "casty").exists():
+    shutil.rmtree(subprojects, ignore_errors=True)
+    subprojects.mkdir()
+    wrap = (source_root / "tests/install/consumer/casty.wrap").read_text()
+    (subprojects / "casty.wrap").write_text(re.sub(r"https://\S+", source_root.as_uri(), wrap))
+    if is_cloned:
+        run([meson, "subprojects", "download", "--sourcedir", work, "casty"])
+    else:
         (subprojects / "casty").symlink_to(source_root)
-    build(meson, work, environment)
+    build(meson, work, environment, "build", f"-Dcasty:unity_build={str(is_cloned).lower()}")
     targets = json.loads(run([meson, "introspect", "--targets", work / "build"]))
     tests = json.loads(run([meson, "introspect", "--tests", work / "build"]))
     built = sorted(target["name"] for target in targets if target["type"] != "custom")
+    built = [name for name in built if not name.startswith("unit-")]
     if built != ["casty-cluster", "casty-core", "casty-ddata", "casty-observe", "data", "hello", "node"] or tests:
         sys.exit(f"as a subproject casty builds {built}, tests {[test['name'] for test in tests]}")
-    build(meson, work, environment, "separate", "-Dcasty:unity_build=false")
-    check_programs(work / "separate", work, environment)
+    return environment
+
+
+def as_static(meson, source_root, build_root, work, environment):
+    # Beside BUILD_ROOT and with the options of tools/test, a compiler cache has all objects.
+    folder, prefix = pathlib.Path(f"{build_root}-static"), work / "prefix"
+    options = ["-Ddebug=false", "-Doptimization=2", "-Db_ndebug=true", "-Ddefault_library=static"]
+    options += [f"-D{part}=disabled" for part in ("cli", "tests", "examples", "bench")]
+    if not (folder / "build.ninja").is_file():
+        run([meson, "setup", f"--prefix={prefix}", *options, folder, source_root], **environment)
+    run([meson, "install", "-C", folder, "--only-changed"], **environment)
+    if unwanted := [*prefix.rglob("*.so"), *prefix.glob("bin/casty")]:
+        sys.exit(f"a static casty without its program installs {unwanted}")
+    environment = {**environment, "PKG_CONFIG_PATH": str(prefix / "lib/pkgconfig")}
+    build(meson, work, environment)
+    build_by_cmake(prefix / "lib", work, environment)
     return environment
 
 
@@ -96,8 +118,8 @@ def build_tutorial(meson, source_root, work, environment):
 
 def build_by_cmake(libdir, work, environment):
     folder = work / "cmake"
-    package = libdir / "cmake/casty"
-    run(["cmake", "-G", "Ninja", "-S", work, "-B", folder, f"-Dcasty_DIR={package}"], **environment)
+    search = f"-DCMAKE_PREFIX_PATH={libdir / 'cmake'}"
+    run(["cmake", "-G", "Ninja", "-S", work, "-B", folder, search], **environment)
     run(["ninja", "-C", folder], **environment)
     check_programs(folder, work, environment)
 
@@ -145,8 +167,10 @@ def main():
     source_root, work = pathlib.Path(source_root), pathlib.Path(work)
     environment = {"CXX": shlex.join(compiler)}
     lay_out(source_root, work)
-    if way == "subproject":
-        environment = as_subproject(meson, source_root, work, environment)
+    if way in ("subproject", "wrap"):
+        environment = as_subproject(meson, source_root, work, environment, way == "wrap")
+    elif way == "static":
+        environment = as_static(meson, source_root, build_root, work, environment)
     else:
         environment = as_installed(meson, build_root, work, environment)
         build_tutorial(meson, source_root, work, environment)

@@ -66,6 +66,7 @@ if is_variable('ledger_core_dep') and ledger_tests.length() > 0
       'CASTY_POSTGRES_BIN': fs.parent(postgres_tools.full_path()),
     } : {},
     suite: 'ledger',
+    priority: 1,  # it mostly waits
     timeout: 400,
   )
   test(

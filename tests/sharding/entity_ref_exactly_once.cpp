@@ -10,6 +10,7 @@
 #include <doctest/doctest.h>
 
 #include "casty/simulation.hpp"
+#include "support/seed_range.hpp"
 #include "support/sharded_accounts.hpp"
 #include "support/simulated_members.hpp"
 
@@ -26,7 +27,7 @@ using support::GetBalance;
 #ifdef CASTY_SANITIZED
 constexpr std::uint64_t seeds = 3;
 #else
-constexpr std::uint64_t seeds = 20;
+const std::uint64_t seeds = support::seeds_of_suite(20);
 #endif
 
 struct State : support::shared_accounts {

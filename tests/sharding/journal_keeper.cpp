@@ -11,6 +11,7 @@
 
 #include "support/claim_scenarios.hpp"
 #include "support/recorded_log.hpp"
+#include "support/seed_range.hpp"
 
 namespace journal_keeper_test {
 
@@ -27,7 +28,7 @@ constexpr std::uint64_t seeds = 12;
 
 template <class State = claimed_bank, class Program, class Scenario>
 void for_each_seed(const Program& program, const Scenario& scenario) {
-  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+  for (std::uint64_t seed = 1; seed <= support::seeds_of_suite(seeds); ++seed) {
     CAPTURE(seed);
     (void)simulation::run<State>(support::three_founders(seed), program, scenario);
   }
@@ -132,7 +133,7 @@ TEST_CASE("sharding/journal_keeper: requests keep their order when they get new 
 }
 
 TEST_CASE("sharding/journal_keeper: two clusters do not take a journal from each other in turn") {
-  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+  for (std::uint64_t seed = 1; seed <= support::seeds_of_suite(seeds); ++seed) {
     CAPTURE(seed);
     CHECK_NOTHROW(support::run_two_clusters(seed));
     CHECK_NOTHROW(support::run_claim_without_leader(seed));

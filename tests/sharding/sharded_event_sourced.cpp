@@ -12,6 +12,7 @@
 
 #include "casty/simulation.hpp"
 #include "support/faulty_journal.hpp"
+#include "support/seed_range.hpp"
 #include "support/sharded_accounts.hpp"
 #include "support/simulated_members.hpp"
 
@@ -28,7 +29,7 @@ constexpr unsigned accounts = 6;
 #ifdef CASTY_SANITIZED
 constexpr std::uint64_t seeds = 3;
 #else
-constexpr std::uint64_t seeds = 20;
+const std::uint64_t seeds = support::seeds_of_suite(20);
 #endif
 
 using State = support::shared_accounts;

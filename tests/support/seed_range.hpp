@@ -2,6 +2,7 @@
 /// The seeds of a family of simulated runs.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <cstdlib>
 #include <exception>
@@ -21,8 +22,15 @@ struct seed_range {
   [[nodiscard]] bool is_long() const noexcept { return last - first >= 49; }
 };
 
+/// A fifth of `seeds` in the quick suites, but no fewer than 3. The suite `seeds` runs all of them.
+inline std::uint64_t seeds_of_suite(std::uint64_t seeds) {
+  const bool is_quick = std::getenv("CASTY_QUICK_SEEDS") != nullptr;
+  return is_quick ? std::min(seeds, std::max<std::uint64_t>(seeds / 5, 3)) : seeds;
+}
+
 inline seed_range chosen_seeds() {
   seed_range seeds;
+  seeds.last = seeds_of_suite(seeds.last);
 #ifdef CASTY_FEW_SEEDS
   seeds.last = 5;
 #endif

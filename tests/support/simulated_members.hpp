@@ -9,6 +9,7 @@
 #include <doctest/doctest.h>
 
 #include "casty/simulation.hpp"
+#include "support/seed_range.hpp"
 
 namespace support {
 
@@ -53,7 +54,7 @@ void on_formed_clusters(unsigned nodes, const Program& program, const Scenario& 
 #else
   constexpr std::uint64_t seeds = 10;
 #endif
-  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+  for (std::uint64_t seed = 1; seed <= support::seeds_of_suite(seeds); ++seed) {
     CAPTURE(seed);
     (void)simulation::run<State>(
         three_founders(seed, nodes), program, [&](simulation::cluster& c, State& state) {

@@ -12,6 +12,7 @@
 #include <boost/json/array.hpp>
 #include <boost/json/value_to.hpp>
 
+#include "json.hpp"
 #include "table.hpp"
 
 namespace tool {
@@ -23,9 +24,6 @@ namespace json = boost::json;
 constexpr const char* incomplete = "A busy worker has not replied, so its actors are missing.\n";
 constexpr double counted_max = 10'000;
 
-std::string text_at(const json::value& from, const char* name) {
-  return json::value_to<std::string>(from.at(name));
-}
 double number_at(const json::value& from, const char* name) {
   return from.at(name).to_number<double>();
 }

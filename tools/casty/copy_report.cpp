@@ -8,6 +8,7 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value_to.hpp>
 
+#include "json.hpp"
 #include "table.hpp"
 
 namespace tool {
@@ -16,11 +17,7 @@ namespace {
 
 namespace json = boost::json;
 
-std::string text_at(const json::value& from, const char* name) {
-  return json::value_to<std::string>(from.at(name));
-}
-
-std::uint64_t number_at(const json::value& from, const char* name) {
+std::uint64_t count_at(const json::value& from, const char* name) {
   return json::value_to<std::uint64_t>(from.at(name));
 }
 
@@ -130,8 +127,8 @@ own_stores own_stores_in(const json::object& status) {
       }
       ++own.count;
       own.draining += is_draining ? 1 : 0;
-      own.copies += number_at(store, "copies");
-      own.shards += number_at(store, "shards");
+      own.copies += count_at(store, "copies");
+      own.shards += count_at(store, "shards");
       own.obstacle = own.obstacle.empty() ? text_at(store, "drain_obstacle") : own.obstacle;
     }
     const auto wanted = json::value_to<std::uint64_t>(copies->at("replicas")) + 1;

@@ -10,6 +10,7 @@
 
 #include "inspect.hpp"
 #include "journal_source.hpp"
+#include "json.hpp"
 #include "observe/query.hpp"
 #include "output.hpp"
 
@@ -19,10 +20,6 @@ namespace {
 
 namespace json = boost::json;
 using visitor = std::function<void(const json::value&)>;
-
-std::string text_at(const json::value& from, const char* name) {
-  return json::value_to<std::string>(from.at(name));
-}
 
 void visit_entities(const journal_source& source, const visitor& visit) {
   for (std::string previous;;) {

@@ -22,14 +22,14 @@ namespace {
 
 namespace filesystem = std::filesystem;
 
-[[noreturn]] void fail(const std::string& path) {
+[[noreturn]] void fail_journal(const std::string& path) {
   throw std::runtime_error(path + ": " + std::generic_category().message(errno));
 }
 
 struct temporary_folder {
   temporary_folder() {
     if (::mkdtemp(path.data()) == nullptr) {
-      fail(path);
+      fail_journal(path);
     }
   }
   temporary_folder(const temporary_folder&) = delete;
@@ -52,7 +52,7 @@ void copy_closed_file(const std::string& path, const std::string& copy) {
   const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "rbe"),
                                                              &std::fclose);
   if (file == nullptr) {
-    fail(path);
+    fail_journal(path);
   }
   struct flock whole = {};
   whole.l_type = F_RDLCK;

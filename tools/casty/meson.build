@@ -1,6 +1,5 @@
 # The program `casty`, with which operators look at a running program and change its cluster.
-casty_tool = executable(
-  'casty',
+tool_sources = [
   'main.cpp',
   'actor_report.cpp',
   'arguments.cpp',
@@ -15,6 +14,16 @@ casty_tool = executable(
   'report.cpp',
   'table.cpp',
   '../../src/net/transport/host_and_port.cpp',  # so that it does not need casty-cluster
+]
+if unity_build
+  tool_sources = custom_target(
+    output: 'casty.cc',
+    command: [unity, '--into', '@OUTDIR@', 'casty', meson.current_source_dir(), tool_sources],
+  )
+endif
+casty_tool = executable(
+  'casty',
+  tool_sources,
   cpp_args: casty_warnings,
   include_directories: private,
   dependencies: [casty_observe_dep, cli11],

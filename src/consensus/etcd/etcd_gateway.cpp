@@ -5,7 +5,11 @@
 #include <string_view>
 
 #include <openssl/evp.h>
+// A program that links a static casty may define the functions of Boost.JSON, too, in any version.
+// So this copy has a namespace of its own.
+#define json casty_json  // NOLINT(readability-identifier-naming)
 #include <boost/json/src.hpp>
+#undef json
 
 #include "casty/core/error.hpp"
 
@@ -13,7 +17,7 @@ namespace casty::consensus {
 
 namespace {
 
-namespace json = boost::json;
+namespace json = boost::casty_json;
 
 // etcd hashes the password with bcrypt.
 constexpr duration login_timeout = duration::seconds(5);

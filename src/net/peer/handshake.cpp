@@ -75,14 +75,14 @@ Body read_body(byte_view bytes, wire::missing_fields missing = wire::missing_fie
   return body;
 }
 
-std::string_view text_of(byte_view bytes) {
+std::string_view characters_of(byte_view bytes) {
   return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
 }
 
 // With their lengths, no byte can move from one body to the other.
 void append_body(std::string& transcript, byte_view body) {
   transcript += std::to_string(body.size()) + ':';
-  transcript += text_of(body);
+  transcript += characters_of(body);
 }
 
 // Without a secret, the proof consists of zeros.

@@ -23,7 +23,7 @@ using certificate_ptr = std::unique_ptr<X509, ended_by<X509_free>>;
 constexpr unsigned host_flags =
     X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS;
 // The most bytes that are encrypted at a time.
-constexpr std::size_t write_bytes = 64U << 10;
+constexpr std::size_t tls_write_bytes = 64U << 10;
 // The greatest size of a TLS record.
 constexpr std::size_t record_bytes = 16U << 10;
 // How long a refused peer has to receive the alert with the reason. Closing at once could discard
@@ -231,7 +231,7 @@ void tls_state::read() {
     switch (SSL_get_error(session_.get(), done)) {
       case SSL_ERROR_WANT_READ:
         // Each request for a new key adds a reply, also if the peer does not read them.
-        if (BIO_ctrl_pending(out_) > write_bytes) {
+        if (BIO_ctrl_pending(out_) > tls_write_bytes) {
           fail("the peer requests new keys, and does not read them");
         }
         return;
@@ -258,7 +258,7 @@ void tls_state::push() {
 void tls_state::encrypt() {
   ERR_clear_error();
   std::size_t count = 0;
-  if (SSL_write_ex(session_.get(), waiting_.data(), std::min(waiting_.size(), write_bytes),
+  if (SSL_write_ex(session_.get(), waiting_.data(), std::min(waiting_.size(), tls_write_bytes),
                    &count) != 1) {
     fail(explain());
     return;

@@ -19,9 +19,9 @@ struct trim_pass {
   trim_counts counts;
 };
 
-constinit trim_pass shared;
+constinit trim_pass shared_pass;
 
-[[gnu::constructor]] void hold_trim_during_fork() { hold_during_fork(shared.guard); }
+[[gnu::constructor]] void hold_trim_during_fork() { hold_during_fork(shared_pass.guard); }
 
 // Clocks of systems may differ. A time far behind or ahead of `now` is not recent.
 [[nodiscard]] bool is_recent(std::int64_t then, std::int64_t now) noexcept {
@@ -40,40 +40,41 @@ constinit trim_pass shared;
 
 trim_result trim_some(trim_state& state, std::int64_t now) noexcept {
   state.has_begun = false;
-  const std::unique_lock lock(shared.guard, std::try_to_lock);
+  const std::unique_lock lock(shared_pass.guard, std::try_to_lock);
   if (!lock.owns_lock()) {
     state = {};  // another thread works on the pass
     return trim_result::later;
   }
   // An old pass is given up, because its counts are outdated.
-  shared.is_in_progress = shared.is_in_progress && is_recent(shared.worked_at, now);
-  shared.worked_at = now;
+  shared_pass.is_in_progress = shared_pass.is_in_progress && is_recent(shared_pass.worked_at, now);
+  shared_pass.worked_at = now;
   // The thread is new to the pass, or the pass is over.
-  if (state.pass != shared.number || !shared.is_in_progress) {
+  if (state.pass != shared_pass.number || !shared_pass.is_in_progress) {
     return_own_blocks();
     return_own_cells();
-    if (!shared.is_in_progress) {
-      if (is_recent(shared.looked_at, now)) {
+    if (!shared_pass.is_in_progress) {
+      if (is_recent(shared_pass.looked_at, now)) {
         state = {};
         return trim_result::later;
       }
-      ++shared.number;
-      shared.looked_at = now;
+      ++shared_pass.number;
+      shared_pass.looked_at = now;
       state.has_begun = true;
-      shared.counts = {};
-      count_idle_blocks(shared.counts);
-      count_idle_cells(shared.counts);
+      shared_pass.counts = {};
+      count_idle_blocks(shared_pass.counts);
+      count_idle_cells(shared_pass.counts);
     }
-    state.pass = shared.number;
+    state.pass = shared_pass.number;
   }
-  shared.counts.handled = 0;
-  shared.is_in_progress = release_idle_blocks(shared.counts) || release_idle_cells(shared.counts);
-  state.handled = shared.counts.handled;
-  if (shared.is_in_progress) {
+  shared_pass.counts.handled = 0;
+  shared_pass.is_in_progress =
+      release_idle_blocks(shared_pass.counts) || release_idle_cells(shared_pass.counts);
+  state.handled = shared_pass.counts.handled;
+  if (shared_pass.is_in_progress) {
     return trim_result::in_progress;
   }
   state.pass = 0;
-  return outcome_of(shared.counts);
+  return outcome_of(shared_pass.counts);
 }
 
 }  // namespace casty::detail

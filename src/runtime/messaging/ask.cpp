@@ -204,7 +204,7 @@ void release_holder(ask_state* block) noexcept {
   }
 }
 
-[[gnu::flatten]] void release_asker(ask_state* block) noexcept {
+void release_asker(ask_state* block) noexcept {
   if (!block->of_thread && block->phase == ask_phase::ready &&
       block->head.operations->destroy == nullptr) [[likely]] {
     release_holder(block);
@@ -297,8 +297,7 @@ bool refuse_second_reply(ask_state* block, const message_operations& operations)
   return false;
 }
 
-// Flattened into one function, like `release_asker`, because each ask takes this path.
-[[gnu::flatten]] void finish_reply(ask_state* block, errc failure) noexcept {
+void finish_reply(ask_state* block, errc failure) noexcept {
   cell* holder = holding_actor();
   if (holder != nullptr && !is_awaited_by(holder, block)) [[unlikely]] {
     block->failure = failure;

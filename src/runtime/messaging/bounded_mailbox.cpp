@@ -42,12 +42,12 @@ struct permit_counter {
   std::atomic<std::int64_t> logs_again_at{0};  // overflows after this time are logged again
 };
 
-constexpr unsigned chunk_bits = 12;
-constexpr std::size_t chunk_size = std::size_t{1} << chunk_bits;
-constexpr std::size_t chunks_max = std::size_t{1} << (32 - chunk_bits);
+constexpr unsigned counter_bits = 12;
+constexpr std::size_t chunk_size = std::size_t{1} << counter_bits;
+constexpr std::size_t counter_chunks_max = std::size_t{1} << (32 - counter_bits);
 
 // Written under the lock. A thread that has a counter's number may read the entry of its chunk.
-permit_counter* chunks[chunks_max];
+permit_counter* counter_chunks[counter_chunks_max];
 
 struct permit_table {
   std::mutex mutex;
@@ -64,7 +64,7 @@ permit_table& permits() {
 [[gnu::constructor]] void hold_permits_during_fork() { hold_during_fork(permits().mutex); }
 
 permit_counter& counter_at(std::uint32_t number) noexcept {
-  return __atomic_load_n(&chunks[number >> chunk_bits],
+  return __atomic_load_n(&counter_chunks[number >> counter_bits],
                          __ATOMIC_ACQUIRE)[number & (chunk_size - 1)];
 }
 
@@ -79,7 +79,7 @@ std::uint32_t take_counter(std::uint32_t capacity, bool throws) {
     if (table.used == UINT32_MAX) {
       throw std::bad_alloc();
     }
-    permit_counter*& chunk = chunks[table.used >> chunk_bits];
+    permit_counter*& chunk = counter_chunks[table.used >> counter_bits];
     if (chunk == nullptr) {
       table.free.reserve(table.free.capacity() + chunk_size);  // so that giving back cannot fail
       __atomic_store_n(&chunk, new permit_counter[chunk_size], __ATOMIC_RELEASE);

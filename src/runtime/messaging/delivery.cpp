@@ -269,8 +269,7 @@ void post_reply(cell* actor, std::uint32_t generation, envelope* message) noexce
   }
 }
 
-// Flattened into one function, because each message between workers takes this path.
-[[gnu::flatten]] void post_to_other_worker(envelope* message) noexcept {
+void post_to_other_worker(envelope* message) noexcept {
   if (has_ended_for(message)) [[unlikely]] {
     current_worker->deliver(message);
     return;

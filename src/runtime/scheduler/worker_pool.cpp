@@ -15,8 +15,8 @@ namespace {
 
 // A request of `is_quiet` for the counters of all workers. Shared, because a worker that is stuck
 // in a handler may reply after the caller has given up.
-struct count_request {
-  count_request(std::size_t workers, duration sleeps_until)
+struct worker_counts_request {
+  worker_counts_request(std::size_t workers, duration sleeps_until)
       : left(static_cast<std::uint32_t>(workers)), sleep_limit(sleeps_until), counts(workers) {}
 
   std::atomic<std::uint32_t> left;
@@ -24,7 +24,7 @@ struct count_request {
   std::vector<worker_count> counts;
 };
 struct count_call : worker_call {
-  count_call(std::shared_ptr<count_request> asked, std::size_t position)
+  count_call(std::shared_ptr<worker_counts_request> asked, std::size_t position)
       : worker_call{&count_call::reply}, request(std::move(asked)), worker(position) {}
 
   static void reply(detail::worker& worker, cell* /*actor*/, worker_call& call) noexcept {
@@ -37,7 +37,7 @@ struct count_call : worker_call {
     }
   }
 
-  std::shared_ptr<count_request> request;
+  std::shared_ptr<worker_counts_request> request;
   std::size_t worker;
 };
 
@@ -213,7 +213,7 @@ bool worker_pool::is_quiet(duration until, duration sleep_limit) {
   std::vector<worker_count> previous_counts;
   const std::vector<worker*> current = all_workers();
   for (int pass = 0; pass < 2; ++pass) {
-    const auto request = std::make_shared<count_request>(current.size(), sleep_limit);
+    const auto request = std::make_shared<worker_counts_request>(current.size(), sleep_limit);
     for (std::size_t each = 0; each < current.size(); ++each) {
       send_to(*current[each]->inbox,
               make_system_message<count_call>(system_message::call, actor_handle{}, request, each));

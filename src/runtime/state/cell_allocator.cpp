@@ -166,7 +166,7 @@ struct thread_cells {
 };
 
 __attribute__((tls_model("initial-exec"))) constinit thread_local thread_cells* own_cells = nullptr;
-__attribute__((tls_model("initial-exec"))) constinit thread_local bool have_ended = false;
+__attribute__((tls_model("initial-exec"))) constinit thread_local bool cells_have_ended = false;
 
 thread_cells::~thread_cells() {
   for (; fresh != fresh_end; ++fresh) {
@@ -174,7 +174,7 @@ thread_cells::~thread_cells() {
   }
   give_all(free, shared_cells);
   own_cells = nullptr;
-  have_ended = true;
+  cells_have_ended = true;
 }
 
 void register_thread() {
@@ -185,7 +185,7 @@ void register_thread() {
 // The first cell that a thread takes or returns registers the thread. While a thread ends, after
 // its cache has been destroyed, each call uses a temporary cache.
 [[gnu::noinline]] cell* take_unregistered() {
-  if (have_ended) {
+  if (cells_have_ended) {
     thread_cells temporary;
     return temporary.take();
   }
@@ -193,7 +193,7 @@ void register_thread() {
   return own_cells->take();
 }
 [[gnu::noinline]] void give_unregistered(cell* dead) noexcept {
-  if (have_ended) {
+  if (cells_have_ended) {
     thread_cells temporary;
     give(dead, temporary.free, shared_cells);
     return;

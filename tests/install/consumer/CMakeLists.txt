@@ -1,7 +1,16 @@
 # The same foreign project, built by CMake.
 cmake_minimum_required(VERSION 3.25)
 project(consumer CXX)
-find_package(casty REQUIRED COMPONENTS core cluster ddata)
+find_package(casty 99 QUIET)
+if(casty_FOUND)
+  message(FATAL_ERROR "casty ${casty_VERSION} claims to be a later version")
+endif()
+find_package(casty 0.1 REQUIRED COMPONENTS core cluster ddata)
+get_target_property(links casty::core INTERFACE_LINK_LIBRARIES)
+if(NOT (Boost::headers IN_LIST links OR casty_Boost_INCLUDE_DIR) OR
+    NOT (cereal::cereal IN_LIST links OR casty_cereal_INCLUDE_DIR))
+  message(FATAL_ERROR "casty::core does not name Boost and cereal: ${links}")
+endif()
 add_executable(hello hello.cpp)
 target_link_libraries(hello casty::core)
 add_executable(node node.cpp)
