@@ -18,23 +18,23 @@ struct User {
 void use_collections(casty::clustered_actor_system& node) {
   auto data = node.distributed();
 
-  auto views = data.counter("page-views", {.shards = 50});
+  auto views = data.counter("page-views");
   views.increment(100).get();
   views.decrement(10).get();
   std::cout << views.get().get() << '\n';  // 90
 
-  auto users = data.map<std::string, User>("users", {.shards = 50});
+  auto users = data.map<std::string, User>("users");
   users.put("alice", User{"Alice", "alice@example.com"}).get();
   std::cout << users.get("alice").get().value_or(User{}).email << '\n';
   std::cout << users.contains("alice").get() << '\n';  // true
   std::cout << users.erase("alice").get() << '\n';     // true: it existed
 
-  auto tags = data.set<std::string>("active-tags", {.shards = 50});
+  auto tags = data.set<std::string>("active-tags");
   std::cout << tags.add("python").get() << '\n';  // true
   std::cout << tags.add("python").get() << '\n';  // false
   std::cout << tags.size().get() << '\n';         // 1
 
-  auto jobs = data.queue<std::string>("work-queue", {.shards = 50});
+  auto jobs = data.queue<std::string>("work-queue");
   jobs.enqueue("task-1").get();
   std::cout << jobs.peek().get().value_or("none") << '\n';     // task-1
   std::cout << jobs.dequeue().get().value_or("none") << '\n';  // task-1
@@ -44,12 +44,12 @@ void use_collections(casty::clustered_actor_system& node) {
 
 // part: coordination
 void coordinate(const casty::distributed_data& data) {
-  auto lock = data.lock("deploy-lock", {.shards = 10});
+  auto lock = data.lock("deploy-lock");
   lock.acquire().get();                           // waits until it is granted
   std::cout << lock.release().get() << '\n';      // true
   std::cout << lock.try_acquire().get() << '\n';  // true: it was free
 
-  auto pool = data.semaphore("db-pool", 5, {.shards = 10});
+  auto pool = data.semaphore("db-pool", 5);
   pool.acquire().get();
   std::cout << pool.release().get() << '\n';  // true
 
