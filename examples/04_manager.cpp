@@ -34,6 +34,7 @@ behavior<Worker> worker(std::string name) {
       [](Quit) { return behaviors::stopped; });
 }
 
+// part: a parent
 using Workers = std::map<std::string, casty::actor_ref<Worker>>;
 
 behavior<Manager> manager() {
@@ -60,6 +61,7 @@ behavior<Manager> manager() {
         return behaviors::same;
       });
 }
+// end of part
 
 void run(casty::actor_system& system) {
   auto boss = system.spawn(manager(), "manager");

@@ -34,6 +34,7 @@ using Items = std::map<std::string, Item>;
 behavior<Cart> active_cart(Items items);
 behavior<Cart> checked_out();
 
+// part: the first state
 behavior<Cart> empty_cart() {
   return behaviors::receive<Cart>(
       [](const AddItem& m) { return active_cart({{m.item.name, m.item}}); },
@@ -43,6 +44,7 @@ behavior<Cart> empty_cart() {
       },
       behaviors::ignore<Checkout>);  // dropped on purpose: the ask fails with no_reply
 }
+// end of part
 
 double total(const Items& items) {
   double sum = 0;

@@ -20,6 +20,7 @@ struct Clear {};
 struct Store : casty::protocol<Put, Get, Clear> {};
 using Entries = std::map<std::string, int>;
 
+// part: a shared state
 casty::behavior<Store> store(Entries entries = {}) {
   return behaviors::with_state<Store>(
       std::move(entries),
@@ -33,6 +34,7 @@ casty::behavior<Store> store(Entries entries = {}) {
       },
       [](Entries&, Clear) { return Entries{}; });  // 2. return the next state
 }  // 3. return a new behavior: `return store(next)`
+// end of part
 
 void run(casty::actor_system& system) {
   auto ref = system.spawn(store());
