@@ -6,7 +6,7 @@ if doxygen.found()
     output: 'Doxyfile',
     configuration: {
       'VERSION': meson.project_version(),
-      'INPUT': meson.project_source_root() / 'include',
+      'ROOT': meson.project_source_root(),
       'OUTPUT': meson.current_build_dir(),
     },
   )
