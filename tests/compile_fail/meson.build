@@ -54,6 +54,7 @@ compile_fail_programs = [
   'persistence/event_sourcing_function_in_event.cpp',
   'persistence/event_sourcing_missing_event_handler.cpp',
   'persistence/event_sourcing_missing_journal.cpp',
+  'persistence/event_sourcing_template_field.cpp',
   'persistence/projection_handler_returns_number.cpp',
   'runtime/ask_get_in_actor.cpp',
   'runtime/ask_overaligned_answer.cpp',

@@ -52,7 +52,7 @@ class page_reader {
 
   template <class Key>
   [[nodiscard]] Key key() const {
-    if constexpr (wire::serializable<Key>) {
+    if constexpr (wire::detail::storable<Key>) {
       return wire::decode<Key>(key_);
     } else {
       detail::throw_error(errc::bad_argument);

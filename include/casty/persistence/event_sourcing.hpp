@@ -59,8 +59,8 @@ consteval auto first_complaint(meta::type_list<Handlers...> handlers) {
 // The diagnostic for the first event that cannot be serialized.
 template <class First, class... Rest>
 consteval auto flaw_among(meta::type_list<First, Rest...>) {
-  if constexpr (sizeof...(Rest) == 0 || !wire::serializable<First>) {
-    return wire::detail::flaw<First>{};
+  if constexpr (sizeof...(Rest) == 0 || !wire::detail::storable<First>) {
+    return wire::detail::stored_flaw<First>{};
   } else {
     return detail::flaw_among(meta::type_list<Rest...>{});
   }
@@ -159,7 +159,7 @@ template <class State, class OnEvent, class OnCommand>
     decltype(detail::explain_clash(messages_of<events>{}))::see();
     return behavior<commands>(outcome::stopped);
   } else {
-    if constexpr (!wire::serializable<State>) {
+    if constexpr (!wire::detail::storable<State>) {
       detail::refuse_snapshots(parts.entity_id, parts.snapshots.events);
     }
     if (parts.commands_per_write == 0) {

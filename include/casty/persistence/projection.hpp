@@ -194,7 +194,11 @@ namespace behaviors {
 template <class OnEvent>
 [[nodiscard]] behavior<projection_step> project(projection<OnEvent> parts) {
   using events = typename OnEvent::protocol;
-  if constexpr (!detail::has_clear_names<messages_of<events>>) {
+  using event_flaw = decltype(detail::flaw_among(messages_of<events>{}));
+  if constexpr (!std::is_same_v<event_flaw, wire::detail::no_flaw>) {
+    decltype(explain(event_flaw{}))::see();
+    return outcome::stopped;
+  } else if constexpr (!detail::has_clear_names<messages_of<events>>) {
     decltype(detail::explain_clash(messages_of<events>{}))::see();
     return outcome::stopped;
   } else if constexpr (detail::all_fit<events, detail::positioned_event_tag,

@@ -30,8 +30,8 @@ struct built_in_array;
 /// - It is neither a number, an enum with a fixed type (`enum class`, `enum e : int`), an
 ///   aggregate, a container of these, nor a type with serialization functions for cereal.
 /// - It is a container whose elements take no bytes.
-/// - It is sent to other nodes, but its name depends on the compiler. Set a name in
-///   `casty::schema`.
+/// - It is stored or sent to other nodes, but its name depends on the compiler, as the name of a
+///   template does. Set a name in `casty::schema`.
 // diagnostic
 template <class Type, class Place, class FieldType>
 struct cannot_be_serialized;
@@ -204,6 +204,16 @@ concept serializable = std::is_same_v<detail::flaw<Type>, detail::no_flaw>;
 /// not of other containers.
 template <class Type>
 concept sendable = std::is_same_v<detail::flaw<Type, detail::to_node>, detail::no_flaw>;
+
+namespace detail {
+
+// A value is stored with its schema, so each struct in it needs a name, as in a message.
+template <class Type>
+using stored_flaw = flaw<Type, std::conditional_t<serializable<Type>, to_node, to_store>>;
+template <class Type>
+concept storable = serializable<Type> && sendable<Type>;
+
+}  // namespace detail
 
 }  // namespace wire
 

@@ -70,7 +70,7 @@ consteval auto key_culprit_of() {
 template <class Value>
 [[nodiscard]] Value decode_value(const wire::type_label& stored, byte_view bytes,
                                  bool skips_fields) {
-  if constexpr (wire::serializable<Value>) {
+  if constexpr (wire::detail::storable<Value>) {
     if (!wire::is_titled<Value>(stored.name)) {
       detail::throw_other_value(stored, wire::label_of<Value>);
     }
@@ -93,7 +93,7 @@ template <class Value>
 
 template <class Value>
 [[nodiscard]] const data_codec* data_codec_of() noexcept {
-  if constexpr (wire::serializable<Value>) {
+  if constexpr (wire::detail::storable<Value>) {
     static constexpr data_codec codec{
         &wire::label_of<Value>,
         [](wire::byte_buffer& to, const void* value) {
@@ -104,14 +104,14 @@ template <class Value>
         }};
     return &codec;
   } else {
-    decltype(explain(wire::detail::flaw<Value>{}))::see();
+    decltype(explain(wire::detail::stored_flaw<Value>{}))::see();
     return nullptr;
   }
 }
 
 template <class Key>
 [[nodiscard]] const data_codec* key_codec_of() noexcept {
-  if constexpr (wire::serializable<Key>) {
+  if constexpr (wire::detail::storable<Key>) {
     using culprit = typename decltype(detail::key_culprit_of<Key>())::type;
     if constexpr (!std::is_void_v<culprit>) {
       cannot_be_a_key<Key, culprit>::see();

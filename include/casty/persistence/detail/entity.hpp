@@ -240,7 +240,7 @@ class entity final : public entity_base {
     return replay_any(event, sequence, messages_of<Events>{});
   }
   [[nodiscard]] const state_codec* codec() const noexcept override {
-    if constexpr (wire::serializable<state_type>) {
+    if constexpr (wire::detail::storable<state_type>) {
       return &codec_of_state<state_type>;
     } else {
       return nullptr;

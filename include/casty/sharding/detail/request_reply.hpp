@@ -22,7 +22,7 @@ template <class Message>
 inline constexpr bool can_be_repeated = false;
 template <request Message>
 inline constexpr bool can_be_repeated<Message> =
-    can_be_copied<Message> && wire::serializable<reply_of<Message>>;
+    can_be_copied<Message> && wire::detail::storable<reply_of<Message>>;
 
 template <class Message>
 [[nodiscard]] auto& reply_field(Message& request) noexcept {
