@@ -101,6 +101,7 @@ public_headers = [
   'casty/wire/schema_lock.hpp',
   'casty/wire/serializable.hpp',
   'casty/wire/detail/shapes.hpp',
+  'casty/wire/detail/times.hpp',
   'casty/wire/shared_objects.hpp',
 ]
 if libcrypto.found() and libssl.found()

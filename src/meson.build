@@ -157,6 +157,7 @@ core_sources = postgres_sources + [
   'wire/schema_tree.cpp',
   'wire/shared_objects.cpp',
   'wire/skipping.cpp',
+  'wire/times.cpp',
 ]
 
 observe_sources = [

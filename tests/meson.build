@@ -366,6 +366,7 @@ unit_tests = {
     'wire/schema_lock.cpp',
     'wire/schema_lock_checks.cpp',
     'wire/serializable.cpp',
+    'wire/times.cpp',
   ],
 }
 
@@ -442,6 +443,7 @@ compiled_alone = [
   'wire/field_plan.cpp',
   'wire/schema.cpp',
   'wire/schema_lock_checks.cpp',
+  'wire/times.cpp',
 ]
 foreach suite, listed : unit_tests
   sources = []

@@ -44,12 +44,12 @@ planned_message plan_message(const wire::protocol_descriptor& descriptor,
                              const peer_schema& theirs) {
   for (unsigned at = 0; at < descriptor.count; ++at) {
     const wire::message_descriptor& ours = descriptor.messages[at];
-    if (ours.is_exact || !may_be_same_type(ours, theirs)) {
+    if (!may_be_same_type(ours, theirs)) {
       continue;
     }
     auto plan = std::make_shared<const wire::field_plan>(ours.description, theirs.description,
                                                          wire::detail::origin::peer);
-    if (plan->fits()) {
+    if (plan->fits() && (!ours.is_exact || plan->has_same_fields())) {
       return {at, std::move(plan)};
     }
   }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "wire/skipping.hpp"
+#include "wire/times.hpp"
 
 namespace casty::wire {
 
@@ -75,12 +76,17 @@ class field_plan::comparison {
     unsigned replies = 0;  // around it
   };
 
-  comparison(field_plan& plan, detail::origin source) noexcept
-      : plan_(&plan), is_peer_(source == detail::origin::peer) {}
+  comparison(field_plan& plan, std::string_view local, detail::origin source) noexcept
+      : plan_(&plan),
+        is_peer_(source == detail::origin::peer),
+        has_own_functions_(local.find('*') != std::string_view::npos) {}
 
   bool compare(const schema_node& local, const schema_node& other, const place& where) {
     if (!have_same_shape(local, other) || (where.replies > 1 && local.text != other.text)) {
       return refuse(where, shown(local) + " here, " + shown(other) + " there");
+    }
+    if (local.kind == schema_kind::fixed) {
+      return compare_times(local, other, where);
     }
     if (local.kind == schema_kind::structure) {
       return compare_structs(local, other, where);
@@ -106,6 +112,7 @@ class field_plan::comparison {
     }
     switch (local.kind) {
       case schema_kind::fixed:
+        return with_common_times(local.text) == with_common_times(other.text);
       case schema_kind::ref:
         return local.text == other.text;
       case schema_kind::structure:
@@ -115,6 +122,25 @@ class field_plan::comparison {
       default:
         return local.size == other.size && local.parts.size() == other.parts.size();
     }
+  }
+
+  // The archives convert all times of one form, also within serialization functions, whose times
+  // are in no schema. Rounding to microseconds could make two keys equal.
+  bool compare_times(const schema_node& local, const schema_node& other, const place& where) {
+    using enum detail::time_form;
+    const auto form = time_form_in(local.text);
+    if (!form) {
+      return true;
+    }
+    const auto other_form = time_form_in(other.text);
+    auto& planned = plan_->other_forms_.at(static_cast<std::size_t>(*form));
+    const bool rounds = form == microseconds || (is_peer_ && form == nanoseconds);
+    if ((planned && planned != other_form) ||
+        (form != other_form && (has_own_functions_ || (where.is_in_key && rounds)))) {
+      return refuse(where, shown(local) + " here, " + shown(other) + " there");
+    }
+    planned = other_form;
+    return true;
   }
 
   bool compare_structs(const schema_node& local, const schema_node& other, place where) {
@@ -164,6 +190,7 @@ class field_plan::comparison {
 
   field_plan* plan_;
   bool is_peer_;
+  bool has_own_functions_;
   std::set<const schema_node*> checked_;
 };
 
@@ -173,7 +200,7 @@ field_plan::field_plan(std::string_view local, std::string_view other, detail::o
   if (own.root() == nullptr || other_.root() == nullptr) {
     difference_ = "a schema is too long, too deep or invalid";
   } else {
-    comparison(*this, source).compare(*own.root(), *other_.root(), {});
+    comparison(*this, local, source).compare(*own.root(), *other_.root(), {});
   }
 }
 
@@ -206,9 +233,10 @@ void input_archive::skip_fields(std::uint64_t key, std::uint64_t known, std::uin
   value_.plan->skip_fields(value_.from, key, known, stored);
 }
 
+namespace {
+
 // A recovery asks for the same few plans again and again.
-std::shared_ptr<const field_plan> detail::plan_for_stored(std::string_view local,
-                                                          std::string_view stored) {
+std::shared_ptr<const field_plan> cached_plan_for(std::string_view local, std::string_view stored) {
   struct cached_plan {
     std::string local;
     std::string stored;
@@ -224,14 +252,30 @@ std::shared_ptr<const field_plan> detail::plan_for_stored(std::string_view local
   if (cache.size() == cached_max) {
     cache.erase(cache.begin());
   }
-  auto plan = std::make_shared<const field_plan>(local, stored, origin::storage);
+  auto plan = std::make_shared<const field_plan>(local, stored, detail::origin::storage);
   cache.push_back({std::string(local), std::string(stored), plan->fits() ? plan : nullptr});
   return cache.back().plan;
 }
 
+}  // namespace
+
+std::shared_ptr<const field_plan> detail::plan_for_stored(std::string_view local,
+                                                          std::string_view stored,
+                                                          bool* has_skipped) {
+  auto plan = cached_plan_for(local, stored);
+  if (plan != nullptr && !plan->unknown_field().empty()) {
+    if (has_skipped == nullptr) {
+      return nullptr;
+    }
+    *has_skipped = true;
+  }
+  return plan;
+}
+
 bool detail::has_more_fields(std::string_view stored, std::string_view local) {
+  bool has_skipped = false;
   return !extends(local, stored) &&
-         (extends(stored, local) || plan_for_stored(local, stored) != nullptr);
+         (extends(stored, local) || (plan_for_stored(local, stored, &has_skipped) && has_skipped));
 }
 
 }  // namespace casty::wire

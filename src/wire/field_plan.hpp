@@ -2,9 +2,11 @@
 /// Compares two schemas of a type, and tells the archives which fields only one of them has.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -21,6 +23,8 @@ namespace casty::wire {
 /// - The other schema adds a field to the key of a map or set. Different keys could become equal.
 /// - A reply within a reply differs. Its writer does not know the other schema.
 ///
+/// Times may have the `detail::time_form` of another standard library.
+///
 /// For a peer, the exceptions apply in both directions, and the names of structs must be equal.
 ///
 /// @thread  Any.
@@ -35,6 +39,13 @@ class field_plan {
   [[nodiscard]] const std::string& unknown_field() const noexcept { return unknown_field_; }
   /// The first field that only the local schema has.
   [[nodiscard]] const std::string& missing_field() const noexcept { return missing_field_; }
+  [[nodiscard]] bool has_same_fields() const noexcept {
+    return unknown_field_.empty() && missing_field_.empty();
+  }
+  /// The form that times of the `local` form have in the other schema.
+  [[nodiscard]] detail::time_form other_form_of(detail::time_form local) const noexcept {
+    return other_forms_.at(static_cast<std::size_t>(local)).value_or(local);
+  }
   /// About the memory of this object.
   [[nodiscard]] std::size_t bytes() const noexcept;
 
@@ -53,7 +64,8 @@ class field_plan {
 
   std::string other_text_;
   schema_tree other_;
-  std::map<std::uint64_t, const schema_node*> other_structs_;  // by the key of the local struct
+  std::map<std::uint64_t, const schema_node*> other_structs_;    // by the key of the local struct
+  std::array<std::optional<detail::time_form>, 4> other_forms_;  // by the local form
   std::string difference_;
   std::string unknown_field_;
   std::string missing_field_;

@@ -24,7 +24,7 @@ std::string text_of_changes(const field_plan& plan) {
   const std::string removed =
       plan.unknown_field().empty() ? "" : plan.unknown_field() + " is removed";
   if (added.empty() && removed.empty()) {
-    return "a struct in it has another name";
+    return "a struct in it has another name, or a time has another unit";
   }
   return added + (added.empty() || removed.empty() ? "" : ", and ") + removed;
 }
@@ -34,7 +34,7 @@ judgement judge_sent(const locked_type& type, const type_label& locked) {
   if (!plan.fits()) {
     return {compatibility::broken, plan.difference()};
   }
-  if (type.is_exact) {
+  if (type.is_exact && !plan.has_same_fields()) {
     return {compatibility::broken, text_of_changes(plan) + ", but the type is exact"};
   }
   return {compatibility::compatible, text_of_changes(plan)};
@@ -46,7 +46,7 @@ std::string obstacle_of(std::string_view reader, std::string_view writer, bool i
     return {};
   }
   const field_plan plan(reader, writer, origin::storage);
-  return plan.fits() && is_exact
+  return plan.fits() && is_exact && !plan.unknown_field().empty()
              ? plan.unknown_field() + " is not skipped, because the type is exact"
              : plan.difference();
 }

@@ -27,6 +27,7 @@
 #include <cereal/types/vector.hpp>
 
 #include "casty/wire/bytes.hpp"
+#include "casty/wire/detail/times.hpp"
 #include "casty/wire/elements.hpp"
 #include "casty/wire/hash_tables.hpp"
 #include "casty/wire/members.hpp"
@@ -345,6 +346,15 @@ void load(input_archive& archive, std::vector<Number, Allocator>& numbers) {
   }
   numbers.resize(count);
   archive(cereal::binary_data(numbers.data(), count * sizeof(Number)));
+}
+
+template <detail::calendar_type Date>
+void save(output_archive& archive, const Date& date) {
+  detail::calendar_codec<Date>::write(archive.bytes(), date);
+}
+template <detail::calendar_type Date>
+void load(input_archive& archive, Date& date) {
+  date = detail::calendar_codec<Date>::read(archive.bytes());
 }
 
 /// Aggregates, and structs that are adapted for Boost.Hana: the number of fields, followed by each

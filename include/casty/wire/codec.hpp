@@ -124,9 +124,11 @@ template <class Type>
   return value;
 }
 
-// Null if the schemas differ in more than fields that can be skipped or defaulted.
+// Null if the schemas differ in more than fields that can be skipped or defaulted, and times that
+// can be converted. Fields are skipped only if `has_skipped` is not null; it is then set to true.
 [[nodiscard]] std::shared_ptr<const field_plan> plan_for_stored(std::string_view local,
-                                                                std::string_view stored);
+                                                                std::string_view stored,
+                                                                bool* has_skipped);
 // True if `stored` has fields at the end of structs that `local` lacks, and is otherwise equal.
 [[nodiscard]] bool has_more_fields(std::string_view stored, std::string_view local);
 
@@ -233,11 +235,9 @@ template <serializable Type>
     if (wire::extends(description_of<Type>, stored.description)) {
       return detail::decode_with<Type>(from, missing_fields::defaulted, storage);
     }
-    if (has_skipped != nullptr && !is_exact<Type>) {
-      if (const auto plan = detail::plan_for_stored(description_of<Type>, stored.description)) {
-        *has_skipped = true;
-        return detail::decode_with<Type>(from, missing_fields::defaulted, storage, plan.get());
-      }
+    if (const auto plan = detail::plan_for_stored(description_of<Type>, stored.description,
+                                                  is_exact<Type> ? nullptr : has_skipped)) {
+      return detail::decode_with<Type>(from, missing_fields::defaulted, storage, plan.get());
     }
   } else if constexpr (upcasted<Type>) {
     using older = older_of<Type>;

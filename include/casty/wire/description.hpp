@@ -8,6 +8,7 @@
 ///   begin with `name=`.
 /// - `*` takes the place of the fields if the struct has serialization functions of its own.
 /// - `^` marks a struct that contains itself.
+/// - A time point of the system clock is `enum<its duration>`.
 /// - An `actor_ref` is `ref<its protocol>`, and a `reply_to` is `reply<type of the reply>`.
 ///
 /// Includes cereal.

@@ -32,6 +32,7 @@ struct built_in_array;
 /// - It is a container whose elements take no bytes.
 /// - It is stored or sent to other nodes, but its name depends on the compiler, as the name of a
 ///   template does. Set a name in `casty::schema`.
+/// - It is a time point of another clock than `std::chrono::system_clock`.
 // diagnostic
 template <class Type, class Place, class FieldType>
 struct cannot_be_serialized;
@@ -193,6 +194,7 @@ namespace wire {
 ///
 /// - numbers (except `long double` and `wchar_t`), enums with a fixed type, and strings
 /// - containers, `std::optional`, `std::variant`, tuples, durations and `std::unique_ptr`
+/// - time points of `std::chrono::system_clock`, and calendar types such as `year_month_day`
 /// - aggregates, and structs adapted for Boost.Hana, of these types
 /// - types with serialization functions for cereal
 template <class Type>

@@ -53,6 +53,12 @@ void end_timed(cell* self, result<Reply>& reply, std::uint64_t events = 0) noexc
 // unreadable, too. So no event is deleted until a recovery has read one of them.
 constexpr std::uint64_t initial_state_only = 0;
 
+// False if a readable snapshot differs only by the compiler or the standard library of its writer.
+bool lacks_fields(const wire::type_label& snapshot, const wire::type_label& state) {
+  return snapshot.version != state.version ||
+         wire::detail::has_more_fields(state.description, snapshot.description);
+}
+
 }  // namespace
 
 void refuse_empty_batches(std::string_view entity) {
@@ -297,7 +303,8 @@ task<void> entity_base::restore(const stored_snapshot& snapshot) {
     throw unreadable_snapshot::from_current_exception(snapshot.sequence);
   }
   sequence_ = snapshot.sequence;
-  if (is_outdated && !is_newer) {
+  if (is_outdated && !is_newer &&
+      lacks_fields(snapshot.state.type.label(), codec()->type().label())) {
     log_defaulted(log_of(self_), outdated);
   }
 }
