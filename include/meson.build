@@ -54,6 +54,7 @@ public_headers = [
   'casty/persistence/effect.hpp',
   'casty/persistence/detail/entity.hpp',
   'casty/persistence/detail/entity_base.hpp',
+  'casty/persistence/detail/event_spelling.hpp',
   'casty/persistence/detail/entity_handlers.hpp',
   'casty/persistence/event_names.hpp',
   'casty/persistence/event_sourcing.hpp',
@@ -101,6 +102,7 @@ public_headers = [
   'casty/wire/schema_lock.hpp',
   'casty/wire/serializable.hpp',
   'casty/wire/detail/shapes.hpp',
+  'casty/wire/detail/spelling.hpp',
   'casty/wire/detail/times.hpp',
   'casty/wire/shared_objects.hpp',
 ]

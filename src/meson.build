@@ -44,6 +44,7 @@ core_sources = postgres_sources + [
   'persistence/detail/entity.cpp',
   'persistence/detail/entity_base.cpp',
   'persistence/detail/entity_base_versions.cpp',
+  'persistence/detail/event_spelling.cpp',
   'persistence/journal.cpp',
   'persistence/detail/journal_client.cpp',
   'persistence/detail/request_records.cpp',
@@ -157,6 +158,7 @@ core_sources = postgres_sources + [
   'wire/schema_tree.cpp',
   'wire/shared_objects.cpp',
   'wire/skipping.cpp',
+  'wire/spelling.cpp',
   'wire/times.cpp',
 ]
 

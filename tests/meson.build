@@ -348,6 +348,7 @@ unit_tests = {
     'persistence/event_sourcing_older.cpp',
     'persistence/event_sourcing_replies.cpp',
     'persistence/event_sourcing_snapshots.cpp',
+    'persistence/event_sourcing_spelling.cpp',
     'persistence/event_sourcing_state_schema.cpp',
     'persistence/event_sourcing_waiting.cpp',
     'persistence/projection.cpp',
@@ -366,6 +367,7 @@ unit_tests = {
     'wire/schema_lock.cpp',
     'wire/schema_lock_checks.cpp',
     'wire/serializable.cpp',
+    'wire/spelling.cpp',
     'wire/times.cpp',
   ],
 }

@@ -59,8 +59,9 @@ void definition_gates::receive(const structure& target, const record& reply) {
   if (waited.empty()) {
     return;
   }
+  const bool is_refused = has_failed && !target.adopt_key_schema(reply.value);
   for (operation& each : waited.mapped()) {
-    if (has_failed && each.target->definition == target.definition) {
+    if (is_refused && each.target->definition == target.definition) {
       each.fail(failure_in(reply.number), reply.value);
     } else {
       pass(std::move(each));

@@ -84,6 +84,7 @@ bool key_tables::find_part(std::string& replies) {
   }
   const map_part& part = found->second;
   if (part.key_schema != selection_.other) {
+    // `structure::adopt_key_schema` parses this text.
     reply_with(replies, errc::schema_mismatch,
                "its keys are " + part.key_schema + ", not " + std::string(selection_.other));
   } else if (part.shards != selection_.count) {

@@ -7,6 +7,7 @@
 #include "ddata/client_port.hpp"
 #include "ddata/gathering.hpp"
 #include "runtime/services/printable_text.hpp"
+#include "wire/spelling.hpp"
 
 namespace casty::ddata {
 
@@ -96,6 +97,30 @@ structure::structure(std::shared_ptr<client_port> client, const detail::data_def
     const party_name& chosen = defined.options->party;
     party = chosen.empty() ? std::string_view(port->settings().address) : chosen.view();
   }
+}
+
+// Shards compare schemas as bytes, because each release must replay their logs with one result.
+bool structure::adopt_key_schema(std::string_view refusal) const {
+  constexpr std::string_view prefix = "its keys are ";
+  record selected = record_reader(selection).next();
+  const std::string suffix = ", not " + std::string(selected.other);
+  if (keys == nullptr || !refusal.starts_with(prefix) || !refusal.ends_with(suffix)) {
+    return false;
+  }
+  const std::string_view stored =
+      refusal.substr(prefix.size(), refusal.size() - prefix.size() - suffix.size());
+  const std::string_view own = keys->label->description;
+  const wire::respelled_text found = wire::respell({own, keys->spelled}, stored);
+  if (found.text != own || stored == selected.other) {
+    return false;
+  }
+  if (found.is_assumed) {
+    wire::warn_of_assumed(own, stored);
+  }
+  selected.other = stored;
+  definition = encoded({.count = selected.count, .other = stored});
+  selection = encoded(selected);
+  return true;
 }
 
 std::uint32_t structure::shard_of_key(std::string_view key) const noexcept {

@@ -28,12 +28,16 @@ struct structure {
     return (home + part) % num_shards;
   }
   [[nodiscard]] std::uint32_t shard_of_key(std::string_view key) const noexcept;
+  /// Continues with the schema of the keys that a refusal of `define` names, if that is the
+  /// handle's schema in the spelling of another compiler.
+  [[nodiscard]] bool adopt_key_schema(std::string_view refusal) const;
 
   std::shared_ptr<client_port> port;
   std::string id;
-  std::string selection;   // the encoded `select`
-  std::string definition;  // of a map or set; else empty
-  std::string subject;     // for errors: " of counter 'views'"
+  // Only the client reads these two, and changes them in `adopt_key_schema`.
+  mutable std::string selection;   // the encoded `select`
+  mutable std::string definition;  // of a map or set; else empty
+  std::string subject;             // for errors: " of counter 'views'"
   std::string party;
   const detail::data_codec* keys;
   const detail::data_codec* values;

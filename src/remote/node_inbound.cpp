@@ -308,7 +308,12 @@ void node::on_lookup(const net::node_identity& from, wire::byte_reader& reader) 
     return position_in(descriptor, each) != descriptor.count ||
            find_plan(each, descriptor) != nullptr;
   };
-  if (descriptor.name == protocol && std::ranges::any_of(fingerprints, is_readable)) {
+  constexpr std::size_t protocol_name_bytes_max = 1U << 10U;  // limits the work for a peer
+  const bool has_name =
+      descriptor.name == protocol ||
+      (protocol.size() <= protocol_name_bytes_max &&
+       wire::detail::accept_spelling({descriptor.name, descriptor.spelled}, protocol));
+  if (has_name && std::ranges::any_of(fingerprints, is_readable)) {
     begin_reply(opcode::resolved);
     std::unique_lock lock(mutex_);
     const auto [number, is_new] = export_actor(found->actor, descriptor);

@@ -1,6 +1,7 @@
 // The schemas of other nodes: reads messages whose fields differ, and refuses all others.
 #include <algorithm>
 #include <memory>
+#include <span>
 #include <string>
 #include <utility>
 
@@ -9,6 +10,7 @@
 #include "remote/node.hpp"
 #include "remote/opcodes.hpp"
 #include "wire/field_plan.hpp"
+#include "wire/spelling.hpp"
 
 namespace casty::remote {
 
@@ -40,20 +42,45 @@ bool may_be_same_type(const wire::message_descriptor& ours, const peer_schema& t
          (ours.name == ours.description && theirs.description.starts_with(theirs.name));
 }
 
+planned_message plan_as(const wire::protocol_descriptor& descriptor, unsigned at,
+                        std::string_view theirs) {
+  const wire::message_descriptor& ours = descriptor.messages[at];
+  auto plan = std::make_shared<const wire::field_plan>(ours.description, theirs,
+                                                       wire::detail::origin::peer);
+  const bool fits = plan->fits() && (!ours.is_exact || plan->has_same_fields());
+  return {at, fits ? std::move(plan) : nullptr};
+}
+
+// The peer may have another compiler. Its name must fit only one message.
+planned_message plan_respelled(const wire::protocol_descriptor& descriptor,
+                               const peer_schema& theirs) {
+  const std::span messages(descriptor.messages, descriptor.count);
+  const auto matches = [&](const wire::message_descriptor& each) {
+    return wire::respell({each.name, each.spelled}, theirs.name).text == each.name;
+  };
+  if (std::ranges::count_if(messages, matches) != 1) {
+    return {};
+  }
+  const auto ours = std::ranges::find_if(messages, matches);
+  const auto found = wire::respell({ours->description, ours->spelled}, theirs.description);
+  planned_message planned =
+      plan_as(descriptor, static_cast<unsigned>(ours - messages.begin()), found.text);
+  if (planned.plan != nullptr && found.is_assumed) {
+    wire::warn_of_assumed(ours->description, theirs.description);
+  }
+  return planned;
+}
+
 planned_message plan_message(const wire::protocol_descriptor& descriptor,
                              const peer_schema& theirs) {
   for (unsigned at = 0; at < descriptor.count; ++at) {
-    const wire::message_descriptor& ours = descriptor.messages[at];
-    if (!may_be_same_type(ours, theirs)) {
-      continue;
-    }
-    auto plan = std::make_shared<const wire::field_plan>(ours.description, theirs.description,
-                                                         wire::detail::origin::peer);
-    if (plan->fits() && (!ours.is_exact || plan->has_same_fields())) {
-      return {at, std::move(plan)};
+    if (may_be_same_type(descriptor.messages[at], theirs)) {
+      if (planned_message planned = plan_as(descriptor, at, theirs.description); planned.plan) {
+        return planned;
+      }
     }
   }
-  return {};
+  return plan_respelled(descriptor, theirs);
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 
 #include "wire/field_plan.hpp"
 #include "wire/lock_file.hpp"
+#include "wire/spelling.hpp"
 
 namespace casty::wire {
 
@@ -30,12 +31,17 @@ std::string text_of_changes(const field_plan& plan) {
 }
 
 judgement judge_sent(const locked_type& type, const type_label& locked) {
-  const field_plan plan(type.label.description, locked.description, origin::peer);
+  const std::string other =
+      respell({type.label.description, type.spelled}, locked.description).text;
+  const field_plan plan(type.label.description, other, origin::peer);
   if (!plan.fits()) {
     return {compatibility::broken, plan.difference()};
   }
   if (type.is_exact && !plan.has_same_fields()) {
     return {compatibility::broken, text_of_changes(plan) + ", but the type is exact"};
+  }
+  if (other != locked.description) {
+    return {compatibility::no_rollback, "its schema was " + std::string(locked.description)};
   }
   return {compatibility::compatible, text_of_changes(plan)};
 }
@@ -80,7 +86,21 @@ judgement judge_stored(const locked_type& type, const type_label& locked) {
           text_of_changes(field_plan(own, locked.description, origin::storage))};
 }
 
-judgement judge(const locked_type& type, const lock_file& lock) {
+// Another compiler's spelling counts only if it fits no other name of the program.
+bool reads_name(const detail::locked_program& program, const locked_type& type,
+                std::string_view name) {
+  const auto fits = [&](const locked_type* each) {
+    return each->is_titled(name) ||
+           respell({each->label.name, each->spelled}, name).text == each->label.name;
+  };
+  const auto competes = [&](const locked_type* each) {
+    return each->label.name != type.label.name && fits(each);
+  };
+  return type.is_titled(name) || (fits(&type) && std::ranges::none_of(program.types, competes));
+}
+
+judgement judge(const detail::locked_program& program, const locked_type& type,
+                const lock_file& lock) {
   const auto is_same = [&](const type_label& locked) {
     return locked.description == type.label.description;
   };
@@ -89,7 +109,7 @@ judgement judge(const locked_type& type, const lock_file& lock) {
   }
   judgement worst;
   for (const type_label& each : lock.types) {
-    if (type.is_titled(each.name)) {
+    if (reads_name(program, type, each.name)) {
       judgement found = type.is_stored ? judge_stored(type, each) : judge_sent(type, each);
       if (found.verdict > worst.verdict) {
         worst = std::move(found);
@@ -127,10 +147,12 @@ std::vector<lock_finding> detail::check_lock(const locked_program& program, std:
     }
   };
   for (const locked_type* const each : program.types) {
-    add(each->label.name, judge(*each, file));
+    add(each->label.name, judge(program, *each, file));
   }
   for (const type_label& locked : file.types) {
-    const auto reads = [&](const locked_type* each) { return each->is_titled(locked.name); };
+    const auto reads = [&](const locked_type* each) {
+      return reads_name(program, *each, locked.name);
+    };
     if (std::ranges::none_of(program.types, reads)) {
       add(locked.name, {compatibility::broken, "the type is removed"});
     }

@@ -13,6 +13,7 @@
 
 #include "support/data_cluster.hpp"
 #include "support/data_versions.hpp"
+#include "support/spelled_types.hpp"
 
 namespace {
 
@@ -42,6 +43,20 @@ TEST_CASE("ddata/map: compare_and_set takes nullopt for an absent key") {
     CHECK(map.compare_and_set("", 4, std::nullopt).get());
     CHECK_FALSE(map.contains("").get());
     CHECK_FALSE(map.erase("").get());
+  });
+}
+
+TEST_CASE("ddata/map: a handle uses the keys and values that another compiler has stored") {
+  with_data([](data_cluster& nodes) {
+    const auto other = nodes[0].map<spelled::OtherPaid, spelled::OtherPaid>("m");
+    CHECK(other.put({1}, {10}).get());
+
+    const auto own = nodes[1].map<spelled::Paid, spelled::Paid>("m");
+
+    CHECK(own.get({1}).get().value_or(spelled::Paid{}).cents == 10);
+    CHECK(own.put({2}, {20}).get());
+    CHECK(nodes[1].map<spelled::Paid, spelled::Paid>("m").size().get() == 2);
+    CHECK(other.contains({2}).get());
   });
 }
 

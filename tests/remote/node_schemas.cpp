@@ -8,6 +8,7 @@
 
 #include "casty/cluster.hpp"
 #include "support/cluster_world.hpp"
+#include "support/spelled_types.hpp"
 
 namespace node_schemas_test {
 
@@ -119,6 +120,24 @@ TEST_CASE("remote/node: a reply with added fields reaches an actor of an older n
 
   REQUIRE(reply.size() == 2);
   CHECK(reply[1].cents == 2);
+}
+
+TEST_CASE("remote/node: a node replies to a node of another compiler and standard library") {
+  const support::cluster_world world(1);
+  world[1].spawn(behaviors::receive<spelled::Extend>([](const spelled::Extend& request) {
+                   request.reply_to.tell(request.deadline + request.by);
+                   return behaviors::same;
+                 }),
+                 "shop");
+  const spelled::Micros deadline(std::chrono::microseconds(5));
+
+  const auto reply =
+      world[0]
+          .ask<spelled::OtherExtend>(find_shop<spelled::OtherExtend>(world), spelled::OtherPaid{},
+                                     deadline, spelled::Days32(2))
+          .get();
+
+  CHECK((reply == deadline + std::chrono::days(2)));
 }
 
 TEST_CASE("remote/node: a lookup fails if the only message has gained a ref") {

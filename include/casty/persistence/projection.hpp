@@ -144,11 +144,16 @@ class projector {
   // Ignores events that are not in the protocol.
   template <class... All>
   void take(const positioned_event& placed, meta::type_list<All...>) {
-    (void)(take_as<All>(placed) || ...);
+    if ((take_as<All>(placed, placed.event) || ...)) {
+      return;
+    }
+    if (const auto renamed =
+            detail::respell_event(placed.event, spelled_events<All...>, unknown_events::skipped)) {
+      (void)(take_as<All>(placed, *renamed) || ...);
+    }
   }
   template <class Event>
-  [[nodiscard]] bool take_as(const positioned_event& placed) {
-    const stored_value& stored = placed.event;
+  [[nodiscard]] bool take_as(const positioned_event& placed, const stored_value& stored) {
     if (!detail::is_stored_as<Event>(stored)) {
       return false;
     }

@@ -14,6 +14,7 @@
 #include "casty/wire/archive.hpp"
 #include "casty/wire/bytes.hpp"
 #include "casty/wire/description.hpp"
+#include "casty/wire/detail/spelling.hpp"
 #include "casty/wire/schema.hpp"
 #include "casty/wire/serializable.hpp"
 
@@ -147,6 +148,17 @@ template <serializable Type>
     return name == detail::label_name_of<Type>;
   }
 }
+
+namespace detail {
+
+// Like `is_titled`, but also accepts the spelling of another compiler; see `accept_spelling`.
+template <class Type>
+[[nodiscard]] bool accept_title(std::string_view name) {
+  return wire::is_titled<Type>(name) ||
+         detail::accept_spelling({label_name_of<Type>, spelling_of<Type>}, name);
+}
+
+}  // namespace detail
 
 /// True if `decode_stored` finds every field of `Type` in bytes with this label, or passes them to
 /// an upcaster. False if a field would get its default value, or if the bytes cannot be read.

@@ -1,6 +1,6 @@
 /// @file
 /// The schema of a type as text, and its fingerprint. Both are equal for all compilers and
-/// platforms.
+/// platforms, except for inline namespaces, and for the units that `std::chrono` leaves open.
 ///
 ///     bank::Deposited/1{i64,text}
 ///

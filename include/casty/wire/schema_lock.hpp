@@ -52,6 +52,7 @@ struct locked_type {
   bool is_exact = false;
   bool (*is_titled)(std::string_view name) = nullptr;
   type_label label;
+  spelling spelled;
   const locked_type* older = nullptr;  // the argument of the upcaster
 };
 
@@ -76,14 +77,15 @@ inline constexpr locked_type locked_as_sent{
     false,
     is_exact<Type>,
     [](std::string_view name) { return name == label_name_of<Type>; },
-    {label_name_of<Type>, version_of<Type>, description_of<Type>}};
+    {label_name_of<Type>, version_of<Type>, description_of<Type>},
+    spelling_of<Type>};
 
 template <class Type>
 inline constexpr locked_type locked_as_stored{true, is_exact<Type>, &wire::is_titled<Type>,
-                                              label_of<Type>};
+                                              label_of<Type>, spelling_of<Type>};
 template <upcasted Type>
 inline constexpr locked_type locked_as_stored<Type>{true, is_exact<Type>, &wire::is_titled<Type>,
-                                                    label_of<Type>,
+                                                    label_of<Type>, spelling_of<Type>,
                                                     &locked_as_stored<older_of<Type>>};
 
 template <bool IsStored, class... Types>

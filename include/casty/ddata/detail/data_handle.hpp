@@ -65,6 +65,7 @@ struct data_codec {
   /// Converts the bytes of another schema to the current one.
   void (*recode)(wire::byte_buffer& to, const wire::type_label& stored, byte_view bytes,
                  bool skips_fields);
+  wire::detail::spelling spelled = {};
 };
 
 struct data_arguments {

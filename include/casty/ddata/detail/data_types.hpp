@@ -71,7 +71,7 @@ template <class Value>
 [[nodiscard]] Value decode_value(const wire::type_label& stored, byte_view bytes,
                                  bool skips_fields) {
   if constexpr (wire::detail::storable<Value>) {
-    if (!wire::is_titled<Value>(stored.name)) {
+    if (!wire::detail::accept_title<Value>(stored.name)) {
       detail::throw_other_value(stored, wire::label_of<Value>);
     }
     bool has_skipped = false;
@@ -101,7 +101,8 @@ template <class Value>
         },
         [](wire::byte_buffer& to, const wire::type_label& stored, byte_view bytes, bool skips) {
           wire::encode(to, detail::decode_value<Value>(stored, bytes, skips));
-        }};
+        },
+        wire::detail::spelling_of<Value>};
     return &codec;
   } else {
     decltype(explain(wire::detail::stored_flaw<Value>{}))::see();

@@ -14,6 +14,7 @@
 #include "casty/core/behaviors.hpp"
 #include "casty/core/detail/deferred_replies.hpp"
 #include "casty/persistence/detail/entity_base.hpp"
+#include "casty/persistence/detail/event_spelling.hpp"
 #include "casty/persistence/detail/entity_handlers.hpp"
 #include "casty/persistence/detail/journal_client.hpp"
 #include "casty/persistence/detail/request_records.hpp"
@@ -212,7 +213,12 @@ class entity final : public entity_base {
   template <class... All>
   [[nodiscard]] bool replay_any(const stored_value& stored, std::uint64_t sequence,
                                 meta::type_list<All...>) {
-    return (replay_as<All>(stored, sequence) || ...);
+    if ((replay_as<All>(stored, sequence) || ...)) {
+      return true;
+    }
+    const auto renamed =
+        detail::respell_event(stored, spelled_events<All...>, unknown_events::fail);
+    return renamed && replay_any(*renamed, sequence, meta::type_list<All...>{});
   }
   template <class Event>
   [[nodiscard]] bool replay_as(const stored_value& stored, std::uint64_t sequence) {

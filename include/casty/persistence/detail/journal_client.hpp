@@ -99,7 +99,8 @@ template <class State>
 
 template <class State>
 [[nodiscard]] bool holds_newer_state(const stored_type& stored) {
-  return wire::is_titled<State>(stored.label().name) && wire::is_newer<State>(stored.label());
+  return wire::is_newer<State>(stored.label()) &&
+         wire::detail::accept_title<State>(stored.label().name);
 }
 
 // @param has_skipped  As for `wire::decode_stored`.
@@ -111,7 +112,7 @@ template <class Value>
       return wire::detail::decode_with<Value>(stored.bytes, wire::missing_fields::refused,
                                               wire::detail::origin::storage);
     }
-    if (!wire::is_titled<Value>(stored.type.label().name)) {
+    if (!wire::detail::accept_title<Value>(stored.type.label().name)) {
       detail::throw_other_type(stored.type, wire::label_of<Value>);
     }
     return wire::decode_stored<Value>(stored.type.label(), stored.bytes, has_skipped);

@@ -75,7 +75,8 @@ inline constexpr message_descriptor message_descriptor_of{label_name_of<Message>
                                                           &type_key<Message>,
                                                           &message_transfer<Message>::deliver,
                                                           &message_transfer<Message>::write,
-                                                          is_exact<Message>};
+                                                          is_exact<Message>,
+                                                          spelling_of<Message>};
 
 // A proxy is a local actor that forwards its messages to an actor on another node. It has the same
 // handler for all messages.
@@ -116,7 +117,8 @@ template <class Protocol, class... Messages>
 struct descriptors_of<Protocol, meta::type_list<Messages...>> {
   static constexpr message_descriptor messages[] = {message_descriptor_of<Messages>...};
   static constexpr protocol_descriptor descriptor{label_name_of<Protocol>, messages,
-                                                  sizeof...(Messages), &spawn_proxy<Protocol>};
+                                                  sizeof...(Messages), &spawn_proxy<Protocol>,
+                                                  spelling_of<Protocol>};
 };
 
 template <class Protocol>

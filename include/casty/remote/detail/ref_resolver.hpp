@@ -10,6 +10,7 @@
 
 #include "casty/core/reply_to.hpp"
 #include "casty/wire/bytes.hpp"
+#include "casty/wire/detail/spelling.hpp"
 
 namespace casty::wire {
 
@@ -139,6 +140,7 @@ struct message_descriptor {
   /// Appends a message of this type, like `write_message`.
   void (*write)(message_writer& to, const void* message);
   bool is_exact;
+  detail::spelling spelled = {};
 };
 
 /// The result of sending a message to another node.
@@ -173,6 +175,7 @@ struct protocol_descriptor {
   casty::detail::actor_handle (*spawn_proxy)(ref_codec& refs,
                                              std::shared_ptr<remote_actor> receiver,
                                              std::string_view path);
+  detail::spelling spelled = {};
 };
 
 }  // namespace casty::wire

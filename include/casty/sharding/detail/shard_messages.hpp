@@ -50,6 +50,7 @@ inline constexpr auto shard_text = [] {
 template <class Type>
 struct shard_schema {
   static constexpr std::string_view name{shard_text<Type>.data(), shard_text<Type>.size()};
+  static constexpr bool is_derived_name = !requires { schema<Type>::name; };
 };
 
 /// The first messages of a shard actor. Their positions do not depend on the protocol, so compiled

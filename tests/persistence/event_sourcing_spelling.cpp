@@ -1,0 +1,75 @@
+#include "casty/persistence/event_sourcing.hpp"
+
+#include <array>
+#include <cstdint>
+
+#include <doctest/doctest.h>
+
+#include "casty/actor.hpp"
+#include "casty/persistence.hpp"
+#include "casty/persistence/detail/event_spelling.hpp"
+#include "casty/testkit/test_system.hpp"
+#include "support/spelled_types.hpp"
+
+namespace {
+
+namespace behaviors = casty::behaviors;
+
+struct Pay {
+  casty::reply_to<std::int64_t> reply_to;
+};
+
+// Starts an entity that has `Paid` as its event and state. Returns its sum before it adds a cent.
+template <class Paid>
+std::int64_t pay(const casty::journal& journal) {
+  casty::testkit::test_system system(1);
+  const auto entity = system.spawn(behaviors::event_sourced(casty::event_sourcing{
+      .entity_id = "a",
+      .journal = journal,
+      .initial_state = Paid{},
+      .on_event = casty::on_event<Paid>(
+          [](Paid sum, const Paid& event) { return Paid{sum.cents + event.cents}; }),
+      .on_command = casty::on_command<Pay>([](const Paid& sum, const Pay& command) {
+        command.reply_to.tell(sum.cents);
+        return behaviors::persisted(Paid{1});
+      }),
+      .snapshots = {.events = 2, .keep = 1, .deletes_events = true}}));
+  const std::int64_t sum = system.ask<Pay>(entity).get();
+  system.drain();
+  return sum;
+}
+
+TEST_CASE("persistence/event_sourcing: an entity recovers from the data of another compiler") {
+  const casty::journal journal = casty::in_memory_journal();
+  for (int count = 0; count < 3; ++count) {
+    pay<spelled::OtherPaid>(journal);
+  }
+
+  CHECK(pay<spelled::Paid>(journal) == 3);
+}
+
+TEST_CASE("persistence/event_sourcing: a projection reads another spelling only if it is certain") {
+  const casty::journal journal = casty::in_memory_journal();
+  pay<spelled::OtherPaid>(journal);
+  std::int64_t sum = 0;
+  casty::testkit::test_system system(1);
+
+  system.spawn(behaviors::project(
+      casty::projection{.journal = journal,
+                        .offset = [] { return std::uint64_t{0}; },
+                        .on_event = casty::on_positioned_event<spelled::Paid>(
+                            [&sum](const spelled::Paid& event) { sum += event.cents; })}));
+  system.drain();
+
+  CHECK(sum == (spelled::is_clang ? 1 : 0));
+}
+
+TEST_CASE("persistence/event_sourcing: a name that fits two events stays unknown") {
+  const casty::wire::detail::spelling gcc{casty::wire::detail::spelled_by::gcc};
+  const std::array<casty::wire::detail::spelled_text, 2> events{{{"v1::A", gcc}, {"v2::A", gcc}}};
+  const casty::stored_value stored{casty::stored_type({"A", 1, "A/1{}"}), {}};
+
+  CHECK_FALSE(casty::detail::respell_event(stored, events, casty::detail::unknown_events::fail));
+}
+
+}  // namespace
