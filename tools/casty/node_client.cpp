@@ -98,7 +98,7 @@ json::object read(const std::string& path, const std::string& reply) {
   if (reply.empty()) {
     throw std::runtime_error(path + ": the node has closed the connection");
   }
-  json::error_code failed;
+  boost::system::error_code failed;
   const json::value value = json::parse(reply, failed, {}, {.max_depth = 2048});
   if (failed || !value.is_object()) {
     throw std::runtime_error(path + ": the node does not reply with JSON");

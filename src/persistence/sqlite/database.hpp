@@ -142,7 +142,7 @@ class execution {
 template <class... Values>
 execution statement::bind(const Values&... values) {
   reset();
-  int position = 0;
+  [[maybe_unused]] int position = 0;
   (bind_one(++position, values), ...);
   return execution(*this);
 }
