@@ -36,6 +36,9 @@ ERRORS = re.compile(r"^// errors: (\d+)$", re.MULTILINE)
 FLAGS = re.compile(r"^// flags: (.+)$", re.MULTILINE)
 LINES = re.compile(r"^// lines: g\+\+ (\d+) clang (\d+)$", re.MULTILINE)
 LINES_MAX = ("12", "25")  # for g++ and for clang
+# g++ 14 quotes the source below each step of an instantiation. Each step counts as one line, as in
+# g++ 12, so that both have the same limits.
+QUOTED_STEP = re.compile(r"^(\S.*?:\d+:\d+:   .*\n)(?:(?: *\d* \|.*|\.+)\n)+", re.MULTILINE)
 KEPT_FLAG = re.compile(r"-(I|D|std=)")
 KEPT_PAIR = ("-I", "-isystem", "-D", "-include")
 
@@ -97,8 +100,9 @@ def mistakes(source, text, output, is_clang):
     if len(errors) != wanted:
         yield f"{len(errors)} errors in place of {wanted}"
     lines_max = int((match.groups() if (match := LINES.search(text)) else LINES_MAX)[is_clang])
-    if len(output.splitlines()) > lines_max:
-        yield f"{len(output.splitlines())} lines, at most {lines_max}"
+    lines = len(QUOTED_STEP.sub(r"\1", output).splitlines())
+    if lines > lines_max:
+        yield f"{lines} lines, at most {lines_max}"
     for expected in EXPECT.finditer(text):
         if expected["compiler"] not in (None, compiler):
             continue
