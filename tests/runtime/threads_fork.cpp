@@ -28,7 +28,7 @@ casty::behavior<Ping> one_reply() {
 casty::behavior<Churn> churner(const std::atomic<bool>& is_over) {
   return behaviors::receive<Churn>([&](casty::actor_context<Churn>& ctx, Churn) {
     for (int each = 0; each < 5000; ++each) {
-      ctx.spawn(one_reply()).tell(Ping{});
+      ctx.spawn(one_reply()).tell(Ping{casty::ignored});
     }
     if (!is_over) {
       ctx.self().tell(Churn{});
