@@ -220,7 +220,9 @@ class reader {
       complain_of_type(key, node, "a number");
       return;
     }
-    const double number = *node.value<double>();
+    // `value<double>` is empty for an integer beyond 2^53.
+    const double number = node.is_integer() ? static_cast<double>(node.as_integer()->get())
+                                            : node.as_floating_point()->get();
     if (!(number >= limits.least && number <= limits.most)) {
       complain_of_range(key, node, number, limits);
     } else {
