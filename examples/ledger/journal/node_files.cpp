@@ -4,13 +4,13 @@
 #include <charconv>
 #include <chrono>
 #include <filesystem>
-#include <fstream>
 #include <string_view>
 #include <system_error>
 #include <utility>
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "casty/persistence/sqlite_journal.hpp"
@@ -154,9 +154,14 @@ void node_files::put_aside(signals& stopped) {
 // All files exist before the first one has content, so a crash cannot make one appear lost.
 void node_files::create_files() const {
   for (unsigned number = 1; number <= nodes_; ++number) {
-    if (!std::ofstream(file_of(number), std::ios::app)) {
-      throw file_error("cannot create " + file_of(number));
+    const std::string file = file_of(number);
+    // A journal keeps the mode of an existing file, and gives it to its log.
+    const int descriptor = ::open(file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);
+    if (descriptor < 0) {
+      const int error = errno;
+      throw file_error("cannot create " + file + ": " + std::generic_category().message(error));
     }
+    ::close(descriptor);
   }
 }
 

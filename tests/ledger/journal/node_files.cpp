@@ -4,6 +4,7 @@
 #include <string>
 
 #include <doctest/doctest.h>
+#include <sys/stat.h>
 
 #include "casty/core/error.hpp"
 
@@ -31,6 +32,18 @@ TEST_CASE_FIXTURE(cluster_folder, "ledger/journal/node_files: a new folder has a
   CHECK(ledger::nodes_in(path) == 2);
   CHECK(files.file_of(2) == path + "/node-2-of-2.sqlite");
   CHECK(support::folder::text_of(files.file_of(2)).starts_with("SQLite format 3"));
+}
+
+TEST_CASE_FIXTURE(cluster_folder, "ledger/journal/node_files: only the owner can read new files") {
+  const mode_t mask = ::umask(0);
+
+  const ledger::node_files files(path, 2, false, stopped);
+  ::umask(mask);
+
+  for (const unsigned number : {1U, 2U}) {
+    CHECK(std::filesystem::status(files.file_of(number)).permissions() ==
+          (std::filesystem::perms::owner_read | std::filesystem::perms::owner_write));
+  }
 }
 
 TEST_CASE_FIXTURE(cluster_folder, "ledger/journal/node_files: a folder in use is refused") {
