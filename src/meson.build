@@ -26,6 +26,7 @@ endif
 core_sources = postgres_sources + [
   'config/deprecated.cpp',
   'config/dump.cpp',
+  'config/foreign_syntax.cpp',
   'config/load.cpp',
   'config/name_pattern.cpp',
   'config/problems.cpp',

@@ -34,6 +34,7 @@ unit_tests = {
   ],
   'config': [
     'config/dump.cpp',
+    'config/foreign_syntax.cpp',
     'config/load.cpp',
     'config/load_broken.cpp',
     'config/name_pattern.cpp',

@@ -14,6 +14,7 @@
 #include <toml++/toml.h>
 
 #include "config/deprecated.hpp"
+#include "config/foreign_syntax.hpp"
 #include "config/name_pattern.hpp"
 #include "config/old_keys.hpp"
 #include "config/problems.hpp"
@@ -195,6 +196,16 @@ class reader {
     report_problem(node, in_quotes(key) + place() + " must be from " + text_of(limits.least) +
                              " to " + text_of(limits.most) + " (is " + text_of(number) + ")");
   }
+  // The warning does not show the value, which may be a secret.
+  void warn_of_variable(std::string_view key, const toml::node& node, std::string_view text) {
+    if (has_variable(text)) {
+      problems_.push_back({node.source().begin,
+                           in_quotes(key) + place() +
+                               " seems to contain a variable, but casty does not replace variables "
+                               "and uses the text as it is; write the value, or set it in the code",
+                           true});
+    }
+  }
   // The error for a string that should be "host:port".
   static std::string bad_address(std::string_view key, std::string_view text) {
     const std::string reason = stray_letter_in(text);
@@ -250,6 +261,7 @@ class reader {
       report_problem(
           node, in_quotes(key) + place() + " must be at most 127 letters, digits, '-', '_', '.'");
     } else {
+      warn_of_variable(key, node, *text);
       field = *text;
     }
   }
@@ -274,6 +286,7 @@ class reader {
       } else if (text->empty()) {
         report_problem(each, in_quotes(key) + place() + " contains an empty string");
       } else {
+        warn_of_variable(key, each, *text);
         field.push_back(*text);
       }
     }
@@ -294,6 +307,7 @@ class reader {
       } else if (!is_address(*text)) {
         report_problem(to, bad_address(key, *text));
       } else {
+        warn_of_variable(key, to, std::string(from.str()) + ' ' + *text);
         field.insert_or_assign(std::string(from.str()), *text);
       }
     }
@@ -356,10 +370,18 @@ std::shared_ptr<const void> read_name(const toml::key& key, std::vector<problem>
   } else if (const std::string excess = excess_of_pattern(name); !excess.empty()) {
     problems.push_back({position, "the regular expression " + in_quotes(name) + " " + excess});
   } else {
+    const std::string meant = expression_for_wildcards(name);
+    const std::string remedy =
+        meant.empty() ? "" : "; '*' and '?' are not wildcards, so write \"" + meant + "\"";
     try {
-      return make_pattern(name);
+      std::shared_ptr<const void> pattern = make_pattern(name);
+      if (!meant.empty()) {
+        problems.push_back({position, in_quotes(name) + " is a regular expression" + remedy, true});
+      }
+      return pattern;
     } catch (const std::regex_error&) {
-      problems.push_back({position, in_quotes(name) + " is not a valid regular expression"});
+      problems.push_back(
+          {position, in_quotes(name) + " is not a valid regular expression" + remedy});
     }
   }
   return {};

@@ -38,7 +38,7 @@ engine::engine(const system_options& options, const casty::platform& requested,
   }
   if (const configuration* const file = options.config.get()) {
     for (const std::string& each : file->warnings) {
-      log.write(log_level::warning, "the configuration has a key without an effect",
+      log.write(log_level::warning, "the configuration may not have the intended effect",
                 {{"reason", each}});
     }
   }
