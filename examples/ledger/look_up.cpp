@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "ledger/bytes.hpp"
+#include "ledger/csv/account_names.hpp"
 #include "ledger/csv/normal_text.hpp"
 #include "ledger/output_file.hpp"
 #include "ledger/progress.hpp"
@@ -22,8 +23,9 @@ std::vector<statement_row> rows_of(const account_options& options, signals& stop
   }
   // Journals of earlier releases may have names that are not normal, so the exact name comes first.
   std::vector<statement_row> rows = journal->statement_of(options.account);
-  const std::string normal = normal_text(options.account).value_or(options.account);
-  if (rows.empty() && normal != options.account) {
+  const std::string text = normal_text(options.account).value_or(options.account);
+  const std::string normal(account_names().account_in(text).value_or(text));
+  if (rows.empty() && !normal.empty() && normal != options.account) {
     rows = journal->statement_of(normal);
   }
   return rows;

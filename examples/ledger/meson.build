@@ -13,6 +13,7 @@ ledger_sources = [
   'cluster/sharded_bank.cpp',
   'cluster/stored_cluster.cpp',
   'cluster/temporary_folder.cpp',
+  'csv/account_names.cpp',
   'csv/cells.cpp',
   'csv/header.cpp',
   'csv/normal_text.cpp',

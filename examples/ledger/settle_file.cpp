@@ -9,6 +9,7 @@
 #include "ledger/batch.hpp"
 #include "ledger/bytes.hpp"
 #include "ledger/fold.hpp"
+#include "ledger/id_order.hpp"
 #include "ledger/journal/books.hpp"
 #include "ledger/journal/place.hpp"
 #include "ledger/output_file.hpp"
@@ -143,7 +144,7 @@ class settling {
       read_up_to(begun);
       mark_ = begun;
     }
-    if (const std::string warning = input_.verbatim_warning(); !warning.empty()) {
+    if (const std::string warning = input_.rules_warning(); !warning.empty()) {
       say(warning);
     }
     // Before this point the batch is incomplete, and must not be settled, because it would differ
@@ -181,6 +182,10 @@ class settling {
   // Returns false at the end.
   bool read_line() {
     const bool read = input_.next(&rejects_);
+    refuse_for(input_.header_flaw());
+    if (const std::optional<std::uint64_t> id = input_.id_read(); id && !is_read_again_) {
+      order_.add(input_.line_number(), *id);
+    }
     has_new_lines_ = has_new_lines_ || (read && !is_settled_);
     if (const std::optional<transaction>& next = input_.found()) {
       has_transactions_ = true;
@@ -198,6 +203,12 @@ class settling {
     return read;
   }
 
+  void refuse_for(const std::string& flaw) const {
+    if (!flaw.empty()) {
+      throw file_error("cannot use " + input_.file().name() + ": " + flaw);
+    }
+  }
+
   // If a signal has interrupted the function, the next call begins the batch again.
   void settle_batch() {
     // A file without a transaction leaves no mark, so the user can correct it without --fresh.
@@ -205,6 +216,7 @@ class settling {
       return;
     }
     if (!mark_) {
+      refuse_for(order_.flaw());
       mark_ = input_.mark(books_->progress().begun.batch + 1);
     }
     do {
@@ -286,6 +298,7 @@ class settling {
   std::shared_ptr<books> books_;
   std::optional<sequential_fold> fold_;
   batch batch_;
+  id_order order_;                  // of the new lines
   std::optional<input_mark> mark_;  // of the batch, when it is complete
   bool has_new_lines_ = false;
   bool has_transactions_ = false;

@@ -22,6 +22,9 @@ namespace ledger {
 /// The releases up to 94109b0 read lines verbatim: quotes and spaces were part of a name. The lines
 /// in their journals are still read so. Later lines are read as CSV, unless the journal has a name
 /// that CSV would change. Then they are read verbatim too, so that a name keeps its account.
+///
+/// Likewise, the lines that 49a5c924 has settled are read by `csv_rules::version_1`. Each name in a
+/// line of an earlier release keeps its account in later lines, also `1002.0`.
 class transaction_reader {
  public:
   /// @param path  "-" for standard input.
@@ -42,13 +45,18 @@ class transaction_reader {
   /// read.
   [[nodiscard]] const std::optional<transaction>& found() const noexcept { return found_; }
 
+  /// The id in the last line, if the line was valid or rejected as `id_not_increasing`.
+  [[nodiscard]] std::optional<std::uint64_t> id_read() const noexcept { return id_read_; }
+  /// The cause and the remedy, if a header cannot be used. Otherwise empty.
+  [[nodiscard]] const std::string& header_flaw() const noexcept { return header_flaw_; }
+
   [[nodiscard]] std::uint64_t line_number() const noexcept { return lines_.lines_taken(); }
   /// The progress in the file, in its own bytes.
   [[nodiscard]] std::uint64_t bytes_taken() const noexcept {
     return text_.source_bytes(lines_.bytes_taken());
   }
-  /// A warning if a line was read verbatim, and has another meaning as CSV. Otherwise empty.
-  [[nodiscard]] std::string verbatim_warning() const;
+  /// A warning if a line was read by earlier rules, and has another meaning now. Otherwise empty.
+  [[nodiscard]] std::string rules_warning() const;
   [[nodiscard]] const input_file& file() const noexcept { return file_; }
 
   /// The position after the last line read. Also valid after an interrupted read.
@@ -60,7 +68,10 @@ class transaction_reader {
   [[nodiscard]] bool is_at(const input_mark& known) const;
 
  private:
+  [[nodiscard]] parsed_line parse(const line& read);
+  [[nodiscard]] parsed_line parse_earlier(const line& read, bool is_verbatim);
   [[nodiscard]] parsed_line parse_verbatim(const line& read);
+  [[nodiscard]] std::string with_rules(std::string digest) const;
 
   input_file file_;
   text_decoder text_;
@@ -68,8 +79,15 @@ class transaction_reader {
   line_reader lines_;
   line_parser parser_;
   line_format csv_format_;
+  line_parser earlier_parser_;
+  line_format earlier_format_;
   std::uint64_t verbatim_lines_ = 0;  // the lines up to this one are read verbatim
-  std::optional<std::uint64_t> first_other_meaning_;
+  std::uint64_t earlier_lines_ = 0;   // and those up to this one by `earlier_parser_`
+  std::optional<std::uint64_t> first_verbatim_name_;
+  std::optional<std::uint64_t> first_other_booking_;
+  std::optional<std::uint64_t> first_valid_reject_;
+  std::string header_flaw_;
+  std::optional<std::uint64_t> id_read_;
   std::size_t last_end_bytes_ = 1;
   std::optional<transaction> found_;
   std::optional<input_mark> before_long_line_;  // while a long line is read in parts

@@ -40,7 +40,7 @@ class verifying {
     }
     input_.continue_journal(progress.begun);
     fold_lines(progress.done);
-    if (const std::string warning = input_.verbatim_warning(); !warning.empty()) {
+    if (const std::string warning = input_.rules_warning(); !warning.empty()) {
       say(warning);
     }
     std::string flaw = first_flaw();

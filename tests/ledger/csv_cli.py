@@ -56,6 +56,18 @@ FORMS = {
     "separator after each row": CLEAN.replace("\n", ",\n"),
     "separator after the header": CLEAN.replace("\n", ",\n", 1),
     "separators after the data": written([COLUMNS, *([*row, "", ""] for row in ROWS)]),
+    "separators after notes": written([[*COLUMNS, "note"], *([*row, "7", ""] for row in ROWS)]),
+    "separators after reversed rows": written([COLUMNS[::-1], *([*row[::-1], ""] for row in ROWS)]),
+    "notes in Windows-1252": CLEAN.encode().replace(b"\n", ",Gebühr\n".encode("cp1252")),
+    "plus signs": CLEAN.replace("\n3", "\n+3").replace("1500", "+1500.0"),
+    "repeated header": written([*TABLE[:3], COLUMNS, *ROWS[2:]]),
+    "joined files": written(TABLE[:3])
+    + "\ufeff"
+    + written((row[::-1] for row in [COLUMNS, *ROWS[2:]]), delimiter=";", quoting=csv.QUOTE_ALL),
+    **{
+        f"{word} for no account": CLEAN.replace(",\n", f",{word}\n")
+        for word in ("NULL", "null", "\\N", "NA", "#N/A", "NaN", "None", "-")
+    },
     "no empty last cell": CLEAN.replace(",\n", "\n"),
     "titles": '# export\n"Account, id",,\n"open\n\n' + CLEAN,
     "most titles": "title\n" * 100 + CLEAN,
@@ -122,7 +134,61 @@ class Forms(CsvTest):
                 self.assertEqual((self.balances(), self.rejects()), (expected, []))
 
 
+class Accounts(CsvTest):
+    JOURNAL = None
+
+    def transfer_to(self, names, missing=""):
+        rows = [[number, "transfer", "70", 1, name] for number, name in enumerate(names, 2)]
+        return self.settle(written([COLUMNS, [1, "deposit", "70.0", 100, missing], *rows]))
+
+    def test_a_number_with_a_zero_fraction_is_the_account_of_the_number(self):
+        self.transfer_to(["4711", "4711.0", "4711,00", "4711.000", "4711.000000", "70.0"])
+        self.assertEqual(self.balances(), {"70": 95, "4711": 5})
+        self.assertEqual(self.reasons(), [(8, "same_account")])
+        self.assertEqual(self.ledger("balance", "in.csv", "4711.0").stdout, b"5\n")
+
+    def test_similar_names_stay_unchanged(self):
+        names = ["47.10", "047.0", "4.000", "47.", "v1.0", "1.0.0", "12E45", "9" * 20, "NA", "Null"]
+        self.transfer_to(names)
+        self.assertEqual(self.balances(), {"70": 90, **dict.fromkeys(names, 1)})
+
+    def test_a_number_that_may_be_rounded_is_rejected(self):
+        done = self.transfer_to(["7.5E+12", "7,5E+12", "7e+16", "7.5E12", "9" * 16 + ".0"])
+        self.assertEqual(self.reasons(), [(line, "rounded_account") for line in range(3, 8)])
+        self.assertIn(b"export the column as text", done.stderr)
+
+    def test_a_missing_value_does_not_receive_money(self):
+        self.transfer_to(["NA", "NULL", "NaN", "#N/A", "#REF!"], missing="NA")
+        self.assertEqual(self.reasons(), [(line, "bad_other_account") for line in range(3, 8)])
+
+
 class Refusals(CsvTest):
+    def test_a_split_value_is_not_taken_for_a_separator_at_the_end(self):
+        header = written([[*COLUMNS, "note"]])
+        split = "5,transfer,a,1,500,b,\n6,transfer,a,1,Ott, Zoë,\n"
+        for above in ("", "1,deposit,a,9,,\n", "1,deposit,a,9,,\n2,deposit,a,9,,,\n"):
+            with self.subTest(above):
+                self.settle(header + above + split + "7,deposit,a,9,,\n")
+                self.assertEqual([reason for _, reason in self.reasons()], ["column_count"] * 2)
+
+    def test_rows_with_the_newest_first_are_refused_and_can_be_sorted(self):
+        for settled in (0, 2):
+            with self.subTest(settled=settled):
+                journal = ("--journal", f"sqlite:{settled}")
+                above = written([COLUMNS, *ROWS[:settled]])
+                self.settle(above, *journal)
+                done = self.settle(above + written(ROWS[settled:][::-1]), *journal, code=2)
+                self.assert_error(done, f"line {settled + 3} has the id 3 after 4; sort the rows")
+                self.settle(CLEAN, *journal)
+                self.assertEqual(self.balances(), BALANCES)
+
+    def test_an_incomplete_further_header_is_refused_and_can_be_corrected(self):
+        content = CLEAN + "id,kind,{},amount_cents,account\n5,transfer,bert,500,anna\n"
+        done = self.settle(content.format("to"), "--journal", "sqlite:j", code=2)
+        self.assert_error(done, "line 6 (id,kind,to,amount_cents,account) is a header")
+        self.settle(content.format("other_account"), "--journal", "sqlite:j")
+        self.assertEqual(self.balances(), {**BALANCES, "anna": 88000, "bert": 500})
+
     def test_a_name_with_a_line_break_rejects_its_whole_row(self):
         self.settle(CLEAN + '5,transfer,anna,1,"bert\n6,deposit,anna,1,\nx"\nwrong\n')
         self.assertEqual(self.balances(), BALANCES)
@@ -168,6 +234,7 @@ class Refusals(CsvTest):
             (CLEAN.replace("amount_cents", "amount").encode(), ") lacks amount_cents;"),
             (written([*row, row[2]] for row in TABLE).encode(), "column account more than once"),
             (b"9,deposit,anna,1,\n" + HEADER, "line 1 is a transaction"),
+            (b"9,deposit,anna,+1,NULL\n" + HEADER, "line 1 is a transaction"),
             (b"title\n" * 101 + HEADER, "no header in its first 101 rows"),
             (b"PK\x03\x04\x14\x00", "save the sheet as CSV"),
             (gzip.compress(HEADER), "gzip"),
@@ -243,9 +310,9 @@ class Journals(CsvTest):
                 self.settle(CLEAN + last, "--fresh")
                 self.assert_error(self.settle(CLEAN + last + appended, code=2), "has changed")
 
-    def earlier_journal(self, name):
-        """Copies a journal whose lines were read verbatim, and returns its input."""
-        stored = DATA / "verbatim" / name
+    def earlier_journal(self, name, rules="verbatim"):
+        """Copies a journal whose lines were read by earlier rules, and returns its input."""
+        stored = DATA / rules / name
         shutil.copy(f"{stored}.journal.sqlite", self.folder / "in.csv.journal.sqlite")
         content = self.put("in.csv", stored.read_bytes()).read_text()
         self.assertIn(("verified", "yes"), values_of(self.ledger("verify", "in.csv").stdout))
@@ -270,6 +337,32 @@ class Journals(CsvTest):
 
         self.assertEqual(self.balances(), {"anna": 698, "bert": 4})
         self.assertEqual(self.reasons(), [(3, "bad_id")])
+        self.assert_exit(self.ledger("verify", "in.csv"), 0)
+
+    def test_a_journal_of_the_first_csv_rules_keeps_its_bookings_and_names(self):
+        content = self.earlier_journal("exports.csv", "csv_1")
+        expected = {"70": 883, "71": 3, "71.0": 100, "7.5E+12": 20, "NULL": 4}
+        self.settle(content)
+        self.assertEqual(self.balances(), expected)
+        rejects = self.rejects()
+
+        # The second header of the file puts the receiver first.
+        for row in ("20,transfer,72.0,+30,71.0,\n", "21,transfer,7.5E+12,1,NULL,\n"):
+            content += row
+            self.assertIn(b"booked line 3, which has another meaning", self.settle(content).stderr)
+
+        expected.update({"71.0": 70, "72": 30, "7.5E+12": 21, "NULL": 3})
+        self.assertEqual((self.balances(), self.rejects()), (expected, rejects))
+        self.assertEqual(self.ledger("balance", "in.csv", "71.0").stdout, b"70\n")
+        self.assert_exit(self.ledger("verify", "in.csv"), 0)
+
+    def test_a_journal_of_two_earlier_releases_continues_after_descending_ids(self):
+        content = self.earlier_journal("after_verbatim.csv", "csv_1")
+        for number in (10, 11):
+            content += f"{number},deposit,anna,+1,NULL\n"
+            self.settle(content)
+
+        self.assertEqual(self.balances(), {"anna": 708, "bert": 4})
         self.assert_exit(self.ledger("verify", "in.csv"), 0)
 
 

@@ -66,7 +66,7 @@ TEST_CASE("ledger/line_parser: each error has its reject reason") {
     CHECK(reason_of(text) == reject_reason::column_count);
   }
   for (const std::string_view id :
-       {"", "0", "000", "-1", "+1", "1 1", "1.5", "1.000", "0.0", "0x1", "one",
+       {"", "0", "000", "-1", "+", "++1", "+-1", "1 1", "1.5", "1.000", "0.0", "0x1", "one",
         "9223372036854775808", "18446744073709551617", "99999999999999999999999999"}) {
     CHECK(reason_of(std::string(id) + ",deposit,a,1,") == reject_reason::bad_id);
     CHECK(reason_of("1,deposit,a," + std::string(id) + ",") == reject_reason::bad_amount);
@@ -127,6 +127,7 @@ TEST_CASE("ledger/line_parser: every reason has its name") {
   CHECK(to_string(reject_reason::bad_id) == "bad_id");
   CHECK(to_string(reject_reason::id_not_increasing) == "id_not_increasing");
   CHECK(to_string(reject_reason::unknown_kind) == "unknown_kind");
+  CHECK(to_string(reject_reason::rounded_account) == "rounded_account");
   CHECK(to_string(reject_reason::bad_account) == "bad_account");
   CHECK(to_string(reject_reason::bad_amount) == "bad_amount");
   CHECK(to_string(reject_reason::bad_other_account) == "bad_other_account");

@@ -101,6 +101,16 @@ TEST_CASE("ledger/transaction_reader: a mark does not match a file whose header 
   CHECK(!reaches(std::string(200, 't') + "\n" + text, marks_of(text + "\n").back()));
 }
 
+TEST_CASE("ledger/transaction_reader: a mark with unknown rules does not match") {
+  const std::string text = head + "1,deposit,a,5,\n";
+  ledger::input_mark mark = marks_of(text).back();
+  REQUIRE(mark.sha256.ends_with(":csv2:0"));  // 49a5c924 accepts a mark that ends with the digest
+
+  mark.sha256 += ":csv3:0";
+
+  CHECK(!reaches(text, mark));
+}
+
 TEST_CASE("ledger/transaction_reader: a long line lies between its marks") {
   const std::string text = head + std::string(1'000'000, 'x') + "\n1,deposit,a,5,\n";
   const auto marks = marks_of(text);

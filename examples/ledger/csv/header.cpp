@@ -82,6 +82,21 @@ candidate best_candidate(std::string_view row) {
   return best;
 }
 
+std::string_view separators_of(const column_layout& layout) {
+  return all_separators.substr(all_separators.find(layout.separator), 1);
+}
+
+// A quick check, since a file may have millions of rejected rows.
+bool may_be_header(std::string_view row) {
+  const auto contains = [row](std::string_view word) {
+    const auto is_same_letter = [](char given, char lower) {
+      return given == lower || given == lower - 'a' + 'A';
+    };
+    return !std::ranges::search(row, word, is_same_letter).empty();
+  };
+  return contains("kind") || contains("amount") || contains("other");
+}
+
 struct title_row {
   std::uint64_t number;
   std::string text;
@@ -128,16 +143,24 @@ class header_search {
         fail(place + " has the column " + std::string(column_names[column]) + " more than once");
       }
     }
-    line_parser parser(found.layout);
-    for (const title_row& each : titles_) {
-      if (std::holds_alternative<transaction>(parser.parse({each.number, each.text}))) {
-        fail("line " + std::to_string(each.number) + " is a transaction, but precedes " + place);
+    const auto misplaced_row = [&](csv_rules rules) -> std::string {
+      line_parser parser(found.layout, rules);
+      for (const title_row& each : titles_) {
+        if (std::holds_alternative<transaction>(parser.parse({each.number, each.text}))) {
+          return "line " + std::to_string(each.number) + " is a transaction, but precedes " + place;
+        }
       }
+      return {};
+    };
+    if (const std::string cause = misplaced_row(csv_rules::version_1); !cause.empty()) {
+      fail(cause);
     }
+    const std::string cause = misplaced_row(csv_rules::version_2);
     return {found.layout,
-            {.separators = all_separators.substr(all_separators.find(found.layout.separator), 1),
+            {.separators = separators_of(found.layout),
              .carriage_ends_line = lines_.last_end_was_carriage(),
-             .skipped_bytes_max = long_line_bytes_max}};
+             .skipped_bytes_max = long_line_bytes_max},
+            cause.empty() ? "" : cause + "; begin the file with the header"};
   }
 
   // Names the row that is nearest to a header.
@@ -172,6 +195,33 @@ class header_search {
 
 header find_header(line_reader& lines, const std::string& name) {
   return header_search(lines, name).run();
+}
+
+std::optional<header> further_header(const line& row, const column_layout& layout,
+                                     line_format format) {
+  if (row.too_long || !may_be_header(row.text)) {
+    return std::nullopt;
+  }
+  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
+  const candidate found = best_candidate(
+      row.text.substr(row.text.starts_with(byte_order_mark) ? byte_order_mark.size() : 0));
+  if (std::ranges::all_of(found.counts, [](std::size_t count) { return count == 1; })) {
+    format.separators = separators_of(found.layout);
+    return header{found.layout, format};
+  }
+  constexpr std::size_t header_names_min = 3;
+  if (found.columns_found() < header_names_min) {
+    return std::nullopt;
+  }
+  for (std::size_t column = 0; column < column_count; ++column) {
+    if (found.counts[column] != 0 && found.layout.positions[column] != layout.positions[column]) {
+      return header{layout, format,
+                    "line " + std::to_string(row.number) + " (" + reject_text(row.text) +
+                        ") is a header with other columns; name each of " +
+                        std::string(header_text) + " once"};
+    }
+  }
+  return std::nullopt;
 }
 
 }  // namespace ledger

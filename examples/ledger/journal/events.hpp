@@ -18,11 +18,14 @@ namespace ledger {
 /// `sha256` begins with `csv:N:` if the lines after line N were read as CSV. Without this prefix,
 /// all lines were read verbatim (see `transaction_reader`). The prefix also keeps the releases that
 /// read only verbatim from continuing the journal.
+///
+/// `sha256` ends with `:csv2:N` if the lines after line N were read by `csv_rules::version_2`. The
+/// release 49a5c924 ignores unknown prefixes, so only a suffix makes it refuse the journal.
 struct input_mark {
   std::uint64_t batch = 0;  ///< the batch that ends with this line; 0: start of the file
   std::uint64_t line = 0;
   std::uint64_t bytes = 0;  ///< number of bytes before the position
-  std::string sha256 = {};  ///< digest of these bytes in hex, after the rules that read them
+  std::string sha256 = {};  ///< digest of these bytes in hex, with the rules that read them
   bool ends_line = true;    ///< false after a last line without a line end
 
   friend bool operator==(const input_mark&, const input_mark&) = default;
