@@ -7,7 +7,7 @@ has_postgres_server = libpq.found() and postgres_tools.found()
 release_options = {
   'cpp_args': [test_args, has_postgres_server ? [postgres_args, '-DCASTY_HAS_POSTGRES'] : []],
   'include_directories': [private, include_directories('..')],
-  'dependencies': [casty_cluster_dep, doctest, libpq],
+  'dependencies': [casty_ddata_dep, doctest, libpq],
   'override_options': ['optimization=0'],
 }
 release_bank = static_library('release_bank', 'bank.cpp', kwargs: release_options)
@@ -88,7 +88,7 @@ if has_postgres_server and is_variable('ledger')
       fs.parent(postgres_tools.full_path()),
       cpp.cmd_array(),
     ],
-    depends: cluster_lib,
+    depends: ddata_lib,
     suite: 'previous',
     is_parallel: false,
     timeout: 1800,

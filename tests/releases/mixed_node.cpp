@@ -1,5 +1,6 @@
-// A member of the cluster of mixed_versions.py: mixed_node ADDRESS DATA_DIR CONNINFO SEED...
-// It uses only the API of release 94109b0, and traces where there are any.
+// A member of the clusters of mixed_cluster.py: mixed_node CASTY_TOML JOURNAL [data]
+// It uses the API of release 94109b0, and the additions of 49a5c924 where they exist. JOURNAL is a
+// connection string, or a SQLite file that is replicated. `data` opens the distributed data.
 //
 // It prints one line for each line on its standard input, and leaves the cluster at its end.
 //
@@ -7,16 +8,25 @@
 //   notes ID      prints the notes of an account
 //   remember ID   starts a remembered entity; prints its id
 //   services      prints the names of all nodes and remembered entities that the receptionist lists
+//   logged VERB [NOTE], checkpointed VERB [NOTE]
+//                 uses the distributed data of that name, see data_commands.hpp
+//   concurrent    turns on `concurrent_appends` in PostgreSQL
 #include <cstdint>
 #include <exception>
 #include <iostream>
+#include <map>
+#include <sstream>
 #include <string>
 #include <vector>
 
 #include "bank.hpp"
 #include "casty/cluster.hpp"
-#if __has_include("casty/runtime/trace.hpp")
+#include "casty/config/load.hpp"
+#if __has_include("casty/ddata.hpp")
+#define CASTY_SINCE_49A5C924
+#include "casty/persistence/postgres_journal.hpp"
 #include "casty/runtime/trace.hpp"
+#include "data_commands.hpp"
 #endif
 
 namespace bank {
@@ -50,18 +60,67 @@ casty::behavior<Service> service(const std::string& name) {
 
 class program {
  public:
-  program(casty::clustered_actor_system& node, const casty::journal& journal)
+  program(casty::clustered_actor_system& node, const std::string& place,
+          [[maybe_unused]] bool has_data)
       : node_(node),
+        place_(place),
+        journal_(bank::open_journal(place)),
         accounts_(node.spawn(behaviors::sharded(
-                                 [journal](const std::string& id) {
+                                 [journal = journal_](const std::string& id) {
                                    return bank::account("accounts/" + id, journal);
                                  },
-                                 {.num_shards = 6}),
+                                 with_replicas({.num_shards = 6})),
                              "accounts")),
-        remembered_(node.spawn(behaviors::sharded([](const std::string& id) { return service(id); },
-                                                  {.num_shards = 6, .remember_in = journal}),
-                               "remembered")) {
+        remembered_(node.spawn(
+            behaviors::sharded([](const std::string& id) { return service(id); },
+                               with_replicas({.num_shards = 6, .remember_in = journal_})),
+            "remembered")) {
     node.spawn(service(node.address()), "service");
+#ifdef CASTY_SINCE_49A5C924
+    if (has_data) {
+      data_.emplace("logged",
+                    node.distributed({.name = "logged", .journal = journal_, .num_shards = 6}));
+      data_.emplace(
+          "checkpointed",
+          node.distributed({.name = "checkpointed", .journal = journal_, .num_shards = 1}));
+    }
+#endif
+  }
+
+  std::string run(const std::string& line) {
+    std::string command;
+    std::string argument;
+    std::string note;
+    std::istringstream(line) >> command >> argument >> note;
+#ifdef CASTY_SINCE_49A5C924
+    if (data_.contains(command)) {
+      try {
+        return data_.at(command).run(argument, note);
+      } catch (const casty::error& failed) {
+        std::cerr << line << ": " << failed.what() << '\n';
+        return std::string(to_string(failed.code()));
+      }
+    }
+    if (command == "concurrent") {
+      (void)casty::postgres_journal(place_, {.concurrent_appends = true});
+      return "done";
+    }
+#endif
+    return command == "deposit"    ? deposit(argument)
+           : command == "notes"    ? notes(argument)
+           : command == "remember" ? remember(argument)
+                                   : services();
+  }
+
+ private:
+  [[nodiscard]] casty::sharding_options with_replicas(casty::sharding_options options) const {
+#ifdef CASTY_SINCE_49A5C924
+    if (!place_.starts_with("host=")) {
+      options.journal = journal_;
+      options.replication = {.replicas = 2, .min_acks = 1};
+    }
+#endif
+    return options;
   }
 
   std::string deposit(const std::string& note) {
@@ -105,44 +164,32 @@ class program {
     return line;
   }
 
- private:
   casty::clustered_actor_system& node_;
+  std::string place_;
+  casty::journal journal_;
   casty::sharded_ref<bank::Account> accounts_;
   casty::sharded_ref<Service> remembered_;
+#ifdef CASTY_SINCE_49A5C924
+  std::map<std::string, bank::data_commands> data_;
+#endif
 };
 
 void run(const std::vector<std::string>& arguments) {
-  const std::string& address = arguments[0];
-  const std::size_t colon = address.rfind(':');
-  casty::clustered_actor_system node(
-      {.name = "mixed",
-       .host = address.substr(0, colon),
-       .port = static_cast<std::uint16_t>(std::stoul(address.substr(colon + 1))),
-       .secret = "only for these tests",
-       .seed_nodes = {arguments.begin() + 3, arguments.end()},
-       .data_dir = arguments[1],
-       .workers = 1,
-       .log = casty::log_level::info});
-#if __has_include("casty/runtime/trace.hpp")
-  casty::set_tracing(node, {.share = 1});  // earlier releases must not get the traces
+  casty::clustered_actor_system node(casty::load_config(arguments[0]));
+#ifdef CASTY_SINCE_49A5C924
+  casty::set_tracing(node, {.share = 1});  // nodes of 94109b0 must not get the traces
 #endif
-  program commands(node, bank::open_journal(arguments[2]));
+  program commands(node, arguments[1], arguments.size() > 2);
   for (std::string line; std::getline(std::cin, line);) {
-    const std::string argument = line.substr(line.find(' ') + 1);
-    std::cout << (line.starts_with("deposit ")    ? commands.deposit(argument)
-                  : line.starts_with("notes ")    ? commands.notes(argument)
-                  : line.starts_with("remember ") ? commands.remember(argument)
-                                                  : commands.services())
-              << '\n'
-              << std::flush;
+    std::cout << commands.run(line) << '\n' << std::flush;
   }
 }
 
 }  // namespace
 
 int main(int count, char** words) {
-  if (count < 5) {
-    std::cerr << "usage: mixed_node ADDRESS DATA_DIR CONNINFO SEED...\n";
+  if (count < 3) {
+    std::cerr << "usage: mixed_node CASTY_TOML JOURNAL [data]\n";
     return 2;
   }
   try {

@@ -2,26 +2,30 @@
 """Compiles the unchanged examples of each release with today's library, and runs them.
 
 usage: old_examples.py BUILD_FOLDER FOLDER_OF_POSTGRESQL COMPILER...
+
+CASTY_EXAMPLES selects programs by a regular expression for COMMIT/NAME.
 """
 
 import concurrent.futures
 import os
 import pathlib
+import re
 import shutil
 import sys
 import tempfile
 
-from release_build import ROOT, check_commit, run
+from release_build import ROOT, check_commit, cluster_releases, run
 
-LISTED = (ROOT / "tests/releases/cluster_releases.txt").read_text().splitlines()
-RELEASES = ["1bf866f", *(line for line in LISTED if not line.startswith("#"))]
+RELEASES = ["1bf866f", *cluster_releases()]
 BUILD, POSTGRES, *COMPILER = sys.argv[1:]
 LIBRARIES = pathlib.Path(BUILD) / "src"
 FLAGS = ["-std=c++20", "-O0", "-w", "-pthread", f"-I{ROOT / 'include'}", "-Iexamples"]
 FLAGS += run(["pkg-config", "--cflags", "libpq"]).split()
-LINKED = [f"-L{LIBRARIES}", f"-Wl,-rpath,{LIBRARIES}", "-lcasty-cluster", "-lcasty-core"]
-LINKED += ["-lcrypto", "-lpq", "-lsqlite3", "-pthread"]
-NEEDS_SERVER = ("18_", "25_", "26_")
+LINKED = [f"-L{LIBRARIES}", f"-Wl,-rpath,{LIBRARIES}"]
+LINKED += ["-lcasty-ddata", "-lcasty-cluster", "-lcasty-observe", "-lcasty-core"]
+LINKED += ["-lcrypto", "-lpq", "-lsqlite3", "-lutf8proc", "-pthread"]
+NEEDS_SERVER = ("18_", "26_", "35_")
+INCLUDE = re.compile(r'^#include "(.+?)"', re.MULTILINE)
 # With `overflow::backpressure`, `tell` threw in 1bf866f. The changelog names this difference.
 CHANGED_OUTPUT = {
     ("1bf866f", "11_mailbox"): (
@@ -36,7 +40,7 @@ def extract(commit):
     folder = pathlib.Path(BUILD) / "old_examples" / commit
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir(parents=True)
-    run(["git", "-C", ROOT, "archive", "-o", folder / "source.tar", commit, "examples", "tests"])
+    run(["git", "-C", ROOT, "archive", "-o", folder / "source.tar", commit])
     run(["tar", "-xf", "source.tar"], cwd=folder)
     return folder
 
@@ -48,7 +52,33 @@ def programs_of(folder):
     programs |= {each.stem: [each] for each in sorted(examples.glob("getting_started/*.cpp"))}
     ledger = sorted(examples.glob("ledger/**/*.cpp"))
     programs["ledger"] = [each for each in ledger if each.name != "no_postgres_place.cpp"]
+    if (folder / "tools/unity.py").exists():
+        programs["ledger"] = ledger_units(folder, programs["ledger"])
+    if (examples / "schema_lock").exists():
+        programs["schema_lock"] = [examples / "schema_lock/main.cpp"]
     return programs
+
+
+def ledger_units(folder, sources):
+    """Joins the sources as the build of the release does, which saves most of their time."""
+    ledger = folder / "examples/ledger"
+    alone = [ledger / "main.cpp", ledger / "options.cpp"]
+    joined = [each.relative_to(ledger) for each in sources if each not in alone]
+    unity = [sys.executable, folder / "tools/unity.py"]
+    run([*unity, "--into", ledger, "unit", ledger, *joined])
+    return alone + [ledger / each for each in run([*unity, "unit", ledger, *joined]).split()]
+
+
+def texts_of(folder, sources):
+    """The texts of the sources, and of the files of the examples that they include."""
+    texts, waiting = {}, list(sources)
+    while waiting:
+        path = waiting.pop().resolve()
+        if path.is_file() and path not in texts:
+            texts[path] = path.read_text()
+            for name in INCLUDE.findall(texts[path]):
+                waiting += [path.parent / name, folder / "examples" / name]
+    return frozenset(texts.values())
 
 
 def compile_source(folder, source):
@@ -75,9 +105,11 @@ def check(folder, name, sources):
         check_ledger(program)
     elif name == "counter_test":
         run([program])
+    elif name == "schema_lock":
+        run([program, sources[0].with_name("schema.lock")])
     elif name.startswith("19_"):
         run([sys.executable, next(folder.glob("tests/*/two_processes.py")), program])
-    elif name.startswith(NEEDS_SERVER):
+    elif name.startswith(NEEDS_SERVER) or (folder.name, name) == ("94109b0", "25_task_queue"):
         run([sys.executable, ROOT / "tests/support/postgres_server.py", POSTGRES, *compare])
     else:
         run(compare, cwd=folder)
@@ -85,9 +117,16 @@ def check(folder, name, sources):
 
 def main():
     passed = failed = 0
+    seen = set()  # a program that is the same in several releases runs once
     for commit in RELEASES:
         folder = extract(commit)
-        programs = programs_of(folder)
+        programs = {}
+        for name, sources in programs_of(folder).items():
+            texts = texts_of(folder, sources)
+            is_chosen = re.search(os.environ.get("CASTY_EXAMPLES", ""), f"{commit}/{name}")
+            if is_chosen and texts not in seen:
+                seen.add(texts)
+                programs[name] = sources
         with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
             compiled = {
                 name: [pool.submit(compile_source, folder, each) for each in sources]
@@ -103,7 +142,7 @@ def main():
                 print(f"{commit}, {name}: {failure}")
                 failed += 1
     print(f"{passed} passed, {failed} failed")
-    return failed != 0
+    return failed != 0 or passed == 0
 
 
 if __name__ == "__main__":

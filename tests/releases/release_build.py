@@ -17,6 +17,15 @@ OPTIONS = [
     "-Ddebug=false", "-Doptimization=0", "-Db_ndebug=false",
     "-Dtests=disabled", "-Dexamples=auto", "-Dbench=disabled", "-Dpostgres=enabled",
 ]
+# The compiler and options of tools/test, whose objects are in a cache that has tested the release.
+CACHED = ["ccache", "g++"]
+TESTED_OPTIONS = ["-Doptimization=2", "-Db_ndebug=true"]
+
+
+def cluster_releases():
+    lines = (HERE / "cluster_releases.txt").read_text().splitlines()
+    commits = [each for each in lines if each and not each.startswith("#")]
+    return commits or sys.exit("cluster_releases.txt names no release")
 
 
 def run(command, **options):
@@ -48,11 +57,14 @@ class Release:
         self.commit = commit
         self.compiler = list(compiler)
         self.meson = list(meson)
-        identity = run([*compiler, "--version"]) + shlex.join([*compiler, *OPTIONS])
+        self.has_data = commit not in ("1bf866f", "94109b0")  # also replicas, and stores of the log
+        is_cached = self.has_data and [os.path.basename(each) for each in compiler] == CACHED
+        self.options = OPTIONS + (TESTED_OPTIONS if is_cached else [])
+        identity = run([*compiler, "--version"]) + shlex.join([*compiler, *self.options])
         key = hashlib.sha256(identity.encode()).hexdigest()[:12]
         self.source = ROOT / "build" / "previous" / f"{commit}-{key}"
         # With the same relative paths as in a checkout, ccache can share the objects.
-        self.build = self.source / "build" / "dev"
+        self.build = self.source / "build" / ("release" if is_cached else "dev")
         self.lock = None
 
     def __enter__(self):
@@ -74,7 +86,7 @@ class Release:
         run(["tar", "-xf", "source.tar"], cwd=self.source)
         (self.source / "source.tar").unlink()
         environment = {**os.environ, "CXX": shlex.join(self.compiler)}
-        run([*self.meson, "setup", "build/dev", *OPTIONS], cwd=self.source, env=environment)
+        run([*self.meson, "setup", self.build, *self.options], cwd=self.source, env=environment)
 
     def compile(self, *targets):
         jobs = str(len(os.sched_getaffinity(0)))
@@ -94,6 +106,10 @@ class Release:
             *(f"-l{each}" for each in libraries), f"-Wl,--disable-new-dtags,-rpath,{folder}",
         ])
         return program
+
+    def mixed_node(self):
+        libraries = ["casty-ddata", "casty-observe", *CLUSTER] if self.has_data else CLUSTER
+        return self.program(["mixed_node.cpp", "bank.cpp"], libraries)
 
     def object_of(self, source):
         inputs = [HERE / source, *sorted(HERE.glob("*.hpp"))]
