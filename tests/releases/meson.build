@@ -13,6 +13,7 @@ release_options = {
 release_bank = static_library('release_bank', 'bank.cpp', kwargs: release_options)
 protocol_samples = static_library(
   'protocol_samples',
+  'protocol_5_samples.cpp',
   'protocol_samples.cpp',
   kwargs: release_options,
 )

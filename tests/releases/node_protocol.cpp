@@ -1,5 +1,5 @@
-// Compares the node protocol with the bytes that release 94109b0 has written. No test writes these
-// files, so a failure here means that nodes of that release cannot join the current ones.
+// Compares the node protocol with the bytes that earlier releases have written. No test writes
+// these files, so a failure here means that nodes of such a release cannot join the current ones.
 #include <cstddef>
 #include <fstream>
 #include <optional>
@@ -15,7 +15,9 @@
 #include "cluster/membership/membership_messages.hpp"
 #include "consensus/raft_codec.hpp"
 #include "protocol_samples.hpp"
+#include "replication/notes.hpp"
 #include "support/bytes.hpp"
+#include "support/folder.hpp"
 #include "support/golden.hpp"
 #include "support/source_path.hpp"
 
@@ -29,9 +31,12 @@ namespace net = casty::net;
 
 static_assert(net::version_min == 4);
 
+constexpr const char* version_4 = "tests/releases/94109b0/node_protocol_4.txt";
+constexpr const char* version_5 = "tests/releases/49a5c924/node_protocol_5.txt";
+
 // The frozen samples whose names begin with `prefix`.
-releases::samples frozen(std::string_view prefix) {
-  std::ifstream file(support::source_path("tests/releases/94109b0/node_protocol_4.txt"));
+releases::samples frozen(std::string_view prefix, const char* path = version_4) {
+  std::ifstream file(support::source_path(path));
   releases::samples found;
   for (std::string name, digits; file >> name >> digits;) {
     for (std::size_t at = 0; name.starts_with(prefix) && at < digits.size(); at += 2) {
@@ -48,7 +53,7 @@ void check_bytes(const std::string& name, byte_view actual, const std::string& e
 }
 
 // Two current nodes offer and choose their newest version, and their proofs cover that. The test of
-// the acceptor compares these bytes, too, because its dialer offers only version 4.
+// the acceptor compares these bytes, too, because its dialer is frozen.
 std::string without_newest_version(std::string frame) {
   const auto clear = [&](std::size_t first, std::size_t count) {
     const bool is_set = frame.substr(first, count) != std::string(count, '\0');
@@ -145,7 +150,10 @@ TEST_CASE("releases/node_protocol: snapshots of the cluster state are decoded an
 }
 
 TEST_CASE("releases/node_protocol: an acceptor replies to a frozen dialer with the frozen frames") {
-  const releases::samples frames = frozen("handshake/");
+  int version = 0;
+  SUBCASE("version 4") { version = 4; }
+  SUBCASE("version 5") { version = 5; }
+  const releases::samples frames = frozen("handshake/", version == 4 ? version_4 : version_5);
   net::frame_reader dialer;
   dialer.feed(bytes_of(frames.at("handshake/hello") + frames.at("handshake/proof")));
   net::acceptor acceptor(releases::acceptor_credentials(), releases::acceptor_nonce);
@@ -159,7 +167,7 @@ TEST_CASE("releases/node_protocol: an acceptor replies to a frozen dialer with t
 
   const net::authenticated_peer peer = acceptor.peer().value_or(net::authenticated_peer());
   CHECK(peer.peer == net::node_identity{"a:1", 0x0A0A});
-  CHECK(peer.version == 4);
+  CHECK(peer.version == version);
   CHECK(peer.lane == net::lane::bulk);
   CHECK(peer.session == 3);
   check_bytes("the replies", replies.view(),
@@ -193,6 +201,58 @@ TEST_CASE("releases/node_protocol: the golden file of frames and opcodes equals 
   REQUIRE_FALSE(expected.empty());
   CHECK_MESSAGE((entries_of("remote/golden/two_nodes.txt") == expected),
                 "remote/golden/two_nodes.txt was recorded again with other bytes");
+}
+
+TEST_CASE("releases/node_protocol: each sample of version 5 is encoded to its frozen bytes") {
+  releases::samples expected = frozen("", version_5);
+  std::erase_if(expected, [](const auto& each) { return each.first.starts_with("handshake/"); });
+
+  releases::samples actual = releases::protocol_5_samples();
+
+  CHECK(actual.size() == expected.size());
+  for (const auto& [name, bytes] : expected) {
+    // The readers of a gossip record ignore appended fields.
+    const std::size_t size = name.starts_with("record/") ? bytes.size() : std::string::npos;
+    check_bytes(name, bytes_of(actual[name].substr(0, size)), bytes);
+  }
+}
+
+TEST_CASE("releases/node_protocol: the log of levels 5 and 6 is decoded and encoded again") {
+  std::set<std::size_t> kinds;
+  for (const auto& [name, bytes] : frozen("change/", version_5)) {
+    const cluster::command decoded = cluster::decode_command(bytes_of(bytes));
+    kinds.insert(decoded.changes.at(0).index());
+    check_bytes(name, encode(decoded), bytes);
+  }
+  for (const auto& [name, bytes] : frozen("snapshot/", version_5)) {
+    check_bytes(name, cluster::cluster_state(bytes_of(bytes)).snapshot(), bytes);
+  }
+  CHECK(kinds.size() == 9);  // two of them have level 4
+}
+
+TEST_CASE("releases/node_protocol: the 11 notes of replicators are decoded and encoded again") {
+  std::set<std::size_t> kinds;
+  for (const auto& [name, bytes] : frozen("note/", version_5)) {
+    const casty::replication::note decoded = casty::replication::read_notes(bytes).at(0);
+    kinds.insert(decoded.body.index());
+    casty::replication::note_writer writer;
+    writer.append(decoded);
+    check_bytes(name, bytes_of(writer.take()), bytes);
+  }
+  CHECK(kinds.size() == 11);
+}
+
+TEST_CASE("releases/node_protocol: the golden files of version 5 equal their frozen copies") {
+  const auto text_of = [](const std::string& file) {
+    return support::folder::text_of(support::source_path("tests/" + file));
+  };
+  const auto frames = entries_of("releases/49a5c924/version_5.txt");
+  const std::string data = text_of("releases/49a5c924/data_format_1.txt");
+
+  REQUIRE_FALSE(frames.empty());
+  REQUIRE_FALSE(data.empty());
+  CHECK((entries_of("remote/golden/version_5.txt") == frames));
+  CHECK(text_of("ddata/golden/format_1.txt") == data);
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
 /// @file
-/// Samples of node protocol 4, encoded by the library with which the program is linked.
+/// Samples of the node protocol, encoded by the library with which the program is linked.
 #pragma once
 
 #include <cstdint>
@@ -15,6 +15,8 @@ using samples = std::map<std::string, std::string>;
 
 /// The values of the samples never change, because node_protocol_4.txt contains their bytes.
 [[nodiscard]] samples protocol_samples();
+/// The additions of version 5, and of the levels 5 and 6. node_protocol_5.txt contains their bytes.
+[[nodiscard]] samples protocol_5_samples();
 
 /// The side that accepts the connection in the samples "handshake/...".
 inline const casty::net::node_credentials& acceptor_credentials() {

@@ -1,4 +1,4 @@
-// Prints the samples of the node protocol, each on a line: its name, and its bytes in hexadecimal.
+// Prints the samples of node protocol 5, each on a line: its name, and its bytes in hexadecimal.
 #include <cstdio>
 #include <exception>
 
@@ -6,7 +6,13 @@
 
 int main() {
   try {
-    for (const auto& [name, bytes] : releases::protocol_samples()) {
+    releases::samples samples = releases::protocol_5_samples();
+    for (const auto& sample : releases::protocol_samples()) {
+      if (sample.first.starts_with("handshake/")) {
+        samples.insert(sample);
+      }
+    }
+    for (const auto& [name, bytes] : samples) {
       std::printf("%s ", name.c_str());
       for (const char each : bytes) {
         std::printf("%02x", static_cast<unsigned char>(each));
