@@ -55,20 +55,33 @@ foreach source : ['write_journal.cpp', 'write_node.cpp', 'write_protocol.cpp', '
   )
 endforeach
 
-if has_postgres_server
+if has_stores
+  mixed_node = executable(
+    'mixed_node',
+    'mixed_node.cpp',
+    link_with: release_bank,
+    kwargs: release_options,
+  )
+  test(
+    'stored_clusters',
+    python,
+    args: [
+      files('stored_clusters.py'),
+      casty_tool,
+      mixed_node,
+      fs.parent(postgres_tools.full_path()),
+    ],
+    suite: 'releases',
+    priority: 1,  # it mostly waits
+    timeout: 600,
+  )
   test(
     'mixed_versions',
     python,
     args: [
       files('mixed_versions.py'),
       casty_tool,
-      executable(
-        'mixed_node',
-        'mixed_node.cpp',
-        link_with: release_bank,
-        build_by_default: false,
-        kwargs: release_options,
-      ),
+      mixed_node,
       fs.parent(postgres_tools.full_path()),
       find_program('meson').full_path(),
       cpp.cmd_array(),

@@ -3,7 +3,8 @@
 
 usage: record.py COMMIT FOLDER_OF_POSTGRES_PROGRAMS PART...
 
-The parts are journal, values, node, protocol and ledger. Existing files are never replaced.
+The parts are journal, values, node, clusters, protocol, reference, ledger and ledger_nodes.
+Existing files are never replaced.
 """
 
 import contextlib
@@ -15,7 +16,10 @@ import sqlite3
 import sys
 import tempfile
 
+import stored_clusters
+from mixed_cluster import Cluster, Version
 from release_build import CLUSTER, CORE, HERE, Release, run
+from stored_files import dump_postgres, pack
 
 sys.path.append(str(HERE.parent / "support"))
 from postgres_server import PostgresServer  # noqa: E402
@@ -26,12 +30,9 @@ def write_postgres(command, programs, dump):
     server = PostgresServer(programs)
     try:
         run([*command, server.conninfo])
-        text = run([server.programs / "pg_dump", "--inserts", "--no-owner", server.conninfo])
+        dump_postgres(server, dump)
     finally:
         server.stop()
-    # Lines with a backslash are commands of psql, and the tests send the text to the server.
-    lines = [each for each in text.splitlines() if each and not each.startswith(("--", "\\"))]
-    dump.write_text("\n".join(lines) + "\n")
 
 
 def journal(release, programs, folder):
@@ -55,24 +56,48 @@ def node(release, programs, folder):
         database.execute("VACUUM")
 
 
+def clusters(release, programs, folder):
+    version = Version(release.commit, release.mixed_node(), release.build)
+    release.compile("tools/casty/casty:executable")
+    for setup in stored_clusters.SETUPS:
+        with Cluster(setup, release.build / "tools/casty/casty", programs) as cluster:
+            stored_clusters.record(cluster, version, folder / str(setup))
+
+
 def protocol(release, programs, folder):
-    writer = release.program(["write_protocol.cpp", "protocol_samples.cpp"], CLUSTER)
-    (folder / "node_protocol_4.txt").write_text(run([writer]))
-    shutil.copy(release.source / "tests/remote/golden/two_nodes.txt", folder)
+    sources = ["write_protocol.cpp", "protocol_samples.cpp", "protocol_5_samples.cpp"]
+    (folder / "node_protocol_5.txt").write_text(run([release.program(sources, CLUSTER)]))
+    shutil.copy(release.source / "tests/remote/golden/version_5.txt", folder)
+    shutil.copy(release.source / "tests/ddata/golden/format_1.txt", folder / "data_format_1.txt")
 
 
-def ledger(release, programs, folder):
+def reference(release, programs, folder):
+    shutil.copy(release.source / "docs/reference.toml", folder)
+
+
+def settle(release, files, *options):
     release.compile("examples/ledger/ledger:executable")
     program = release.build / "examples/ledger/ledger"
-    files = folder / "ledger"
     files.mkdir()
     size = ["--transactions", "60", "--accounts", "6", "--seed", "1"]
     run([program, "generate", *size, "day.csv"], cwd=files)
-    run([program, "run", "day.csv", "--balances", "balances.csv"], cwd=files)
+    run([program, "run", "day.csv", "--balances", "balances.csv", *options], cwd=files)
+
+
+def ledger(release, programs, folder):
+    settle(release, folder / "ledger")
+
+
+def ledger_nodes(release, programs, folder):
+    files = folder / "ledger_nodes"
+    settle(release, files, "--nodes", "3")
+    pack(files, "*", folder / "ledger_nodes.tar.xz")
+    shutil.rmtree(files)
 
 
 def main():
-    parts = {each.__name__: each for each in (journal, values, node, protocol, ledger)}
+    writers = (journal, values, node, clusters, protocol, reference, ledger, ledger_nodes)
+    parts = {each.__name__: each for each in writers}
     if len(sys.argv) < 4 or not set(sys.argv[3:]) <= set(parts):
         sys.exit(__doc__)
     commit, programs, *chosen = sys.argv[1:]

@@ -4,6 +4,8 @@
 #include <condition_variable>
 #include <cstdint>
 #include <filesystem>
+#include <fstream>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <set>
@@ -12,8 +14,11 @@
 
 #include <doctest/doctest.h>
 
+#include "casty/config/load.hpp"
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/persistence/detail/request_records.hpp"
+#include "ddata/shard_log.hpp"
+#include "sharding/journal_claims.hpp"
 #include "stored_node.hpp"
 #include "support/folder.hpp"
 #include "support/source_path.hpp"
@@ -39,7 +44,7 @@ std::string restore_dump(const std::string& path) {
   const std::unique_ptr<PGconn, void (*)(PGconn*)> connection(
       PQconnectdb(server.conninfo().c_str()), PQfinish);
   const std::string sql =
-      "SET client_min_messages = warning; DROP SCHEMA IF EXISTS casty CASCADE;" +
+      "SET client_min_messages = warning; DROP SCHEMA IF EXISTS casty, casty_cluster CASCADE;" +
       support::folder::text_of(path);
   PQclear(PQexec(connection.get(), sql.c_str()));
   REQUIRE(std::string(PQerrorMessage(connection.get())) == "");
@@ -143,7 +148,91 @@ TEST_CASE("releases/stored_data: a PostgreSQL journal of layout 1 gets the table
   CHECK(journal.persist_as({"accounts:0", 1}, "bob", 2, {event}).failed());
   CHECK_FALSE(journal.persist_as({"accounts:0", 2}, "bob", 2, {event}).failed());
 }
+
+// stored_clusters.py has written it, and continues it with running nodes.
+std::string cluster_dump() {
+  return support::source_path("tests/releases/49a5c924/postgres_postgres/cluster.sql");
+}
+casty::journal cluster_journal() { return bank::open_journal(restore_dump(cluster_dump())); }
+
+TEST_CASE("releases/stored_data: a projection reads all events of a journal of layout 3") {
+  blocking_journal journal(cluster_journal());
+  std::size_t rows = 0;
+  std::ifstream dump(cluster_dump());
+  for (std::string line; std::getline(dump, line);) {
+    rows += line.starts_with("INSERT INTO casty.events VALUES") ? 1 : 0;
+  }
+
+  std::size_t count = 0;
+  for (auto page = journal.read(0, 100); !page.events.empty();
+       page = journal.read(page.events.back().position, 100)) {
+    count += page.events.size();
+  }
+
+  CHECK(rows > 100);
+  CHECK(count == rows - 8);  // projections skip the two claims of each of the four types
+}
+
+TEST_CASE("releases/stored_data: the claims of two clusters are read and written again") {
+  namespace sharding = casty::sharding;
+  blocking_journal journal(cluster_journal());
+
+  const auto stored = journal.load(sharding::claims_entity("mixed", "accounts"), 0).events;
+
+  REQUIRE(stored.size() == 2);
+  const sharding::claim first = sharding::claim_in(stored[0]);
+  const sharding::claim second = sharding::claim_in(stored[1]);
+  CHECK(first.cluster_id != second.cluster_id);
+  CHECK(second.floor == first.ceiling);
+  CHECK(second.ceiling == second.floor + 65536);
+  CHECK(sharding::stored_claim(second).type == stored[1].type);
+  CHECK(sharding::stored_claim(second).bytes == stored[1].bytes);
+}
+
+// Running nodes end the grants and waiters of former processes, so only a replay shows these.
+TEST_CASE("releases/stored_data: log records and checkpoints restore each kind of structure") {
+  blocking_journal journal(cluster_journal());
+  for (const bool has_checkpoint : {false, true}) {
+    CAPTURE(has_checkpoint);
+    const std::string name = has_checkpoint ? "checkpointed/" : "logged/";
+    std::map<std::string, casty::ddata::structure_summary> found;
+
+    for (int shard = 0; shard < (has_checkpoint ? 1 : 6); ++shard) {
+      const auto page = journal.load("casty.data/mixed/" + name + std::to_string(shard), 0);
+      CHECK((page.first > 1) == has_checkpoint);
+      casty::ddata::shard_state state;
+      casty::ddata::shard_log log(state);
+      for (std::size_t at = 0; at < page.events.size(); ++at) {
+        REQUIRE(log.replay(page.events[at], page.first + at));
+      }
+      for (const auto& each : state.describe().structures) {
+        const auto [known, is_new] = found.try_emplace(each.id.substr(1), each);
+        known->second.size += is_new ? 0 : each.size;
+      }
+    }
+
+    CHECK(found["counter"].size == 9);
+    CHECK(found["map"].size == 9);
+    CHECK(found["set"].size == 9);
+    CHECK(found["queue"].size == 8);
+    CHECK(found["queue"].holder_count == 1);
+    CHECK(found["lock"].holder_count == 1);
+    CHECK(found["lock"].waiter_count == 1);
+    CHECK(found["semaphore"].count == 2);
+    CHECK(found["semaphore"].holder_count == 2);
+    CHECK(found["barrier"].count == 2);
+    CHECK(found["barrier"].waiters.at(0).party == "early");
+  }
+}
 #endif
+
+TEST_CASE("releases/stored_data: the reference of 49a5c924 loads") {
+  const casty::configuration loaded =
+      casty::load_config(support::source_path("tests/releases/49a5c924/reference.toml"));
+
+  CHECK(loaded.warnings.empty());
+  CHECK(loaded.defaults.dispatcher == casty::dispatcher::shared);
+}
 
 TEST_CASE("releases/stored_data: records of exactly_once requests are read and written again") {
   for_each_journal("node", [](const std::string& place, const auto& /*original*/) {

@@ -14,6 +14,8 @@ import sys
 import tempfile
 import unittest
 
+from stored_files import unpack
+
 LEDGER = None
 TIMEOUT = 120  # seconds; only ends a test that hangs
 
@@ -31,15 +33,18 @@ class StoredLedger(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done.stdout
 
-    def continue_in(self, folder):
+    def continue_in(self, folder, *options):
         expected = balances_in(folder / "balances.csv")
         self.assertIn("verified: yes", self.ledger(folder, "verify", "day.csv"))
-        for account, cents in expected.items():
+        # For the files of nodes, each command starts a cluster.
+        for account, cents in list(expected.items())[:1 if options else None]:
             self.assertEqual(int(self.ledger(folder, "balance", "day.csv", account)), cents)
 
         with open(folder / "day.csv", "a") as file:
             file.write("61,deposit,account-2,5,\n")
-        summary = self.ledger(folder, "run", "day.csv", "--verify", "--balances", "later.csv")
+        summary = self.ledger(
+            folder, "run", "day.csv", "--verify", "--balances", "later.csv", *options
+        )
 
         expected["account-2"] += 5
         self.assertIn("verified: yes", summary)
@@ -53,6 +58,14 @@ class StoredLedger(unittest.TestCase):
         for files in stored:
             with self.subTest(files.parent.name), tempfile.TemporaryDirectory() as folder:
                 self.continue_in(shutil.copytree(files, pathlib.Path(folder) / "ledger"))
+
+    def test_the_ledger_verifies_and_continues_the_node_files_of_each_release(self):
+        stored = sorted(pathlib.Path(__file__).resolve().parent.glob("*/ledger_nodes.tar.xz"))
+        self.assertTrue(stored)
+        for archive in stored:
+            with self.subTest(archive.parent.name), tempfile.TemporaryDirectory() as folder:
+                unpack(archive, pathlib.Path(folder))
+                self.continue_in(pathlib.Path(folder), "--nodes", "3")
 
 
 if __name__ == "__main__":

@@ -1,0 +1,127 @@
+#!/usr/bin/env python3
+"""Continues copies of the clusters that earlier releases have stored, with all their nodes.
+
+usage: stored_clusters.py CASTY CURRENT_NODE FOLDER_OF_POSTGRES_PROGRAMS
+"""
+
+import functools
+import json
+import sys
+
+from mixed_cluster import Cluster, Etcd, Setup, Version, check, run_together
+from release_build import HERE
+from stored_files import dump_postgres, pack, unpack
+
+SETUPS = [Setup("raft", "files"), Setup("postgres", "postgres"), Setup("etcd", "files")]
+CLAIMS = "SELECT last FROM casty.entities WHERE name = 'casty.claims/mixed/accounts'"
+
+
+def write_on_each_node(cluster, prefix):
+    for number, node in enumerate(cluster.nodes.values()):
+        check(node.write(f"{prefix}{number}"), f"a write of node {node.name} has failed")
+
+
+def fill(cluster, version):
+    cluster.start_all(version)
+    if cluster.postgres:
+        cluster.any_node().run("concurrent")
+    if cluster.setup.log == "raft":
+        cluster.any_node().run("logged churn")
+    cluster.remember_more()
+    write_on_each_node(cluster, "a")
+    # The second cluster leaves a second claim, or a second list of stores.
+    cluster.form_again(version)
+    write_on_each_node(cluster, "b")
+    write_on_each_node(cluster, "c")
+    for name in cluster.objects:
+        cluster.any_node().run(f"{name} occupy")
+    cluster.any_node().run("checkpointed checkpoint")
+    cluster.settle()
+
+
+def record(cluster, version, folder):
+    """For record.py: stores a cluster of a release, and the replies that its nodes have given."""
+    fill(cluster, version)
+    status = cluster.status()
+    # Killed nodes leave members in the log, open grants, and the write-ahead logs of their files.
+    if cluster.setup.log == "raft":
+        cluster.leave_all()
+    cluster.kill_all()
+
+    folder.mkdir()
+    history = {
+        "cluster_id": status["cluster_id"],
+        "log_index": status["log_index"],
+        "remembered": cluster.remembered,
+        "replies": cluster.replies,
+        "additions": cluster.additions,
+    }
+    (folder / "history.json").write_text(json.dumps(history) + "\n")
+    if cluster.setup.journal == "files":
+        pack(cluster.folder, "node-?/**/*", folder / "nodes.tar.xz")
+    if cluster.postgres:
+        dump_postgres(cluster.postgres, folder / "cluster.sql")
+    if cluster.etcd:
+        pairs = cluster.etcd.call("range", Etcd.ALL_KEYS)["kvs"]
+        values = {each["key"]: each.get("value", "") for each in pairs}
+        (folder / "etcd.json").write_text(json.dumps(values, indent=0) + "\n")
+
+
+def restore(cluster, folder):
+    if cluster.setup.journal == "files":
+        unpack(folder / "nodes.tar.xz", cluster.folder)
+    if cluster.postgres:
+        cluster.sql((folder / "cluster.sql").read_text())
+    if cluster.etcd:
+        for key, value in json.loads((folder / "etcd.json").read_text()).items():
+            cluster.etcd.call("put", {"key": key, "value": value})
+
+
+def continue_from(folder, cluster, version, keeps_log):
+    history = json.loads((folder / "history.json").read_text())
+    cluster.remembered = history["remembered"]
+    cluster.replies = history["replies"]
+    cluster.additions = history["additions"]
+    with cluster:
+        restore(cluster, folder)
+        if not keeps_log:
+            cluster.delete_log()
+
+        cluster.start_all(version)
+        write_on_each_node(cluster, "new")
+        for name in cluster.objects:
+            cluster.wait_until(
+                f"the reserved element of {name} returns",
+                lambda: cluster.any_node().ask(f"{name} peek") == ["a0"],
+            )
+
+        status = cluster.status()
+        is_continued = status["cluster_id"] == history["cluster_id"] and all(
+            each["id"] > history["log_index"] for each in status["members"]
+        )
+        check(is_continued == keeps_log, f"the stored log is continued: {is_continued}")
+        cluster.check_all()
+        if cluster.postgres:
+            layout, claims = cluster.sql("SELECT version FROM casty.layout"), cluster.sql(CLAIMS)
+            check(layout == "3", f"the journal has layout {layout}")
+            check(claims == ("2" if keeps_log else "3"), f"the journal has {claims} claims")
+
+
+def main():
+    casty, node, programs = sys.argv[1:]
+    version = Version.current(node)
+    cases = {}
+    for setup in SETUPS:
+        folders = sorted(HERE.glob(f"*/{setup}"))
+        check(folders, f"no release has the folder {setup}")
+        for folder in folders:
+            # Without their log, the files of etcd's cluster are like those of Raft's cluster.
+            for keeps_log in [True] if setup.log == "etcd" else [True, False]:
+                name = f"{folder.relative_to(HERE)} {'with' if keeps_log else 'without'} its log"
+                cluster = Cluster(setup, casty, programs)
+                cases[name] = functools.partial(continue_from, folder, cluster, version, keeps_log)
+    return run_together(cases)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
