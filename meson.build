@@ -58,8 +58,14 @@ if unity_build
   # g++ takes a source file that a unit includes for a header.
   casty_warnings += cpp.get_supported_arguments('-Wno-subobject-linkage')
 endif
-# For code off the paths of messages and writes.
-lightly_optimized = get_option('optimization') in ['2', '3'] ? ['optimization=1'] : []
+# For code off the paths of messages and writes, and for code that mostly waits for others.
+optimizes_fully = get_option('optimization') in ['2', '3']
+lightly_optimized = optimizes_fully ? ['optimization=1'] : []
+barely_optimized = optimizes_fully ? ['optimization=g'] : []
+if cpp.get_id() == 'gcc'
+  # A unit needs about 1 GB anyway, so g++ need not collect its garbage before that.
+  add_project_arguments('--param=ggc-min-heapsize=1048576', language: 'cpp')
+endif
 
 public = include_directories('include')
 private = include_directories('src')

@@ -421,10 +421,10 @@ libraries = {
 # the linker keeps the first copy of an inline function.
 levels = {
   'config': lightly_optimized,
-  'observe': lightly_optimized,
+  'observe': barely_optimized,
   'membership': lightly_optimized,
   'node': lightly_optimized,
-  'consensus': lightly_optimized,
+  'consensus': barely_optimized,
 }
 
 # Until 1.0, each minor version may change the ABI.

@@ -76,6 +76,6 @@ if utf8proc.found() and libcrypto.found() and libssl.found()
     'options.cpp',
     cpp_args: casty_warnings,
     dependencies: [ledger_core_dep, cli11],
-    override_options: lightly_optimized,
+    override_options: barely_optimized,
   )
 endif

@@ -207,7 +207,7 @@ struct configuration {
   actor_settings defaults = {};
   std::vector<named_actor_settings> actors = {};  ///< in the order of the file
   cluster_settings cluster = {};
-  /// About keys that have no effect, with their places. A system logs them at its start.
+  /// About keys without an effect and doubtful values, with their places. A system logs them.
   std::vector<std::string> warnings = {};
   observe_settings observe = {};
 
