@@ -426,6 +426,8 @@ levels = {
   'node': lightly_optimized,
   'consensus': barely_optimized,
 }
+# In such large units, g++ would use up its default budget before it has inlined the path of an ask.
+inlining_args = cpp.get_id() == 'gcc' ? ['--param=inline-unit-growth=100'] : []
 
 # Until 1.0, each minor version may change the ABI.
 version_parts = meson.project_version().split('.')
@@ -475,7 +477,12 @@ foreach name, sources : library_sources
     compiled = static_library(
       'unit-' + unit,
       listed,
-      cpp_args: [casty_warnings, direct_call_args, settings.get('defines', [])],
+      cpp_args: [
+        casty_warnings,
+        direct_call_args,
+        unit in levels ? [] : inlining_args,
+        settings.get('defines', []),
+      ],
       include_directories: [public, private],
       dependencies: [public_dependencies, settings.get('needs', [])],
       override_options: levels.get(unit, []),
