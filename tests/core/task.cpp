@@ -80,7 +80,6 @@ TEST_CASE("core/task: a task that ends without co_return fails") {
 }
 
 task<bool> truth(bool value) { co_return value; }
-task<int> number(int value) { co_return value; }
 task<int> awaits_in_if(std::shared_ptr<int> result) {
   if (co_await truth(true)) {
     co_return *result;
