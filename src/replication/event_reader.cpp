@@ -24,8 +24,7 @@ void event_reader::send(std::uint64_t number, open_read& read) {
   const cluster::copy_view& view = *context_->view;
   if (!view.shards.empty() && view.shards[read.shard].owner != 0) {
     read.repeat_at = context_->tick + ticks_in(reply_timeout);
-    context_->out.notes.push_back(
-        {view.shards[read.shard].owner, {read.shard, 0, number, read.request}});
+    context_->out.send({view.shards[read.shard].owner, {read.shard, 0, number, read.request}});
   }
 }
 

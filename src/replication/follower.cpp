@@ -37,8 +37,7 @@ void follower::begin(std::uint64_t round, const copy_state& primary) {
   step_ = step::beginning;
   round_ticks_ = 0;
   sent_confirmed_ = primary.confirmed;
-  context_->out.notes.push_back(
-      {member_, {stream_.shard, stream_.epoch, round_, begin_round{primary}}});
+  context_->out.send({member_, {stream_.shard, stream_.epoch, round_, begin_round{primary}}});
 }
 
 void follower::receive(const appended& ack, std::uint64_t primary_end) {
@@ -118,8 +117,7 @@ void follower::send_records(std::vector<streams::record_ptr> records, std::uint6
                             stream_position confirmed) {
   append_records append{std::exchange(sent_, end), end, confirmed, std::move(records)};
   sent_confirmed_ = confirmed;
-  context_->out.notes.push_back(
-      {member_, {stream_.shard, stream_.epoch, round_, std::move(append)}});
+  context_->out.send({member_, {stream_.shard, stream_.epoch, round_, std::move(append)}});
 }
 
 void follower::tick(std::uint64_t durable) noexcept {

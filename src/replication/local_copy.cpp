@@ -35,7 +35,7 @@ void local_copy::receive(member_id owner, note&& received) {
     has_diverged_ = false;
   }
   if (std::holds_alternative<state_request>(received.body)) {
-    context_->out.notes.push_back(reply(owner, state_report{state_, context_->inherited_list}));
+    context_->out.send(reply(owner, state_report{state_, context_->inherited_list}));
     return;
   }
   if (received.round < round_) {
@@ -59,7 +59,7 @@ void local_copy::begin(member_id owner, const copy_state& primary) {
       contains(primary, state_.confirmed) && common >= std::min(state_.end, state_.confirmed.index);
   has_diverged_ = !is_of_primary && !erase_for(primary);
   if (has_diverged_) {
-    context_->out.notes.push_back(reply(owner, diverged{}));
+    context_->out.send(reply(owner, diverged{}));
     return;
   }
   if (state_.end > common) {
@@ -73,7 +73,7 @@ void local_copy::begin(member_id owner, const copy_state& primary) {
 void local_copy::append(member_id owner, append_records&& received) {
   if (!is_in_step_ || received.previous != state_.end) {
     is_in_step_ = false;
-    context_->out.notes.push_back(reply(owner, out_of_step{}));
+    context_->out.send(reply(owner, out_of_step{}));
     return;
   }
   state_.confirmed = std::max(state_.confirmed, received.confirmed);
@@ -119,7 +119,7 @@ void local_copy::offer() {
   const bool is_kept = has_diverged_ && promise_ == row.epoch;
   if (state_.end != 0 && row.owner != 0 && row.owner != context_->view->self && !is_kept &&
       !has(row.copies.in_sync, context_->store)) {
-    context_->out.notes.push_back({row.owner, {shard_, row.epoch, 0, copy_offer{}}});
+    context_->out.send({row.owner, {shard_, row.epoch, 0, copy_offer{}}});
   }
 }
 

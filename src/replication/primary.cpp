@@ -203,9 +203,8 @@ void primary::reply_to_offer(store_id from) {
   const bool are_all_current = std::ranges::all_of(
       followers_, [this](const auto& each) { return has_caught_up(each.second); });
   if (is_ready_ && has_all_copies_ && are_all_current && !followers_.contains(from)) {
-    context_->out.notes.push_back(
-        {context_->member_of(from),
-         {stream_.shard, stream_.epoch, ++last_round_, erase_copy{own_->state()}}});
+    context_->out.send({context_->member_of(from),
+                        {stream_.shard, stream_.epoch, ++last_round_, erase_copy{own_->state()}}});
   }
 }
 

@@ -71,7 +71,7 @@ std::vector<store_id> promotion::ask(const std::vector<store_id>& stores) {
     missing.push_back(each);
     if (asked.asked_at == 0 || context_->tick >= asked.asked_at + ticks_in(ask_again_after)) {
       asked.asked_at = context_->tick;
-      context_->out.notes.push_back({member, {stream_.shard, stream_.epoch, 0, state_request{}}});
+      context_->out.send({member, {stream_.shard, stream_.epoch, 0, state_request{}}});
     }
   }
   return missing;

@@ -80,7 +80,7 @@ void replicator::list_entities(shard_epoch stream, const std::string& previous,
 void replicator::serve_events(member_id member, const note& request) {
   const auto reply = [this, member, shard = request.shard,
                       number = request.round](event_stream_page& page) {
-    context_.out.notes.push_back({member, {shard, 0, number, events_reply{std::move(page)}}});
+    context_.out.send({member, {shard, 0, number, events_reply{std::move(page)}}});
   };
   const auto read = [this, reply, shard = request.shard,
                      range = std::get<events_request>(request.body)] {

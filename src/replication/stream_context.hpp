@@ -75,6 +75,9 @@ struct outbox {
   std::vector<page_read> pages = {};
   std::vector<entity_lookup> lookups = {};
 
+  // Inlined, the move of the variant makes g++ 14 warn of its other, uninitialized alternatives.
+  [[gnu::noinline]] void send(addressed_note&& added) { notes.push_back(std::move(added)); }
+
   [[nodiscard]] bool has_write() const noexcept {
     return !write.changes.empty() || write.list || !when_written.notes.empty() ||
            !when_written.marks.empty() || !when_written.proposals.empty();
