@@ -40,11 +40,12 @@ constexpr const char* make_tables = R"sql(
 constexpr const char* make_shards =
     "CREATE TABLE IF NOT EXISTS shards(shard INTEGER PRIMARY KEY, position INTEGER NOT NULL)";
 
+// Not named `bind`: for a `std::string`, the compiler would choose `std::bind`, which does nothing.
 // `text` must remain valid until the statement has run.
-void bind(sqlite3_stmt* to, int place, std::string_view text) {
+void bind_value(sqlite3_stmt* to, int place, std::string_view text) {
   sqlite3_bind_text(to, place, text.data(), static_cast<int>(text.size()), SQLITE_STATIC);
 }
-void bind(sqlite3_stmt* to, int place, std::uint64_t number) {
+void bind_value(sqlite3_stmt* to, int place, std::uint64_t number) {
   sqlite3_bind_int64(to, place, static_cast<std::int64_t>(number));
 }
 
@@ -114,7 +115,7 @@ void account_table::begin_anew(std::string_view journal_id) {
   const statement renew = prepare(
       "UPDATE progress SET journal = ?, position = 0, batch = 0, batch_id = '', settled = 0, "
       "refused = 0");
-  bind(renew.get(), 1, journal_id);
+  bind_value(renew.get(), 1, journal_id);
   (void)step(renew);
   execute("COMMIT");
   (void)go_on();
@@ -163,25 +164,25 @@ bool account_table::write(const events::BatchDone& done, std::uint64_t position,
   execute("BEGIN IMMEDIATE");
   const statement store_offset = prepare("REPLACE INTO shards VALUES(?, ?)");
   for (std::size_t shard = 0; shard < positions.size(); ++shard) {
-    bind(store_offset.get(), 1, std::uint64_t{shard});
-    bind(store_offset.get(), 2, positions[shard]);
+    bind_value(store_offset.get(), 1, std::uint64_t{shard});
+    bind_value(store_offset.get(), 2, positions[shard]);
     (void)step(store_offset);
     sqlite3_reset(store_offset.get());
   }
   for (const auto& [account, cents] : gains_) {
-    bind(upsert_.get(), 1, account);
-    bind(upsert_.get(), 2, static_cast<std::uint64_t>(cents));
+    bind_value(upsert_.get(), 1, account);
+    bind_value(upsert_.get(), 2, static_cast<std::uint64_t>(cents));
     (void)step(upsert_);
     sqlite3_reset(upsert_.get());
   }
-  bind(advance_.get(), 1, position);
-  bind(advance_.get(), 2, done.batch);
-  bind(advance_.get(), 3, counted_.settled);
-  bind(advance_.get(), 4, counted_.refused);
-  bind(advance_.get(), 5, done.id);
-  bind(advance_.get(), 6, reached_.position);
-  bind(advance_.get(), 7, reached_.journal_id);
-  bind(advance_.get(), 8, reached_.newest.id);
+  bind_value(advance_.get(), 1, position);
+  bind_value(advance_.get(), 2, done.batch);
+  bind_value(advance_.get(), 3, counted_.settled);
+  bind_value(advance_.get(), 4, counted_.refused);
+  bind_value(advance_.get(), 5, done.id);
+  bind_value(advance_.get(), 6, reached_.position);
+  bind_value(advance_.get(), 7, reached_.journal_id);
+  bind_value(advance_.get(), 8, reached_.newest.id);
   (void)step(advance_);
   sqlite3_reset(advance_.get());
   if (sqlite3_changes(file_.get()) != 1) {
