@@ -98,7 +98,7 @@ TEST_CASE("sharding/sharded: an ask with a lambda reaches an entity, also in an 
 }
 
 TEST_CASE("sharding/sharded: the error of an ask with an envelope names its entity") {
-  on_formed_clusters<State>(1, spawn, [](simulation::cluster& c, State& state) {
+  on_formed_clusters<State>(3, spawn, [](simulation::cluster& c, State& state) {
     auto asked = c[0].system().ask(state.accounts.at(0), [](auto /*reply*/) {
       return casty::shard_envelope{"alice", GetBalance{casty::ignored}};
     });

@@ -11,6 +11,8 @@
 #include <vector>
 
 #include <doctest/doctest.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
 
 #include "casty/core/error.hpp"
 #include "net/transport/tcp.hpp"
@@ -124,6 +126,7 @@ TEST_CASE("net/transport/tls: messages of any size arrive in order") {
 TEST_CASE(
     "net/transport/tls: an invalid certificate of a caller is refused, and both sides get the "
     "reason") {
+  OPENSSL_init_ssl(OPENSSL_INIT_LOAD_SSL_STRINGS, nullptr);
   struct {
     std::string flaw;
     tls_options files;
@@ -135,7 +138,9 @@ TEST_CASE(
       {"signed by itself", ours("self"), "'CN=self' is refused: self-signed certificate",
        "the peer refuses the connection: tlsv1 alert unknown ca"},
       {"expired", ours("short"), "'CN=short' is refused: certificate has expired",
-       "the peer refuses the connection: sslv3 alert certificate expired"},
+       std::string("the peer refuses the connection: ") +  // the text depends on OpenSSL
+           ERR_reason_error_string(
+               ERR_PACK(ERR_LIB_SSL, 0, SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED))},
   };
   for (const auto& each : cases) {
     CAPTURE(each.flaw);
