@@ -39,6 +39,8 @@ LINES_MAX = ("12", "25")  # for g++ and for clang
 # g++ 14 quotes the source below each step of an instantiation. Each step counts as one line, as in
 # g++ 12, so that both have the same limits.
 QUOTED_STEP = re.compile(r"^(\S.*?:\d+:\d+:   .*\n)(?:(?: *\d* \|.*|\.+)\n)+", re.MULTILINE)
+# It also advertises an option after each use of a deleted function.
+OPTION_HINT = re.compile(r"^.*note: use '-fdiagnostics-all-candidates'.*\n(?: *\d* \|.*\n)*", re.M)
 KEPT_FLAG = re.compile(r"-(I|D|std=)")
 KEPT_PAIR = ("-I", "-isystem", "-D", "-include")
 
@@ -100,7 +102,7 @@ def mistakes(source, text, output, is_clang):
     if len(errors) != wanted:
         yield f"{len(errors)} errors in place of {wanted}"
     lines_max = int((match.groups() if (match := LINES.search(text)) else LINES_MAX)[is_clang])
-    lines = len(QUOTED_STEP.sub(r"\1", output).splitlines())
+    lines = len(QUOTED_STEP.sub(r"\1", OPTION_HINT.sub("", output)).splitlines())
     if lines > lines_max:
         yield f"{lines} lines, at most {lines_max}"
     for expected in EXPECT.finditer(text):
