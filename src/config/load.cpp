@@ -497,8 +497,8 @@ configuration load_config() {
   }
   for (;; folder = folder.parent_path()) {
     const fs::path candidate = folder / "casty.toml";
-    std::error_code ignored;
-    if (fs::exists(candidate, ignored)) {
+    std::error_code unreadable;
+    if (fs::exists(candidate, unreadable)) {
       return load_config(candidate.string());
     }
     if (folder == folder.root_path()) {

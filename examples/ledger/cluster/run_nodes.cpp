@@ -37,7 +37,7 @@ namespace {
 
 using clock = std::chrono::steady_clock;
 
-constexpr std::chrono::milliseconds look_after{20};
+constexpr std::chrono::milliseconds node_look_after{20};
 constexpr std::chrono::seconds end_timeout{30};
 // For each of: finding the node to kill, the failover, and the restart.
 constexpr std::chrono::seconds step_timeout{60};
@@ -106,7 +106,7 @@ class cluster_run {
 
   [[nodiscard]] int run() {
     while (!is_settled_ || step_ != kill_step::done) {
-      stopped_.pause(look_after);
+      stopped_.pause(node_look_after);
       for (std::size_t index = 0; index < nodes_.size(); ++index) {
         read_messages(index);
       }
@@ -365,7 +365,7 @@ class cluster_run {
     const clock::time_point deadline = clock::now() + end_timeout;
     while (clock::now() < deadline &&
            std::ranges::any_of(nodes_, [](child_process& each) { return !each.status(); })) {
-      stopped_.pause(look_after);
+      stopped_.pause(node_look_after);
     }
     for (std::size_t index = 0; index < nodes_.size(); ++index) {
       take_summary(index);

@@ -8,7 +8,7 @@ namespace casty::net {
 
 namespace {
 
-constexpr std::size_t length_bytes = 4;
+constexpr std::size_t frame_length_bytes = 4;
 
 }  // namespace
 
@@ -20,7 +20,7 @@ std::size_t begin_frame(wire::byte_buffer& to, frame_kind kind) {
 }
 
 void end_frame(wire::byte_buffer& to, std::size_t begin, std::uint32_t bytes_max) {
-  const std::size_t length = to.size() - begin - length_bytes;
+  const std::size_t length = to.size() - begin - frame_length_bytes;
   if (length > bytes_max) {
     to.truncate(begin);
     throw error(errc::bad_argument, "a frame of " + std::to_string(length) + " bytes, at most " +
@@ -58,7 +58,7 @@ void frame_reader::feed(byte_view bytes) {
 
 std::optional<frame> frame_reader::next() {
   const byte_view left = byte_view(bytes_).subspan(taken_);
-  if (left.size() < length_bytes) {
+  if (left.size() < frame_length_bytes) {
     return std::nullopt;
   }
   wire::byte_reader head(left);
@@ -67,7 +67,7 @@ std::optional<frame> frame_reader::next() {
     throw error(errc::corrupt, "a frame of " + std::to_string(length) + " bytes, at most " +
                                    std::to_string(bytes_max_));
   }
-  if (left.size() - length_bytes < length) {
+  if (left.size() - frame_length_bytes < length) {
     return std::nullopt;
   }
   const auto kind = head.read_number<std::uint8_t>();
@@ -75,7 +75,7 @@ std::optional<frame> frame_reader::next() {
       kind > static_cast<std::uint8_t>(frame_kind::best_effort)) {
     throw error(errc::corrupt, "a frame of the unknown kind " + std::to_string(kind));
   }
-  taken_ += length_bytes + length;
+  taken_ += frame_length_bytes + length;
   return frame{static_cast<frame_kind>(kind), left.subspan(frame_head_bytes, length - 1)};
 }
 

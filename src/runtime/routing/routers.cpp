@@ -350,14 +350,14 @@ void enter_group(cell* self, void* slot, behavior_base& inner) {
 }
 
 constexpr interceptor_operations pools{&enter_pool, nullptr, nullptr, nullptr, true};
-constexpr interceptor_operations groups{&enter_group, nullptr, nullptr, nullptr, true};
+constexpr interceptor_operations group_hooks{&enter_group, nullptr, nullptr, nullptr, true};
 
 }  // namespace
 
 constexpr behavior_operations pool_plan::operations =
     closure_storage<pool_plan>::operations(&pools);
 constexpr behavior_operations group_plan::operations =
-    closure_storage<group_plan>::operations(&groups);
+    closure_storage<group_plan>::operations(&group_hooks);
 
 void check_pool(unsigned size, const behavior_base* routee) {
   if (size == 0) {
