@@ -35,6 +35,7 @@ core_sources = postgres_sources + [
   'config/toml_depth.cpp',
   'config/unknown_key.cpp',
   'core/behavior.cpp',
+  'core/check.cpp',
   'core/error.cpp',
   'core/field_numbers.cpp',
   'core/fork_locks.cpp',

@@ -99,6 +99,7 @@ void visit_keys(auto& v, maybe_const<replication_settings> auto& settings) {
   v.value("replicas", settings.replicas, limits{0, 15});
   v.value("min_acks", settings.min_acks, limits{0, 15});
   v.value("ack_timeout_seconds", settings.ack_timeout_seconds, limits{0.001, 55});
+  v.value("serves_alone", settings.serves_alone, limits{});
 }
 
 void visit_keys(auto& v, maybe_const<actor_settings> auto& settings) {
@@ -162,6 +163,8 @@ void visit_keys(auto& v, maybe_const<cluster_settings> auto& settings) {
   v.value("version", settings.version, limits{});
   v.value("required_quorum", settings.required_quorum, limits{0, 10'000});
   v.value("start_timeout_seconds", settings.start_timeout_seconds, some_span);
+  v.value("waits_for_started", settings.waits_for_started, limits{});
+  v.value("started_after_seconds", settings.started_after_seconds, some_span);
   v.value("data_dir", settings.data_dir, limits{});
   v.value("zone", settings.zone, limits{});
   v.value("profile", settings.profile, limits{});

@@ -71,6 +71,7 @@ actor_settings inherit(actor_settings settings, const actor_settings& below) {
   take(settings.replication.replicas, below.replication.replicas);
   take(settings.replication.min_acks, below.replication.min_acks);
   take(settings.replication.ack_timeout_seconds, below.replication.ack_timeout_seconds);
+  take(settings.replication.serves_alone, below.replication.serves_alone);
   return settings;
 }
 

@@ -4,16 +4,20 @@
 
 #include "observe/journal_views.hpp"
 #include "observe/station.hpp"
+#include "runtime/services/node_link.hpp"
+#include "runtime/services/system_services.hpp"
 
 namespace casty {
 
 struct observer::parts {
+  const detail::system_services* system = nullptr;
   std::shared_ptr<observe::station> station;
   std::shared_ptr<observe::http_server> http;
 };
 
 observer::observer(actor_system& system, const observer_options& options)
     : parts_(std::make_unique<parts>()) {
+  parts_->system = detail::services_of(system);
   parts_->station = observe::station::of_system(system);
   parts_->http = parts_->station->serve_http(options);
 }
@@ -25,6 +29,10 @@ std::uint16_t observer::port() const noexcept {
 }
 
 void observer::set_ready(bool is_ready) {
+  const detail::node_link* const node = parts_->system->node.load(std::memory_order_acquire);
+  if (is_ready && node != nullptr) {
+    node->program_started();
+  }
   parts_->station->views().conditions().set_ready(this, is_ready);
 }
 

@@ -33,7 +33,8 @@ constexpr Broken broken[] = {
      "unknown key 'seeds' in [cluster]; known keys: host, port, advertise, "
      "secret, previous_secret, insecure, unreachable_timeout_seconds, address_map, seed_nodes, "
      "roles, version, "
-     "required_quorum, start_timeout_seconds, data_dir, zone, profile, log, tls, gossip, "
+     "required_quorum, start_timeout_seconds, waits_for_started, started_after_seconds, "
+     "data_dir, zone, profile, log, tls, gossip, "
      "heartbeat, failure_detector"},
     {"[cluster.gossip]\ninterva1 = 1\n", 2, 1,
      "unknown key 'interva1' in [cluster.gossip]; the nearest is 'interval_seconds'"},

@@ -66,6 +66,14 @@ struct shard_lost {
   std::uint32_t shard = 0;
 };
 
+/// A node has acknowledged events of a replicated shard that the running shard lacks. It keeps them
+/// as a second history, until an operator chooses with `casty cluster recover --keep` or `discard`.
+struct shard_forked {
+  std::string type;
+  std::uint32_t shard = 0;
+  std::uint64_t history = 0;  ///< the number of the one that is set aside
+};
+
 /// This node has no contact with the leader, and must not act for the cluster any more.
 struct lease_lapsed {};
 struct lease_renewed {};

@@ -96,6 +96,12 @@ struct cluster_options {
   std::string zone = {};
   /// With PostgreSQL or etcd, the node is a member without `seed_nodes` and `data_dir`.
   agreed_log_settings agreed_log = {};
+
+  /// A type that is replicated in files begins empty only when each member has spawned it, or has
+  /// called `clustered_actor_system::started`. Set it if your program makes that call.
+  bool waits_for_started = false;
+  /// Without `waits_for_started`: a member that has done neither counts as empty after this time.
+  duration started_after = duration::seconds(60);
 };
 #pragma GCC diagnostic pop
 

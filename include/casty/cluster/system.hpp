@@ -168,8 +168,14 @@ class clustered_actor_system : public actor_system {
   explicit clustered_actor_system(const shared_configuration& from)
       : clustered_actor_system(cluster_options_of(from)) {}
   /// Terminates the system. Like `terminate` and `run_until_signal`, it first leaves the cluster in
-  /// order, while the actors still run. This takes up to 10 s, and 2 s without a leader.
+  /// order, while the actors still run. This takes up to 10 s, 20 s while other nodes need its
+  /// copies, and 2 s without a leader. The last copy in memory stays while its transfer advances.
   ~clustered_actor_system();
+
+  /// Tells the cluster that this node has spawned all types of which it may have replicated files.
+  /// Other types need not wait for it then: see `cluster_options::waits_for_started`.
+  /// `run_until_signal` and `observer::set_ready` make this call, too.
+  void started();
 
   /// The members of the cluster, the oldest first. Empty while this node is not a member.
   [[nodiscard]] std::vector<cluster_member> members() const;

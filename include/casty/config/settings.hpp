@@ -83,6 +83,7 @@ struct replication_settings {
   std::optional<double> ack_timeout_seconds = {};  ///< 5
   CASTY_DEPRECATED_FIELD("use ack_timeout_seconds") std::optional<double> ack_timeout = {};
   std::optional<double> copied_ack_timeout = {};
+  std::optional<bool> serves_alone = {};  ///< false
 
   friend bool operator==(const replication_settings&, const replication_settings&);
 };
@@ -183,6 +184,8 @@ struct cluster_settings {
   std::optional<std::string> zone = {};  ///< for the placement of copies; without it, the host
   double copied_unreachable_seconds = 10;
   agreed_log_settings log = {};
+  bool waits_for_started = false;     ///< see `cluster_options`
+  double started_after_seconds = 60;  ///< likewise
 
   friend bool operator==(const cluster_settings&, const cluster_settings&);
 };

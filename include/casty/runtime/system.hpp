@@ -225,7 +225,8 @@ class actor_system {
   /// servers. A second signal during the termination ends the process. Also returns if another
   /// thread terminates the system.
   ///
-  /// @returns  The result of `terminate`.
+  /// @returns  The result of `terminate`. Also false if a node has left with the last copy of
+  ///           replicated data in memory, which the other nodes have failed to take.
   /// @throws   `casty::error` with bad_argument if the system runs on a platform of the caller.
   bool run_until_signal();
 

@@ -22,7 +22,7 @@ using protocol_level = std::uint16_t;
 inline constexpr protocol_level first_level = 4;
 
 /// The level of this release.
-inline constexpr protocol_level current_level = 6;
+inline constexpr protocol_level current_level = 7;
 
 /// The key of the gossip record. The value begins with the level as a decimal number.
 inline constexpr const char* level_key = "casty\nlevel";

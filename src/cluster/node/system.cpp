@@ -235,6 +235,8 @@ cluster_options cluster_options_of(const shared_configuration& from) {
   made.config = from;
   made.zone = section.zone.value_or("");
   made.agreed_log = section.log;
+  made.waits_for_started = section.waits_for_started;
+  made.started_after = std::chrono::duration<double>(section.started_after_seconds);
   return made;
 }
 
@@ -409,6 +411,8 @@ void clustered_actor_system::wait_for_members(const cluster_options& options) {
                                        " members are up after start_timeout" + missing);
   }
 }
+
+void clustered_actor_system::started() { parts_->node.program_started(); }
 
 std::vector<cluster_member> clustered_actor_system::members() const {
   return parts_->membership->members();

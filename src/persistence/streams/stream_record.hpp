@@ -8,6 +8,7 @@
 #include <compare>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -68,11 +69,15 @@ struct copy_state {
   friend bool operator==(const copy_state&, const copy_state&) = default;
 };
 
+/// The former copies of one shard that a store has set aside, by their numbers.
+using side_histories = std::map<std::uint64_t, copy_state>;
+
 /// The stores that may have records of a type. A new cluster waits for them.
 struct store_list {
   std::uint64_t version = 0;          // grows, also from one cluster to the next
   std::vector<store_id> stores = {};  // all stores at that version
   std::vector<store_id> added = {};   // while the cluster had shards without an in-sync set
+  std::string details = {};           // bytes of the replicator, which release 0.3 ignores
 
   friend bool operator==(const store_list&, const store_list&) = default;
 };

@@ -18,9 +18,12 @@ namespace casty::streams {
 
 /// Stored data contains these numbers.
 enum class change_kind : std::uint8_t {
-  append = 0,    // the copy ends at `previous`, gets `records`, and then ends at `end`
-  truncate = 1,  // removes the records behind `end`; none of them is confirmed in this copy
-  erase = 2,     // the copy becomes empty
+  append = 0,     // the copy ends at `previous`, gets `records`, and then ends at `end`
+  truncate = 1,   // removes the records behind `end`; none of them is confirmed in this copy
+  erase = 2,      // the copy becomes empty
+  set_aside = 3,  // the copy becomes empty, and the store keeps its content as a new `history`
+  take_back = 4,  // `history` becomes the copy again, which must be empty
+  discard = 5,    // deletes `history`, and leaves the copy as it is
 };
 
 struct stream_change {
@@ -33,6 +36,7 @@ struct stream_change {
   std::vector<record_ptr> records = {};
   /// Of the copy after the change. It never falls below a record that the copy has confirmed.
   stream_position confirmed = {};
+  std::uint64_t history = 0;  // the last three kinds use only this field, and `shard`
 };
 
 struct store_write {
@@ -45,6 +49,7 @@ struct store_description {
   store_id id = 0;
   store_list list = {};
   std::map<std::uint32_t, copy_state> copies = {};  // by shard; empty copies may be missing
+  std::map<std::uint32_t, side_histories> histories = {};  // by shard
 };
 
 struct stream_page {

@@ -25,6 +25,10 @@ class node_link {
 
   /// Ends the membership of the node while its actors still run. Empty if it has no cluster.
   std::function<void()> leave_cluster;
+  /// Set by `leave_cluster`: data in memory ends with this node, although other nodes stay.
+  bool has_lost_copies = false;
+  /// See `clustered_actor_system::started`.
+  std::function<void()> program_started = [] {};
   /// The system that actors see; null if there is none.
   clustered_actor_system* facade = nullptr;
 

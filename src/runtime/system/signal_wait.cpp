@@ -6,6 +6,7 @@
 #include <csignal>
 
 #include "casty/core/error.hpp"
+#include "runtime/services/node_link.hpp"
 #include "runtime/system/engine.hpp"
 
 namespace casty::detail {
@@ -40,8 +41,12 @@ bool engine::run_until_signal() {
   if (owned_platform == nullptr) {
     throw error(errc::bad_argument, "a system with a custom platform cannot wait for signals");
   }
+  const node_link* const link = node.load(std::memory_order_acquire);
   {
     signal_wait wait;
+    if (link != nullptr) {
+      link->program_started();
+    }
     {
       const std::lock_guard lock(signal_mutex_);
       signal_waits_.push_back(&wait);
@@ -53,7 +58,7 @@ bool engine::run_until_signal() {
     std::erase(signal_waits_, &wait);
   }
   let_signals_end_first_process();  // the wait has removed all handlers
-  return terminate(shutdown_deadline);
+  return terminate(shutdown_deadline) && (link == nullptr || !link->has_lost_copies);
 }
 
 void engine::interrupt_signal_waits() {
