@@ -1,8 +1,8 @@
 /// @file
 /// The store: a service outside the cluster that keeps the agreed log, such as PostgreSQL or etcd.
 ///
-/// A store knows no rules of the log. It executes five requests, each one atomically, and a request
-/// sees all that were acknowledged before it began. The rules are in store_log.hpp.
+/// A store knows no rules of the log. It executes seven requests, each one atomically, and a
+/// request sees all that were acknowledged before it began. The rules are in store_log.hpp.
 #pragma once
 
 #include <cstddef>
@@ -51,13 +51,24 @@ struct store_snapshot {
   shared_bytes snapshot = {};
   std::uint64_t delete_to = 0;  // this index and all before it
 };
-/// Replaces all content by a head and a snapshot, if the head has the expected hash.
+/// Replaces the whole log by a head and a snapshot, if the head has the expected hash.
 struct replace_log {
   std::uint64_t expected_hash = 0;  // 0: the store is empty
   log_head head = {};
   shared_bytes snapshot = {};
 };
-using store_request = std::variant<read_log, append_entry, renew_lead, store_snapshot, replace_log>;
+/// Reads the store list of a replicated type. Lists are beside the log, and outlast its deletion.
+struct read_list {
+  std::string type = {};
+};
+/// Replaces the store list of a type, unless the stored list has a higher version.
+struct keep_list {
+  std::string type = {};
+  std::uint64_t version = 0;
+  std::string bytes = {};
+};
+using store_request = std::variant<read_log, append_entry, renew_lead, store_snapshot, replace_log,
+                                   read_list, keep_list>;
 
 struct store_reply {
   std::string failure = {};  // if not empty, a write may have happened, or may happen later
@@ -67,6 +78,7 @@ struct store_reply {
   log_head head = {};
   shared_bytes snapshot = {};
   std::vector<shared_bytes> entries = {};
+  std::string list = {};  // empty if there is none
 };
 
 /// Requests give up after this time without progress.

@@ -94,6 +94,8 @@ class store_log final : public agreed_log {
   [[nodiscard]] duration next_deadline(duration now) const noexcept;
   [[nodiscard]] append_entry make_append(store_entry::kind type, std::uint64_t serial,
                                          byte_view data = {}) const;
+  static void take(const read_list& /*request*/, const store_reply& /*reply*/) {}  // never sent
+  static void take(const keep_list& /*request*/, const store_reply& /*reply*/) {}
   void take(const read_log& request, const store_reply& reply);
   void take(const append_entry& request, const store_reply& reply);
   void take(const renew_lead& request, const store_reply& reply);

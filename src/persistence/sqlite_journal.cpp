@@ -1,17 +1,23 @@
 #include "casty/persistence/sqlite_journal.hpp"
 
 #include <memory>
+#include <optional>
 
+#include "persistence/opening_files.hpp"
 #include "persistence/sqlite/file_journal.hpp"
 #include "persistence/sqlite/store.hpp"
 
 namespace casty {
 
 journal sqlite_journal(const std::string& path, const sqlite_options& options) {
-  if (path.empty()) {
-    throw error(errc::bad_argument, "the path of a journal is empty");
-  }
-  return sqlite::open_journal(path, options, nullptr);
+  std::optional<journal> opened;
+  detail::track_opening(path, [&] {
+    if (path.empty()) {
+      throw error(errc::bad_argument, "the path of a journal is empty");
+    }
+    opened = sqlite::open_journal(path, options, nullptr);
+  });
+  return opened.value();
 }
 
 journal sqlite::open_journal(const std::string& path, const sqlite_options& options,

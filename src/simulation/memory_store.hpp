@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <string>
 #include <variant>
 
 #include "consensus/log_store.hpp"
@@ -15,6 +16,8 @@ class memory_store final : public consensus::store_client {
   [[nodiscard]] consensus::store_reply execute(const consensus::store_request& request) override {
     return std::visit([this](const auto& each) { return run(each); }, request);
   }
+  /// As an operator does. The lists stay.
+  void delete_log() { run(consensus::replace_log{.expected_hash = head_.hash}); }
 
  private:
   [[nodiscard]] consensus::store_reply run(const consensus::read_log& request) const {
@@ -67,11 +70,24 @@ class memory_store final : public consensus::store_client {
     entries_.clear();
     return {.is_written = true};
   }
+  [[nodiscard]] consensus::store_reply run(const consensus::read_list& request) const {
+    const auto found = lists_.find(request.type);
+    return {.list = found == lists_.end() ? std::string() : found->second.bytes};
+  }
+  consensus::store_reply run(const consensus::keep_list& request) {
+    consensus::keep_list& stored = lists_[request.type];
+    if (stored.version > request.version) {
+      return {};
+    }
+    stored = request;
+    return {.is_written = true};
+  }
 
   consensus::log_head head_;
   std::uint64_t lead_ = 0;
   consensus::shared_bytes snapshot_;
   std::map<std::uint64_t, consensus::shared_bytes> entries_;
+  std::map<std::string, consensus::keep_list> lists_;  // by type
 };
 
 }  // namespace casty::simulation

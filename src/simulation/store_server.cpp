@@ -31,10 +31,10 @@ consensus::store_reply store_connection::execute(const consensus::store_request&
     return {.failure = "the simulated store is down"};
   }
   if (std::exchange(known_restarts_, server_.restarts) != server_.restarts) {
+    ++session_;
     if (world_.below(2) == 0) {
       return {.failure = "the simulated store has restarted"};
     }
-    ++session_;
   }
   consensus::store_reply reply = server_.content.execute(request);
   reply.server = session_;

@@ -186,6 +186,35 @@ class etcd_store final : public store_client {
                                      remove_range(entry_key(0), end_of(root_ + "log/"))}});
   }
 
+  etcd_result::pairs stored_list(const std::string& type) {
+    return gateway_.execute({.steps = {{step::kind::read, root_ + "types/" + type}}}, store_timeout)
+        .ranges.at(0);
+  }
+
+  store_reply run(const read_list& request) {
+    const etcd_result::pairs found = stored_list(request.type);
+    (void)number_in(found);  // checks the form
+    return {.list = found.empty() ? std::string() : found.front().second.substr(digits)};
+  }
+
+  // It repeats only after another node has changed the list.
+  store_reply run(const keep_list& request) {
+    const std::string name = "types/" + request.type;
+    while (true) {
+      const etcd_result::pairs found = stored_list(request.type);
+      if (number_in(found) > request.version) {
+        return {};
+      }
+      etcd_transaction replace;
+      replace.conditions.push_back(
+          {root_ + name, found.empty() ? std::nullopt : std::optional(found.front().second)});
+      replace.steps.push_back(put(name, padded(request.version) + request.bytes));
+      if (store_reply reply = write(replace); reply.is_written) {
+        return reply;
+      }
+    }
+  }
+
   // The last transaction deletes the pieces of all other snapshots, also of one that another node
   // is writing. So each further transaction requires the key `begun` of its own pieces.
   store_reply write_snapshot(const shared_bytes& snapshot, etcd_transaction last) {

@@ -6,8 +6,10 @@
 ///   log/INDEX         an entry
 ///   snapshot          its name and the number of its pieces, and then the last piece
 ///   pieces/NAME/N     the other pieces, because a request has at most 1.5 MiB
+///   types/TYPE        the version of a store list, and its bytes
 ///
-/// Numbers have 20 decimal digits.
+/// Numbers have 20 decimal digits. All keys of the log sort before `types/`, so that an operator
+/// can delete them as one range.
 #pragma once
 
 #include <memory>

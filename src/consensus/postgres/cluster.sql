@@ -11,6 +11,8 @@ DO $$ BEGIN
   END IF;
 
   -- One row for each cluster. Numbers are unsigned, and stored with the same 64 bits.
+  -- A row named CLUSTER/types/TYPE has the store list of a replicated type in `snapshot`, and
+  -- its version in `last`.
   CREATE TABLE IF NOT EXISTS casty_cluster.heads (
     name text PRIMARY KEY,
     cluster_id bigint NOT NULL,

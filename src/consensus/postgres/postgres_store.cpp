@@ -162,6 +162,30 @@ class postgres_store final : public store_client {
                  delete_entries());
   }
 
+  store_reply run(const read_list& request) {
+    const std::string sql =
+        "SELECT pg_is_in_recovery(), (SELECT snapshot FROM casty_cluster.heads WHERE name = " +
+        list_name(request.type) + ')';
+    const postgres::rows found = server_->ask(sql.c_str());
+    if (found.truth(0, 0)) {
+      throw error(errc::unavailable, "the server is a standby");
+    }
+    const byte_view bytes = found.bytes(0, 1);
+    return {.list = std::string(reinterpret_cast<const char*>(bytes.data()), bytes.size())};
+  }
+
+  // A table of its own would need new rights. Bit strings compare like unsigned numbers.
+  store_reply run(const keep_list& request) {
+    return write(
+        "INSERT INTO casty_cluster.heads AS h VALUES (" + list_name(request.type) + ", 0, " +
+        sql_number(request.version) + ", 0, 0, 0, " + postgres::literal_of(request.bytes) +
+        ") ON CONFLICT (name) DO UPDATE SET last = excluded.last, snapshot = excluded.snapshot "
+        "WHERE h.cluster_id = 0 AND h.last::bit(64) <= excluded.last::bit(64)");
+  }
+
+  [[nodiscard]] std::string list_name(const std::string& type) const {
+    return name_ + " || '/types/' || encode(" + postgres::literal_of(type) + ", 'escape')";
+  }
   static std::string has_hash(std::uint64_t hash) { return "hash = " + sql_number(hash); }
   static std::string delete_entries() {
     return "DELETE FROM casty_cluster.entries WHERE name IN (SELECT name FROM head)";

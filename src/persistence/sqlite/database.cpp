@@ -175,6 +175,16 @@ void database::empty_log() {
   log_pages_ = 0;
 }
 
+void database::sync_log() {
+  sqlite3_file* log = nullptr;
+  ::sqlite3_file_control(open_.get(), "main", SQLITE_FCNTL_JOURNAL_POINTER,
+                         static_cast<void*>(&log));
+  if (log != nullptr && log->pMethods != nullptr &&
+      log->pMethods->xSync(log, SQLITE_SYNC_NORMAL) != SQLITE_OK) {
+    throw failure(errc::unavailable, path_ + ": its write-ahead log cannot be synced", true);
+  }
+}
+
 bool database::is_log_damaged() const {
   return is_on_this_machine_ &&
          detail::is_write_ahead_log_damaged(::sqlite3_db_filename(open_.get(), "main"));

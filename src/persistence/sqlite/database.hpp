@@ -53,6 +53,8 @@ class database {
   bool checkpoint();
   /// Writes the log to the file, and truncates the log.
   void empty_log();
+  /// Makes all commits durable, also without `synchronous = FULL`.
+  void sync_log();
   /// See `is_write_ahead_log_damaged`. False with another `vfs` than the default.
   [[nodiscard]] bool is_log_damaged() const;
   /// Closing the connection neither writes the log to the file, nor deletes it.

@@ -115,7 +115,10 @@ void store::statements_deleter::operator()(statements* statement) const noexcept
 
 store::store(const std::string& path, const sqlite_options& options, const char* vfs,
              const stream_limits& limits)
-    : file_(path, vfs), streams_(file_, limits), checkpoint_at_(log_pages_max) {
+    : file_(path, vfs),
+      streams_(file_, limits),
+      checkpoint_at_(log_pages_max),
+      waits_for_disk_(options.waits_for_disk) {
   prepare_file(options);
   if (vfs == nullptr) {  // otherwise the paths are not of this machine
     file_.remember_files();
@@ -162,6 +165,9 @@ void store::begin() { sql_->begin.bind().step(); }
 void store::commit() {
   streams_.before_commit();
   sql_->commit.bind().step();
+  if (std::exchange(has_list_, false) && !waits_for_disk_) {
+    file_.sync_log();
+  }
   file_.check_files();
   streams_.after_commit();
 }

@@ -43,6 +43,9 @@ class store {
     return streams_.run(request);
   }
   [[nodiscard]] event_page run(const copy_request<detail::load_request>& request);
+  void prepare(const write_store& request) noexcept {
+    has_list_ = has_list_ || request.write.list.has_value();
+  }
   void prepare(const describe_store& /*request*/) { streams_.create_tables(); }
   void reply(const back_up_store& request, journal_status status, reply_to<journal_status> done);
   /// @thread  Any.
@@ -90,6 +93,8 @@ class store {
   database file_;
   stream_file streams_;
   int checkpoint_at_;  // pages in the log
+  bool waits_for_disk_;
+  bool has_list_ = false;  // the transaction writes a store list
   struct statements;
   struct statements_deleter {
     void operator()(statements* statement) const noexcept;

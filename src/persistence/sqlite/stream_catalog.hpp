@@ -34,6 +34,11 @@ class stream_catalog {
 
   [[nodiscard]] const head_row& head() const noexcept { return head_; }
   void set_inbox_rows(std::int64_t first, std::int64_t next) noexcept;
+  /// Changes the head. SQLite does not write or sync a commit that leaves all rows as they were.
+  void force_write() noexcept {
+    ++head_.next_id;
+    is_head_changed_ = true;
+  }
   /// Writes the head if it has changed. Call it before each commit.
   void write_head();
 

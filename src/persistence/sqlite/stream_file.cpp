@@ -135,6 +135,9 @@ streams::store_description stream_file::run(const describe_store& request) {
     for (const auto& [shard, copy] : found->copies) {
       description.copies[shard] = copy->stored.state;
     }
+    for (const auto& [key, history] : found->histories) {
+      description.histories[key.first][key.second] = history.stored.state;
+    }
     return description;
   });
 }

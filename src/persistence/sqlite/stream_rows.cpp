@@ -83,6 +83,47 @@ event_run take_run(wire::byte_reader& from) {
   return run;
 }
 
+void put_copy(wire::byte_buffer& to, const copy_row& copy) {
+  put_id(to, copy.store);
+  to.append_varint(copy.shard);
+  put_list(to, copy.state.epochs, put_position);
+  to.append_varint(copy.state.end);
+  put_position(to, copy.state.confirmed);
+  to.append_varint(copy.indexed);
+  put_id(to, copy.next_inbox_row);
+}
+copy_row take_copy(wire::byte_reader& from) {
+  return copy_row{take_id(from),
+                  take_small(from),
+                  {take_list(from, take_position), from.read_varint(), take_position(from)},
+                  from.read_varint(),
+                  take_id(from)};
+}
+
+void put_catalog_row(wire::byte_buffer& to, const catalog_row& row) {
+  to.append_varint(row.index());
+  if (const auto* type = std::get_if<stored_type>(&row)) {
+    put_text(to, type->label().name);
+    to.append_varint(type->label().version);
+    put_text(to, type->label().description);
+  } else if (const auto* store = std::get_if<store_row>(&row)) {
+    put_text(to, store->type);
+    to.append_varint(store->id);
+    to.append_varint(store->num_shards);
+    to.append_varint(store->list.version);
+    put_list(to, store->list.stores, put_store_id);
+    put_list(to, store->list.added, put_store_id);
+  } else if (const auto* copy = std::get_if<copy_row>(&row)) {
+    put_copy(to, *copy);
+  } else if (const auto* history = std::get_if<history_row>(&row)) {
+    to.append_varint(history->number);
+    put_copy(to, history->copy);
+  } else if (const auto* details = std::get_if<details_row>(&row)) {
+    put_id(to, details->store);
+    put_text(to, details->details);
+  }
+}
+
 catalog_row take_catalog_row(wire::byte_reader& from) {
   switch (take_up_to(from, std::variant_size_v<catalog_row> - 1)) {
     case 0: {
@@ -98,11 +139,11 @@ catalog_row take_catalog_row(wire::byte_reader& from) {
           take_small(from),
           {from.read_varint(), take_list(from, take_store_id), take_list(from, take_store_id)}};
     case 2:
-      return copy_row{take_id(from),
-                      take_small(from),
-                      {take_list(from, take_position), from.read_varint(), take_position(from)},
-                      from.read_varint(),
-                      take_id(from)};
+      return take_copy(from);
+    case 4:
+      return history_row{from.read_varint(), take_copy(from)};
+    case 5:
+      return details_row{take_id(from), take_text(from)};
     default:
       return erased_row{};
   }
@@ -166,30 +207,24 @@ head_row decode_head(byte_view content) {
 }
 
 void encode(wire::byte_buffer& to, const catalog_row& row) {
-  to.append_varint(row.index());
-  if (const auto* type = std::get_if<stored_type>(&row)) {
-    put_text(to, type->label().name);
-    to.append_varint(type->label().version);
-    put_text(to, type->label().description);
-  } else if (const auto* store = std::get_if<store_row>(&row)) {
-    put_text(to, store->type);
-    to.append_varint(store->id);
-    to.append_varint(store->num_shards);
-    to.append_varint(store->list.version);
-    put_list(to, store->list.stores, put_store_id);
-    put_list(to, store->list.added, put_store_id);
-  } else if (const auto* copy = std::get_if<copy_row>(&row)) {
-    put_id(to, copy->store);
-    to.append_varint(copy->shard);
-    put_list(to, copy->state.epochs, put_position);
-    to.append_varint(copy->state.end);
-    put_position(to, copy->state.confirmed);
-    to.append_varint(copy->indexed);
-    put_id(to, copy->next_inbox_row);
+  if (!std::holds_alternative<history_row>(row) && !std::holds_alternative<details_row>(row)) {
+    put_catalog_row(to, row);
+    return;
   }
+  wire::byte_buffer name;
+  name.append_varint(0);
+  put_catalog_row(name, row);
+  put_catalog_row(to, store_row{std::string(name_of_bytes(name.view()))});
 }
 
-catalog_row decode_catalog_row(byte_view content) { return take_whole(content, take_catalog_row); }
+catalog_row decode_catalog_row(byte_view content) {
+  catalog_row row = take_whole(content, take_catalog_row);
+  if (const auto* store = std::get_if<store_row>(&row);
+      store != nullptr && store->num_shards == 0 && store->type.starts_with('\0')) {
+    return take_whole(bytes_of_name(store->type).subspan(1), take_catalog_row);
+  }
+  return row;
+}
 
 void encode_inbox_entry(wire::byte_buffer& to, streams::record_encoder& encoder,
                         std::int64_t stream, std::uint64_t previous,

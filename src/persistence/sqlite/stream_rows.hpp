@@ -61,7 +61,7 @@ struct store_row {
   std::string type;
   streams::store_id id = 0;
   std::uint32_t num_shards = 0;
-  streams::store_list list = {};
+  streams::store_list list = {};  // its details are stored in a `details_row`
 };
 /// A copy without its changes in the inbox. The id of this row is the number of its stream.
 struct copy_row {
@@ -73,8 +73,19 @@ struct copy_row {
 };
 /// Replaces the row of an erased copy, until the rows of its stream are deleted.
 struct erased_row {};
-/// Stored data contains the index of the alternative.
-using catalog_row = std::variant<stored_type, store_row, copy_row, erased_row>;
+/// Replaces the row of a copy that is set aside. The inbox has nothing new for its stream.
+struct history_row {
+  std::uint64_t number = 0;
+  copy_row copy = {};
+};
+struct details_row {
+  std::int64_t store = 0;  // the id of its row
+  std::string details = {};
+};
+/// Stored data contains the index of the alternative. Release 0.3 refuses those after `erased_row`,
+/// so each is wrapped in the name of a store without shards, which that release never opens.
+using catalog_row =
+    std::variant<stored_type, store_row, copy_row, erased_row, history_row, details_row>;
 void encode(wire::byte_buffer& to, const catalog_row& row);
 [[nodiscard]] catalog_row decode_catalog_row(byte_view content);
 

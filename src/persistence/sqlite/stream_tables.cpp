@@ -59,12 +59,15 @@ void stream_tables::restore(std::int64_t id, catalog_row row) {
   } else if (const auto* store = std::get_if<store_row>(&row)) {
     stores_[store->type] = {id, *store};
   } else if (auto* copy = std::get_if<copy_row>(&row)) {
-    const auto owner =
-        std::ranges::find(stores_, copy->store, [](const auto& each) { return each.second.id; });
-    if (owner == stores_.end()) {
-      throw_damaged(stream_table::catalog, "a copy without a store");
-    }
-    add_copy(owner->second, id, std::move(*copy));
+    open_store& owner = store_at(copy->store);
+    add_copy(owner, id, std::move(*copy));
+  } else if (const auto* history = std::get_if<history_row>(&row)) {
+    store_at(history->copy.store).histories[{history->copy.shard, history->number}] = {
+        id, history->copy};
+  } else if (const auto* details = std::get_if<details_row>(&row)) {
+    open_store& owner = store_at(details->store);
+    owner.details_id = id;
+    owner.stored.list.details = details->details;
   } else {
     erased_.push_back(id);
   }
@@ -73,7 +76,7 @@ void stream_tables::restore(std::int64_t id, catalog_row row) {
 void stream_tables::restore(std::int64_t row, const inbox_entry& entry) {
   const auto found = copies_.find(entry.stream);
   if (found == copies_.end() || row < found->second.stored.next_inbox_row) {
-    return;  // erased, or moved
+    return;  // erased, set aside, or moved
   }
   open_copy& copy = found->second;
   if (entry.change.previous != copy.stored.state.end) {
@@ -81,6 +84,25 @@ void stream_tables::restore(std::int64_t row, const inbox_entry& entry) {
   }
   append_in_memory(copy, entry.change);
   mark_written(copy, row);
+}
+
+stream_tables::open_store& stream_tables::store_at(std::int64_t id) {
+  const auto found =
+      std::ranges::find(stores_, id, [](const auto& each) { return each.second.id; });
+  if (found == stores_.end()) {
+    throw_damaged(stream_table::catalog, "a row without a store");
+  }
+  return found->second;
+}
+
+open_copy& stream_tables::find_or_add_copy(open_store& store, std::uint32_t shard) {
+  if (const auto found = store.copies.find(shard); found != store.copies.end()) {
+    return *found->second;
+  }
+  const copy_row empty{store.id, shard};
+  open_copy& copy = add_copy(store, catalog_.add(empty), empty);
+  entities_.begin_stream(copy.stream);
+  return copy;
 }
 
 open_copy& stream_tables::add_copy(open_store& store, std::int64_t stream, copy_row row) {
@@ -109,8 +131,12 @@ stream_tables::open_store& stream_tables::add_store(const store_row& store) {
 }
 
 journal_status stream_tables::write(open_store& store, const streams::store_write& write) {
-  journal_status status =
-      streams::check_changes(write, store.stored.num_shards, [&store](std::uint32_t shard) {
+  journal_status status = streams::check_changes(
+      write, store.stored.num_shards, [&store](std::uint32_t shard, std::uint64_t history) {
+        if (history != 0) {
+          const auto kept = store.histories.find({shard, history});
+          return kept == store.histories.end() ? nullptr : &kept->second.stored.state;
+        }
         const auto found = store.copies.find(shard);
         return found == store.copies.end() ? nullptr : &found->second->stored.state;
       });
@@ -122,39 +148,93 @@ journal_status stream_tables::write(open_store& store, const streams::store_writ
     apply(store, change);
   }
   if (write.list) {
-    store.stored.list = *write.list;
-    catalog_.replace(store.id, store.stored);
+    write_list(store, *write.list);
   }
   return status;
 }
 
-void stream_tables::apply(open_store& store, const streams::stream_change& change) {
-  const auto found = store.copies.find(change.shard);
-  open_copy* copy = found == store.copies.end() ? nullptr : found->second;
-  if (change.kind == streams::change_kind::erase) {
-    if (copy != nullptr) {
-      erased_.push_back(copy->stream);
-      catalog_.replace(copy->stream, erased_row());
-      store.copies.erase(found);
-      copies_.erase(erased_.back());
-    }
+void stream_tables::write_list(open_store& store, const streams::store_list& list) {
+  if (list == store.stored.list) {
+    catalog_.force_write();
     return;
   }
-  if (copy == nullptr) {
-    const copy_row empty{store.id, change.shard};
-    copy = &add_copy(store, catalog_.add(empty), empty);
-    entities_.begin_stream(copy->stream);
+  store.stored.list = list;
+  catalog_.replace(store.id, store.stored);
+  if (store.details_id != 0) {
+    catalog_.replace(store.details_id, details_row{store.id, list.details});
+  } else if (!list.details.empty()) {
+    store.details_id = catalog_.add(details_row{store.id, list.details});
   }
-  if (change.kind == streams::change_kind::truncate && change.end < copy->stored.state.end) {
-    truncate(*copy, change);
+}
+
+void stream_tables::apply(open_store& store, const streams::stream_change& change) {
+  switch (change.kind) {
+    case streams::change_kind::append:
+    case streams::change_kind::truncate:
+      change_records(find_or_add_copy(store, change.shard), change);
+      break;
+    case streams::change_kind::erase:
+      erase_copy(store, change.shard);
+      break;
+    case streams::change_kind::set_aside:
+      set_aside(store, change);
+      break;
+    case streams::change_kind::take_back:
+      take_back(store, change);
+      break;
+    case streams::change_kind::discard:
+      if (const auto found = store.histories.find({change.shard, change.history});
+          found != store.histories.end()) {
+        erase_stream(found->second.stream);
+        store.histories.erase(found);
+      }
+      break;
+  }
+}
+
+void stream_tables::erase_copy(open_store& store, std::uint32_t shard) {
+  if (const auto found = store.copies.find(shard); found != store.copies.end()) {
+    erase_stream(found->second->stream);
+    store.copies.erase(found);
+  }
+}
+
+void stream_tables::erase_stream(std::int64_t stream) {
+  erased_.push_back(stream);
+  catalog_.replace(stream, erased_row());
+  copies_.erase(stream);
+}
+
+// The stream leaves the inbox, which keeps its rows only for copies.
+void stream_tables::set_aside(open_store& store, const streams::stream_change& change) {
+  open_copy& copy = find_or_add_copy(store, change.shard);
+  move(copy);
+  const std::int64_t stream = copy.stream;
+  catalog_.replace(stream, history_row{change.history, copy.stored});
+  store.histories[{change.shard, change.history}] = {stream, copy.stored};
+  store.copies.erase(change.shard);
+  copies_.erase(stream);
+}
+
+void stream_tables::take_back(open_store& store, const streams::stream_change& change) {
+  erase_copy(store, change.shard);
+  const side_history& history = store.histories.at({change.shard, change.history});
+  catalog_.replace(history.stream, history.stored);
+  add_copy(store, history.stream, history.stored);
+  store.histories.erase({change.shard, change.history});
+}
+
+void stream_tables::change_records(open_copy& copy, const streams::stream_change& change) {
+  if (change.kind == streams::change_kind::truncate && change.end < copy.stored.state.end) {
+    truncate(copy, change);
     return;
   }
   if (change.kind == streams::change_kind::append) {
     add_types(change);
   }
-  append_in_memory(*copy, change);
-  if (!std::exchange(copy->is_changed, true)) {
-    changed_.push_back(copy->stream);
+  append_in_memory(copy, change);
+  if (!std::exchange(copy.is_changed, true)) {
+    changed_.push_back(copy.stream);
   }
 }
 

@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "persistence/sqlite/stream_catalog.hpp"
@@ -42,10 +43,17 @@ class stream_tables {
     std::uint64_t written_end = 0;
     bool is_changed = false;
   };
+  struct side_history {
+    std::int64_t stream = 0;
+    copy_row stored = {};
+  };
   struct open_store {
     std::int64_t id = 0;  // in the catalog
     store_row stored = {};
     std::unordered_map<std::uint32_t, open_copy*> copies = {};  // by shard
+    // By shard and number.
+    std::map<std::pair<std::uint32_t, std::uint64_t>, side_history> histories = {};
+    std::int64_t details_id = 0;  // in the catalog; 0: none
   };
 
   stream_tables(database& file, const stream_limits& limits);
@@ -87,9 +95,17 @@ class stream_tables {
 
   void restore(std::int64_t id, catalog_row row);
   void restore(std::int64_t row, const inbox_entry& entry);
+  [[nodiscard]] open_store& store_at(std::int64_t id);
+  open_copy& find_or_add_copy(open_store& store, std::uint32_t shard);
   open_copy& add_copy(open_store& store, std::int64_t stream, copy_row row);
   void add_types(const streams::stream_change& change);
   void apply(open_store& store, const streams::stream_change& change);
+  void write_list(open_store& store, const streams::store_list& list);
+  void erase_copy(open_store& store, std::uint32_t shard);
+  void erase_stream(std::int64_t stream);
+  void set_aside(open_store& store, const streams::stream_change& change);
+  void take_back(open_store& store, const streams::stream_change& change);
+  void change_records(open_copy& copy, const streams::stream_change& change);
   void truncate(open_copy& copy, const streams::stream_change& change);
   void mark_written(open_copy& copy, std::int64_t row);
 

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "persistence/numbers.hpp"
 #include "persistence/streams/record_codec.hpp"
@@ -61,6 +63,38 @@ journal_status check_change(const stream_change& change, copy_bounds& bounds) {
   return {};
 }
 
+std::optional<copy_bounds> bounds_of(const copy_state* state) {
+  return state == nullptr ? std::nullopt
+                          : std::optional(copy_bounds{state->end, visible_end(*state)});
+}
+
+// Also sets `copy` and `history` to the result of the change.
+journal_status check_history_change(const stream_change& change, copy_bounds& copy,
+                                    std::optional<copy_bounds>& history) {
+  const std::string name = "history " + std::to_string(change.history);
+  if (change.history == 0) {
+    return refused_change(errc::bad_argument, change, "cannot have a " + name);
+  }
+  if (change.kind == change_kind::set_aside) {
+    if (history) {
+      return refused_change(errc::conflict, change, "already has a " + name);
+    }
+    history = std::exchange(copy, {});
+    return {};
+  }
+  if (change.kind == change_kind::take_back) {
+    if (!history) {
+      return refused_change(errc::conflict, change, "does not have a " + name);
+    }
+    if (copy.end != 0) {
+      return refused_change(errc::conflict, change, "must be empty to take back " + name);
+    }
+    copy = *history;
+  }
+  history.reset();
+  return {};
+}
+
 }  // namespace
 
 journal_status check_changes(const store_write& write, std::uint32_t num_shards,
@@ -69,17 +103,24 @@ journal_status check_changes(const store_write& write, std::uint32_t num_shards,
   const bool may_repeat = std::ranges::adjacent_find(write.changes, std::greater_equal(),
                                                      &stream_change::shard) != write.changes.end();
   std::map<std::uint32_t, copy_bounds> changed;
+  std::map<std::pair<std::uint32_t, std::uint64_t>, std::optional<copy_bounds>> histories;
   for (const stream_change& change : write.changes) {
     if (change.shard >= num_shards) {
       return refused_change(errc::bad_argument, change,
                             "does not exist: num_shards is " + std::to_string(num_shards));
     }
-    const copy_state* const state = state_of(change.shard);
-    copy_bounds stored =
-        state == nullptr ? copy_bounds() : copy_bounds{state->end, visible_end(*state)};
+    copy_bounds stored = bounds_of(state_of(change.shard, 0)).value_or(copy_bounds());
     copy_bounds& bounds =
         may_repeat ? changed.try_emplace(change.shard, stored).first->second : stored;
-    if (journal_status status = check_change(change, bounds); status.failed()) {
+    journal_status status;
+    if (change.kind < change_kind::set_aside) {
+      status = check_change(change, bounds);
+    } else {
+      const auto history = histories.try_emplace({change.shard, change.history},
+                                                 bounds_of(state_of(change.shard, change.history)));
+      status = check_history_change(change, bounds, history.first->second);
+    }
+    if (status.failed()) {
       return status;
     }
   }

@@ -10,15 +10,15 @@
 
 namespace casty::streams {
 
-/// Returns the state of the copy of a shard, or null if the copy is empty.
-using state_finder = std::function<const copy_state*(std::uint32_t shard)>;
+/// Returns the state of a history, or null if it does not exist. History 0 is the copy itself.
+using state_finder = std::function<const copy_state*(std::uint32_t shard, std::uint64_t history)>;
 
 /// Checks all changes, each against the result of the earlier ones. A gap up to `confirmed` counts
 /// as a visible record, because it stands for a compacted one.
 [[nodiscard]] journal_status check_changes(const store_write& write, std::uint32_t num_shards,
                                            const state_finder& state_of);
 
-/// Makes a change that `check_changes` has accepted.
+/// Makes an append, truncation or erasure that `check_changes` has accepted.
 void apply_to_state(copy_state& state, const stream_change& change);
 
 /// The records up to this index are visible.

@@ -30,6 +30,9 @@ store_description kept_streams::describe(store_id new_id, std::uint32_t num_shar
   for (const auto& [shard, kept] : copies_) {
     description.copies.emplace_hint(description.copies.end(), shard, kept.state());
   }
+  for (const auto& [key, kept] : histories_) {
+    description.histories[key.first][key.second] = kept.state();
+  }
   return description;
 }
 
@@ -37,22 +40,46 @@ journal_status kept_streams::write(const store_write& write) {
   if (id_ == 0) {
     return store_without_id();
   }
-  journal_status status = check_changes(
-      write, num_shards_, [this](std::uint32_t shard) { return &copy(shard).state(); });
+  journal_status status =
+      check_changes(write, num_shards_, [this](std::uint32_t shard, std::uint64_t history) {
+        if (history == 0) {
+          return &copy(shard).state();
+        }
+        const auto found = histories_.find({shard, history});
+        return found == histories_.end() ? nullptr : &found->second.state();
+      });
   if (status.failed()) {
     return status;
   }
   for (const stream_change& change : write.changes) {
-    if (change.kind == change_kind::erase) {
-      copies_.erase(change.shard);
-    } else {
-      copies_[change.shard].apply(change);
-    }
+    apply(change);
   }
   if (write.list) {
     list_ = *write.list;
   }
   return status;
+}
+
+void kept_streams::apply(const stream_change& change) {
+  const std::pair history(change.shard, change.history);
+  switch (change.kind) {
+    case change_kind::append:
+    case change_kind::truncate:
+      copies_[change.shard].apply(change);
+      break;
+    case change_kind::set_aside:
+      histories_[history] = std::move(copies_[change.shard]);
+      [[fallthrough]];
+    case change_kind::erase:
+      copies_.erase(change.shard);
+      break;
+    case change_kind::take_back:
+      copies_[change.shard] = std::move(histories_.at(history));
+      [[fallthrough]];
+    case change_kind::discard:
+      histories_.erase(history);
+      break;
+  }
 }
 
 }  // namespace casty::streams

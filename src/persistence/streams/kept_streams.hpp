@@ -16,6 +16,9 @@ namespace casty::streams {
 /// @thread  One at a time.
 class kept_streams {
  public:
+  /// By shard and number.
+  using history_table = std::map<std::pair<std::uint32_t, std::uint64_t>, stream_copy>;
+
   explicit kept_streams(std::string type) noexcept : type_(std::move(type)) {}
 
   [[nodiscard]] const std::string& type() const noexcept { return type_; }
@@ -28,6 +31,7 @@ class kept_streams {
   }
   /// An empty copy if the store has none of this shard.
   [[nodiscard]] const stream_copy& copy(std::uint32_t shard) const noexcept;
+  [[nodiscard]] const history_table& histories() const noexcept { return histories_; }
 
   /// The first `describe` fixes the number of shards.
   [[nodiscard]] journal_status check_num_shards(std::uint32_t num_shards) const;
@@ -37,11 +41,14 @@ class kept_streams {
   void replace_id(store_id new_id) noexcept { id_ = new_id; }
 
  private:
+  void apply(const stream_change& change);
+
   std::string type_;
   store_id id_ = 0;
   std::uint32_t num_shards_ = 0;
   store_list list_;
   std::map<std::uint32_t, stream_copy> copies_;
+  history_table histories_;
 };
 
 }  // namespace casty::streams

@@ -86,7 +86,9 @@ class stream_store {
   /// @param new_id  For a store that has no id yet. The reply waits until the id is durable.
   virtual void describe(store_id new_id, reply_to<store_description> done) = 0;
   /// Makes all changes, or none. Fails with conflict if an append does not begin at the end of its
-  /// copy, or if a truncation would remove a visible record.
+  /// copy, or if a truncation would remove a visible record. So does `set_aside` for a history that
+  /// the shard has, and `take_back` for a history that it lacks; `discard` then does nothing.
+  /// A write with a list syncs the file, also if it changes nothing.
   virtual void write(store_write changes, reply_to<journal_status> done) = 0;
   /// Returns the records with an index above `previous`, visible or not, as long as their
   /// `bytes_of` fit into `bytes_max`. The first record always fits.
