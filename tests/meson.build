@@ -230,7 +230,11 @@ unit_tests = {
   'replication': [
     'replication/chosen_options.cpp',
     'replication/history.cpp',
+    'replication/host_rules.cpp',
     'replication/notes.cpp',
+    'replication/pace.cpp',
+    'replication/page_lane.cpp',
+    'replication/promotion.cpp',
     'replication/replicated_type.cpp',
     'replication/replicated_type_recovery.cpp',
     'replication/replicator_faults.cpp',

@@ -20,6 +20,7 @@ constexpr duration ack_timeout_max = duration::seconds(55);
 replication_options completed(replication_options options, const replication_settings& below) {
   options.replicas = options.replicas ? options.replicas : below.replicas;
   options.min_acks = options.min_acks ? options.min_acks : below.min_acks;
+  options.serves_alone = options.serves_alone ? options.serves_alone : below.serves_alone;
   if (!options.ack_timeout && below.ack_timeout_seconds) {
     options.ack_timeout = std::chrono::duration<double>(*below.ack_timeout_seconds);
   }
@@ -89,7 +90,9 @@ std::optional<chosen_options> choose_options(const shared_configuration& config,
       options = completed(options, config.get()->defaults.replication);
     }
   }
-  chosen_options chosen{.rules = {options.replicas.value_or(0), options.min_acks}};
+  chosen_options chosen{.rules = {options.replicas.value_or(0), options.min_acks},
+                        .serves_alone = options.serves_alone.value_or(false),
+                        .names_journal = store.has_value()};
   chosen.ack_timeout = options.ack_timeout.value_or(chosen.ack_timeout);
   check_numbers(type.name, chosen);
   if (chosen.rules.replicas == 0) {

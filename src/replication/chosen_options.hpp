@@ -16,6 +16,8 @@ namespace casty::replication {
 struct chosen_options {
   cluster::replication_rules rules = {};
   duration ack_timeout = duration::seconds(5);
+  bool serves_alone = false;
+  bool names_journal = false;
 };
 
 /// Empty if the type has no replicas. `[defaults]` do not apply to a type that is pinned, or whose

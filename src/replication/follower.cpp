@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/check.hpp"
+
 namespace casty::replication {
 
 namespace {
@@ -11,6 +13,8 @@ namespace {
 constexpr std::size_t pages_max = 4;
 // A copy on a slow disk may need longer for its reply than the primary waits at first.
 constexpr unsigned doublings_max = 4;
+constexpr std::uint64_t late_ticks = ticks_in(duration::milliseconds(500));
+constexpr unsigned missed_joins_max = 2;
 
 }  // namespace
 
@@ -27,6 +31,9 @@ void follower::interrupt() noexcept {
   }
   is_joining_ = false;
   is_reading_ = false;
+  is_trailing_ = false;
+  missed_joins_ = 0;
+  lane_end_ = 0;
   acknowledged_ = 0;
   page_ends_.clear();
   return_pages(pages_);
@@ -55,6 +62,7 @@ void follower::receive(const appended& ack, std::uint64_t primary_end) {
   round_ticks_ = 0;
   for (; !page_ends_.empty() && page_ends_.front() <= ack.end; page_ends_.pop_front()) {
     return_pages(1);
+    ++context_->copied;
   }
 }
 
@@ -71,12 +79,27 @@ void follower::return_pages(std::size_t count) noexcept {
   context_->has_free_pages = true;
 }
 
-void follower::request_page() {
+bool follower::may_join() const {
+  return is_needed_ || (!context_->is_slow(member_) && !peer().replies.is_on_trial(context_->tick));
+}
+
+// Until the release of the peer is known, so is not whether it takes pieces.
+bool follower::wants_page(const stream_tail& tail, bool is_tick) const {
   if (is_reading_ || pages_ == pages_max) {
-    return;
+    return false;
   }
+  if (is_awaited()) {
+    return !is_in_lane();
+  }
+  if (is_trailing_) {
+    return page_ends_.empty() && (may_join() || (is_tick && sent_ < tail.end()));
+  }
+  return context_->record_of(member_) != nullptr || has(context_->view->old_members, member_);
+}
+
+void follower::request_page() {
   std::size_t& of_peer = context_->pages_in_flight[member_];
-  if (of_peer >= pages_max && !is_awaited()) {
+  if (of_peer >= pages_max && !is_awaited() && !is_trailing_) {
     context_->waiting_for_pages.insert(stream_.shard);
     return;
   }
@@ -86,12 +109,22 @@ void follower::request_page() {
   context_->out.pages.push_back({stream_, round_, sent_});
 }
 
-// The stream may grow as fast as the copy gets it. So the primary waits after the last page.
+// The primary waits for the copy once the rest is small. The stream may grow as fast as the copy
+// gets it, so after a few attempts the primary also waits for a large rest.
 void follower::take_page(streams::stream_page&& page, stream_position confirmed) {
   if (!std::exchange(is_reading_, false)) {
     return;
   }
-  is_joining_ = is_joining_ || page.is_last;
+  std::size_t bytes = 0;
+  for (const streams::record_ptr& each : page.records) {
+    bytes += streams::bytes_of(*each);
+  }
+  is_trailing_ = page.is_last;
+  if (page.is_last && may_join() &&
+      ((page_ends_.empty() && bytes <= peer().pages.window()) ||
+       ++missed_joins_ > missed_joins_max)) {
+    is_joining_ = true;
+  }
   if (page.end <= sent_) {
     return_pages(1);
     return;
@@ -101,11 +134,15 @@ void follower::take_page(streams::stream_page&& page, stream_position confirmed)
 }
 
 void follower::send(const stream_tail& tail, stream_position confirmed, bool with_confirmation) {
-  if (step_ == step::copying && !is_reading_ && sent_ >= tail.previous()) {
+  if (step_ == step::copying && !is_reading_ && sent_ >= tail.previous() && !is_in_lane() &&
+      (is_awaited() || (page_ends_.empty() && may_join()))) {
     step_ = step::streaming;
     is_joining_ = true;
   }
-  if (step_ == step::copying) {
+  CASTY_CHECK(acknowledged_ <= sent_, "a copy acknowledges only what it was sent");
+  CASTY_CHECK(step_ != step::streaming || sent_ >= tail.previous(),
+              "a streaming copy lacks nothing before the tail");
+  if (step_ == step::copying && wants_page(tail, with_confirmation)) {
     request_page();
   } else if (step_ == step::streaming &&
              (sent_ < tail.end() || (with_confirmation && sent_confirmed_ != confirmed))) {
@@ -117,10 +154,26 @@ void follower::send_records(std::vector<streams::record_ptr> records, std::uint6
                             stream_position confirmed) {
   append_records append{std::exchange(sent_, end), end, confirmed, std::move(records)};
   sent_confirmed_ = confirmed;
-  context_->out.send({member_, {stream_.shard, stream_.epoch, round_, std::move(append)}});
+  if (is_in_lane() || (!is_awaited() && context_->record_of(member_) != nullptr)) {
+    lane_end_ = peer().pages.push({stream_.shard, stream_.epoch, round_, std::move(append)});
+  } else {
+    context_->out.send({member_, {stream_.shard, stream_.epoch, round_, std::move(append)}});
+  }
 }
 
-void follower::tick(std::uint64_t durable) noexcept {
+// A catch-up may be as slow as it likes, unless the peer is on trial.
+void follower::note_pace() {
+  if (is_lagging()) {
+    peer().replies.fail(context_->tick);
+  } else if (lag_ticks_ >= late_ticks) {
+    peer().replies.late(context_->tick, lag_ticks_);
+  } else if (!is_awaited() && silent_ticks_ > late_ticks + context_->write_ticks &&
+             peer().replies.is_on_trial(context_->tick)) {
+    peer().replies.late(context_->tick, silent_ticks_);
+  }
+}
+
+void follower::tick(std::uint64_t durable) {
   const bool has_replied = step_ == step::copying || step_ == step::streaming;
   if (!is_awaited() || (has_replied && acknowledged_ >= lag_mark_)) {
     lag_mark_ = durable;
@@ -128,12 +181,16 @@ void follower::tick(std::uint64_t durable) noexcept {
   } else {
     ++lag_ticks_;
   }
-  if (is_lagging() && !is_required_) {
+  note_pace();
+  if (!is_required_ && is_joining_ && (is_lagging() || !may_join())) {
     interrupt();
   }
-  if (step_ == step::beginning || (has_replied && acknowledged_ < sent_)) {
+  if (is_in_lane()) {
+    silent_ticks_ = peer().pages.delay();
+  } else if (step_ == step::beginning || (has_replied && acknowledged_ < sent_)) {
     ++silent_ticks_;
-    if (++round_ticks_ > (lag_ticks_max() / 2 + 1) << doublings_) {
+    // Only the first note of a round is often lost, when the peer does not know this store yet.
+    if (++round_ticks_ > (lag_ticks_max() / 2 + 1) << (doublings_ + (has_replied ? 1 : 0))) {
       doublings_ = std::min(doublings_ + 1, doublings_max);
       interrupt();
     }

@@ -6,7 +6,8 @@
 ///         +--diverged--> diverged
 ///
 /// A lost note leads to a new round, which begins again. A streaming copy is always awaited, so the
-/// tail keeps all records that it lacks.
+/// tail keeps all records that it lacks. A copy whose peer is on trial *trails*: it gets the last
+/// page again and again, and nobody waits for it.
 #pragma once
 
 #include <cstddef>
@@ -47,6 +48,8 @@ class follower {
 
   /// The store is in the in-sync set, or in the open proposal.
   void set_required(bool is_required) noexcept;
+  /// The set lacks its minimum, so the copy joins without a trial.
+  void set_needed(bool is_needed) noexcept { is_needed_ = is_needed; }
   void begin(std::uint64_t round, const copy_state& primary);
   void interrupt() noexcept;
   void receive(const appended& ack, std::uint64_t primary_end);
@@ -57,7 +60,7 @@ class follower {
   /// @param with_confirmation  Also if only the confirmed position is new.
   void send(const stream_tail& tail, stream_position confirmed, bool with_confirmation);
   /// @param durable  The end of the primary's own copy in its store.
-  void tick(std::uint64_t durable) noexcept;
+  void tick(std::uint64_t durable);
 
  private:
   enum class step : std::uint8_t { interrupted, beginning, copying, streaming, diverged };
@@ -65,6 +68,13 @@ class follower {
   [[nodiscard]] std::uint64_t lag_ticks_max() const noexcept {
     return ticks_in(context_->view->lag_max);
   }
+  [[nodiscard]] peer_state& peer() const { return context_->peers[member_]; }
+  [[nodiscard]] bool is_in_lane() const {
+    return lane_end_ != 0 && lane_end_ > peer().pages.taken();
+  }
+  [[nodiscard]] bool may_join() const;
+  [[nodiscard]] bool wants_page(const stream_tail& tail, bool is_tick) const;
+  void note_pace();
   void request_page();
   void return_pages(std::size_t count) noexcept;
   void send_records(std::vector<streams::record_ptr> records, std::uint64_t end,
@@ -74,6 +84,7 @@ class follower {
   shard_epoch stream_;
   member_id member_;
   bool is_required_ = false;
+  bool is_needed_ = false;
 
   // Of the current round.
   std::uint64_t round_ = 0;
@@ -83,6 +94,9 @@ class follower {
   stream_position sent_confirmed_;
   bool is_joining_ = false;  // the copy is near the tail, and the primary waits for it
   bool is_reading_ = false;
+  bool is_trailing_ = false;  // the last page has reached the end of the stream
+  unsigned missed_joins_ = 0;
+  std::uint64_t lane_end_ = 0;           // of the last page
   std::deque<std::uint64_t> page_ends_;  // sent and not acknowledged
   std::size_t pages_ = 0;                // these and the one being read
 

@@ -44,6 +44,19 @@ bool has_confirmed_beyond(const copy_state& copy, const copy_state& other) noexc
   return held > common + static_cast<std::uint64_t>(beginnings);
 }
 
+bool is_blank(const copy_state& copy) noexcept { return copy.end == copy.epochs.size(); }
+
+// A copy learns of confirmations late, and an unrelated stream proves nothing about them.
+bool is_other_history(const copy_state& copy, const copy_state& other) noexcept {
+  return common_index(copy, other) == 0 ? !is_blank(copy) : has_confirmed_beyond(copy, other);
+}
+
+std::uint64_t parting_epoch(const copy_state& copy, const copy_state& other) noexcept {
+  const auto next = std::ranges::upper_bound(copy.epochs, common_index(copy, other) + 1, {},
+                                             &stream_position::index);
+  return next == copy.epochs.begin() ? 1 : (next - 1)->epoch;
+}
+
 bool is_possible(const copy_state& copy) noexcept {
   stream_position previous;
   for (const stream_position& each : copy.epochs) {

@@ -22,6 +22,12 @@ using streams::stream_position;
 [[nodiscard]] std::uint64_t common_index(const copy_state& left, const copy_state& right) noexcept;
 /// Whether `copy` has confirmed records of entities that `other` lacks.
 [[nodiscard]] bool has_confirmed_beyond(const copy_state& copy, const copy_state& other) noexcept;
+/// Whether no entity has ever stored a record in the copy.
+[[nodiscard]] bool is_blank(const copy_state& copy) noexcept;
+/// Whether `copy` has records of entities that `other` lacks, and that are not known to be void.
+[[nodiscard]] bool is_other_history(const copy_state& copy, const copy_state& other) noexcept;
+/// The epoch of the first record of `copy` that `other` lacks. It numbers such a history.
+[[nodiscard]] std::uint64_t parting_epoch(const copy_state& copy, const copy_state& other) noexcept;
 /// Whether the numbers can be those of a copy.
 [[nodiscard]] bool is_possible(const copy_state& copy) noexcept;
 

@@ -10,14 +10,17 @@ namespace casty::replication {
 using streams::change_kind;
 using streams::record_kind;
 
-void local_copy::reset(copy_state stored) {
+// After a failure of the store, the file is still the same, and has all that it has acknowledged.
+void local_copy::reset(copy_state stored, streams::side_histories histories) {
+  is_verified_ = is_verified_ && last_position(stored).epoch == last_position(state_).epoch;
   state_ = std::move(stored);
   stored_confirmed_ = state_.confirmed;
-  is_verified_ = false;
+  histories_ = std::move(histories);
   is_in_step_ = false;
 }
 
 void local_copy::forget_promise() noexcept {
+  choice_.reset();
   promise_ = 0;
   round_ = 0;
   is_in_step_ = false;
@@ -32,9 +35,13 @@ void local_copy::receive(member_id owner, note&& received) {
   if (std::exchange(promise_, received.epoch) != received.epoch) {
     round_ = 0;
     is_in_step_ = false;
-    has_diverged_ = false;
   }
-  if (std::holds_alternative<state_request>(received.body)) {
+  const auto* const chosen = std::get_if<history_request>(&received.body);
+  if (chosen != nullptr) {
+    choose(*chosen);
+    follow_choice();
+  }
+  if (chosen != nullptr || std::holds_alternative<state_request>(received.body)) {
     context_->out.send(reply(owner, state_report{state_, context_->inherited_list}));
     return;
   }
@@ -48,7 +55,7 @@ void local_copy::receive(member_id owner, note&& received) {
   } else if (const auto* const begun = std::get_if<begin_round>(&received.body)) {
     begin(owner, begun->primary);
   } else if (const auto* const erased = std::get_if<erase_copy>(&received.body)) {
-    has_diverged_ = !erase_for(erased->primary);
+    give_way(erased->primary);
   }
 }
 
@@ -57,10 +64,8 @@ void local_copy::begin(member_id owner, const copy_state& primary) {
   // Without the confirmed position, the primary may lack records that fill the gaps of this copy.
   const bool is_of_primary =
       contains(primary, state_.confirmed) && common >= std::min(state_.end, state_.confirmed.index);
-  has_diverged_ = !is_of_primary && !erase_for(primary);
-  if (has_diverged_) {
-    context_->out.send(reply(owner, diverged{}));
-    return;
+  if (!is_of_primary) {
+    give_way(primary);
   }
   if (state_.end > common) {
     cut(change_kind::truncate, common);
@@ -84,26 +89,58 @@ void local_copy::append(member_id owner, append_records&& received) {
   }
 }
 
-bool local_copy::erase_for(const copy_state& primary) {
-  if (has_confirmed_beyond(state_, primary)) {
-    if (!std::exchange(context_->has_logged_divergence, true)) {
-      context_->log.error(
-          context_->is_durable
-              ? "the journal file has confirmed events that the cluster lacks, so it keeps them "
-                "and "
-                "takes no copy of such shards; to discard them, move the file away and restart"
-              : "copies in memory have confirmed events that the cluster lacks, and are discarded",
-          {{"type", context_->type}, {"shard", shard_}});
-    }
-    if (context_->is_durable) {
-      return false;
-    }
-  }
-  state_.confirmed = {};
+void local_copy::give_way(const copy_state& other) {
   is_verified_ = false;
   is_in_step_ = false;
-  cut(change_kind::erase, 0);
-  return true;
+  if (!is_other_history(state_, other)) {
+    state_.confirmed = {};
+    cut(change_kind::erase, 0);
+    return;
+  }
+  std::uint64_t number = parting_epoch(state_, other);
+  while (histories_.contains(number)) {
+    ++number;
+  }
+  const std::vector<store_id>& stores = context_->inherited_list.stores;
+  if (common_index(state_, other) == 0 && number < parting_epoch(other, state_) &&
+      context_->view->shards[shard_].copies.lost_at == 0 && !choice_ &&
+      has(stores, context_->store)) {
+    context_->disputes[number] = {stores, context_->was_doubled};
+  }
+  histories_[number] = std::exchange(state_, {});
+  stored_confirmed_ = {};
+  context_->out.write.changes.push_back(
+      {.kind = change_kind::set_aside, .shard = shard_, .history = number});
+  context_->has_new_histories = true;
+}
+
+void local_copy::review() {
+  if (choice_ && context_->is_open()) {
+    const cluster::copy_row& row = context_->view->shards[shard_].copies;
+    if (!row.in_sync.empty() && row.version > choice_->set_version) {
+      choice_.reset();
+    }
+  }
+}
+
+void local_copy::follow_choice() {
+  const auto chosen = choice() == nullptr ? histories_.end() : histories_.find(choice()->history);
+  if (chosen == histories_.end()) {
+    return;
+  }
+  give_way(chosen->second);
+  state_ = std::move(chosen->second);
+  stored_confirmed_ = state_.confirmed;
+  context_->out.write.changes.push_back(
+      {.kind = change_kind::take_back, .shard = shard_, .history = chosen->first});
+  histories_.erase(chosen);
+  context_->has_new_histories = true;
+}
+
+void local_copy::discard(std::uint64_t history) {
+  histories_.erase(history);
+  context_->out.write.changes.push_back(
+      {.kind = change_kind::discard, .shard = shard_, .history = history});
 }
 
 void local_copy::cut(change_kind kind, std::uint64_t end) {
@@ -116,8 +153,7 @@ void local_copy::cut(change_kind kind, std::uint64_t end) {
 
 void local_copy::offer() {
   const cluster::shard_copies& row = context_->view->shards[shard_];
-  const bool is_kept = has_diverged_ && promise_ == row.epoch;
-  if (state_.end != 0 && row.owner != 0 && row.owner != context_->view->self && !is_kept &&
+  if (state_.end != 0 && row.owner != 0 && row.owner != context_->view->self &&
       !has(row.copies.in_sync, context_->store)) {
     context_->out.send({row.owner, {shard_, row.epoch, 0, copy_offer{}}});
   }

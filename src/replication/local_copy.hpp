@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "replication/stream_context.hpp"
@@ -17,14 +18,16 @@ class local_copy {
       : context_(&context), shard_(shard) {}
 
   [[nodiscard]] const copy_state& state() const noexcept { return state_; }
-  /// False while the copy may be from an older file: since the store was opened, it has not reached
-  /// the epoch of a primary.
+  [[nodiscard]] std::uint32_t shard() const noexcept { return shard_; }
+  [[nodiscard]] const streams::side_histories& histories() const noexcept { return histories_; }
+  /// False while the copy may be from an older file: since this node has started, it has not
+  /// reached the epoch of a primary.
   [[nodiscard]] bool is_verified() const noexcept { return is_verified_; }
   /// The greatest epoch from which the copy has taken a note. It refuses lower ones.
   [[nodiscard]] std::uint64_t promise() const noexcept { return promise_; }
 
   /// The store was opened.
-  void reset(copy_state stored);
+  void reset(copy_state stored, streams::side_histories histories);
   /// Epochs of the earlier cluster say nothing about those of the new one.
   void forget_promise() noexcept;
 
@@ -34,6 +37,17 @@ class local_copy {
   void receive(member_id owner, note&& received);
   /// Offers a copy that nobody uses to the owner.
   void offer();
+
+  /// Null unless the shard switches to another history, as far as this node knows.
+  [[nodiscard]] const history_request* choice() const noexcept {
+    return choice_ ? &*choice_ : nullptr;
+  }
+  /// A choice ends with the next in-sync set.
+  void review();
+  void choose(const history_request& wanted) { choice_ = wanted; }
+  /// Exchanges the copy for the chosen history, if the store has it.
+  void follow_choice();
+  void discard(std::uint64_t history);
 
   // On the primary.
 
@@ -46,8 +60,8 @@ class local_copy {
  private:
   void begin(member_id owner, const copy_state& primary);
   void append(member_id owner, append_records&& received);
-  /// Keeps a file's confirmed records that the primary lacks, and then returns false.
-  [[nodiscard]] bool erase_for(const copy_state& primary);
+  /// Empties the copy. It is set aside if `other` lacks some of its records.
+  void give_way(const copy_state& other);
   void cut(streams::change_kind kind, std::uint64_t end);
   [[nodiscard]] outbox::addressed_note reply(member_id owner, note_body body) const {
     return {owner, {shard_, promise_, round_, std::move(body)}};
@@ -58,11 +72,12 @@ class local_copy {
   copy_state state_;
   stream_position stored_confirmed_;  // after the changes in the outbox
   bool is_verified_ = false;
+  streams::side_histories histories_;
+  std::optional<history_request> choice_;
 
   std::uint64_t promise_ = 0;
   std::uint64_t round_ = 0;  // the newest one of that epoch
   bool is_in_step_ = false;  // in that round
-  bool has_diverged_ = false;
 };
 
 }  // namespace casty::replication

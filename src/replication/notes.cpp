@@ -24,8 +24,12 @@ void visit_fields(Fields& fields, Body& body) {
     fields(body.previous, body.end, body.confirmed, body.records);
   } else if constexpr (std::is_same_v<type, state_report>) {
     fields(body.copy, body.list.version, body.list.stores, body.list.added);
-  } else if constexpr (std::is_same_v<type, appended>) {
+  } else if constexpr (std::is_same_v<type, appended> || std::is_same_v<type, piece_taken>) {
     fields(body.end);
+  } else if constexpr (std::is_same_v<type, history_request>) {
+    fields(body.history, body.set_version, body.ending);
+  } else if constexpr (std::is_same_v<type, page_piece>) {
+    fields(body.end, body.offset, body.page_size, body.bytes);
   } else if constexpr (std::is_same_v<type, events_request>) {
     fields(body.previous, body.count_max);
   } else if constexpr (std::is_same_v<type, events_reply>) {
@@ -50,9 +54,12 @@ class field_writer {
   void write(const stream_position& position) { (*this)(position.epoch, position.index); }
   void write(const copy_state& copy) { (*this)(copy.epochs, copy.end, copy.confirmed); }
   void write(const streams::record_ptr& record) { records_->append(*to_, *record); }
+  void write(const std::string& bytes) {
+    to_->append_varint(bytes.size());
+    to_->append(bytes.data(), bytes.size());
+  }
   void write(const journal_status& status) {
-    (*this)(static_cast<std::uint64_t>(status.failure), std::uint64_t{status.detail.size()});
-    to_->append(status.detail.data(), status.detail.size());
+    (*this)(static_cast<std::uint64_t>(status.failure), status.detail);
   }
   void write(const positioned_event& placed) {
     records_->append(*to_, {.index = placed.position,
@@ -98,8 +105,11 @@ class field_reader {
       const bool is_passing = code == static_cast<std::uint64_t>(errc::unavailable);
       status.failure = is_passing ? errc::unavailable : errc::corrupt;
     }
-    status.detail.resize(from_->read_count());
-    from_->read(status.detail.data(), status.detail.size());
+    read(status.detail);
+  }
+  void read(std::string& bytes) {
+    bytes.resize(from_->read_count());
+    from_->read(bytes.data(), bytes.size());
   }
   void read(std::vector<positioned_event>& events) {
     for (std::size_t left = from_->read_count(); left != 0; --left) {

@@ -48,7 +48,7 @@ struct appended {
 };
 /// The copy has missed a note, and needs a new round.
 struct out_of_step {};
-/// The copy has confirmed records that the primary lacks, and keeps them.
+/// The copy has confirmed records that the primary lacks. Only release 0.3 sends it.
 struct diverged {};
 /// The copy is not in the in-sync set. The primary may reply with `erase_copy`.
 struct copy_offer {};
@@ -63,10 +63,30 @@ struct events_reply {
   event_stream_page page = {};
 };
 
+// Only to members that have a `store_record`, because release 0.3 cannot read them.
+
+/// A `state_request` for a shard that switches to another history. A store that has set this
+/// history aside makes it its copy first.
+struct history_request {
+  std::uint64_t history = 0;
+  std::uint64_t set_version = 0;  // of the last in-sync set of the history that ends
+  copy_state ending = {};
+};
+/// A part of an encoded note. See `page_lane`.
+struct page_piece {
+  std::uint64_t end = 0;     // in the lane
+  std::uint64_t offset = 0;  // in the page
+  std::uint64_t page_size = 0;
+  std::string bytes = {};
+};
+struct piece_taken {
+  std::uint64_t end = 0;
+};
+
 /// The position of an alternative is its number between nodes.
-using note_body =
-    std::variant<state_request, begin_round, append_records, erase_copy, state_report, appended,
-                 out_of_step, diverged, copy_offer, events_request, events_reply>;
+using note_body = std::variant<state_request, begin_round, append_records, erase_copy, state_report,
+                               appended, out_of_step, diverged, copy_offer, events_request,
+                               events_reply, history_request, page_piece, piece_taken>;
 
 struct note {
   std::uint32_t shard = 0;

@@ -23,7 +23,8 @@ void peer_links::send(const std::vector<outbox::addressed_note>& notes) {
     }
     link& to = links_[member];
     to.notes.append(content);
-    if (to.notes.size() >= message_bytes) {
+    // The reply to a piece must not wait for the next one.
+    if (to.notes.size() >= message_bytes || std::holds_alternative<page_piece>(content.body)) {
       send_notes(member, to);
     }
   }

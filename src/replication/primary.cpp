@@ -1,8 +1,13 @@
 #include "replication/primary.hpp"
 
 #include <algorithm>
+#include <functional>
+#include <tuple>
 #include <utility>
 #include <variant>
+
+#include "core/check.hpp"
+#include "replication/host_rules.hpp"
 
 namespace casty::replication {
 
@@ -25,11 +30,27 @@ primary::primary(stream_context& context, local_copy& own, shard_epoch stream)
   review();
 }
 
-primary::~primary() { context_->host->set_ready(stream_.shard, 0); }
+primary::~primary() {
+  context_->host->set_ready(stream_.shard, 0);
+  context_->host->refuse_reads(stream_.shard);
+}
 
 bool primary::has_caught_up(const follower& copy) const noexcept {
   return copy.is_streaming() &&
          copy.acknowledged() >= std::max(first_index_, own_->state().confirmed.index);
+}
+
+bool primary::may_add(store_id store) const {
+  return context_->copies_min() < 2 ||
+         may_enter_set(context_->hosts, context_->find(store)->address);
+}
+
+// For example a plain singleton under `[defaults.replication]`, on too few nodes.
+bool primary::needs_no_copies() const {
+  const auto is_present = [](const cluster::store_row& each) { return each.member != 0; };
+  return !context_->names_journal && is_blank(own_->state()) &&
+         (is_ready_ || static_cast<std::size_t>(std::ranges::count_if(
+                           context_->view->stores, is_present)) < context_->copies_min());
 }
 
 set_facts primary::facts() {
@@ -61,10 +82,18 @@ set_facts primary::facts() {
   for (const auto& [store, copy] : followers_) {
     if (copy.is_silent()) {
       found.silent.push_back(store);
-    } else if (!has(found.in_sync, store) && has_caught_up(copy)) {
+    } else if (!has(found.in_sync, store) && has_caught_up(copy) && may_add(store)) {
       found.current.push_back(store);
     }
+    if (context_->is_slow(copy.member())) {
+      found.slow.push_back(store);
+    }
   }
+  std::ranges::sort(found.in_sync, std::greater(), [&](store_id each) {
+    const auto copy = followers_.find(each);
+    return std::tuple(!has(found.slow, each),
+                      copy == followers_.end() ? 0 : copy->second.acknowledged(), each);
+  });
   return found;
 }
 
@@ -82,6 +111,13 @@ void primary::review() {
                     found.current.size() == found.in_sync.size() &&
                     found.in_sync.size() >= found.copies_wanted;
   update_followers(plan.targets);
+  const auto stays = [&](store_id each) {
+    return has(found.ranks.eligible, each) && (each == found.self || has(found.in_sync, each));
+  };
+  const auto staying = static_cast<std::size_t>(std::ranges::count_if(found.current, stays));
+  for (auto& [store, copy] : followers_) {
+    copy.set_needed(staying < found.copies_min);
+  }
   confirm();
   update_readiness();
   context_->host->schedule(stream_.shard);
@@ -89,6 +125,10 @@ void primary::review() {
 
 bool primary::should_propose(const set_plan& plan) const {
   const std::vector<store_id>& in_sync = context_->in_sync(stream_.shard);
+  // A smaller first set would make the shard depend on one store, although others have its records.
+  if (in_sync.empty() && plan.in_sync.size() < context_->copies_min() && !needs_no_copies()) {
+    return false;
+  }
   return proposal_.empty() && plan.in_sync != in_sync &&
          (!in_sync.empty() || plan.has_all_targets ||
           context_->tick > began_at_ + ticks_in(first_set_timeout));
@@ -126,7 +166,7 @@ void primary::update_followers(const std::vector<store_id>& targets) {
     return !is_required(each.first) && !has(targets, each.first);
   });
   std::vector<store_id> stores = context_->in_sync(stream_.shard);
-  can_confirm_ = !stores.empty();
+  can_confirm_ = stores.size() >= context_->copies_min();
   stores.insert(stores.end(), targets.begin(), targets.end());
   stores.insert(stores.end(), proposal_.begin(), proposal_.end());
   for (const store_id each : stores) {
@@ -147,6 +187,8 @@ void primary::confirm() {
   if (reached < first_index_ || reached <= tail_.previous()) {
     return;
   }
+  CASTY_CHECK(own_->state().confirmed.index < reached && reached <= tail_.end(),
+              "the confirmed position grows, and stays within the stream");
   own_->confirm({stream_.epoch, reached});
   tail_.remove_to(reached);
   const std::uint64_t former_end = tail_.end();
@@ -158,8 +200,9 @@ void primary::confirm() {
 }
 
 void primary::update_readiness() {
-  const bool is_ready =
+  const bool has_copies =
       is_established() && context_->in_sync(stream_.shard).size() >= context_->copies_min();
+  const bool is_ready = !is_stopped_ && (has_copies || needs_no_copies());
   if (std::exchange(is_ready_, is_ready) != is_ready) {
     context_->host->set_ready(stream_.shard, is_ready ? stream_.epoch : 0);
   }
@@ -184,7 +227,7 @@ void primary::receive(store_id from, const note& received) {
   if (const auto* const ack = std::get_if<appended>(&received.body)) {
     copy.receive(*ack, tail_.end());
     confirm();
-    if (proposal_.empty() && !is_required(from) && has_caught_up(copy)) {
+    if (proposal_.empty() && !is_required(from) && has_caught_up(copy) && may_add(from)) {
       review();
     } else if (!copy.is_streaming()) {
       context_->host->schedule(stream_.shard);
@@ -248,10 +291,11 @@ void primary::flush() {
 }
 
 void primary::tick() {
-  bool is_steady = is_ready_ && ranks_version_ == context_->choice.version();
+  bool is_steady = is_ready_ && is_established() && ranks_version_ == context_->choice.version();
   for (auto& [store, copy] : followers_) {
     copy.tick(durable_);
-    is_steady = is_steady && is_required(store) && copy.is_streaming() && !copy.is_lagging();
+    is_steady = is_steady && is_required(store) && copy.is_streaming() && !copy.is_lagging() &&
+                !context_->is_slow(copy.member());
   }
   writes_.tick([this] {
     const std::string known = obstacle();
@@ -278,6 +322,23 @@ std::string primary::obstacle() const {
   const std::size_t serving = std::max<std::size_t>(in_sync.size() - late.size(), 1);
   if (serving >= context_->copies_min()) {
     return late.empty() ? "" : "the primary waits for " + context_->names_of(late);
+  }
+  if (context_->copies_min() == 2 && context_->hosts.has_floor() && !context_->has_min_acks) {
+    const auto catches_up = [&](const auto& each) {
+      return !has(in_sync, each.first) && !each.second.is_silent() && may_add(each.first);
+    };
+    const std::string reason = "a write needs two copies, but only the primary's is in sync; ";
+    if (const auto next = std::ranges::find_if(followers_, catches_up); next != followers_.end()) {
+      return reason + context_->names_of({next->first}) + " catches up";
+    }
+    const std::string remedy = absent_hosts_text(context_->hosts, *context_->view);
+    return reason + (late.empty() ? "" : "it lacks " + context_->names_of(late) + "; ") +
+           (remedy.empty() ? "check the links and disks of the other hosts" : remedy);
+  }
+  const auto is_unlisted = [this](const auto& each) { return !may_add(each.first); };
+  if (std::ranges::any_of(followers_, is_unlisted)) {
+    return "a new host gets copies only when two earlier ones know it; " +
+           absent_hosts_text(context_->hosts, *context_->view);
   }
   return "min_acks is " + std::to_string(context_->copies_min() - 1) + ", but the shard has " +
          std::to_string(serving - 1) + " replicas in sync; " +

@@ -37,6 +37,10 @@ class primary {
   [[nodiscard]] bool is_established() const noexcept {
     return own_->state().confirmed.epoch == stream_.epoch;
   }
+  /// Entities may run. Unless the primary is established, they cannot load or write.
+  [[nodiscard]] bool is_ready() const noexcept { return is_ready_; }
+  /// A stopped primary keeps its copies in step, but its entities get no messages.
+  void set_stopped(bool is_stopped) noexcept { is_stopped_ = is_stopped; }
   [[nodiscard]] write_queue& writes() noexcept { return writes_; }
 
   /// Call it when the view or the choice of stores has changed.
@@ -57,6 +61,8 @@ class primary {
  private:
   [[nodiscard]] set_facts facts();
   [[nodiscard]] bool has_caught_up(const follower& copy) const noexcept;
+  [[nodiscard]] bool may_add(store_id store) const;
+  [[nodiscard]] bool needs_no_copies() const;
   [[nodiscard]] bool should_propose(const set_plan& plan) const;
   void propose(const std::vector<store_id>& stores);
   [[nodiscard]] bool is_required(store_id store) const;
@@ -81,13 +87,14 @@ class primary {
   std::map<store_id, follower> followers_;
   std::map<store_id, member_id> diverged_;
   std::uint64_t last_round_ = 0;
-  bool can_confirm_ = false;        // the set is not empty, and all required stores are present
+  bool can_confirm_ = false;        // the set has its minimum, and all required stores are present
   std::vector<store_id> proposal_;  // empty: none is open
   store_ranks ranks_;
   std::uint64_t ranks_version_ = 0;
   bool has_all_copies_ = false;  // so further copies can be erased
 
   bool is_ready_ = false;
+  bool is_stopped_ = false;
   bool was_steady_ = false;  // at the last tick, all copies were in sync and kept up
   bool stores_confirmation_ = false;
   bool sends_confirmation_ = false;

@@ -2,7 +2,11 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
+#include <tuple>
 #include <utility>
+
+#include "replication/host_rules.hpp"
 
 namespace casty::replication {
 
@@ -11,10 +15,8 @@ namespace {
 using enum promotion_step::action;
 
 constexpr duration ask_again_after = duration::milliseconds(300);
-// An owner waits for this time for another in-sync copy, and for members that are opening a store.
+// An owner waits for this time for the states of the other in-sync copies.
 constexpr duration comparison_timeout = duration::seconds(10);
-// Nodes that start together spawn their types within this time. Other members may never do it.
-constexpr duration spawn_timeout = duration::seconds(2);
 // Room for the commands that an earlier cluster has agreed on without a write to the stores.
 constexpr std::uint64_t raise_margin = std::uint64_t{1} << 16U;
 
@@ -45,6 +47,32 @@ bool has_all_confirmed(const copy_state& copy, const Candidates& candidates) {
          });
 }
 
+// Of unrelated histories, the one in most stores runs, or else the older one. The stores set the
+// others aside.
+template <class Candidates>
+void keep_one_history(Candidates& candidates) {
+  const auto support_of = [&](const copy_state& copy) {
+    const auto stores = std::ranges::count_if(
+        candidates, [&](const auto& each) { return common_index(*each.copy, copy) != 0; });
+    return std::tuple(!is_blank(copy), stores, UINT64_MAX - parting_epoch(copy, {}));
+  };
+  const copy_state& chosen = *best_of(candidates, support_of).copy;
+  std::erase_if(candidates, [&](const auto& each) {
+    return !is_blank(chosen) && common_index(*each.copy, chosen) == 0;
+  });
+}
+
+template <class Candidates>
+void keep_chosen_history(Candidates& candidates, const history_request& choice) {
+  const auto is_ending = [&](const auto& each) {
+    return !is_other_history(*each.copy, choice.ending) ||
+           last_position(*each.copy).epoch == last_position(choice.ending).epoch;
+  };
+  if (!std::ranges::all_of(candidates, is_ending)) {
+    std::erase_if(candidates, is_ending);
+  }
+}
+
 }  // namespace
 
 void promotion::receive(store_id from, state_report report) {
@@ -71,7 +99,11 @@ std::vector<store_id> promotion::ask(const std::vector<store_id>& stores) {
     missing.push_back(each);
     if (asked.asked_at == 0 || context_->tick >= asked.asked_at + ticks_in(ask_again_after)) {
       asked.asked_at = context_->tick;
-      context_->out.send({member, {stream_.shard, stream_.epoch, 0, state_request{}}});
+      const bool switches = own_->choice() != nullptr && context_->record_of(member) != nullptr &&
+                            context_->in_sync(stream_.shard).empty();
+      context_->out.send({member,
+                          {stream_.shard, stream_.epoch, 0,
+                           switches ? note_body(*own_->choice()) : state_request{}}});
     }
   }
   return missing;
@@ -114,7 +146,14 @@ promotion_step promotion::decide_in_set(const std::vector<store_id>& in_sync) {
                 [&](const candidate& each) { return doubts_set && !has(in_sync, each.store); });
   const bool are_opening = doubts_set && context_->view->users_without_store != 0;
   const bool is_alone = copies.size() == 1 && in_sync.size() > 1;
-  if ((!missing.empty() || is_alone || are_opening) && !has_waited(comparison_timeout)) {
+  const bool has_floor = context_->copies_min() > 1;
+  if (is_alone && has_floor) {
+    if (std::optional<promotion_step> step = wait_for_second(in_sync)) {
+      return *step;
+    }
+  }
+  if ((!missing.empty() || (is_alone && !has_floor) || are_opening) &&
+      !has_waited(comparison_timeout)) {
     return {.reason = "the owner compares its copy with the other in-sync copies"};
   }
   const candidate best = best_of(copies, rank_of_copy);
@@ -147,30 +186,135 @@ std::vector<store_id> promotion::absent_of(std::vector<store_id> stores) const {
   return stores;
 }
 
-// The list of the greatest version has all stores of that time. Later ones were added to a file of
-// that list before they entered a set.
-streams::store_list promotion::newest_list() const {
-  streams::store_list newest = context_->inherited_list;
-  std::vector<store_id> added = newest.added;
-  for (const auto& [store, each] : peers_) {
-    const streams::store_list& list = each.report.list;
-    std::ranges::copy(list.added, std::back_inserter(added));
-    if (list.version > newest.version) {
-      newest = list;
+// A wait for a running member needs no operator: the data may be on its way.
+promotion_step promotion::wait_for_host(const std::string& address,
+                                        const std::string& reason) const {
+  const std::vector<cluster::awaited_node>& awaited = context_->view->awaited;
+  const auto node = std::ranges::find(awaited, address, &cluster::awaited_node::address);
+  if (node != awaited.end() && node->may_come) {
+    return {.reason = reason + "; " + address + ' ' + node->reason};
+  }
+  return wait_for_operator(reason + "; start " + address +
+                           (context_->is_durable ? " with its file" : "") +
+                           ", or, if it is gone for good, run: casty cluster forget " + address);
+}
+
+std::optional<promotion_step> promotion::wait_for_second(
+    const std::vector<store_id>& in_sync) const {
+  const std::string reason =
+      "the owner's file may be an older one, so it waits for another in-sync copy";
+  std::optional<promotion_step> step;
+  for (const store_id each : in_sync) {
+    const cluster::store_row& row = *context_->find(each);
+    const listed_host* const host = find_host(context_->hosts, row.address);
+    if (row.member != 0 && each != context_->store) {
+      return promotion_step{.reason = reason + ", on " + row.address};
+    }
+    if (row.member == 0 && host != nullptr && !has_answered(*host) &&
+        (!step || step->needs_recover)) {
+      step = wait_for_host(row.address, reason);
     }
   }
-  std::ranges::copy(added, std::back_inserter(newest.stores));
-  std::ranges::sort(newest.stores);
-  newest.stores.erase(std::ranges::unique(newest.stores).begin(), newest.stores.end());
+  return step;
+}
+
+// The list of the greatest version has all stores of that time. Later ones were added to a store of
+// that list before they entered a set.
+promotion::shown_list promotion::newest_list() const {
+  shown_list newest;
+  std::set<store_id> stores;
+  const auto show = [&](const streams::store_list& list, bool is_doubled) {
+    stores.insert(list.added.begin(), list.added.end());
+    if (list.version > newest.version) {
+      newest = {list.version, list.stores, is_doubled};
+    } else if (list.version == newest.version) {
+      newest.is_doubled = newest.is_doubled && is_doubled;
+    }
+  };
+  show(context_->inherited_list, context_->hosts.is_doubled);
+  for (const auto& [store, each] : peers_) {
+    const cluster::store_record* const record = context_->record_of(each.member);
+    show(each.report.list, record != nullptr && record->list.is_doubled);
+  }
+  if (const auto& outside = context_->view->outside; outside && outside->version > newest.version) {
+    show({outside->version, outside->stores}, outside->hosts.is_doubled);
+  }
+  stores.insert(newest.stores.begin(), newest.stores.end());
+  newest.stores.assign(stores.begin(), stores.end());
   return newest;
 }
 
-// Without a list, the stores that are present may be new, while other members have the records.
-bool promotion::waits_for_new_stores(const streams::store_list& list) const noexcept {
-  const cluster::copy_view& view = *context_->view;
-  return list.version == 0 &&
-         ((view.users_without_store != 0 && !has_waited(comparison_timeout)) ||
-          (view.others_without_store != 0 && context_->is_durable && !has_waited(spawn_timeout)));
+// Without a list, the stores that are present may be new, while other nodes have the records. With
+// one, the owner needs only the hosts that the present stores know.
+std::optional<promotion_step> promotion::wait_for_answers(bool has_list) const {
+  const copy_view& view = *context_->view;
+  if (!view.outside) {
+    return promotion_step{.reason = "the owner reads the list of files beside the agreed log"};
+  }
+  for (const cluster::awaited_node& each : view.awaited) {
+    if (present_at(view, each.address) != nullptr) {
+      return promotion_step{.reason = each.address + ' ' + each.reason};
+    }
+    if (!has_list && !each.counts_as_empty) {
+      return promotion_step{
+          .reason = "no present store has data, but " + each.address + ' ' + each.reason +
+                    "; let it spawn the type, or, if it has no data, run: casty cluster forget " +
+                    each.address};
+    }
+  }
+  if (!has_list && !view.awaited.empty() && !std::exchange(context_->has_logged_silence, true)) {
+    context_->log.warning(
+        "a replicated type begins empty, although a member has not said whether it has data; call "
+        "started() there after the last spawn, and set waits_for_started",
+        {{"type", context_->type}, {"member", view.awaited.front().address}});
+  }
+  return std::nullopt;
+}
+
+// Whether it is known that the host has no store beside those that are present.
+bool promotion::has_answered(const listed_host& host) const {
+  const copy_view& view = *context_->view;
+  const bool has_no_memory =
+      std::ranges::count(view.members, host.address) != 0
+          ? std::ranges::count(view.awaited, host.address, &cluster::awaited_node::address) == 0
+          : host.status == host_status::left;
+  return present_at(view, host.address) != nullptr || host.status == host_status::retired ||
+         (!context_->is_durable && has_no_memory);
+}
+
+std::optional<promotion_step> promotion::wait_for_stores(const shown_list& list) const {
+  std::vector<store_id> unplaced = absent_of(list.stores);
+  const std::size_t absent = unplaced.size();
+  if (absent == 0) {
+    return std::nullopt;
+  }
+  const std::string reason = std::to_string(absent) + " of the " +
+                             (context_->is_durable ? "journal files" : "stores") +
+                             " of the earlier cluster have not returned";
+  std::size_t replaced = 0;  // hosts
+  std::optional<promotion_step> step;
+  for (const listed_host& host : context_->hosts.hosts) {
+    const bool had_store =
+        std::erase_if(unplaced, [&](store_id each) { return has(host.stores, each); }) != 0;
+    replaced += had_store ? 1 : 0;
+    if (!has_answered(host) && (had_store || list.is_doubled) && (!step || step->needs_recover)) {
+      step = wait_for_host(host.address, reason);
+    }
+  }
+  // A list of release 0.3 has no addresses.
+  const std::vector<cluster::awaited_node>& awaited = context_->view->awaited;
+  if (const auto next = std::ranges::find_if(awaited, &cluster::awaited_node::may_come);
+      next != awaited.end() && !unplaced.empty()) {
+    return wait_for_host(next->address, reason);
+  }
+  if (step || (list.is_doubled && replaced == 1 && unplaced.empty())) {
+    return step;
+  }
+  if (context_->is_durable) {
+    return wait_for_operator(reason);
+  }
+  return list.version == 0 ? std::nullopt
+                           : std::optional(promotion_step{.next = accept_loss, .reason = reason});
 }
 
 std::vector<store_id> promotion::all_stores() const {
@@ -184,32 +328,27 @@ promotion_step promotion::decide_without_set() {
   if (const std::vector<store_id> missing = ask(all_stores()); !missing.empty()) {
     return {.reason = "the owner waits for the state of " + context_->names_of(missing)};
   }
-  const std::vector<candidate> copies = candidates();
-  if (context_->view->shards[stream_.shard].copies.lost_at != 0) {
-    return continue_with(best_of(copies, rank_of_remains));
+  std::vector<candidate> copies = candidates();
+  if (const history_request* const choice = own_->choice()) {
+    keep_chosen_history(copies, *choice);
   }
-
-  const streams::store_list list = newest_list();
+  keep_one_history(copies);
+  const shown_list list = newest_list();
   if (stream_.epoch <= list.version) {
     return {.next = raise_epochs, .value = list.version + raise_margin, .reason = "a new epoch"};
   }
-  if (waits_for_new_stores(list)) {
-    return {.reason = "the owner waits for members that have not opened their stores"};
-  }
-  if (!context_->is_durable) {
+  if (context_->view->shards[stream_.shard].copies.lost_at != 0) {
     return continue_with(best_of(copies, rank_of_remains));
   }
-  if (const std::size_t absent = absent_of(list.stores).size(); absent != 0) {
-    return wait_for_operator(std::to_string(absent) +
-                             " of the journal files of the earlier cluster have not returned");
+  if (std::optional<promotion_step> step = wait_for_answers(list.version != 0)) {
+    return *step;
+  }
+  if (std::optional<promotion_step> step = wait_for_stores(list)) {
+    return *step;
   }
   const candidate best = best_of(copies, rank_of_copy);
-  const auto is_unrelated = [&](const candidate& each) {
-    return common_index(*each.copy, *best.copy) == 0 &&
-           has_confirmed_beyond(*each.copy, *best.copy);
-  };
-  if (std::ranges::any_of(copies, is_unrelated)) {
-    return wait_for_operator("the journal files have unrelated events; remove the wrong one");
+  if (!has_all_confirmed(*best.copy, copies) && !context_->is_durable) {
+    return {.next = accept_loss, .reason = "all copies lack confirmed events"};
   }
   if (!has_all_confirmed(*best.copy, copies)) {
     return wait_for_operator("all journal files lack confirmed events");

@@ -4,11 +4,12 @@
 /// A copy in the in-sync set has all confirmed records, unless its file was replaced by an older
 /// one. So an owner that has just opened its store first compares its copy with the others. Without
 /// a set, or with one that may come from a backup, it compares with all stores that may have
-/// records.
+/// records. Only an answer or an operator says that there are no others.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,7 +19,7 @@
 namespace casty::replication {
 
 struct promotion_step {
-  enum class action : std::uint8_t { wait, begin, hand_off, raise_epochs };
+  enum class action : std::uint8_t { wait, begin, hand_off, raise_epochs, accept_loss };
 
   action next = action::wait;
   std::uint64_t value = 0;  // the member with the better copy, or the floor of the epochs
@@ -50,6 +51,12 @@ class promotion {
     store_id store = 0;
   };
 
+  struct shown_list {
+    std::uint64_t version = 0;
+    std::vector<store_id> stores = {};
+    bool is_doubled = false;
+  };
+
   /// Returns the stores that are present and have not reported.
   [[nodiscard]] std::vector<store_id> ask(const std::vector<store_id>& stores);
   [[nodiscard]] promotion_step decide_in_set(const std::vector<store_id>& in_sync);
@@ -59,8 +66,15 @@ class promotion {
   [[nodiscard]] std::vector<candidate> candidates() const;
   [[nodiscard]] std::vector<store_id> all_stores() const;
   [[nodiscard]] std::vector<store_id> absent_of(std::vector<store_id> stores) const;
-  [[nodiscard]] streams::store_list newest_list() const;
-  [[nodiscard]] bool waits_for_new_stores(const streams::store_list& list) const noexcept;
+  /// Empty if the owner need not wait. Also applies to the next functions.
+  [[nodiscard]] std::optional<promotion_step> wait_for_second(
+      const std::vector<store_id>& in_sync) const;
+  [[nodiscard]] std::optional<promotion_step> wait_for_answers(bool has_list) const;
+  [[nodiscard]] std::optional<promotion_step> wait_for_stores(const shown_list& list) const;
+  [[nodiscard]] promotion_step wait_for_host(const std::string& address,
+                                             const std::string& reason) const;
+  [[nodiscard]] bool has_answered(const cluster::listed_host& host) const;
+  [[nodiscard]] shown_list newest_list() const;
   [[nodiscard]] bool has_waited(duration span) const noexcept {
     return context_->tick > began_at_ + ticks_in(span);
   }

@@ -73,6 +73,9 @@ void replicated_type::spawn(clustered_actor_system& node, shard_hooks hooks) {
 void replicated_type::connect() {
   shards_->copies().open(type_.name, type_.role,
                          std::make_shared<copy_listener>(ref_of(replicator_)));
+  if (shards_->can_host(type_.role)) {  // before the program can say that it has started
+    shards_->copies().publish(type_.name, {.is_durable = is_durable_});
+  }
   ref_of(replicator_).tell(call_of([](replicator& self) { self.open_store(); }));
 }
 

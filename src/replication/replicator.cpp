@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "casty/persistence/detail/journal_client.hpp"
+#include "replication/fork_rules.hpp"
 #include "runtime/services/system_services.hpp"
 
 namespace casty::replication {
@@ -14,9 +15,18 @@ constexpr duration reopen_delay = duration::seconds(10);
 // Notes wait for a view that has their sender. Otherwise they would wait for their repetition.
 constexpr duration early_timeout = duration::seconds(2);
 constexpr std::size_t early_notes_max = 65'536;
+// A store that hangs takes no further notes. Their records are limited by the tails of the
+// primaries.
+constexpr std::size_t unwritten_notes_max = 65'536;
+// If all disks are slow, nothing should move. Gossip shows that within this time.
+constexpr duration step_back_delay = duration::milliseconds(500);
 
 detail::cell* cell_of(const replicator_context& ctx) noexcept {
   return detail::ref_access::get(ctx.self()).actor;
+}
+
+duration time_of(const replicator_context& ctx) noexcept {
+  return detail::system_of(cell_of(ctx))->now();
 }
 
 store_id new_store_id(const replicator_context& ctx) noexcept {
@@ -28,12 +38,17 @@ store_id new_store_id(const replicator_context& ctx) noexcept {
 replicator::replicator(const replicator_context& ctx, replicator_settings settings)
     : ctx_(ctx),
       settings_(std::move(settings)),
-      context_{this, ctx.log(), settings_.type, settings_.options.ack_timeout,
-               settings_.is_durable},
+      context_{this,
+               ctx.log(),
+               settings_.type,
+               settings_.options.ack_timeout,
+               settings_.is_durable,
+               settings_.options.names_journal,
+               settings_.options.rules.min_acks.has_value()},
       store_(std::move(settings_.store), ctx.self(),
              [this](const journal_status& status) { store_failed(status); }),
       peers_(ctx, context_),
-      list_(context_),
+      list_(context_, settings_.shards->copies(), settings_.options),
       reader_(context_),
       reporter_(context_, settings_.shards->copies()),
       is_scheduled_(settings_.ready->size()) {
@@ -101,12 +116,11 @@ void replicator::store_opened(streams::store_description& description) {
     context_.log.info("the store of a replicated type works again", {{"type", context_.type}});
   }
   context_.store = description.id;
-  list_.reset(std::move(description.list));
+  list_.reset(std::move(description.list), !description.copies.empty());
   for (std::uint32_t shard = 0; shard < streams_.size(); ++shard) {
-    streams_[shard].copy().reset(std::move(description.copies[shard]));
+    streams_[shard].copy().reset(std::move(description.copies[shard]),
+                                 std::move(description.histories[shard]));
   }
-  settings_.shards->copies().open_store(
-      context_.type, {description.id, context_.is_durable, settings_.options.rules});
   review();
 }
 
@@ -120,6 +134,7 @@ void replicator::store_failed(const journal_status& status) {
                    : "the store of a replicated type has failed, and is closed for 10 s",
         {{"type", context_.type}, {"reason", status.detail}});
   }
+  list_.store_failed();
   reopen_at_ = is_damaged ? 0 : context_.tick + ticks_in(reopen_delay);
   if (std::exchange(context_.store, 0) != 0) {
     review();
@@ -165,16 +180,32 @@ void replicator::view_changed(std::shared_ptr<const cluster::copy_view> view) {
   }
   peers_.review();
   review();
+  std::erase_if(context_.peers,
+                [this](const auto& each) { return !context_.view->users.contains(each.first); });
 }
 
 void replicator::review() {
   context_.choice.update(*context_.view, context_.tick);
   list_.review();
+  review_histories();
   for (shard_stream& each : streams_) {
     each.review();
   }
   for (incoming_note& each : std::exchange(early_, {})) {
     receive(std::move(each));
+  }
+}
+
+void replicator::review_histories() {
+  context_.has_new_histories = false;
+  std::vector<local_copy*> forked;
+  for (shard_stream& each : streams_) {
+    if (!each.copy().histories().empty()) {
+      forked.push_back(&each.copy());
+    }
+  }
+  if (context_.is_open()) {
+    list_.set_histories(replication::review_histories(context_, forked));
   }
 }
 
@@ -189,6 +220,7 @@ void replicator::proposal_ended(std::uint64_t token) {
 
 void replicator::peer_lost(const actor_ref<peer_traffic>& peer) {
   for (const member_id member : peers_.lost(peer)) {
+    context_.peers[member].pages.clear();
     for (shard_stream& each : streams_) {
       each.peer_lost(member);
     }
@@ -199,16 +231,30 @@ void replicator::receive(const peer_message& message) {
   if (message.cluster_id != context_.view->cluster_id || message.to != context_.view->self) {
     return;
   }
+  receive(message.from, message.store, message.notes, false);
+}
+
+// NOLINTNEXTLINE(misc-no-recursion): a page contains no pieces
+void replicator::receive(member_id member, store_id store, const std::string& bytes, bool is_page) {
   std::vector<note> notes;
   try {
-    notes = read_notes(message.notes);
+    notes = read_notes(bytes);
   } catch (const error& unreadable) {
     context_.log.warning("a message of another replicator cannot be read",
                          {{"type", context_.type}, {"reason", unreadable.what()}});
   }
   for (note& each : notes) {
-    if (each.shard < streams_.size()) {
-      receive({message.from, message.store, std::move(each)});
+    if (const auto* const piece = std::get_if<page_piece>(&each.body);
+        piece != nullptr && !is_page) {
+      context_.out.send({member, {.body = piece_taken{piece->end}}});
+      receive(member, store, context_.peers[member].pieces.add(*piece), true);
+    } else if (const auto* const taken = std::get_if<piece_taken>(&each.body)) {
+      context_.peers[member].pages.receive(*taken, time_of(ctx_));
+      ++context_.copied;
+      send_pieces();
+    } else if (each.shard < streams_.size() &&
+               context_.out.when_written.notes.size() < unwritten_notes_max) {
+      receive({member, store, std::move(each)});
     }
   }
 }
@@ -227,8 +273,32 @@ void replicator::receive(incoming_note&& incoming) {
   }
 }
 
+// A store on trial may have no work, so it gets some.
+void replicator::watch_store() {
+  const std::uint64_t busy = store_.tick();
+  if (!context_.is_durable || !context_.is_open()) {
+    return;
+  }
+  const bool is_late = busy > ticks_in(context_.view->lag_max);
+  if (is_late) {
+    store_pace_.late(context_.tick, busy);
+  }
+  slow_ticks_ =
+      store_pace_.is_slow(context_.tick) || (slow_ticks_ != 0 && busy > 1) ? slow_ticks_ + 1 : 0;
+  context_.steps_back = (is_late || context_.steps_back) && slow_ticks_ > ticks_in(step_back_delay);
+  const bool is_on_trial = store_pace_.is_on_trial(context_.tick) || slow_ticks_ != 0;
+  list_.set_slow(is_on_trial);
+  if (is_on_trial && !is_writing_) {
+    list_.probe();
+  }
+}
+
 void replicator::tick() {
   ++context_.tick;
+  watch_store();
+  for (auto& [member, peer] : context_.peers) {
+    peer.pages.tick();
+  }
   if (context_.tick == reopen_at_) {
     open_store();
   }
@@ -247,7 +317,7 @@ void replicator::tick() {
 }
 
 void replicator::report() {
-  cluster::copy_report current{.store_problem = store_problem_};
+  cluster::copy_report current{.store_problem = store_problem_, .copied = context_.copied};
   for (const shard_stream& each : streams_) {
     if (std::optional<cluster::shard_report> of_shard = each.report()) {
       current.shards.push_back(std::move(*of_shard));
@@ -284,7 +354,12 @@ void replicator::schedule(std::uint32_t shard) {
 
 void replicator::flush_later() {
   if (std::exchange(context_.has_free_pages, false)) {
-    for (const std::uint32_t shard : std::exchange(context_.waiting_for_pages, {})) {
+    std::vector waiting(context_.waiting_for_pages.begin(), context_.waiting_for_pages.end());
+    context_.waiting_for_pages.clear();
+    std::ranges::sort(waiting, {}, [this](std::uint32_t shard) {  // the fewest copies first
+      return std::pair(context_.view->shards.empty() ? 0 : context_.in_sync(shard).size(), shard);
+    });
+    for (const std::uint32_t shard : waiting) {
       schedule(shard);
     }
   }
@@ -300,6 +375,7 @@ void replicator::flush_later() {
 void replicator::flush() {
   // New records would wait for the next commit anyway. Together they need fewer messages.
   if (is_writing_) {
+    send_pieces();
     send(context_.out.notes);
     return;
   }
@@ -311,6 +387,13 @@ void replicator::flush() {
     streams_[scheduled_[at]].flush();
   }
   scheduled_.clear();
+  if (context_.has_new_histories) {
+    review_histories();
+  }
+  if (!context_.out.recoveries.empty()) {
+    settings_.shards->copies().recover(context_.type, std::exchange(context_.out.recoveries, {}));
+  }
+  send_pieces();
   send(context_.out.notes);  // first, so that the writes of the peers overlap with this node's
   write();
   read_for_primaries();
@@ -319,13 +402,27 @@ void replicator::flush() {
   }
 }
 
+void replicator::send_pieces() {
+  for (auto& [member, peer] : context_.peers) {
+    while (std::optional<page_piece> piece =
+               peer.pages.is_idle() ? std::nullopt : peer.pages.next_piece(time_of(ctx_))) {
+      context_.out.send({member, {.body = std::move(*piece)}});
+    }
+  }
+}
+
 void replicator::write() {
   if (!context_.out.has_write()) {
     return;
   }
-  auto then = [this, sequel = std::exchange(context_.out.when_written, {})](
-                  const journal_status& status) mutable {
+  auto then = [this, sequel = std::exchange(context_.out.when_written, {}),
+               list = context_.out.write.list,
+               began_at = context_.tick](const journal_status& status) mutable {
     is_writing_ = false;
+    context_.write_ticks = context_.tick - began_at;
+    if (!status.failed() && list) {
+      list_.written(*list);
+    }
     if (!status.failed()) {
       written(sequel);
     }

@@ -83,6 +83,7 @@ class replicator final : stream_host {
   void set_ready(std::uint32_t shard, std::uint64_t epoch) override;
   void hand_off(shard_epoch stream, member_id to) override;
   void release(shard_epoch stream, member_id to) override;
+  void refuse_reads(std::uint32_t shard) override;
   void raise_epochs(std::uint64_t floor) override;
   void schedule(std::uint32_t shard) override;
 
@@ -90,20 +91,27 @@ class replicator final : stream_host {
   void store_failed(const journal_status& status);
   void review();
   void receive(const peer_message& message);
+  void receive(member_id member, store_id store, const std::string& bytes, bool is_page);
   void receive(incoming_note&& incoming);
+  void review_histories();
+  void watch_store();
   void tick();
   void report();
 
   /// Call it at the end of each handler.
   void flush_later();
   void flush();
+  void send_pieces();
   void write();
   void written(outbox::sequel& sequel);
   void send(std::vector<outbox::addressed_note>& notes);
 
   /// Runs `read` after the write that shows all confirmed records. False if this node is not the
   /// primary.
-  [[nodiscard]] bool read_later(std::uint32_t shard, std::function<void()> read);
+  bool read_later(std::uint32_t shard, std::function<void()> read);
+  /// Returns a function that passes a reply on to `done`, unless `refuse_reads` has replied.
+  template <class Reply>
+  [[nodiscard]] auto unless_refused(shard_epoch stream, const reply_to<Reply>& done);
   void read_for_primaries();
   void serve_events(member_id member, const note& request);
 
@@ -116,6 +124,8 @@ class replicator final : stream_host {
   event_reader reader_;
   wait_reporter reporter_;
 
+  pace store_pace_{duration::seconds(3)};
+  std::uint64_t slow_ticks_ = 0;
   std::string store_problem_;
   std::uint64_t reopen_at_ = 0;       // a tick; 0: never
   std::uint64_t cluster_id_ = 0;      // of the promises
@@ -128,6 +138,7 @@ class replicator final : stream_host {
   std::vector<std::uint32_t> scheduled_;
   std::vector<bool> is_scheduled_;
   std::vector<std::function<void()>> reads_;
+  std::map<std::pair<std::uint32_t, std::uint64_t>, std::function<void()>> refusals_;  // of reads
   std::deque<shard_stream> streams_;  // last: its destructors use the other fields
 };
 

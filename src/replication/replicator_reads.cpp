@@ -25,55 +25,67 @@ bool replicator::read_later(std::uint32_t shard, std::function<void()> read) {
   return current != nullptr;
 }
 
-// A primary that has ended may not have written its last confirmation, so the page may be outdated.
+template <class Reply>
+auto replicator::unless_refused(shard_epoch stream, const reply_to<Reply>& done) {
+  const std::pair key(stream.shard, ++last_token_);
+  refusals_[key] = [stream, done] { done.tell(detail::refusal<Reply>(not_primary(stream))); };
+  return [this, key, done](Reply& reply) {
+    if (refusals_.erase(key) != 0) {
+      done.tell(std::move(reply));
+    }
+  };
+}
+
+// A primary that has ended may not have written its last confirmation, so a page may be outdated.
+void replicator::refuse_reads(std::uint32_t shard) {
+  for (auto each = refusals_.lower_bound({shard, 0});
+       each != refusals_.end() && each->first.first == shard; each = refusals_.erase(each)) {
+    each->second();
+  }
+}
+
 void replicator::load(shard_epoch stream, const std::string& entity, events_request range,
                       const reply_to<event_page>& done) {
   primary* const current = streams_[stream.shard].primary_in(stream.epoch);
-  const auto then = [=, this](event_page& page) {
+  if (current == nullptr || !current->is_established()) {
+    done.tell(detail::refusal<event_page>(not_primary(stream)));
+    return;
+  }
+  const auto then = [=, this, reply = unless_refused(stream, done)](event_page& page) {
     if (primary* const same = streams_[stream.shard].primary_in(stream.epoch)) {
       same->writes().loaded(entity, page);
       schedule(stream.shard);
-    } else {
-      page = detail::refusal<event_page>(not_primary(stream));
     }
-    done.tell(std::move(page));
+    reply(page);
   };
-  const auto read = [=, this] {
+  current->writes().loading();
+  read_later(stream.shard, [=, this] {
     store_->load(stream.shard, entity, range.previous, range.count_max,
                  store_.expect<event_page>(then));
-  };
-  if (current != nullptr && read_later(stream.shard, read)) {
-    current->writes().loading();
-  } else {
-    done.tell(detail::refusal<event_page>(not_primary(stream)));
-  }
+  });
 }
 
 void replicator::load_snapshot(shard_epoch stream, const std::string& entity,
                                const reply_to<snapshot_result>& done) {
-  const auto then = [=, this](snapshot_result& found) {
-    const bool is_primary = streams_[stream.shard].primary_in(stream.epoch) != nullptr;
-    done.tell(is_primary ? std::move(found)
-                         : detail::refusal<snapshot_result>(not_primary(stream)));
-  };
-  const auto read = [=, this] {
-    store_->load_snapshot(stream.shard, entity, store_.expect<snapshot_result>(then));
-  };
-  if (streams_[stream.shard].primary_in(stream.epoch) == nullptr ||
-      !read_later(stream.shard, read)) {
+  const primary* const current = streams_[stream.shard].primary_in(stream.epoch);
+  if (current == nullptr || !current->is_established()) {
     done.tell(detail::refusal<snapshot_result>(not_primary(stream)));
+    return;
   }
+  read_later(stream.shard, [=, this, then = unless_refused(stream, done)] {
+    store_->load_snapshot(stream.shard, entity, store_.expect<snapshot_result>(then));
+  });
 }
 
 void replicator::list_entities(shard_epoch stream, const std::string& previous,
                                std::size_t count_max, const reply_to<entity_page>& done) {
-  const auto then = [done](entity_page& page) { done.tell(std::move(page)); };
-  const auto read = [=, this] {
-    store_->entities(stream.shard, previous, count_max, store_.expect<entity_page>(then));
-  };
-  if (!read_later(stream.shard, read)) {
+  if (streams_[stream.shard].established() == nullptr) {
     done.tell(detail::refusal<entity_page>(not_primary(stream)));
+    return;
   }
+  read_later(stream.shard, [=, this, then = unless_refused(stream, done)] {
+    store_->entities(stream.shard, previous, count_max, store_.expect<entity_page>(then));
+  });
 }
 
 // Confirmed records never change, so a former primary may reply, too.

@@ -50,8 +50,16 @@ set_plan plan_set(const set_facts& facts) {
   const bool expects_return = plan.targets.size() < placed;
   add_spare_targets(facts, plan.targets);
 
+  for (const store_id each : facts.slow) {
+    const auto stays = [&](store_id other) {
+      return other != each && has(facts.ranks.eligible, other);
+    };
+    if (static_cast<std::size_t>(std::ranges::count_if(plan.in_sync, stays)) >= facts.copies_min) {
+      std::erase(plan.in_sync, each);
+    }
+  }
   plan.has_all_targets =
-      std::ranges::all_of(plan.targets, [&](store_id each) { return has(facts.current, each); });
+      std::ranges::all_of(plan.targets, [&](store_id each) { return has(plan.in_sync, each); });
   // Without any target, all nodes leave, and their copies are needed after the restart.
   if (plan.has_all_targets && !plan.targets.empty()) {
     for (const store_id each : facts.current) {

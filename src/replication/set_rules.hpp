@@ -15,11 +15,12 @@ struct set_facts {
   std::size_t copies_wanted = 1;
   std::size_t copies_min = 1;
   store_ranks ranks = {};              // without stores that have diverged
-  std::vector<store_id> in_sync = {};  // as agreed
+  std::vector<store_id> in_sync = {};  // as agreed, the fastest first
   /// The primary's own store, and the others that have all confirmed records and keep up.
   std::vector<store_id> current = {};
   std::vector<store_id> silent = {};
   std::vector<store_id> absent = {};
+  std::vector<store_id> slow = {};  // they stay in the set only for its minimum
 };
 
 struct set_plan {

@@ -1,7 +1,10 @@
 #include "replication/shard_stream.hpp"
 
+#include <string>
 #include <utility>
 #include <variant>
+
+#include "replication/fork_rules.hpp"
 
 namespace casty::replication {
 
@@ -13,7 +16,7 @@ constexpr std::uint64_t offer_ticks = ticks_in(duration::seconds(5));
 bool is_from_owner(const note_body& body) noexcept {
   return std::holds_alternative<append_records>(body) ||
          std::holds_alternative<begin_round>(body) || std::holds_alternative<state_request>(body) ||
-         std::holds_alternative<erase_copy>(body);
+         std::holds_alternative<erase_copy>(body) || std::holds_alternative<history_request>(body);
 }
 
 }  // namespace
@@ -34,6 +37,7 @@ void shard_stream::end_ownership() {
   epoch_ = 0;
   requested_at_ = 0;
   last_step_ = {};
+  rival_ = 0;
   context_->host->schedule(shard_);
 }
 
@@ -42,7 +46,9 @@ void shard_stream::review() {
     end_ownership();
     epoch_ = epoch;
   }
+  copy_.review();
   if (primary_ != nullptr) {
+    review_rival();
     primary_->review();
   } else if (epoch_ != 0) {
     promote();
@@ -58,9 +64,47 @@ bool shard_stream::may_request() {
   return true;
 }
 
+void shard_stream::request_recovery() {
+  if (may_request()) {
+    context_->out.recoveries.push_back({shard_, context_->view->shards[shard_].copies.version});
+  }
+}
+
+// A recovery empties the set, and the next promotion takes the chosen history.
+void shard_stream::review_rival() {
+  const rival_history rival = rival_of(*context_, shard_);
+  rival_ = rival.number;
+  primary_->set_stopped(rival_ != 0);
+  if (rival_ != 0 && (rival.is_ordered || is_blank(copy_.state()))) {
+    copy_.choose({rival_, context_->view->shards[shard_].copies.version, copy_.state()});
+    request_recovery();
+  }
+}
+
+bool shard_stream::step_back() {
+  const std::vector<store_id>& in_sync = context_->in_sync(shard_);
+  for (std::size_t at = 0; context_->steps_back && at < in_sync.size(); ++at) {
+    const member_id member = context_->member_of(in_sync[(at + shard_) % in_sync.size()]);
+    if (member != 0 && member != context_->view->self && !context_->is_slow(member) &&
+        !has(context_->view->leaving, member)) {
+      primary_.reset();
+      pass_early_admits();
+      last_step_ = {.reason = "the store of its owner is slow, and another copy takes over"};
+      if (may_request()) {
+        context_->host->hand_off({shard_, epoch_}, member);
+      }
+      return true;
+    }
+  }
+  return false;
+}
+
 void shard_stream::promote() {
   using enum promotion_step::action;
   const shard_epoch stream{shard_, epoch_};
+  if (step_back()) {
+    return;
+  }
   // Other copies may have records of that epoch which the own store has failed to write.
   if (epoch_ == begun_epoch_) {
     last_step_ = {.reason = "a new epoch"};
@@ -70,6 +114,9 @@ void shard_stream::promote() {
     return;
   }
   if (promotion_ == nullptr) {
+    if (context_->in_sync(shard_).empty()) {
+      copy_.follow_choice();
+    }
     promotion_ = std::make_unique<promotion>(*context_, copy_, stream);
   }
   last_step_ = promotion_->decide();
@@ -78,6 +125,9 @@ void shard_stream::promote() {
     promotion_.reset();
     begun_epoch_ = epoch_;
     primary_ = std::make_unique<primary>(*context_, copy_, stream);
+    review_rival();
+  } else if (last_step_.next == accept_loss) {
+    request_recovery();
   } else if (last_step_.next == hand_off && may_request()) {
     context_->host->hand_off(stream, last_step_.value);
   } else if (last_step_.next == raise_epochs && may_request()) {
@@ -165,7 +215,10 @@ void shard_stream::flush() {
 }
 
 void shard_stream::tick() {
-  if (primary_ != nullptr) {
+  if (primary_ != nullptr && !step_back()) {
+    if (rival_ != 0) {
+      review_rival();
+    }
     primary_->tick();
   } else if (epoch_ != 0) {
     promote();
@@ -181,6 +234,16 @@ std::optional<cluster::shard_report> shard_stream::report() const {
   }
   if (primary_ == nullptr) {
     return cluster::shard_report{shard_, last_step_.reason, last_step_.needs_recover};
+  }
+  if (rival_ != 0) {
+    return cluster::shard_report{
+        shard_,
+        "it has begun empty, but a node has its earlier events; both histories are kept. To return "
+        "to the earlier one, run: casty cluster recover " +
+            context_->type + " --keep " + std::to_string(rival_) + " (or --keep running)"};
+  }
+  if (primary_->is_ready() && !primary_->is_established() && early_admits_.empty()) {
+    return std::nullopt;
   }
   cluster::shard_report current = primary_->report();
   if (current.waits_for.empty() && current.lag.empty()) {

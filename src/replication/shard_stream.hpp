@@ -59,6 +59,10 @@ class shard_stream {
   /// 0 unless this node owns the shard, and can use its copy.
   [[nodiscard]] std::uint64_t owned_epoch() const;
   void promote();
+  /// Gives the shard to a copy on a healthy disk, if this node's is slow. It touches no disk.
+  [[nodiscard]] bool step_back();
+  void review_rival();
+  void request_recovery();
   /// False if the same request to the cluster is still recent.
   [[nodiscard]] bool may_request();
   void pass_early_admits();
@@ -73,6 +77,7 @@ class shard_stream {
   std::uint64_t requested_at_ = 0;  // a tick of `epoch_`; 0: never
   std::unique_ptr<promotion> promotion_;
   promotion_step last_step_;
+  std::uint64_t rival_ = 0;  // the history for which the primary has stopped
   std::unique_ptr<primary> primary_;
   std::vector<write_request> early_admits_;  // wait until the primary is established
   std::optional<waiting_release> release_;

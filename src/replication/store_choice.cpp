@@ -29,8 +29,7 @@ void store_choice::update(const cluster::copy_view& view, std::uint64_t tick) {
   for (const auto& [id, file] : files_) {
     const bool is_replaced =
         std::ranges::find(eligible_, file.row.address, &store_row::address) != eligible_.end();
-    if (file.gone_at != 0 && tick < file.gone_at + return_ticks && !file.row.is_draining &&
-        !is_replaced) {
+    if (tick < file.expected_until && !file.row.is_draining && !is_replaced) {
       expected.push_back(file.row);
     }
   }
@@ -39,22 +38,27 @@ void store_choice::update(const cluster::copy_view& view, std::uint64_t tick) {
   }
 }
 
-// The cluster forgets an absent store that is in no set, so this node remembers it.
+// The cluster forgets an absent store that is in no set, so this node remembers it. A new node
+// probably replaces it, and is not ready before it has its copies.
 void store_choice::note_files(const cluster::copy_view& view, std::uint64_t tick) {
+  bool has_new_file = false;
   for (const store_row& each : view.stores) {
     if (each.is_durable) {
+      has_new_file = has_new_file || (each.member != 0 && !files_.contains(each.id));
       files_[each.id].row = each;
     }
   }
   for (auto& [id, file] : files_) {
     if (std::ranges::find(eligible_, id, &store_row::id) != eligible_.end()) {
-      file.gone_at = 0;
-    } else if (file.gone_at == 0) {
-      file.gone_at = tick;
+      file.expected_until = 0;
+    } else if (file.expected_until == 0) {
+      file.expected_until = tick + return_ticks;
+    } else if (has_new_file) {
+      file.expected_until = tick;
     }
   }
   std::erase_if(files_, [&](const auto& each) {
-    return tick >= each.second.gone_at + return_ticks &&
+    return tick >= each.second.expected_until &&
            std::ranges::find(view.stores, each.first, &store_row::id) == view.stores.end();
   });
 }

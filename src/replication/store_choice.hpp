@@ -30,7 +30,7 @@ class store_choice {
  private:
   struct known_file {
     cluster::store_row row = {};
-    std::uint64_t gone_at = 0;  // a tick; 0: the file is eligible
+    std::uint64_t expected_until = 0;  // a tick; 0: the file is eligible
   };
 
   void note_files(const cluster::copy_view& view, std::uint64_t tick);

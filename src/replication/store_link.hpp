@@ -9,8 +9,10 @@
 #include <memory>
 #include <tuple>
 #include <type_traits>
+#include <typeinfo>
 #include <utility>
 
+#include "core/check.hpp"
 #include "persistence/streams/stream_store.hpp"
 #include "replication/replicator_messages.hpp"
 
@@ -30,20 +32,27 @@ class store_link {
   [[nodiscard]] bool has_store() const noexcept { return store_ != nullptr; }
   [[nodiscard]] streams::stream_store* operator->() const noexcept { return store_.get(); }
 
+  /// Returns the ticks for which the store has worked on its current operation.
+  std::uint64_t tick() noexcept { return busy_ticks_ += open_.empty() ? 0U : 1U; }
+
   /// Returns the `reply_to` for the next call of the store.
   ///
   /// @param then  (Reply&) -> void
   template <class Reply, class Then>
   [[nodiscard]] reply_to<Reply> expect(Then then) {
-    open_.emplace_back(
-        [then = std::move(then)](void* reply) mutable { then(*static_cast<Reply*>(reply)); });
+    open_.push_back({&typeid(Reply), [then = std::move(then)](void* reply) mutable {
+                       then(*static_cast<Reply*>(reply));
+                     }});
     return std::get<reply_to<Reply>>(self_);
   }
 
   template <class Reply>
   void receive(Reply& reply) {
-    const std::function<void(void*)> then = std::move(open_.front());
+    CASTY_CHECK(!open_.empty() && *open_.front().reply == typeid(Reply),
+                "a store replies once to each operation, in their order");
+    const std::function<void(void*)> then = std::move(open_.front().then);
     open_.pop_front();
+    busy_ticks_ = 0;
     journal_status& status = detail::status_in(reply);
     // That conflict is about one entity: the file has its events outside of the streams.
     const bool is_refusal = std::is_same_v<Reply, event_page> && status.failure == errc::conflict;
@@ -59,13 +68,19 @@ class store_link {
   }
 
  private:
+  struct operation {
+    const std::type_info* reply;
+    std::function<void(void*)> then;
+  };
+
   std::shared_ptr<streams::stream_store> store_;
   std::function<void(const journal_status&)> on_failure_;
   std::tuple<reply_to<journal_status>, reply_to<streams::store_description>,
              reply_to<streams::stream_page>, reply_to<event_page>, reply_to<snapshot_result>,
              reply_to<entity_page>, reply_to<event_stream_page>>
       self_;
-  std::deque<std::function<void(void*)>> open_;
+  std::deque<operation> open_;
+  std::uint64_t busy_ticks_ = 0;
   std::size_t outdated_ = 0;  // so many open operations began before the last failure
   journal_status failure_;
 };

@@ -17,20 +17,14 @@
 #include "cluster/services/copy_directory.hpp"
 #include "persistence/streams/stream_store.hpp"
 #include "replication/notes.hpp"
+#include "replication/pace.hpp"
+#include "replication/page_lane.hpp"
 #include "replication/store_choice.hpp"
+#include "replication/ticks.hpp"
 
 namespace casty::replication {
 
 using cluster::member_id;
-
-/// The rules measure time in ticks. So a process that was paused does not blame its peers.
-inline constexpr duration tick_interval = duration::milliseconds(100);
-
-/// Rounds up.
-[[nodiscard]] constexpr std::uint64_t ticks_in(duration span) noexcept {
-  const std::int64_t whole = span.count() / tick_interval.count();
-  return static_cast<std::uint64_t>(whole) + (span.count() % tick_interval.count() == 0 ? 0 : 1);
-}
 
 [[nodiscard]] inline bool has(const std::vector<std::uint64_t>& ids, std::uint64_t id) noexcept {
   return std::ranges::find(ids, id) != ids.end();
@@ -74,6 +68,7 @@ struct outbox {
   sequel when_written = {};
   std::vector<page_read> pages = {};
   std::vector<entity_lookup> lookups = {};
+  std::vector<cluster::recovered_shard> recoveries = {};
 
   // Inlined, the move of the variant makes g++ 14 warn of its other, uninitialized alternatives.
   [[gnu::noinline]] void send(addressed_note&& added) { notes.push_back(std::move(added)); }
@@ -83,7 +78,7 @@ struct outbox {
            !when_written.marks.empty() || !when_written.proposals.empty();
   }
   [[nodiscard]] bool empty() const noexcept {
-    return notes.empty() && !has_write() && pages.empty() && lookups.empty();
+    return notes.empty() && !has_write() && pages.empty() && lookups.empty() && recoveries.empty();
   }
 };
 
@@ -95,6 +90,8 @@ class stream_host {
   /// Closes the shard, which then calls `replicated_type::release`.
   virtual void hand_off(shard_epoch stream, member_id to) = 0;
   virtual void release(shard_epoch stream, member_id to) = 0;
+  /// The primary has ended, so its entities need not wait for the store.
+  virtual void refuse_reads(std::uint32_t shard) = 0;
   virtual void raise_epochs(std::uint64_t floor) = 0;
   /// The stream gets a call of `flush` before the outbox is emptied.
   virtual void schedule(std::uint32_t shard) = 0;
@@ -103,24 +100,51 @@ class stream_host {
   ~stream_host() = default;
 };
 
+struct peer_state {
+  pace replies{duration::seconds(5)};
+  page_lane pages = {};
+  page_assembly pieces = {};
+};
+
+/// A history that has begun before the running one. If the stores of its list are present, the
+/// running one has begun empty by mistake.
+struct dispute {
+  std::vector<store_id> stores = {};
+  bool may_lack_one = false;
+
+  friend bool operator==(const dispute&, const dispute&) = default;
+};
+
 struct stream_context {
   stream_host* host;
   logger log;
   std::string type;
   duration ack_timeout;
   bool is_durable = false;
+  bool names_journal = true;  // otherwise the entities may store nothing
+  bool has_min_acks = false;
 
   store_id store = 0;  // of this node; 0 while it is closed
   std::shared_ptr<const cluster::copy_view> view = std::make_shared<const cluster::copy_view>();
   store_choice choice = {};
   streams::store_list inherited_list = {};  // of the store, when this node entered the cluster
+  bool was_doubled = false;                 // at that time
+  cluster::host_list hosts = {};
+  cluster::replication_rules own_rules = {};       // with the floor
+  std::map<std::uint64_t, dispute> disputes = {};  // by history
+  bool has_new_histories = false;
   std::uint64_t tick = 1;
   outbox out = {};
+
+  std::map<member_id, peer_state> peers = {};
+  std::uint64_t write_ticks = 0;  // that the last write of this node's store has taken
+  bool steps_back = false;   // this node's store is slow, and the others had time to say the same
+  std::uint64_t copied = 0;  // see `copy_report`
 
   std::map<member_id, std::size_t> pages_in_flight = {};  // to copies that catch up
   std::set<std::uint32_t> waiting_for_pages = {};         // shards
   bool has_free_pages = false;                            // since these shards were scheduled
-  bool has_logged_divergence = false;
+  bool has_logged_silence = false;
   bool has_logged_lone_start = false;
 
   /// Null if the cluster does not know the store.
@@ -142,7 +166,19 @@ struct stream_context {
   }
   /// The smallest in-sync set with which a stream serves.
   [[nodiscard]] std::size_t copies_min() const noexcept {
-    return std::size_t{view->rules.min_acks.value_or(0)} + 1;
+    return std::size_t{std::max(view->rules.min_acks, own_rules.min_acks).value_or(0)} + 1;
+  }
+  /// Null for a member of release 0.3, and until gossip has brought it.
+  [[nodiscard]] const cluster::store_record* record_of(member_id member) const noexcept {
+    const auto found = view->records.find(member);
+    return found == view->records.end() ? nullptr : found->second.get();
+  }
+  /// Whether the disk of a peer is slow, or its replies are.
+  [[nodiscard]] bool is_slow(member_id member) const noexcept {
+    const cluster::store_record* const record = record_of(member);
+    const auto peer = peers.find(member);
+    return (record != nullptr && record->is_slow) ||
+           (peer != peers.end() && peer->second.replies.is_slow(tick));
   }
   /// The addresses of stores, for people.
   [[nodiscard]] std::string names_of(const std::vector<store_id>& stores) const {

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/check.hpp"
 #include "persistence/streams/stream_record.hpp"
 
 namespace casty::replication {
@@ -33,6 +34,7 @@ class stream_tail {
   }
 
   void push(streams::record_ptr record) {
+    CASTY_CHECK(record->index > end(), "the indexes of a stream ascend");
     bytes_ += streams::bytes_of(*record);
     records_.push_back(std::move(record));
   }

@@ -41,7 +41,10 @@ std::vector<note> notes_of_each_kind() {
                                       diverged{},
                                       copy_offer{},
                                       events_request{6, 1024},
-                                      events_reply{page}};
+                                      events_reply{page},
+                                      history_request{5, 20, copy},
+                                      page_piece{9, 4, 12, "bytes"},
+                                      piece_taken{9}};
   std::vector<note> notes;
   notes.reserve(bodies.size());
   for (const note_body& each : bodies) {

@@ -78,7 +78,7 @@ TEST_CASE("replication/replicated_type: with min_acks = 0, a reply does not wait
       run.expect_all_copies();
       const unsigned owner = run.owner_of(shard_of_first_list(run));
       REQUIRE(append(run.c[owner], run.seen.list_at(owner, 0), 1));
-      run.c.hold(owner, (owner + 1) % 3);
+      run.c.hold(owner, owner == 1 ? 2 : 1);  // node 0 leads, and must hear of the smaller set
       const duration began_at = run.c.now();
 
       CHECK(append(run.c[owner], run.seen.list_at(owner, 0), 2));
@@ -303,10 +303,11 @@ TEST_CASE(
     run.c.heal();
     run.c.run_for(duration::seconds(5));
 
-    CHECK(contains(error_text(append(run.c[0], run.seen.list_at(0, 0), 2)), "unrelated events"));
-    CHECK(store_of(run.c, run.seen, 2)->copy(shard_of_first_list(run)).state() == before);
+    CHECK(run.stored_lists().at(0) == numbers{1});
+    const auto kept = kept_streams(*store_of(run.c, run.seen, 2)).describe(1, 3).histories;
+    CHECK(kept.at(shard_of_first_list(run)).begin()->second == before);
   });
-  CHECK(log.count("has confirmed events that the cluster lacks") == 1);
+  CHECK(log.count("two histories") == 6);  // on each member, before and after the restart
 }
 
 TEST_CASE("replication/replicated_type: a log that is restored while no node runs loses nothing") {

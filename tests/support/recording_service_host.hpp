@@ -34,7 +34,14 @@ class recording_service_host final : public casty::cluster::service_host {
   void write_record(const std::string& key, std::optional<std::string> value) override {
     records[key] = std::move(value);
   }
+  void call_roll(result_handler on_result) override { roll_calls.push_back(std::move(on_result)); }
+  void delay_leaving(casty::duration /*span*/) override {}
+  [[nodiscard]] std::vector<casty::cluster::node_description> callers() const override {
+    return calling;
+  }
 
+  std::vector<result_handler> roll_calls;
+  std::vector<casty::cluster::node_description> calling;
   const casty::cluster::cluster_state* agreed = nullptr;
   casty::cluster::member_id member = 0;
   std::uint64_t applied = 0;

@@ -137,6 +137,11 @@ class parser {
                  ? ""
                  : "'" + text + "' is not a shard; use a number, or a list such as 0-3,7";
     });
+    add_text(recover, "--keep", result_.history)->excludes("SHARD");
+    add_text(add_change("forget", command::forget), "ADDRESS", result_.address)->required();
+    CLI::App& discard = add_change("discard", command::discard);
+    add_text(discard, "TYPE", result_.type)->required();
+    add_text(discard, "HISTORY", result_.history)->required();
     add_change("drain", command::drain).add_flag("--cancel", result_.is_cancelled);
     CLI::App& backup = add_command(group, "backup", command::backup);
     add_text(backup, "TYPE", result_.type)->required();

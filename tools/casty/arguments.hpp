@@ -25,6 +25,8 @@ enum class command {
   take_over,
   claim,
   recover,
+  forget,
+  discard,
   drain,
   backup,
   top,
@@ -39,10 +41,11 @@ enum class command {
 struct arguments {
   command asked = command::members;
   std::string node = {};                   // HOST:PORT or SYSTEM:PID; empty: the only one
-  std::string address = {};                // of `remove`
+  std::string address = {};                // of `remove` and `forget`
   std::vector<std::string> excluded = {};  // --without
   std::string type = {};                   // of `claim`, `recover`, `backup` and `entity`
   std::vector<std::string> shards = {};    // of `recover`
+  std::string history = {};                // of `discard`; --keep
   std::string path = {};                   // of `backup` and `tree`; --file
   std::string id = {};                     // of `entity` and `events`
   std::string journal = {};

@@ -1,6 +1,8 @@
 #include "copy_report.hpp"
 
 #include <algorithm>
+#include <array>
+#include <ctime>
 #include <utility>
 #include <vector>
 
@@ -36,6 +38,19 @@ std::string store_name(const json::object& copies, const json::value& id) {
   return json::value_to<std::string>(id);
 }
 
+// The number of a history is an epoch, and a cluster begins its epochs with the time: see
+// `epoch_at`.
+std::string beginning_of(std::uint64_t history) {
+  constexpr std::time_t year_2020 = 1'577'836'800;
+  const std::time_t time = year_2020 + static_cast<std::time_t>(history / 1024);
+  std::tm parts{};
+  std::array<char, 64> text{};
+  return ::gmtime_r(&time, &parts) == nullptr
+             ? ""
+             : std::string(text.data(),
+                           std::strftime(text.data(), text.size(), "%F %H:%M UTC", &parts));
+}
+
 row store_row(const json::object& /*copies*/, const json::value& store) {
   const std::string presence = store.at("is_present").as_bool() ? "present" : "absent";
   return {text_at(store, "id"),
@@ -69,6 +84,19 @@ row waiting_row(const json::object& /*copies*/, const json::value& waiting) {
           text_at(waiting, "reason")};
 }
 
+row host_row(const json::object& /*copies*/, const json::value& host) {
+  return {text_at(host, "address"), host.at("has_left").as_bool() ? "left" : "failed"};
+}
+
+row history_row(const json::object& /*copies*/, const json::value& history) {
+  std::string hosts;
+  for (const json::value& each : history.at("hosts").as_array()) {
+    hosts += (hosts.empty() ? "" : ", ") + json::value_to<std::string>(each);
+  }
+  return {text_at(history, "history"), beginning_of(std::stoull(text_at(history, "history"))),
+          json::serialize(history.at("records")), hosts, text_at(history, "shard_numbers")};
+}
+
 // A row for each element of a list in the copies of each type. Empty if there is none.
 std::string list_text(const json::object& status, const char* list, row heading,
                       row (*row_of)(const json::object& copies, const json::value& element)) {
@@ -76,7 +104,7 @@ std::string list_text(const json::object& status, const char* list, row heading,
   std::vector<row> rows{std::move(heading)};
   for (const json::value& type : status.at("shards").as_array()) {
     const json::object* const copies = copies_in(type);
-    if (copies == nullptr) {
+    if (copies == nullptr || !copies->contains(list)) {
       continue;
     }
     std::string name = text_at(type, "type");
@@ -94,6 +122,10 @@ std::string copies_text(const json::object& status) {
   return list_text(status, "stores", {"STORE", "ADDRESS", "ZONE", "KIND", "STATUS", "COPIES"},
                    store_row) +
          list_text(status, "sets", {"IN SYNC", "NUMBERS"}, set_row) +
+         list_text(status, "absent_hosts", {"ABSENT HOST", "STATUS"}, host_row) +
+         list_text(status, "histories",
+                   {"HISTORY SET ASIDE", "CLUSTER OF", "RECORDS", "HOSTS", "NUMBERS"},
+                   history_row) +
          list_text(status, "lags", {"SHARD", "CATCHES UP", "LAG"}, lag_row) +
          list_text(status, "waiting", {"WAITING", "RECOVERABLE", "REASON"}, waiting_row);
 }
@@ -105,6 +137,17 @@ const json::object* find_copies(const json::object& status, const std::string& t
     }
   }
   return nullptr;
+}
+
+bool lists(const json::object& status, const std::string& type, const char* list, const char* field,
+           const json::value& value) {
+  return std::ranges::any_of(status.at("shards").as_array(), [&](const json::value& each) {
+    const json::object* const copies = copies_in(each);
+    return copies != nullptr && (type.empty() || text_at(each, "type") == type) &&
+           std::ranges::any_of(copies->at(list).as_array(), [&](const json::value& element) {
+             return element.at(field) == value;
+           });
+  });
 }
 
 own_stores own_stores_in(const json::object& status) {

@@ -32,4 +32,10 @@ struct own_stores {
 [[nodiscard]] const boost::json::object* find_backup(const boost::json::object& status,
                                                      const std::string& type);
 
+/// Whether a list in the copies of a type has an element with this value in a field.
+///
+/// @param type  Empty: any.
+[[nodiscard]] bool lists(const boost::json::object& status, const std::string& type,
+                         const char* list, const char* field, const boost::json::value& value);
+
 }  // namespace tool

@@ -108,6 +108,8 @@ user of the node.
   take-over         the node continues the cluster after the loss of the majority
   claim TYPE        the cluster takes a journal back from a cluster that came later
   recover TYPE      replicated shards continue without their absent copies
+  forget HOST:PORT  replicated types stop waiting for a host that is gone
+  discard TYPE N    the members delete a history that they have set aside
   drain             the copies of the node move to other nodes
   backup TYPE PATH  the node writes its copies of a replicated type to a file
 
@@ -157,7 +159,9 @@ A third table has the ids of the journals. The members of a type must have the s
 
 For replicated types, further tables show the stores, the stores that are IN SYNC for each
 shard, the LAG of copies that catch up, and the shards that wait. A shard is RECOVERABLE if
-only the return of a store, or `casty cluster recover`, ends its wait.
+only the return of a store, or `casty cluster recover`, ends its wait. An ABSENT HOST still
+counts for the copies that a write needs: see `casty cluster forget`. For a HISTORY SET ASIDE,
+see `casty cluster recover`.
 
 example:
   casty cluster shards
@@ -231,6 +235,7 @@ example:
 )"},
     help_text{"cluster recover",
               R"(usage: casty cluster recover TYPE [SHARD...] [--yes] [--node HOST:PORT] [--json]
+       casty cluster recover TYPE --keep HISTORY [--yes] [--node HOST:PORT] [--json]
 
 Shards of a replicated type that wait for absent stores continue with the newest copy that
 is present, or empty. Events that only the absent stores have are lost. Without SHARD, this
@@ -240,8 +245,31 @@ If no member has a store of the type, the type is not replicated any more afterw
 
 Make sure that the absent stores are gone for good: their return loses nothing.
 
+  --keep HISTORY  Forked shards switch to a history that `casty cluster shards` lists, and set
+                  their running one aside. With `--keep running`, shards that have stopped
+                  for an older history continue as they are. Nothing is deleted.
+
 example:
   casty cluster recover accounts 17
+)"},
+    help_text{"cluster forget",
+              R"(usage: casty cluster forget HOST:PORT [--yes] [--node HOST:PORT] [--json]
+
+Says that a host is gone for good, or has no data. Replicated types stop waiting for it. If
+fewer than three hosts are left, a primary may continue alone, and the loss of its machine
+then loses events. The host counts again when it joins again.
+
+example:
+  casty cluster forget 10.0.0.3:25520
+)"},
+    help_text{"cluster discard",
+              R"(usage: casty cluster discard TYPE HISTORY [--yes] [--node HOST:PORT] [--json]
+
+All members delete a history that they have set aside. `casty cluster shards` lists these.
+Its events were acknowledged, so make a backup first: it contains the history.
+
+example:
+  casty cluster discard accounts 225840103429
 )"},
     help_text{"cluster drain",
               R"(usage: casty cluster drain [--cancel] [--yes] [--node HOST:PORT] [--json]

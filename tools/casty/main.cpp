@@ -37,8 +37,8 @@ using tool::exit_usage;
 using tool::print;
 
 constexpr std::chrono::milliseconds poll_interval{200};
-// A node leaves within 10 s, and an unreachable one is removed within 15 s.
-constexpr std::chrono::seconds change_timeout{20};
+// A node leaves within 20 s, and an unreachable one is removed within 15 s.
+constexpr std::chrono::seconds change_timeout{25};
 
 // Prints what will happen, and asks for a confirmation.
 void confirm(const arguments& asked, const std::string& plan) {
@@ -230,6 +230,48 @@ int recover(const arguments& asked, const tool::node_client& node) {
                                    }));
 }
 
+int keep(const arguments& asked, const tool::node_client& node) {
+  const bool is_running = asked.history == "running";
+  confirm(
+      asked,
+      "The forked shards of '" + asked.type + "' continue with " +
+          (is_running ? "their running history. The other one stays set aside."
+                      : "the history " + asked.history +
+                            ". Their running one is set aside, and you can switch back to it."));
+  const auto has_switched = [&](const json::object& status) {
+    return is_member(status) &&
+           (is_running ? !tool::lists(status, asked.type, "histories", "stops_shards", true)
+                       : !tool::lists(status, asked.type, "histories", "history",
+                                      json::string(asked.history)));
+  };
+  return show_shards(
+      asked,
+      change(node, "keep " + escaped(asked.type) + ' ' + escaped(asked.history), has_switched));
+}
+
+int discard(const arguments& asked, const tool::node_client& node) {
+  confirm(asked, "All members delete the history " + asked.history + " of '" + asked.type +
+                     "'. Its events were acknowledged, and are lost for good.");
+  const auto is_deleted = [&](const json::object& status) {
+    return is_member(status) &&
+           !tool::lists(status, asked.type, "histories", "history", json::string(asked.history));
+  };
+  return show_shards(
+      asked,
+      change(node, "discard " + escaped(asked.type) + ' ' + escaped(asked.history), is_deleted));
+}
+
+int forget(const arguments& asked, const tool::node_client& node) {
+  confirm(asked, "No replicated type waits for " + asked.address +
+                     " any more. A type without other data begins empty. With fewer than three "
+                     "hosts, a write may be on one machine only.");
+  const auto is_forgotten = [&](const json::object& status) {
+    return is_member(status) &&
+           !tool::lists(status, "", "absent_hosts", "address", json::string(asked.address));
+  };
+  return show_shards(asked, change(node, "forget " + escaped(asked.address), is_forgotten));
+}
+
 int cancel_drain(const arguments& asked, const tool::node_client& node) {
   confirm(asked, json::value_to<std::string>(node.status().at("node")) + " gets copies again.");
   return show_shards(asked, change(node, "cancel-drain", [](const json::object& status) {
@@ -318,7 +360,11 @@ int execute_in_cluster(const arguments& asked) {
     case tool::command::claim:
       return claim(asked, node);
     case tool::command::recover:
-      return recover(asked, node);
+      return asked.history.empty() ? recover(asked, node) : keep(asked, node);
+    case tool::command::forget:
+      return forget(asked, node);
+    case tool::command::discard:
+      return discard(asked, node);
     case tool::command::drain:
       return asked.is_cancelled ? cancel_drain(asked, node) : drain(asked, node);
     case tool::command::backup:

@@ -145,6 +145,11 @@ std::string waiting_text(const json::object& status) {
 
 std::string members_text(const json::object& status) {
   std::string result = title(status);
+  if (const json::value* const notes = status.if_contains("notes")) {  // since release 0.4
+    for (const json::value& each : notes->as_array()) {
+      result += json::value_to<std::string>(each) + '\n';
+    }
+  }
   const json::value& leading = status.at("leader");
   const std::string leader = leading.is_null() ? "" : json::value_to<std::string>(leading);
   std::vector<row> rows{{"MEMBER", "ROLES", "VERSION", "STATUS", "REACHABLE", "VOTES", "LEADS"}};

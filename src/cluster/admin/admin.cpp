@@ -183,6 +183,13 @@ std::string admin::execute(duration now, const std::vector<std::string>& words) 
   } else if (words[0] == "recover" && words.size() > 1) {
     require_leader();
     copies_.recover(std::span(words).subspan(1));
+  } else if (words[0] == "forget" && words.size() == 2) {
+    require_leader();
+    copies_.forget(words[1]);
+  } else if ((words[0] == "keep" || words[0] == "discard") && words.size() == 3) {
+    require_leader();
+    copies_.choose(words[0] == "keep" ? operator_order::verb::keep : operator_order::verb::discard,
+                   words[1], words[2]);
   } else if ((words[0] == "drain" || words[0] == "cancel-drain") && words.size() == 1) {
     require_leader();
     copies_.drain(words[0] == "drain");
@@ -215,6 +222,10 @@ std::string admin::status(duration now) const {
       members.push_back(describe(now, each));
     }
   }
+  std::vector<std::string> notes;
+  for (const observe::finding& each : copies_.notes()) {
+    notes.push_back(each.text);
+  }
   std::vector<std::string> waiting;
   for (const obstacle& each : obstacles(now)) {
     waiting.push_back(json_object({{"reason", json_string(each.reason)},
@@ -233,6 +244,7 @@ std::string admin::status(duration now) const {
        {"leader", leader},
        {"members", json_array(members)},
        {"shards", json_array(is_member ? describe_shards() : std::vector<std::string>())},
+       {"notes", json_strings(notes)},
        {"backups", copies_.describe_backups()},
        {"waiting", json_array(waiting)}});
 }
@@ -368,6 +380,15 @@ std::vector<admin::obstacle> admin::obstacles(duration now) const {
     }
     if (const std::string problem = copies_.obstacle_of(name); !problem.empty()) {
       found.push_back({"copies", "Entities of '" + name + "': " + problem + "."});
+    } else if (const std::string catch_up = copies_.catch_up_of(name); !catch_up.empty()) {
+      found.push_back({"copies", "Entities of '" + name + "': " + catch_up + "."});
+    }
+    if (const std::vector<std::string> slow = copies_.slow_stores(name); !slow.empty()) {
+      found.push_back(
+          {"slow_store",
+           "The store of '" + name + "' on " + listed(slow) +
+               " is slow or hangs. Other copies serve its shards where they can. Check that disk.",
+           slow});
     }
   }
   if (now >= core->may_act_until() && members.at(core->self()).status != member_status::leaving) {

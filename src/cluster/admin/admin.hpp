@@ -15,6 +15,10 @@
 ///                replicated shards continue without their absent stores
 ///   plan-recover TYPE [SHARDS...]
 ///                changes nothing; the reply has `shard_numbers` and `consequences` of `recover`
+///   forget HOST:PORT
+///                replicated types stop waiting for a host that is gone, or has no data
+///   keep TYPE HISTORY, discard TYPE HISTORY
+///                forked shards continue with that history, or their stores delete it
 ///   drain, cancel-drain
 ///                other stores replace the copies of this node
 ///   backup TYPE PATH

@@ -12,10 +12,10 @@ namespace {
 constexpr duration lease_grace = duration::seconds(5);
 
 // The reasons of `admin::obstacles`. Each one has a series from the start.
-constexpr std::array<std::string_view, 14> obstacle_reasons{
+constexpr std::array<std::string_view, 15> obstacle_reasons{
     "left",         "removed", "seed_nodes",    "missing_founders", "forming",       "no_leader",
     "joining",      "journal", "lost_majority", "missing_quorum",   "missing_hosts", "copies",
-    "lease_lapsed", "store"};
+    "lease_lapsed", "store",   "slow_store"};
 
 }  // namespace
 
@@ -41,6 +41,9 @@ std::optional<observe::finding> admin::unreadiness(duration now,
   if (now - lease_grace >= core->may_act_until()) {
     return reported("lease_lapsed");
   }
+  if (std::string lacking = copies_.unreadiness(); !lacking.empty()) {
+    return observe::finding{"copies", std::move(lacking)};
+  }
   return std::nullopt;
 }
 
@@ -52,6 +55,9 @@ observe::node_report admin::report(duration now) const {
   made.unready = unreadiness(now, found);
   for (const obstacle& each : found) {
     made.findings.push_back({std::string(each.reason), each.text});
+  }
+  for (observe::finding& each : copies_.notes()) {
+    made.findings.push_back(std::move(each));
   }
   for (const std::string_view reason : obstacle_reasons) {
     made.metrics.add({"cluster_waiting", "1 while this node or its cluster waits for this reason."},

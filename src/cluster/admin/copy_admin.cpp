@@ -12,6 +12,8 @@
 
 #include "cluster/admin/copy_status.hpp"
 #include "cluster/admin/refusal.hpp"
+#include "cluster/services/kept_histories.hpp"
+#include "cluster/state/copy_placement.hpp"
 #include "cluster/state/shard_ranges.hpp"
 #include "observe/json_text.hpp"
 
@@ -166,6 +168,48 @@ void copy_admin::recover(std::span<const std::string> words) {
   host_.propose(plan_recovery(words).wanted, [](change_result /*result*/) {});
 }
 
+// A mistake in the address must not look like a success.
+void copy_admin::forget(const std::string& address) {
+  const cluster_state& state = *host_.state();
+  const member* const running = state.find_address(address);
+  bool is_awaited = copies_.answers().has_debt(address) || copies_.answers().is_forgotten(address);
+  for (const auto& [name, type] : state.get().copies) {
+    if (running != nullptr && store_of(type, running->id) != nullptr) {
+      continue;
+    }
+    is_awaited = is_awaited || running != nullptr;
+    for (const auto& [id, record] : copies_.answers().stores_of(name)) {
+      is_awaited =
+          is_awaited || std::ranges::count(record->list.hosts, address, &listed_host::address) != 0;
+    }
+  }
+  if (!is_awaited) {
+    refuse(running == nullptr
+               ? "no replicated type knows a host " + address + "; casty cluster shards lists them"
+               : address +
+                     " is a member, and its stores are open; to take its copies away, use casty "
+                     "cluster drain");
+  }
+  copies_.give({.subject = address});
+}
+
+void copy_admin::choose(operator_order::verb action, const std::string& type_word,
+                        const std::string& history_word) {
+  const std::string name = unescaped(type_word);
+  if (find_copies(host_.state()->get().copies, name) == nullptr) {
+    refuse("'" + name + "' is not a replicated type; casty cluster shards lists the types");
+  }
+  const bool keeps_running = action == operator_order::verb::keep && history_word == "running";
+  for (const auto& [number, history] : histories_of(*host_.state(), name, copies_.answers())) {
+    if (keeps_running || history_word == std::to_string(number)) {
+      copies_.give({action, name, keeps_running ? 0 : number});
+      return;
+    }
+  }
+  refuse("no member has set aside a history " + (keeps_running ? "" : "'" + history_word + "' ") +
+         "of '" + name + "'; casty cluster shards lists the histories");
+}
+
 // The changes are proposed last, because a proposal may change the state at once.
 void copy_admin::drain(bool is_draining) {
   const cluster_state& state = *host_.state();
@@ -223,12 +267,57 @@ std::string copy_admin::describe_backups() const {
 }
 
 std::string copy_admin::describe(const std::string& type) const {
-  return describe_copies(*host_.state(), type, copies_.reports());
+  return describe_copies(*host_.state(), type, copies_.reports(), copies_.answers());
 }
 
 std::string copy_admin::obstacle_of(const std::string& type) const {
   const std::string own = copies_.obstacle_of(type);
   return own.empty() ? copies_.reports().obstacle_of(type) : own;
+}
+
+std::string copy_admin::catch_up_of(const std::string& type) const {
+  const replicated_type* const copies = find_copies(host_.state()->get().copies, type);
+  if (copies == nullptr) {
+    return {};
+  }
+  std::string text;
+  for (const auto& [id, shards] : lacking_copies(*host_.state(), type)) {
+    text += (text.empty() ? "" : ", ") + find_store(*copies, id)->address +
+            " still gets its copies of " + std::to_string(shards) +
+            (shards == 1 ? " shard" : " shards");
+  }
+  return text.empty() ? text : text + "; stop no other node until then";
+}
+
+std::vector<std::string> copy_admin::slow_stores(const std::string& type) const {
+  std::vector<std::string> addresses;
+  for (const auto& [id, record] : copies_.answers().stores_of(type)) {
+    if (const member* const host = host_.state()->find(id); host != nullptr && record->is_slow) {
+      addresses.push_back(host->node.address);
+    }
+  }
+  return addresses;
+}
+
+std::vector<observe::finding> copy_admin::notes() const {
+  const cluster_state* const state = host_.state();
+  std::vector<observe::finding> found;
+  if (state == nullptr || state->get().copies.empty()) {
+    return found;
+  }
+  if (!copies_.answers().old_members().empty()) {
+    found.push_back({"old_members",
+                     "Some members run release 0.3 of casty. Until they are updated, the loss of "
+                     "one machine may lose replicated data.",
+                     false});
+  }
+  for (const auto& [name, type] : state->get().copies) {
+    for (const auto& [number, history] : histories_of(*state, name, copies_.answers())) {
+      found.push_back(
+          {"shard_forked", "Entities of '" + name + "': " + fork_text(name, number, history)});
+    }
+  }
+  return found;
 }
 
 }  // namespace casty::cluster

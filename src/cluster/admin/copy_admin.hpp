@@ -1,5 +1,5 @@
 /// @file
-/// Carries out the requests of operators about replicated types: `recover`, `drain` and `backup`.
+/// Carries out the requests of operators about replicated types, such as `recover` and `drain`.
 #pragma once
 
 #include <cstdint>
@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/admin/cluster_report.hpp"
 #include "cluster/services/node_copies.hpp"
 #include "cluster/state/cluster_service.hpp"
 
@@ -32,6 +33,10 @@ class copy_admin {
   ///               that need a recovery.
   [[nodiscard]] recovery plan_recovery(std::span<const std::string> words) const;
   void recover(std::span<const std::string> words);
+  void forget(const std::string& address);
+  /// @param action  `keep` or `discard`.
+  void choose(operator_order::verb action, const std::string& type_word,
+              const std::string& history_word);
   /// Marks all stores of this node, or none.
   void drain(bool is_draining);
   void backup(const std::string& type_word, const std::string& path_word);
@@ -42,6 +47,13 @@ class copy_admin {
   [[nodiscard]] std::string describe(const std::string& type) const;
   /// Also for a type that this node does not use.
   [[nodiscard]] std::string obstacle_of(const std::string& type) const;
+  /// Names the stores of a type that catch up; empty if none does.
+  [[nodiscard]] std::string catch_up_of(const std::string& type) const;
+  /// The addresses of the members whose stores of a type are slow.
+  [[nodiscard]] std::vector<std::string> slow_stores(const std::string& type) const;
+  /// What an operator should know, although nothing waits for it.
+  [[nodiscard]] std::vector<observe::finding> notes() const;
+  [[nodiscard]] std::string unreadiness() const { return copies_.unreadiness(); }
   [[nodiscard]] const copy_reports& reports() const noexcept { return copies_.reports(); }
 
  private:

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/services/kept_histories.hpp"
 #include "cluster/state/copy_placement.hpp"
 #include "cluster/state/shard_ranges.hpp"
 #include "observe/json_text.hpp"
@@ -113,10 +114,47 @@ std::string describe_waiting(const std::vector<shard_report>& reports) {
   return json_array(described);
 }
 
+// The hosts that still count, although they have no open store.
+std::string describe_absent_hosts(const replicated_type& type, const store_records& records) {
+  std::map<std::string, host_status> hosts;
+  for (const auto& [id, record] : records) {
+    for (const listed_host& each : record->list.hosts) {
+      if (each.status >= host_status::left && store_of(type, id) != nullptr && !record->is_slow) {
+        hosts[each.address] = each.status;
+      }
+    }
+  }
+  for (const store_row& each : type.stores) {
+    if (each.member != 0) {
+      hosts.erase(each.address);
+    }
+  }
+  std::vector<std::string> described;
+  described.reserve(hosts.size());
+  for (const auto& [address, status] : hosts) {
+    described.push_back(json_object(
+        {{"address", json_string(address)}, {"has_left", json_bool(status == host_status::left)}}));
+  }
+  return json_array(described);
+}
+
+std::string describe_histories(const std::map<std::uint64_t, kept_history>& histories) {
+  std::vector<std::string> described;
+  described.reserve(histories.size());
+  for (const auto& [number, each] : histories) {
+    described.push_back(json_object({{"history", json_string(std::to_string(number))},
+                                     {"shard_numbers", json_string(ranges_text(each.shards))},
+                                     {"records", std::to_string(each.records)},
+                                     {"hosts", observe::json_strings(each.hosts)},
+                                     {"stops_shards", json_bool(each.stops_shards)}}));
+  }
+  return json_array(described);
+}
+
 }  // namespace
 
 std::string describe_copies(const cluster_state& state, const std::string& type,
-                            const copy_reports& reports) {
+                            const copy_reports& reports, const member_answers& answers) {
   const replicated_type* const copies = find_copies(state.get().copies, type);
   if (copies == nullptr) {
     return "null";
@@ -131,6 +169,8 @@ std::string describe_copies(const cluster_state& state, const std::string& type,
                       {"min_acks", rules.min_acks ? std::to_string(*rules.min_acks) : "null"},
                       {"lost_at", std::to_string(lost_at)},
                       {"stores", describe_stores(state, type)},
+                      {"absent_hosts", describe_absent_hosts(*copies, answers.stores_of(type))},
+                      {"histories", describe_histories(histories_of(state, type, answers))},
                       {"sets", describe_sets(*copies)},
                       {"lags", describe_lags(*copies, shards)},
                       {"waiting", describe_waiting(shards)}});
@@ -146,7 +186,10 @@ std::string drain_obstacle(const cluster_state& state, const std::string& type, 
   }
   return "too few other nodes can keep the copies of '" + type +
          "': " + std::to_string(others.size()) + " of " + std::to_string(needed) +
-         (needed > 1 ? " (min_acks + 1)" : "") + "; start another node";
+         (needed > 1 ? " (min_acks + 1)" : "") + "; start another node" +
+         (needed == 2
+              ? ", or, if min_acks is not set, use casty cluster forget for a host that is gone"
+              : "");
 }
 
 }  // namespace casty::cluster

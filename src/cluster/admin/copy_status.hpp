@@ -9,10 +9,11 @@
 
 namespace casty::cluster {
 
-/// Returns a JSON object with the stores, the in-sync sets, the copies that lag, and the shards
-/// that wait. Returns `null` if the type is not replicated.
+/// Returns a JSON object with the stores, hosts and histories, the in-sync sets, the copies that
+/// lag, and the shards that wait. Returns `null` if the type is not replicated.
 [[nodiscard]] std::string describe_copies(const cluster_state& state, const std::string& type,
-                                          const copy_reports& reports);
+                                          const copy_reports& reports,
+                                          const member_answers& answers);
 
 /// The reason why the copies of a store cannot be replaced; empty if they can.
 [[nodiscard]] std::string drain_obstacle(const cluster_state& state, const std::string& type,

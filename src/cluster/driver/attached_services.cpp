@@ -69,6 +69,13 @@ bool attached_services::all_can_read(const change& wanted) const {
          members_below(level_of_change(wanted), *core->state(), core->records()).empty();
 }
 
+void attached_services::call_roll(result_handler on_result) {
+  if (self() != 0) {
+    open_changes_.emplace(++last_token_, std::move(on_result));
+    driver_.request(roll_call_requested{last_token_});
+  }
+}
+
 void attached_services::propose(const change& wanted, result_handler on_result) {
   if (driver_.core() == nullptr) {  // the incarnation has ended, and the next one has not begun
     return;

@@ -25,6 +25,7 @@ class attached_services final : public service_host {
     std::function<bool()> has_left;
     std::function<void(std::uint64_t token, const change& wanted)> request_change;
     std::function<void(const std::string& key, std::optional<std::string> value)> write_record;
+    std::function<void(membership_event event)> request = {};
   };
 
   explicit attached_services(driver_calls driver) : driver_(std::move(driver)) {}
@@ -51,6 +52,11 @@ class attached_services final : public service_host {
   void propose(const change& wanted, result_handler on_result) override;
   void write_record(const std::string& key, std::optional<std::string> value) override {
     driver_.write_record(key, std::move(value));
+  }
+  void call_roll(result_handler on_result) override;
+  void delay_leaving(duration span) override { driver_.request(leave_delayed{span}); }
+  [[nodiscard]] std::vector<node_description> callers() const override {
+    return self() == 0 ? std::vector<node_description>() : driver_.core()->callers();
   }
 
  private:

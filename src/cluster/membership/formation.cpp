@@ -116,6 +116,17 @@ std::vector<std::string> formation::missing(duration now) const {
   return result;
 }
 
+std::vector<node_description> formation::callers() const {
+  const std::set<std::string> founders = listed();
+  std::vector<node_description> nodes;
+  for (const auto& [address, last] : received_) {
+    if (!founders.contains(address)) {
+      nodes.push_back(last.message.node);
+    }
+  }
+  return nodes;
+}
+
 // A founder first listens for the members of a cluster that has outlived all its founders: see
 // `membership::seeks_founders`. With one founder, each restart leads to that case. So this founder
 // also waits for members that are far away, or have not noticed its end.

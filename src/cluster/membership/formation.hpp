@@ -70,6 +70,8 @@ class formation {
   [[nodiscard]] duration changed_at() const noexcept { return changed_at_; }
   /// Founders without a recent message, for the log.
   [[nodiscard]] std::vector<std::string> missing(duration now) const;
+  /// The nodes with a recent message that are on no list. They are about to join.
+  [[nodiscard]] std::vector<node_description> callers() const;
   /// Nodes that it remembers, for tests.
   [[nodiscard]] std::size_t known_nodes() const noexcept { return incarnations_.size(); }
 

@@ -34,6 +34,7 @@
 #include "cluster/membership/membership_messages.hpp"
 #include "cluster/membership/open_commands.hpp"
 #include "cluster/membership/quorum_loss.hpp"
+#include "cluster/membership/roll_calls.hpp"
 #include "cluster/state/cluster_state.hpp"
 #include "net/peer/handshake.hpp"
 
@@ -111,6 +112,9 @@ struct record_written {
   std::optional<std::string> value;
 };
 struct leave_requested {};
+struct leave_delayed {
+  duration span;
+};
 /// Asks another member to leave.
 struct removal_requested {
   member_id member;
@@ -118,7 +122,8 @@ struct removal_requested {
 using membership_event =
     std::variant<tick, membership_message, connection_refused, incarnation_met, log_contacted,
                  log_changed, committed, term_started, restored, proposal_failed, change_requested,
-                 record_written, leave_requested, removal_requested>;
+                 record_written, leave_requested, removal_requested, leave_delayed,
+                 roll_call_requested>;
 
 // Outputs.
 
@@ -221,6 +226,7 @@ class membership {
   [[nodiscard]] duration heartbeats_to_all_delay() const noexcept;
   /// Founders for which this node waits.
   [[nodiscard]] std::vector<std::string> missing_founders() const;
+  [[nodiscard]] const std::vector<node_description>& callers() const noexcept { return callers_; }
   /// A member of an existing cluster that has not admitted this node for a while, or nothing.
   [[nodiscard]] std::string idle_contact() const;
   /// This node takes part in forming a cluster. Otherwise it can only join one.
@@ -254,6 +260,8 @@ class membership {
   void handle(const record_written& event);
   void handle(const leave_requested& event);
   void handle(const removal_requested& event);
+  void handle(const leave_delayed& event) { stays_until_ = now_ + event.span; }
+  void handle(const roll_call_requested& event);
   [[nodiscard]] cluster_state& agreed_state();
   void publish(std::vector<cluster_event> events);
   void update_members();
@@ -364,7 +372,10 @@ class membership {
   duration contact_founders_at_ = {};
   std::set<member_id> refusing_founders_;  // silent since they have refused a connection
   duration forget_at_ = {};
+  std::vector<node_description> callers_;  // see `formation`
+  roll_calls roll_calls_;
   std::optional<duration> leaving_since_;
+  duration stays_until_ = {};
   std::uint64_t handed_off_at_ = 0;  // log index: this leaving member owns no shards any more
   std::optional<duration> known_to_all_at_;
   bool has_stopped_ = false;  // it serves no shards, and no member sends to them

@@ -92,6 +92,7 @@ void membership::start_log(std::uint64_t cluster_id, const first_state* first) {
   output_.start_log = std::move(started);
   cluster_id_ = cluster_id;
   started_at_ = now_;
+  callers_ = formation_->callers();
   formation_.reset();
 }
 

@@ -16,6 +16,7 @@ constexpr duration heartbeat_to_all_interval_max = duration::milliseconds(500);
 constexpr duration leave_timeout = duration::seconds(10);
 constexpr duration last_messages = duration::milliseconds(200);  // on their way to former shards
 constexpr duration leave_timeout_without_leader = duration::seconds(2);
+constexpr duration election_time_max = duration::seconds(5);
 
 }  // namespace
 
@@ -29,6 +30,19 @@ void membership::watch() {
   }
   for (const member_watch::probe& each : watch_->take_probes(now_)) {
     send(each.helper, probe{probe::step::ask_helper, self_, each.silent});
+  }
+  roll_calls_.take_results(now_, *state_, [this](std::uint64_t token, bool has_majority) {
+    output_.changes.push_back({token, has_majority ? change_result::applied : change_result::none});
+  });
+}
+
+// Members of all releases reply to a probe. This one has no watcher, and carries the token.
+void membership::handle(const roll_call_requested& event) {
+  roll_calls_.begin(event.token, self_, now_ + state_->get().timing.election_timeout * 2);
+  for (const member_id each : member_ids_) {
+    if (each != self_) {
+      send(each, probe{probe::step::ask_silent, 0, event.token});
+    }
   }
 }
 
@@ -189,6 +203,9 @@ void membership::receive(const node_incarnation& from, const probe& received) {
       send(from.address, pass_on(probe::step::reply_to_helper), from.incarnation);
       break;
     case probe::step::reply_to_helper:
+      if (const member* const sender = find(from); sender != nullptr && received.watcher == 0) {
+        roll_calls_.replied(received.silent, sender->id);
+      }
       send(received.watcher, pass_on(probe::step::reply_to_watcher));
       break;
     case probe::step::reply_to_watcher:
@@ -297,8 +314,11 @@ void membership::continue_leaving() {
     commands_.add({remove_members{{self_}}}, std::nullopt);
   }
   const duration passed = now_ - *leaving_since_;
-  if (passed >= leave_timeout || (passed >= leave_timeout_without_leader && !has_leader()) ||
-      (is_last && !settings_.has_store)) {
+  // A member whose copies are needed outlasts an election.
+  const bool is_delayed = now_ < stays_until_ && now_ - leader_seen_at() < election_time_max;
+  const bool is_overdue =
+      passed >= leave_timeout || (passed >= leave_timeout_without_leader && !has_leader());
+  if ((is_overdue && !is_delayed) || (is_last && !settings_.has_store)) {
     end(end_reason::left, std::nullopt);
   }
 }

@@ -46,7 +46,8 @@ class node_membership::log_thread final : public consensus::disk_thread {
 node_membership::node_membership(actor_system& system, remote::node& node,
                                  net::transport& transport, membership_driver_settings settings,
                                  seed_names seeds, std::string data_dir,
-                                 consensus::log_volume* volume, std::string zone)
+                                 consensus::log_volume* volume, std::string zone,
+                                 std::optional<duration> started_after)
     : system_(system),
       node_(node),
       transport_(transport),
@@ -58,11 +59,12 @@ node_membership::node_membership(actor_system& system, remote::node& node,
       services_({.core = [this] { return driver_.core(); },
                  .has_left = [this] { return driver_.has_left(); },
                  .request_change = std::bind_front(&membership_driver::request_change, &driver_),
-                 .write_record = std::bind_front(&membership_driver::write_record, &driver_)}),
+                 .write_record = std::bind_front(&membership_driver::write_record, &driver_),
+                 .request = std::bind_front(&membership_driver::request, &driver_)}),
       barriers_(system.log(), transport, services_),
-      copies_(system.log(), transport, services_, std::move(zone), settings.store != nullptr),
-      losses_(system.log(), transport, services_,
-              [this](const shard_lost& event) { system_.event_stream().publish(event); }),
+      copies_(system.log(), transport, services_, std::move(zone), settings.store, started_after),
+      losses_(system.log(), transport, services_, copies_, system.event_stream()),
+      leaving_(system.log(), transport, services_, copies_),
       shards_(system.log(), transport, settings.roles, services_, copies_),
       seeds_(std::move(seeds)),
       admin_({.cluster = std::string(system.name()),
@@ -84,6 +86,8 @@ bool node_membership::start() {
   services_.attach(*receptionist_);
   services_.attach(copies_);
   services_.attach(losses_);
+  services_.attach(leaving_);
+  copies_.on_answers([this] { losses_.report_forks(); });
   services_.attach(shards_.sessions());  // before the shards deliver messages of a new member
   services_.attach(shards_);
   services_.attach(barriers_);

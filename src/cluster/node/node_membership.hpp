@@ -19,6 +19,7 @@
 #include "cluster/driver/membership_driver.hpp"
 #include "cluster/driver/seed_names.hpp"
 #include "cluster/node/member_events.hpp"
+#include "cluster/services/leave_watch.hpp"
 #include "cluster/services/loss_watch.hpp"
 #include "cluster/services/node_barriers.hpp"
 #include "cluster/services/node_copies.hpp"
@@ -36,7 +37,8 @@ class node_membership final : private membership_host, private remote::cluster_m
  public:
   node_membership(actor_system& system, remote::node& node, net::transport& transport,
                   membership_driver_settings settings, seed_names seeds, std::string data_dir,
-                  consensus::log_volume* volume, std::string zone);
+                  consensus::log_volume* volume, std::string zone,
+                  std::optional<duration> started_after);
   node_membership(const node_membership&) = delete;
   node_membership& operator=(const node_membership&) = delete;
   ~node_membership();
@@ -72,11 +74,14 @@ class node_membership final : private membership_host, private remote::cluster_m
   [[nodiscard]] std::string reply(std::string_view request) { return admin_.reply(now(), request); }
   [[nodiscard]] admin& administration() noexcept { return admin_; }
 
-  /// This node terminates.
-  void leave() {
+  void program_started() { copies_.started(); }
+  /// This node terminates, since that time.
+  void leave(duration since) {
     is_terminating_ = true;
     driver_.leave();
+    leaving_.begin(since);
   }
+  [[nodiscard]] const leave_watch& leaving() const noexcept { return leaving_; }
   [[nodiscard]] bool has_left() const noexcept { return driver_.has_left(); }
 
  private:
@@ -142,6 +147,7 @@ class node_membership final : private membership_host, private remote::cluster_m
   node_barriers barriers_;
   node_copies copies_;
   loss_watch losses_;
+  leave_watch leaving_;
   node_shards shards_;
   seed_names seeds_;
   admin admin_;

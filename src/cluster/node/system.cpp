@@ -161,6 +161,9 @@ void check(const cluster_options& options) {
                                         " bytes; choose a name of at most " +
                                         std::to_string(cluster::zone_bytes_max));
   }
+  if (options.started_after <= duration()) {
+    throw error(errc::bad_argument, "started_after must be positive");
+  }
   for (const std::string& each : options.seed_nodes) {
     check_address("seed_nodes", each);
   }
@@ -262,11 +265,12 @@ struct clustered_actor_system::parts {
               .unreachable_timeout = unreachable_timeout_in(options)}) {
     node.facade = ::new (facade) clustered_actor_system(detail::services_of(system), this);
     node.listen(platform->listens_at());
-    membership.emplace(system, node, platform->transport(),
-                       membership_of(options, configured, {address, incarnation}, *platform),
-                       cluster::seed_names(address, options.seed_nodes, options.required_quorum),
-                       options.data_dir, platform->log_volume(),
-                       options.zone.empty() ? net::parts_of(address).host : options.zone);
+    membership.emplace(
+        system, node, platform->transport(),
+        membership_of(options, configured, {address, incarnation}, *platform),
+        cluster::seed_names(address, options.seed_nodes, options.required_quorum), options.data_dir,
+        platform->log_volume(), options.zone.empty() ? net::parts_of(address).host : options.zone,
+        options.waits_for_started ? std::nullopt : std::optional(options.started_after));
     has_cluster = is_member(options);
     if (detail::services_of(system)->owned_platform != nullptr) {
       observer.emplace(cluster::node_observer::parts{system, platform->transport(), node,
@@ -277,6 +281,9 @@ struct clustered_actor_system::parts {
       start_membership();
     }
     node.leave_cluster = [this] { leave_cluster(); };
+    node.program_started = [this] {
+      platform->transport().post([this] { membership->program_started(); });
+    };
     platform->start();
   }
 
@@ -323,14 +330,20 @@ struct clustered_actor_system::parts {
   }
 
   void leave_cluster() {
+    const duration since = platform->transport().now();
     const bool has_entities = has_cluster && membership->shards().is_used();
     if (has_entities) {
       platform->wait_until([this] { return !detail::has_open_requests(*node.system()); },
                            reply_timeout);
     }
-    platform->transport().post([this] { membership->leave(); });
-    if (has_cluster) {
-      platform->wait_until([this] { return membership->has_left(); }, leave_timeout);
+    platform->transport().post([this, since] { membership->leave(since); });
+    for (bool stays = has_cluster; std::exchange(stays, false);) {
+      const auto has_left = [&] {
+        stays = !membership->has_left() && membership->leaving().delays_leaving();
+        node.has_lost_copies = membership->leaving().has_lost_copies();
+        return membership->has_left();
+      };
+      platform->wait_until(has_left, leave_timeout);
     }
     if (has_entities) {  // this node forwards the replies to some asks
       platform->wait_until([this] { return node.owed() == 0; }, reply_timeout);

@@ -7,10 +7,12 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "casty/core/duration.hpp"
+#include "cluster/services/store_record.hpp"
 #include "cluster/state/copy_table.hpp"
 
 namespace casty::cluster {
@@ -35,16 +37,23 @@ struct copy_view {
   std::vector<store_row> stores = {};
   std::vector<member_id> leaving = {};
   std::map<member_id, std::string> users = {};  // of the type, with their addresses
-  /// Members that are up and could host the type, but have no open store: those that use the type,
-  /// and those that do not.
+  /// Members that are up, use the type and could host it, but have no open store.
   std::uint32_t users_without_store = 0;
-  std::uint32_t others_without_store = 0;
   /// Empty while the cluster has no stores of the type, or defines it differently.
   std::vector<shard_copies> shards = {};
   /// The log index at which the view was made. Another index alone causes no new view.
   std::uint64_t index = 0;
   /// The agreed log is in a service that may go back to a backup while no node runs.
   bool may_be_restored = false;
+
+  // The rest is not agreed. It comes from gossip, and may be older or newer than the other fields.
+
+  std::map<member_id, std::shared_ptr<const store_record>> records = {};
+  std::vector<member_id> old_members = {};  // of release 0.3, which have no records
+  std::vector<awaited_node> awaited = {};
+  std::vector<std::string> members = {};  // their addresses
+  std::vector<operator_order> orders = {};
+  std::optional<outside_list> outside = outside_list();  // empty while it is read
 
   friend bool operator==(const copy_view&, const copy_view&) = default;
 };
@@ -73,6 +82,7 @@ struct shard_report {
 struct copy_report {
   std::string store_problem = {};         // why this node's store is closed
   std::vector<shard_report> shards = {};  // only those that wait, or have a copy that lags
+  std::uint64_t copied = 0;  // grows while the transfer to a copy that catches up advances
 
   friend bool operator==(const copy_report&, const copy_report&) = default;
 };
@@ -89,11 +99,18 @@ class copy_directory {
   /// This node uses a replicated type from now on. Comes after `shard_directory::open`.
   virtual void open(const std::string& type, const std::string& role,
                     std::shared_ptr<copy_observer> observer) = 0;
-  /// The store stays open until `close_store`, also when this node becomes a member again.
+  /// The store stays open until `close_store`, also when this node becomes a member again. A
+  /// further call changes its rules.
   virtual void open_store(const std::string& type, const own_store& store) = 0;
   virtual void close_store(const std::string& type) = 0;
   virtual void propose(const std::string& type, std::uint64_t token,
                        std::vector<in_sync_change> changes) = 0;
+  /// Accepts the loss of shards, as an operator does.
+  virtual void recover(const std::string& type, std::vector<recovered_shard> shards) = 0;
+  /// A node that can host the type calls it right after `open`, and after each change.
+  virtual void publish(const std::string& type, store_record own) = 0;
+  /// Without effect unless the agreed log is in PostgreSQL or etcd.
+  virtual void keep_outside(const std::string& type, outside_list list) = 0;
   virtual void report(const std::string& type, copy_report current) = 0;
   /// The last view that the observer has received; null if there is none.
   [[nodiscard]] virtual std::shared_ptr<const copy_view> view_of(const std::string& type) = 0;

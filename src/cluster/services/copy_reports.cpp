@@ -25,15 +25,6 @@ constexpr std::size_t lags_max = 6;
 constexpr std::size_t named_ranges_bytes_max = 100;
 constexpr std::size_t named_addresses_max = 10;
 
-void set_shard_bit(std::vector<std::uint8_t>& bits, std::uint32_t shard) {
-  bits.resize(std::max<std::size_t>(bits.size(), shard / 8 + 1));
-  bits[shard / 8] = static_cast<std::uint8_t>(bits[shard / 8] | (1U << (shard % 8)));
-}
-
-bool has_shard_bit(const std::vector<std::uint8_t>& bits, std::uint32_t shard) noexcept {
-  return shard / 8 < bits.size() && (bits[shard / 8] & (1U << (shard % 8))) != 0;
-}
-
 std::string shortened(const std::string& text, std::size_t bytes_max) {
   return text.size() <= bytes_max ? text : text.substr(0, bytes_max) + "...";
 }
@@ -100,7 +91,20 @@ std::string addresses_of_sets(const replicated_type& type,
 
 }  // namespace
 
-std::string absent_stores_text(const std::string& name, const replicated_type& type) {
+std::set<store_id> copy_reports::expected_files(const std::string& name,
+                                                const replicated_type& type) const {
+  std::set<store_id> expected;
+  for (const store_row& each : type.stores) {
+    if (each.member == 0 && each.is_durable && answers_ != nullptr &&
+        answers_->may_bring_file(name, each.address)) {
+      expected.insert(each.id);
+    }
+  }
+  return expected;
+}
+
+std::string copy_reports::absent_stores_text(const std::string& name,
+                                             const replicated_type& type) const {
   const std::vector<std::uint32_t> shards = shards_without_store(type);
   if (shards.empty()) {
     return {};
@@ -108,8 +112,11 @@ std::string absent_stores_text(const std::string& name, const replicated_type& t
   return "all in-sync copies of " + std::string(shards.size() == 1 ? "shard " : "the shards ") +
          shortened(ranges_text(shards), named_ranges_bytes_max) + " are absent, on " +
          addresses_of_sets(type, shards) +
-         "; start these nodes with their journals, or accept the loss with casty cluster recover " +
-         name;
+         (expected_files(name, type).empty()
+              ? "; start these nodes with their journals, or accept the loss with casty cluster "
+                "recover " +
+                    name
+              : "; a node there runs, and the shards continue when it has spawned the type");
 }
 
 void copy_reports::publish(const std::string& type, const copy_report& report) {
@@ -173,14 +180,16 @@ std::vector<shard_report> copy_reports::shards_of(const std::string& type) const
   }
   const std::vector<shard_row>& owners = state.shards.at(type).rows;
   const std::vector<std::uint32_t> absent = shards_without_store(*copies);
+  const std::set<store_id> expected = expected_files(type, *copies);
   std::vector<shard_report> reports;
   for (std::uint32_t shard = 0; shard < owners.size(); ++shard) {
     const record* const published = find(type, owners[shard].owner);
     if (std::ranges::binary_search(absent, shard)) {
+      const auto is_expected = [&](store_id id) { return expected.contains(id); };
       reports.push_back(
           {.shard = shard,
            .waits_for = "its in-sync copies are absent, on " + addresses_of_sets(*copies, {shard}),
-           .needs_recover = true});
+           .needs_recover = std::ranges::none_of(copies->rows[shard].in_sync, is_expected)});
     } else if (published != nullptr && published->lost_at >= copies->rows[shard].lost_at) {
       if (shard_report report = report_in(*published, shard); report != shard_report{shard}) {
         reports.push_back(std::move(report));
@@ -212,7 +221,8 @@ std::string copy_reports::obstacle_of(const std::string& type) const {
           std::ranges::find_if(reports, [](const auto& each) { return !each.waits_for.empty(); });
     }
     if (first != reports.end()) {
-      text = "shard " + std::to_string(first->shard) + " waits: " + first->waits_for;
+      text = "shard " + std::to_string(first->shard) + " waits: " + first->waits_for +
+             (first->needs_recover ? "; to accept a loss, run: casty cluster recover " + type : "");
     }
   }
   if (const std::map<std::string, std::string> problems = store_problems(type); !problems.empty()) {

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "cluster/services/copy_reports.hpp"
+#include "cluster/services/kept_histories.hpp"
 #include "cluster/state/shard_ranges.hpp"
 
 namespace casty::cluster {
@@ -51,7 +52,26 @@ void loss_watch::report_losses(const std::string& name, const replicated_type& t
         {{"type", name}, {"shards", ranges_text(lost)}});
   }
   for (const std::uint32_t shard : lost) {
-    publish_({name, shard});
+    events_.publish(shard_lost{name, shard});
+  }
+}
+
+void loss_watch::report_forks() {
+  auto reported = std::exchange(forks_, {});
+  for (const auto& [name, type] : host_.state()->get().copies) {
+    for (const auto& [number, history] : histories_of(*host_.state(), name, copies_.answers())) {
+      shard_bits& known = reported[{name, number}];
+      if (known.empty()) {
+        log_.error("replicated shards have two histories, and both are kept",
+                   {{"type", name}, {"reason", fork_text(name, number, history)}});
+      }
+      for (const std::uint32_t shard : history.shards) {
+        set_shard_bit(forks_[{name, number}], shard);
+        if (!has_shard_bit(known, shard)) {
+          events_.publish(shard_forked{name, shard, number});
+        }
+      }
+    }
   }
 }
 
@@ -63,7 +83,7 @@ void loss_watch::log_absent_stores() {
     return;
   }
   for (const auto& [name, type] : state->get().copies) {
-    const std::string reason = absent_stores_text(name, type);
+    const std::string reason = copies_.reports().absent_stores_text(name, type);
     if (reason.empty()) {
       continue;
     }

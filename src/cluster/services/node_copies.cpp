@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "cluster/membership/levels.hpp"
+#include "cluster/services/record_text.hpp"
+#include "cluster/state/copy_placement.hpp"
 
 namespace casty::cluster {
 
@@ -10,6 +12,8 @@ namespace {
 
 // The levels of the members of a new cluster arrive within this time.
 constexpr duration level_arrival_time = duration::seconds(5);
+// While answers depend on the time, or on files that this process opens.
+constexpr duration answers_interval = duration::milliseconds(250);
 
 bool uses_type(const cluster_state& state, const std::string& type, member_id id) {
   const auto found = state.get().shards.find(type);
@@ -36,14 +40,16 @@ copy_view head_of_view(const cluster_state& state, member_id self, const std::st
   }
   for (const auto& [id, each] : agreed.members) {
     const bool is_user = uses_type(state, name, id);
+    view.members.push_back(each.node.address);
     if (is_user) {
       view.users[id] = each.node.address;
     }
     if (each.status == member_status::leaving) {
       view.leaving.push_back(id);
-    } else if (each.status == member_status::up && roles_can_host(each.node.roles, role) &&
+    } else if (is_user && each.status == member_status::up &&
+               roles_can_host(each.node.roles, role) &&
                !std::ranges::binary_search(with_store, id)) {
-      ++(is_user ? view.users_without_store : view.others_without_store);
+      ++view.users_without_store;
     }
   }
   return view;
@@ -90,6 +96,35 @@ std::string refusal_text(store_refusal refusal, const cluster_state& state,
   return {};
 }
 
+// Whether the change takes the copy of a member out of a set.
+bool drops_member(const replicated_type& type, const in_sync_change& wanted) {
+  return wanted.shard < type.rows.size() &&
+         std::ranges::any_of(
+             type.rows[wanted.shard].in_sync,
+             [&](store_id id) {
+               return find_store(type, id)->member != 0 &&
+                      std::ranges::find(wanted.stores, id, &named_store::id) == wanted.stores.end();
+             });
+}
+
+// The shards whose in-sync copies were all in the memory of nodes that have ended. See
+// `leave_watch::begin` for the mark.
+std::vector<recovered_shard> gone_shards(const replicated_type& type) {
+  const auto is_gone = [](const store_row& store) {
+    return store.member == 0 && !store.is_durable && (store.is_gone || store.is_draining);
+  };
+  std::vector<recovered_shard> shards;
+  if (std::ranges::any_of(type.stores, is_gone)) {
+    for (const std::uint32_t shard : shards_without_store(type)) {
+      if (std::ranges::all_of(type.rows[shard].in_sync,
+                              [&](store_id id) { return is_gone(*find_store(type, id)); })) {
+        shards.push_back({shard, type.rows[shard].version});
+      }
+    }
+  }
+  return shards;
+}
+
 }  // namespace
 
 void node_copies::open(const std::string& type, const std::string& role,
@@ -99,7 +134,9 @@ void node_copies::open(const std::string& type, const std::string& role,
     opened = {.role = role,
               .observer = observer,
               .must_close = opened.store || opened.must_close,  // of an earlier observer
-              .has_open_change = opened.has_open_change};
+              .has_open_change = opened.has_open_change,
+              .was_ready = answers_.has_started(),
+              .opened_at = transport_.now()};
     update_view(type, opened);
     update_store(type, opened);
   });
@@ -125,17 +162,64 @@ void node_copies::close_store(const std::string& type) {
   });
 }
 
+// The embedded Raft commits nothing for the smaller side of a partition, but an outside log does.
 void node_copies::propose(const std::string& type, std::uint64_t token,
                           std::vector<in_sync_change> changes) {
   transport_.post([this, token, wanted = set_in_sync{type, std::move(changes)}] {
-    host_.propose(wanted, [token, observer = types_.at(wanted.type).observer](change_result) {
+    const auto end = [token, observer = types_.at(wanted.type).observer](change_result) {
       observer->proposal_ended(token);
+    };
+    const replicated_type* const copies =
+        outside_ == nullptr || host_.state() == nullptr
+            ? nullptr
+            : find_copies(host_.state()->get().copies, wanted.type);
+    const auto drops = [copies](const in_sync_change& each) { return drops_member(*copies, each); };
+    if (copies == nullptr || std::ranges::none_of(wanted.changes, drops)) {
+      host_.propose(wanted, end);
+      return;
+    }
+    host_.call_roll([this, wanted, end](change_result majority) {
+      if (majority == change_result::applied) {
+        host_.propose(wanted, end);
+      } else {
+        end(majority);
+      }
     });
   });
 }
 
+void node_copies::recover(const std::string& type, std::vector<recovered_shard> shards) {
+  transport_.post([this, wanted = recover_shards{type, std::move(shards)}] {
+    host_.propose(wanted, [](change_result /*result*/) {});
+  });
+}
+
+void node_copies::publish(const std::string& type, store_record own) {
+  transport_.post([this, type, own = std::move(own)] {
+    open_type& opened = types_.at(type);
+    opened.is_host = true;
+    opened.is_durable = own.is_durable;
+    answers_.publish(type, own);
+    review_after(duration());
+  });
+}
+
+void node_copies::keep_outside(const std::string& type, outside_list list) {
+  if (outside_ != nullptr) {
+    transport_.post([this, type, list = std::move(list)] {
+      outside_->keep(type, list.version, record_text(list));
+    });
+  }
+}
+
+void node_copies::give(operator_order order) {
+  answers_.give(std::move(order));
+  review_after(duration());
+}
+
 void node_copies::report(const std::string& type, copy_report current) {
   transport_.post([this, type, current = std::move(current)] {
+    types_.at(type).copied = current.copied;
     reports_.publish(type, current);
     obstacles_.erase(type);
     on_obstacle_();
@@ -148,15 +232,49 @@ std::shared_ptr<const copy_view> node_copies::view_of(const std::string& type) {
   return found == views_.end() ? nullptr : found->second;
 }
 
-void node_copies::state_changed(const cluster_state& /*state*/, member_id /*self*/) {
+void node_copies::state_changed(const cluster_state& state, member_id /*self*/) {
+  if (review_timer_ == nullptr && !state.get().copies.empty()) {
+    review_after(answers_interval);
+  }
+  answers_.update();
   for (auto& [name, type] : types_) {
     update_view(name, type);
     update_store(name, type);
   }
 }
 
+void node_copies::review_after(duration delay) {
+  review_timer_ = transport_.after(delay, [this] { review(); });
+}
+
+void node_copies::review() {
+  review_timer_.reset();
+  answers_.update();
+  const cluster_state* const state = host_.state();
+  if (state == nullptr) {
+    return;
+  }
+  bool may_change = std::ranges::any_of(state->get().copies, [](const auto& each) {
+    return std::ranges::find(each.second.rows, 0, &copy_row::version) != each.second.rows.end();
+  });
+  for (auto& [name, type] : types_) {
+    update_view(name, type);
+    may_change = may_change || std::ranges::any_of(type.head.awaited, &awaited_node::may_come) ||
+                 !type.head.orders.empty();
+  }
+  if (may_change) {
+    review_after(answers_interval);
+  }
+  obstacles_.clear();
+  on_obstacle_();
+  on_answers_();
+}
+
 void node_copies::record_changed(member_id writer, const std::string& key,
                                  const std::string* value) {
+  if (answers_.record_changed(writer, key, value)) {
+    review_after(duration());  // when the other records of the same message are known, too
+  }
   if (key == level_key) {
     update_stores();
   }
@@ -167,6 +285,7 @@ void node_copies::record_changed(member_id writer, const std::string& key,
 }
 
 void node_copies::member_ended(const member_ending& /*ending*/) {
+  answers_.member_ended();
   reports_.member_ended();
   levels_timer_.reset();
   has_awaited_levels_ = false;
@@ -174,6 +293,7 @@ void node_copies::member_ended(const member_ending& /*ending*/) {
   for (auto& [name, type] : types_) {
     type.has_open_change = false;
     type.refusal.clear();
+    type.reader = 0;
     update_view(name, type);
   }
 }
@@ -202,6 +322,46 @@ copy_observer* node_copies::keeper_of_store(const std::string& type) const {
   return found == types_.end() || !found->second.store ? nullptr : found->second.observer.get();
 }
 
+std::string node_copies::unreadiness() {
+  for (auto& [name, type] : types_) {
+    if (!type.is_host || type.was_ready) {
+      continue;
+    }
+    const replicated_type* const copies = find_copies(host_.state()->get().copies, name);
+    const store_row* const own = copies == nullptr ? nullptr : store_of(*copies, host_.self());
+    // In an update from release 0.2, no store opens before the last member is replaced.
+    if (own == nullptr && host_.all_can_read(cluster::open_store{})) {
+      return "This node has not opened its store of '" + name + "'.";
+    }
+    if (const std::size_t shards =
+            own == nullptr ? 0 : lacking_copies(*host_.state(), name)[own->id]) {
+      return "This node still gets its copies of " + std::to_string(shards) + " shards of '" +
+             name + "'.";
+    }
+    type.was_ready = answers_.has_started();
+  }
+  return {};
+}
+
+bool node_copies::is_poor_receiver(const std::string& type, member_id receiver) const {
+  const auto opened = types_.find(type);
+  if (opened == types_.end() || !opened->second.store) {
+    return false;
+  }
+  const copy_view& view = opened->second.head;
+  const auto record = view.records.find(receiver);
+  return record != view.records.end() && record->second->is_slow &&
+         std::ranges::find(view.leaving, view.self) == view.leaving.end();
+}
+
+std::uint64_t node_copies::copied() const noexcept {
+  std::uint64_t sum = 0;
+  for (const auto& [name, type] : types_) {
+    sum += type.copied;
+  }
+  return sum;
+}
+
 node_copies::type_version node_copies::version_of(const std::string& type) const {
   const cluster_state* const state = host_.state();
   if (state == nullptr || !state->get().shards.contains(type)) {
@@ -211,11 +371,32 @@ node_copies::type_version node_copies::version_of(const std::string& type) const
   return {state->get().shards.at(type).changed_at, copies == nullptr ? 0 : copies->changed_at};
 }
 
+void node_copies::add_answers(copy_view& view, const std::string& name, open_type& type) {
+  view.records = answers_.stores_of(name);
+  view.old_members = answers_.old_members();
+  view.awaited = answers_.awaited({name, type.role, type.is_durable, type.opened_at});
+  view.orders = answers_.orders();
+  if (outside_ == nullptr || !type.is_durable) {
+    return;
+  }
+  if (std::exchange(type.reader, view.self) != view.self) {
+    type.outside.reset();
+    outside_->read(name, [this, &type](const std::string& bytes) {
+      type.outside = record_value<outside_list>(&bytes);
+      review_after(duration());
+    });
+  }
+  view.outside = type.outside;
+}
+
 void node_copies::update_view(const std::string& name, open_type& type) {
   const cluster_state* const state = host_.state();
   copy_view view =
       state == nullptr ? copy_view() : head_of_view(*state, host_.self(), name, type.role);
-  view.may_be_restored = state != nullptr && may_be_restored_;
+  view.may_be_restored = state != nullptr && outside_ != nullptr;
+  if (state != nullptr && type.is_host) {
+    add_answers(view, name, type);
+  }
   const type_version current = version_of(name);
   if (std::exchange(type.seen, current) == current && view == type.head) {
     return;
@@ -251,7 +432,14 @@ void node_copies::update_store(const std::string& name, open_type& type) {
     propose_for_store(name, type, cluster::close_store{name});
     return;
   }
-  if (!type.store || (agreed != nullptr && agreed->id == type.store->id)) {
+  if (!type.store) {
+    return;
+  }
+  if (agreed != nullptr && agreed->id == type.store->id && agreed->rules == type.store->rules) {
+    if (const recover_shards gone{name, gone_shards(*copies)};
+        !gone.shards.empty() && !agreed->is_draining) {
+      propose_for_store(name, type, gone);
+    }
     return;
   }
   const cluster::open_store wanted = *type.store;

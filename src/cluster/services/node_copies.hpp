@@ -15,6 +15,8 @@
 #include "casty/runtime/log.hpp"
 #include "cluster/services/copy_directory.hpp"
 #include "cluster/services/copy_reports.hpp"
+#include "cluster/services/member_answers.hpp"
+#include "cluster/services/outside_lists.hpp"
 #include "cluster/state/cluster_service.hpp"
 #include "net/transport/transport.hpp"
 
@@ -25,14 +27,19 @@ namespace casty::cluster {
 /// @thread  The network's, except for the functions of `copy_directory`.
 class node_copies final : public copy_directory, public cluster_service {
  public:
+  /// @param log_store      Null: the agreed log is the embedded Raft.
+  /// @param started_after  See `member_answers`.
   node_copies(logger log, net::transport& transport, service_host& host, std::string zone,
-              bool may_be_restored = false)
+              consensus::log_store* log_store = nullptr, std::optional<duration> started_after = {})
       : log_(std::move(log)),
         transport_(transport),
         host_(host),
         zone_(std::move(zone)),
-        may_be_restored_(may_be_restored),
-        reports_(host) {}
+        outside_(log_store == nullptr
+                     ? nullptr
+                     : std::make_unique<outside_lists>(log_, transport, *log_store)),
+        answers_(transport, host, started_after),
+        reports_(host, &answers_) {}
 
   // copy_directory
   void open(const std::string& type, const std::string& role,
@@ -41,6 +48,9 @@ class node_copies final : public copy_directory, public cluster_service {
   void close_store(const std::string& type) override;
   void propose(const std::string& type, std::uint64_t token,
                std::vector<in_sync_change> changes) override;
+  void recover(const std::string& type, std::vector<recovered_shard> shards) override;
+  void publish(const std::string& type, store_record own) override;
+  void keep_outside(const std::string& type, outside_list list) override;
   void report(const std::string& type, copy_report current) override;
   [[nodiscard]] std::shared_ptr<const copy_view> view_of(const std::string& type) override;
 
@@ -58,6 +68,20 @@ class node_copies final : public copy_directory, public cluster_service {
   /// Null unless this node has a store of the type.
   [[nodiscard]] copy_observer* keeper_of_store(const std::string& type) const;
 
+  /// See `clustered_actor_system::started`.
+  void started() { answers_.started(); }
+  void give(operator_order order);
+  [[nodiscard]] const member_answers& answers() const noexcept { return answers_; }
+  /// @param handler  Called on a member when `answers` may have changed.
+  void on_answers(std::function<void()> handler) { on_answers_ = std::move(handler); }
+  /// The reason why this starting member is not ready; empty if it has its copies. It stays empty
+  /// for a type that had them once.
+  [[nodiscard]] std::string unreadiness();
+  /// Whether a shard would only come back from this member, whose disk is slow.
+  [[nodiscard]] bool is_poor_receiver(const std::string& type, member_id receiver) const;
+  /// The sum of `copy_report::copied`.
+  [[nodiscard]] std::uint64_t copied() const noexcept;
+
  private:
   // The indexes of the last changes of a type, in the shard table and in the copy table.
   using type_version = std::pair<std::uint64_t, std::uint64_t>;
@@ -71,6 +95,13 @@ class node_copies final : public copy_directory, public cluster_service {
     bool must_close = false;  // the store that the table shows
     bool has_open_change = false;
     std::string refusal = {};  // of `store`
+    bool is_host = false;
+    bool is_durable = false;
+    bool was_ready = false;
+    duration opened_at = {};
+    std::uint64_t copied = 0;
+    member_id reader = 0;  // of `outside`: each incarnation reads it again
+    std::optional<outside_list> outside = {};
   };
   struct known_obstacle {
     type_version seen = {};
@@ -78,6 +109,9 @@ class node_copies final : public copy_directory, public cluster_service {
   };
 
   [[nodiscard]] type_version version_of(const std::string& type) const;
+  void add_answers(copy_view& view, const std::string& name, open_type& type);
+  void review_after(duration delay);
+  void review();
   void update_view(const std::string& name, open_type& type);
   void update_store(const std::string& name, open_type& type);
   void update_stores();
@@ -88,7 +122,10 @@ class node_copies final : public copy_directory, public cluster_service {
   net::transport& transport_;
   service_host& host_;
   std::string zone_;
-  bool may_be_restored_;  // see `copy_view`
+  std::unique_ptr<outside_lists> outside_;
+  member_answers answers_;
+  std::function<void()> on_answers_ = [] {};
+  std::unique_ptr<net::operation> review_timer_;
   copy_reports reports_;
   std::function<void()> on_obstacle_ = [] {};
   std::map<std::string, open_type> types_;

@@ -335,7 +335,8 @@ void node_shards::received(const service_message& message) {
 // The request is from another node, so the shard may not exist.
 void node_shards::move_requested(const shard_move& move) {
   const auto found = types_.find(move.type);
-  if (found != types_.end() && move.wanted.shard < found->second.options.num_shards) {
+  if (found != types_.end() && move.wanted.shard < found->second.options.num_shards &&
+      !copies_.is_poor_receiver(move.type, move.wanted.owner)) {
     waiting_moves_[{move.type, move.wanted.shard}] = move.wanted;
     if (next_batch_ == nullptr) {
       next_batch_ = transport_.after(duration(), [this] { begin_batch(); });

@@ -6,6 +6,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "casty/runtime/platform.hpp"
 #include "cluster/state/cluster_state.hpp"
@@ -68,6 +69,13 @@ class service_host {
   virtual void propose(const change& wanted, result_handler on_result) = 0;
   /// Publishes a gossip record of this node, also in later clusters. Nothing deletes it.
   virtual void write_record(const std::string& key, std::optional<std::string> value) = 0;
+  /// Asks all members for a sign of life. The result is `applied` if more than half of them reply
+  /// in time, or half of them with the leader.
+  virtual void call_roll(result_handler on_result) = 0;
+  /// This leaving member does not give up its hand-offs within `span`.
+  virtual void delay_leaving(duration span) = 0;
+  /// The nodes that called this founder while it formed the cluster.
+  [[nodiscard]] virtual std::vector<node_description> callers() const = 0;
 
  protected:
   ~service_host() = default;

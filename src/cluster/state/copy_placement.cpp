@@ -69,4 +69,26 @@ std::vector<store_id> rank_stores(std::span<const store_row> stores, std::string
   return ids;
 }
 
+std::map<store_id, std::size_t> lacking_copies(const cluster_state& state,
+                                               const std::string& type) {
+  const replicated_type& copies = state.get().copies.at(type);
+  const std::vector<store_row> eligible = eligible_stores(state, copies);
+  const auto is_present = [&](store_id id) { return find_store(copies, id)->member != 0; };
+  std::map<store_id, std::size_t> lacking;
+  for (std::uint32_t shard = 0; shard < copies.rows.size(); ++shard) {
+    const copy_row& row = copies.rows[shard];
+    if (std::ranges::none_of(row.in_sync, is_present) ||
+        std::ranges::includes(row.in_sync, eligible, {}, {}, &store_row::id)) {
+      continue;
+    }
+    const std::vector<store_id> ranked = rank_stores(eligible, type, shard);
+    for (std::size_t rank = 0; rank < ranked.size() && rank <= copies.rules.replicas; ++rank) {
+      if (!is_in_sync(row, ranked[rank])) {
+        ++lacking[ranked[rank]];
+      }
+    }
+  }
+  return lacking;
+}
+
 }  // namespace casty::cluster

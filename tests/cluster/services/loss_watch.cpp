@@ -55,8 +55,9 @@ TEST_CASE("cluster/services/loss_watch: each member publishes a loss once, and n
   simulation::simulated_transport network{fabric, "node3:1"};
   support::recording_service_host host;
   std::vector<std::uint32_t> lost;
-  casty::cluster::loss_watch watch(
-      system.log(), network, host,
+  const casty::cluster::node_copies copies(system.log(), network, host, "zone");
+  casty::cluster::loss_watch watch(system.log(), network, host, copies, system.event_stream());
+  system.event_stream().subscribe(
       [&](const casty::shard_lost& event) { lost.push_back(event.shard); });
 
   cluster.apply(1, casty::cluster::recover_shards{"accounts", {{1, 0}, {3, 0}}});

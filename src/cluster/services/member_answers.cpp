@@ -1,0 +1,331 @@
+#include "cluster/services/member_answers.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <string_view>
+#include <utility>
+
+#include "cluster/membership/levels.hpp"
+#include "cluster/services/record_text.hpp"
+
+namespace casty::cluster {
+
+namespace {
+
+using detail::file_activity;
+
+constexpr const char* answers_key = "casty\nanswers";
+constexpr std::string_view store_key_prefix = "store\n";  // the type follows
+constexpr unsigned answering_level = 7;
+// Nodes that start together spawn their types within this time.
+constexpr duration spawn_time = duration::seconds(2);
+// The time that release 0.3 gives a member for opening its store.
+constexpr duration old_opening_time = duration::seconds(10);
+// An order about a history must not apply to copies that are set aside much later.
+constexpr duration order_lifetime = duration::seconds(30);
+
+bool has_begun(const cluster_state& state, const std::string& type) {
+  const replicated_type* const copies = find_copies(state.get().copies, type);
+  return copies != nullptr &&
+         std::ranges::none_of(copies->rows, [](const copy_row& row) { return row.version == 0; });
+}
+
+bool is_user_of(const cluster_state& state, const std::string& type, member_id id) {
+  const auto found = state.get().shards.find(type);
+  return found != state.get().shards.end() && std::ranges::binary_search(found->second.users, id);
+}
+
+}  // namespace
+
+void member_answers::started() {
+  own_.has_started = true;
+  publish_own();
+}
+
+void member_answers::publish(const std::string& type, const store_record& own) {
+  own_stores_[type] = std::make_shared<const store_record>(own);
+  if (has_entered_) {
+    members_[host_.self()].stores[type] = own_stores_[type];
+  }
+  host_.write_record(std::string(store_key_prefix) + type, record_text(own));
+}
+
+void member_answers::give(operator_order order) {
+  order.index = host_.state()->get().index;
+  std::erase_if(own_.orders, [&](const operator_order& each) {
+    return each.subject == order.subject && each.history == order.history;
+  });
+  own_.orders.push_back(std::move(order));
+  orders_timer_ = transport_.after(order_lifetime, [this] {
+    std::erase_if(own_.orders, [](const operator_order& each) {
+      return each.action != operator_order::verb::forget;
+    });
+    publish_own();
+  });
+  publish_own();
+}
+
+void member_answers::publish_own() {
+  own_.files = detail::activity_of_files(failure_mark_);
+  if (has_entered_) {
+    members_[host_.self()].said = own_;
+  }
+  if (published_ != own_) {
+    published_ = own_;
+    host_.write_record(answers_key, record_text(own_));
+  }
+}
+
+// The founders are the first members.
+void member_answers::enter(const cluster_state& state) {
+  known_member& own = members_[host_.self()];
+  own.level = current_level;
+  own.stores = own_stores_;
+  if (host_.self() <= state.get().founders.size()) {
+    for (const std::vector<node_description>& nodes : {state.get().founders, host_.callers()}) {
+      for (const node_description& each : nodes) {
+        own_.debts[each.address] = {.roles = each.roles};
+      }
+    }
+  }
+}
+
+void member_answers::update() {
+  const cluster_state* const state = host_.state();
+  if (state == nullptr) {
+    return;
+  }
+  if (!std::exchange(has_entered_, true)) {
+    enter(*state);
+  }
+  std::erase_if(members_, [&](const auto& each) {
+    const bool is_removed = state->find(each.first) == nullptr;
+    if (is_removed && each.second.seen.id != 0) {
+      note_removal(*state, each.second);
+    }
+    return is_removed;
+  });
+  for (const auto& [id, each] : state->members()) {
+    known_member& known = members_[id];
+    if (known.seen.id == 0 || !known.seen.is_reachable) {
+      known.reachable_since = transport_.now();
+    }
+    if (known.seen != each) {
+      known.seen = each;
+    }
+    if (auto owed = own_.debts.extract(each.node.address); !owed.empty()) {
+      known.owed = std::move(owed.mapped());
+    }
+  }
+  settle(*state);
+  publish_own();
+}
+
+// Programs of release 0.3 never say that they have started. An orderly end, or a long life, stands
+// for that.
+void member_answers::note_removal(const cluster_state& state, const known_member& removed) {
+  if (removed.level != 0 && removed.level < answering_level) {
+    return;
+  }
+  const bool is_presumed_started =
+      started_after_ && (removed.seen.status == member_status::leaving ||
+                         transport_.now() - removed.reachable_since >= *started_after_);
+  const bool has_shown_files = removed.said.files == file_activity::none &&
+                               (removed.said.has_started || is_presumed_started);
+  debt owed = removed.owed.value_or(debt{.owes_files = false, .owes_memory = false});
+  owed.roles = removed.seen.node.roles;
+  owed.owes_files = owed.owes_files && !has_shown_files;
+  owed.owes_memory = owed.owes_memory && removed.level == 0;
+  for (const auto& [name, type] : state.get().copies) {
+    if (!has_shown_files && std::ranges::any_of(type.stores, &store_row::is_durable)) {
+      owed.by_type.try_emplace(name, true);
+    }
+  }
+  for (const auto& [name, store] : removed.stores) {
+    owed.by_type[name] = !store->is_blank;
+  }
+  own_.debts[removed.seen.node.address] = std::move(owed);
+}
+
+void member_answers::settle(const cluster_state& state) {
+  std::erase_if(own_.orders, [this](const operator_order& each) { return has_outlived(each); });
+  for (auto& [address, owed] : own_.debts) {
+    std::erase_if(owed.by_type, [&](const auto& each) { return has_begun(state, each.first); });
+  }
+  std::erase_if(own_.debts, [this](const auto& each) {
+    const debt& owed = each.second;
+    const auto is_owed = [](const auto& type) { return type.second; };
+    return is_forgotten(each.first) ||
+           (!owed.owes_files && !owed.owes_memory && std::ranges::none_of(owed.by_type, is_owed));
+  });
+}
+
+// The debts of another member count once. Later, they may be older than this member's knowledge.
+bool member_answers::record_changed(member_id writer, const std::string& key,
+                                    const std::string* value) {
+  const bool is_of_store = key.starts_with(store_key_prefix);
+  if (value == nullptr || (!is_of_store && key != level_key && key != answers_key)) {
+    return false;
+  }
+  known_member& known = members_[writer];
+  if (is_of_store) {
+    known.stores[key.substr(store_key_prefix.size())] =
+        std::make_shared<const store_record>(record_value<store_record>(value));
+  } else if (key == level_key) {
+    known.level = level_in_record(value);
+  } else {
+    known.said = record_value<record>(value);
+    if (!std::exchange(known.has_passed_debts, true)) {
+      own_.debts.insert(known.said.debts.begin(), known.said.debts.end());
+    }
+  }
+  return true;
+}
+
+void member_answers::member_ended() {
+  members_.clear();
+  has_entered_ = false;
+  own_.debts.clear();
+  own_.orders.clear();
+  publish_own();
+}
+
+// All records of a member arrive together. So if its level is known, a missing record is an answer.
+std::optional<awaited_node> member_answers::wait_for(const known_member& asked_member,
+                                                     const question& asked) const {
+  const member& seen = asked_member.seen;
+  const std::string& address = seen.node.address;
+  const replicated_type* const copies = find_copies(host_.state()->get().copies, asked.type);
+  const store_row* const agreed = copies == nullptr ? nullptr : store_of(*copies, seen.id);
+  const duration silence =
+      seen.is_reachable ? transport_.now() - std::max(asked.asked_at, asked_member.reachable_since)
+                        : duration();
+  const auto wait_if = [&](bool waits, const char* reason) {
+    return waits ? std::optional(awaited_node{address, reason}) : std::nullopt;
+  };
+  if (asked_member.level == 0) {
+    return wait_if(true, "has not answered yet");
+  }
+  if (asked_member.level < answering_level) {
+    const bool is_early = is_user_of(*host_.state(), asked.type, seen.id)
+                              ? silence < old_opening_time
+                              : asked.is_durable && silence < spawn_time;
+    return wait_if(agreed == nullptr && is_early, "has not opened its store");
+  }
+  const auto found = asked_member.stores.find(asked.type);
+  const store_record* const store =
+      found == asked_member.stores.end() ? nullptr : found->second.get();
+  if (agreed != nullptr) {
+    return wait_if(store == nullptr || store->store != agreed->id, "has not answered yet");
+  }
+  if (store == nullptr) {
+    return asked.is_durable ? wait_for_file(asked_member, asked, silence) : std::nullopt;
+  }
+  if (store->has_failed && !store->is_blank) {
+    return awaited_node{address, "has a store that has failed", false};
+  }
+  return wait_if(!store->is_blank || silence < spawn_time, "has not opened its store");
+}
+
+std::optional<awaited_node> member_answers::wait_for_file(const known_member& asked_member,
+                                                          const question& asked,
+                                                          duration silence) const {
+  const std::string& address = asked_member.seen.node.address;
+  if (asked_member.said.files != file_activity::none) {
+    const bool is_opening = asked_member.said.files == file_activity::opening;
+    return awaited_node{address, is_opening ? "is opening a file" : "has failed to open a file",
+                        is_opening};
+  }
+  if (asked_member.said.has_started) {
+    return silence < spawn_time ? std::optional(awaited_node{address, "has not spawned the type"})
+                                : std::nullopt;
+  }
+  const replicated_type* const copies = find_copies(host_.state()->get().copies, asked.type);
+  const bool has_enough = copies != nullptr && copies->stores.size() > copies->rules.replicas;
+  const bool is_overdue = started_after_ && silence >= *started_after_;
+  return awaited_node{address, "has neither spawned the type nor called started()", !is_overdue,
+                      is_overdue || (started_after_ && has_enough && silence >= spawn_time)};
+}
+
+std::vector<awaited_node> member_answers::awaited(const question& asked) const {
+  std::vector<awaited_node> nodes;
+  for (const auto& [id, known] : members_) {
+    if (known.seen.id == 0 || !roles_can_host(known.seen.node.roles, asked.role)) {
+      continue;
+    }
+    if (std::optional<awaited_node> node = wait_for(known, asked)) {
+      nodes.push_back(std::move(*node));
+    }
+  }
+  for (const auto& [address, owed] : own_.debts) {
+    const auto known = owed.by_type.find(asked.type);
+    const bool owes_others = asked.is_durable ? owed.owes_files : owed.owes_memory;
+    if ((known == owed.by_type.end() ? owes_others : known->second) &&
+        roles_can_host(owed.roles, asked.role)) {
+      nodes.push_back({address, "is not a member, and may have data", false});
+    }
+  }
+  for (const operator_order& order : nodes.empty() ? std::vector<operator_order>() : orders()) {
+    std::erase_if(nodes, [&](const awaited_node& each) {
+      return order.action == operator_order::verb::forget && order.subject == each.address;
+    });
+  }
+  return nodes;
+}
+
+// A user of the type without a record has spawned it without replicas.
+bool member_answers::may_bring_file(const std::string& type, const std::string& address) const {
+  const member* const running = host_.state()->find_address(address);
+  const auto known = running == nullptr ? members_.end() : members_.find(running->id);
+  if (known == members_.end() || is_forgotten(address) ||
+      (is_user_of(*host_.state(), type, running->id) && !known->second.stores.contains(type))) {
+    return false;
+  }
+  const std::optional<awaited_node> node =
+      wait_for(known->second, {.type = type, .is_durable = true});
+  return node && node->may_come;
+}
+
+store_records member_answers::stores_of(const std::string& type) const {
+  store_records records;
+  for (const auto& [id, known] : members_) {
+    if (const auto found = known.stores.find(type); found != known.stores.end()) {
+      records.emplace_hint(records.end(), id, found->second);
+    }
+  }
+  return records;
+}
+
+std::vector<member_id> member_answers::old_members() const {
+  std::vector<member_id> ids;
+  for (const auto& [id, known] : members_) {
+    if (known.level != 0 && known.level < answering_level) {
+      ids.push_back(id);
+    }
+  }
+  return ids;
+}
+
+// The id of a member is the index of its admission.
+bool member_answers::has_outlived(const operator_order& order) const {
+  const member* const named = host_.state()->find_address(order.subject);
+  return order.action == operator_order::verb::forget && named != nullptr &&
+         named->id > order.index;
+}
+
+std::vector<operator_order> member_answers::orders() const {
+  std::vector<operator_order> found;
+  for (const auto& [id, known] : members_) {
+    std::ranges::copy_if(known.said.orders, std::back_inserter(found),
+                         [this](const operator_order& each) { return !has_outlived(each); });
+  }
+  return found;
+}
+
+bool member_answers::is_forgotten(const std::string& address) const {
+  return std::ranges::any_of(orders(), [&](const operator_order& each) {
+    return each.action == operator_order::verb::forget && each.subject == address;
+  });
+}
+
+}  // namespace casty::cluster

@@ -1,0 +1,152 @@
+// When a shard without an in-sync set begins, and what happens if it has begun by mistake.
+#include <cstdint>
+#include <string>
+
+#include <doctest/doctest.h>
+
+#include "casty/config/load.hpp"
+#include "support/spawned_lists.hpp"
+
+namespace {
+
+using namespace support::replicated;
+using simulation::address_of;
+
+casty::cluster_options founders_with(const std::string& keys = "") {
+  const casty::cluster_options given =
+      casty::cluster_options_of(casty::parse_config("[cluster]\n" + keys));
+  casty::cluster_options node = support::three_founders(1).node;
+  node.waits_for_started = given.waits_for_started;
+  node.started_after = given.started_after;
+  return node;
+}
+
+// Only node 0 has data. In the next cluster, it is silent while the others spawn the type.
+void restart_with_late_file(spawned_lists& lists) {
+  (*lists.c)[1].system().started();
+  (*lists.c)[2].system().started();
+  lists.spawn({0});
+  REQUIRE(lists.append(0, 1).empty());
+  lists.kill({0, 1, 2});
+  (*lists.c)[0].start();
+  lists.spawn({1, 2});
+}
+
+TEST_CASE("replication/promotion: with waits_for_started, silence never counts as an answer") {
+  with_spawned_lists(3, founders_with("waits_for_started = true"), [](spawned_lists& lists) {
+    restart_with_late_file(lists);
+    lists.wait(120);
+    CHECK(support::error_text(lists.read(1)).find("called started()") != std::string::npos);
+    CHECK_FALSE(lists.order(1, "recover lists"));
+
+    lists.spawn({0});
+
+    CHECK(*lists.read(1) == numbers{1});
+    CHECK(lists.histories.empty());
+  });
+}
+
+TEST_CASE("replication/promotion: a node that dies without an answer is awaited until forget") {
+  with_spawned_lists(3, founders_with(), [](spawned_lists& lists) {
+    restart_with_late_file(lists);
+    lists.kill({0});
+    lists.wait(120);
+    CHECK_FALSE(lists.read(1));
+
+    CHECK(lists.order(2, "forget " + address_of(0)));
+
+    CHECK(lists.read(1)->empty());
+  });
+}
+
+TEST_CASE("replication/promotion: a late file replaces a history that has no events") {
+  with_spawned_lists(3, founders_with("started_after_seconds = 20"), [](spawned_lists& lists) {
+    restart_with_late_file(lists);
+    CHECK_FALSE(lists.read(1));
+    lists.wait(12);
+    CHECK(lists.read(1)->empty());
+
+    lists.spawn({0});
+
+    CHECK(*lists.read(1) == numbers{1});
+    CHECK(lists.shows(1, R"("histories":[])"));
+  });
+}
+
+void fork_list(spawned_lists& lists) {
+  restart_with_late_file(lists);
+  lists.wait(60);
+  REQUIRE(lists.append(1, 2).empty());
+  lists.spawn({0});
+  REQUIRE(lists.histories.size() == 1);
+  CHECK_FALSE(lists.read(1));
+}
+
+TEST_CASE("replication/promotion: an operator switches between two histories, and deletes one") {
+  with_spawned_lists(3, founders_with(), [](spawned_lists& lists) {
+    fork_list(lists);
+    const std::string older = std::to_string(*lists.histories.begin());
+    CHECK(lists.shows(2, "recover lists --keep " + older));
+    CHECK_FALSE(lists.order(2, "keep lists 5"));
+
+    CHECK(lists.order(2, "keep lists " + older));
+    CHECK(*lists.read(1) == numbers{1});
+    CHECK(lists.order(1, "keep lists " + std::to_string(*lists.histories.rbegin())));
+    CHECK(*lists.read(1) == numbers{2});
+
+    CHECK(lists.order(0, "discard lists " + older));
+    CHECK(lists.shows(1, R"("histories":[])"));
+    CHECK(*lists.read(1) == numbers{2});
+  });
+}
+
+TEST_CASE(
+    "replication/promotion: a fork, and the choice of the running history, outlast restarts") {
+  with_spawned_lists(3, founders_with(), [](spawned_lists& lists) {
+    fork_list(lists);
+    lists.kill({0, 1, 2});
+    lists.spawn({0, 1, 2});
+    CHECK_FALSE(lists.read(1));
+
+    CHECK(lists.order(1, "keep lists running"));
+    lists.kill({0, 1, 2});
+    lists.spawn({0, 1, 2});
+
+    CHECK(*lists.read(1) == numbers{2});
+    CHECK(lists.shows(1, R"("stops_shards":false)"));
+  });
+}
+
+TEST_CASE("replication/promotion: a reopened file waits for a second one") {
+  with_spawned_lists(3, with_outside_log(), [](spawned_lists& lists) {
+    lists.spawn({0, 1, 2});
+    const simulation::disk_image older = (*lists.c)[0].save_disk();
+    REQUIRE(lists.append(0, 1).empty());
+    lists.kill({0, 1, 2});
+    (*lists.c)[0].restore_disk(older);
+    lists.spawn({0});
+    lists.wait(90);
+    CHECK(lists.shows(0, "may be an older one"));
+
+    lists.spawn({1});
+
+    CHECK(*lists.read(0) == numbers{1});
+  });
+}
+
+TEST_CASE("replication/promotion: after an orderly end, a type in memory begins at any address") {
+  with_spawned_lists(2, with_outside_log(), [](spawned_lists& lists) {
+    lists.seen.program.is_durable = false;
+    lists.kill({1});
+    lists.spawn({0});
+    REQUIRE(lists.append(0, 1).empty());
+    (*lists.c)[0].stop();
+
+    lists.spawn({1});
+
+    CHECK(lists.append(1, 2) == "");
+    CHECK(lists.seen.lost_shards.size() == 1);
+  });
+}
+
+}  // namespace
