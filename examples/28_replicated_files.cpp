@@ -29,10 +29,9 @@ casty::sharded_ref<Account> open_accounts(casty::clustered_actor_system& node,
                                           const std::string& file) {
   const casty::journal journal = casty::sqlite_journal(file);
   const auto entity = [journal](const std::string& id) { return account(id, journal); };
-  return node.spawn(behaviors::sharded(entity, {.num_shards = num_shards,
-                                                .journal = journal,
-                                                .replication = {.replicas = 2, .min_acks = 1}}),
-                    "accounts");
+  const casty::sharding_options options{
+      .num_shards = num_shards, .journal = journal, .replication = {.replicas = 2}};
+  return node.spawn(behaviors::sharded(entity, options), "accounts");
 }
 // end of part
 
@@ -91,13 +90,16 @@ casty::cluster_options options_of(int number) {
           .port = static_cast<std::uint16_t>(25520 + number),
           .seed_nodes = {host + ":25520", host + ":25521", host + ":25522"},
           .workers = 1,
-          .log = casty::log_level::error};
+          .log = casty::log_level::error,
+          .waits_for_started = true};  // no account begins empty because a file opens late
 }
 
 struct Node {
   Node(const std::string& folder, int number)
       : system(options_of(number)),
-        accounts(open_accounts(system, folder + "/node-" + std::to_string(number) + ".db")) {}
+        accounts(open_accounts(system, folder + "/node-" + std::to_string(number) + ".db")) {
+    system.started();  // this node has no further types
+  }
 
   casty::clustered_actor_system system;
   casty::sharded_ref<Account> accounts;

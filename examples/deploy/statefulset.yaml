@@ -17,6 +17,7 @@ data:
     seed_nodes = ["ledger-0.ledger:25520", "ledger-1.ledger:25520", "ledger-2.ledger:25520"]
     secret = "@SECRET@"
     data_dir = "/var/lib/ledger/cluster"
+    waits_for_started = true  # no account begins empty because a volume is slow
 
     [observe]
     host = "0.0.0.0"

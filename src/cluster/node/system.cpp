@@ -346,7 +346,11 @@ struct clustered_actor_system::parts {
       platform->wait_until(has_left, leave_timeout);
     }
     if (has_entities) {  // this node forwards the replies to some asks
-      platform->wait_until([this] { return node.owed() == 0; }, reply_timeout);
+      // A long wait for copies has used up this time.
+      const duration left =
+          since + reply_timeout + leave_timeout + reply_timeout - platform->transport().now();
+      platform->wait_until([this] { return node.owed() == 0; },
+                           std::clamp(left, flush_timeout_max, reply_timeout));
       node.fail_asks(&detail::is_counted_request);
     }
   }
