@@ -1,5 +1,6 @@
 #include "simulation/disk.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -129,7 +130,7 @@ void disk::begin(operation operation, process_number process) {
 
 // Finishes operations one at a time, in order.
 void disk::finish_first(process_number owner) {
-  world_.at(world_.now() + takes(), [this, owner, process = process_] {
+  after_delay(world_.now() + takes(), {}, [this, owner, process = process_] {
     if (process != process_) {
       return;
     }
@@ -149,6 +150,17 @@ void disk::finish_first(process_number owner) {
     world_.wake(owner);
     if (!in_flight_.empty()) {
       finish_first(owner);
+    }
+  });
+}
+
+// Waits in steps, because the delay may change meanwhile.
+void disk::after_delay(duration due, duration waited, std::function<void()> then) {
+  world_.at(due + waited, [this, due, waited, then = std::move(then)] {
+    if (waited >= delay_) {
+      then();
+    } else {
+      after_delay(due, std::min(delay_, waited + duration::milliseconds(50)), then);
     }
   });
 }

@@ -46,6 +46,7 @@ class disk {
   /// Call it only while no process runs.
   void restore(const disk_content& content, disk_parts parts);
   void set(disk_state to) noexcept { state_ = to; }
+  void set_delay(duration delay) noexcept { delay_ = delay; }
   [[nodiscard]] disk_state state() const noexcept { return state_; }
   /// Called when the process has ended. The first of the operations in progress are done, the
   /// others are not, and none is replied to.
@@ -98,10 +99,12 @@ class disk {
 
  private:
   void finish_first(process_number owner);
+  void after_delay(duration due, duration waited, std::function<void()> then);
   [[nodiscard]] duration takes();
 
   world& world_;
   disk_state state_ = disk_state::good;
+  duration delay_ = {};
   std::map<std::string, std::shared_ptr<disk_file>, std::less<>> kept_;
   std::map<const streams::kept_streams*, std::weak_ptr<streams::stream_store>> users_;
   std::optional<consensus::stored_log> agreed_log_;

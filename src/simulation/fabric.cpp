@@ -115,6 +115,8 @@ void fabric::open(const call& request, const listener& to) {
   made->ends[1].process = to.process;
   made->to[0] = &between(request.to, request.from);
   made->to[1] = &between(request.from, request.to);
+  made->inbound[0] = &inbound(request.from);
+  made->inbound[1] = &inbound(request.to);
   if (open_.size() == open_.capacity()) {
     std::erase_if(open_, [](const auto& each) { return each.expired(); });
   }
@@ -198,7 +200,8 @@ void fabric::move(const shared_connection& connection, int end) {
     return;
   }
   to.is_moving = true;
-  link& link = *connection->to[end];
+  link& direct = *connection->to[end];
+  link& link = direct.bytes_per_second != 0 ? direct : *connection->inbound[end];
   // Pieces are smaller on a slow link, so that each connection makes progress.
   const std::size_t most = link.bytes_per_second == 0
                                ? piece_most
@@ -211,7 +214,7 @@ void fabric::move(const shared_connection& connection, int end) {
   }
   // Bytes that were written while another piece was on its way have covered a part of the way, too.
   const duration begun = is_last ? connection->ends[1 - end].closed_at : written_at(to, count);
-  time = std::max(time, begun + link.delay);
+  time = std::max(time, begun + direct.delay);
   time = time + world_.below(duration::milliseconds(2));
   if (lost_below_ != 0 && world_.random() < lost_below_) {
     time = time + sent_again_after + world_.below(sent_again_after);

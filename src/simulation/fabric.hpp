@@ -61,6 +61,7 @@ struct stream_end {
 struct connection {
   stream_end ends[2];
   link* to[2] = {};
+  link* inbound[2] = {};
   bool is_reset = false;
   bool is_half_open = false;  // both ends consider it open, but nothing arrives
 };
@@ -103,6 +104,8 @@ class fabric {
   [[nodiscard]] link& between(const std::string& from, const std::string& to) {
     return links_[{from, to}];
   }
+  /// The bandwidth that all links to this address share, unless they have their own limit.
+  [[nodiscard]] link& inbound(const std::string& to) { return between("", to); }
   void cut(const std::string& from, const std::string& to) { ++between(from, to).cuts; }
   void mend(const std::string& from, const std::string& to);
   void hold(const std::string& from, const std::string& to) { ++between(from, to).holds; }

@@ -183,6 +183,12 @@ void node::restore_disk(const disk_image& image, disk_parts parts) {
 
 void node::set_disk(disk_state to) { parts_->storage.set(to); }
 
+void node::set_disk_delay(duration delay) { parts_->storage.set_delay(delay); }
+
+void node::set_bandwidth(std::uint64_t bytes_per_second) {
+  parts_->run.network.inbound(parts_->address).bytes_per_second = bytes_per_second;
+}
+
 void node::set_drift(std::int32_t millionths) {
   if (millionths < -drift_ppm_max || millionths > drift_ppm_max) {
     throw error(errc::bad_argument, "a drift of " + std::to_string(millionths) +

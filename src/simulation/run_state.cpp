@@ -352,6 +352,7 @@ void run_state::heal() {
     each->inside().store_link = database_state::good;
     each->resume();
     each->set_disk(disk_state::good);
+    each->set_disk_delay({});
     each->set_drift(0);
     each->set_wall_clock_error({});
     each->slow_down(1);

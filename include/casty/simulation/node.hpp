@@ -112,6 +112,12 @@ class node {
   /// @throws  `casty::error` with bad_argument if the node is up.
   void restore_disk(const disk_image& image, disk_parts parts = disk_parts::everything);
   void set_disk(disk_state to);
+  /// Adds this time to each operation of the disk, also to the one in progress, until the next call
+  /// or `cluster::heal`. With `duration::max()`, the disk hangs.
+  void set_disk_delay(duration delay);
+  /// Limits the traffic to this machine, until the next call or `cluster::heal`. All senders share
+  /// the bandwidth, except on a link with the fault `slow_link`. 0: no limit.
+  void set_bandwidth(std::uint64_t bytes_per_second);
   /// Makes the clock of the machine run faster by this many parts per million, or slower if
   /// negative. Also applies to later processes.
   ///

@@ -241,6 +241,7 @@ std::string admin::status(duration now) const {
        {"has_log_store", json_bool(driver_.has_store())},
        {"is_member", json_bool(is_member)},
        {"may_act", json_bool(is_member && now < core->may_act_until())},
+       {"is_ready", json_bool(!unreadiness(now, obstacles(now)))},
        {"leader", leader},
        {"members", json_array(members)},
        {"shards", json_array(is_member ? describe_shards() : std::vector<std::string>())},
