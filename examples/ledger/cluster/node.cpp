@@ -90,12 +90,19 @@ casty::clustered_actor_system start_system(const casty::cluster_options& options
 
 struct reader_changed {};
 
+// No account begins empty because the file of another node opens late. `set_ready` ends that wait.
+casty::cluster_options settings_in(const node_options& options) {
+  casty::cluster_options settings = casty::cluster_options_of(casty::load_config(options.config));
+  settings.waits_for_started = true;
+  return settings;
+}
+
 class ledger_node {
  public:
   ledger_node(const node_options& options, signals& stopped)
       : options_(options),
         stopped_(stopped),
-        settings_(casty::cluster_options_of(casty::load_config(options.config))),
+        settings_(settings_in(options)),
         journal_(share_journal(options.run.journal.value_or(journal_place()))),
         system_(start_system(settings_, stopped)),
         observer_(system_),

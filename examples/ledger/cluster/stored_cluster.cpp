@@ -28,7 +28,8 @@ casty::cluster_options reading_node_options(unsigned number, unsigned nodes) {
                                  .host = loopback_host(),
                                  .port = loopback_port(number),
                                  .workers = 1,
-                                 .log = casty::log_level::error};
+                                 .log = casty::log_level::error,
+                                 .waits_for_started = true};
   for (unsigned each = 1; each <= nodes; ++each) {
     options.seed_nodes.push_back(loopback_address(each));
   }
