@@ -49,8 +49,9 @@ duration store_election::stands_at(log_id leader) const noexcept {
   const bool is_vacant = leader == 0 || leader == self_;
   duration earliest = std::max(*steady_since_ + timing_.lease,
                                beat_seen_at_ + (is_vacant ? duration() : timing_.lease));
-  if (resigned_at_) {
-    earliest = std::max(earliest, *resigned_at_ + timing_.lease);
+  // It would not give way again, so two nodes of a smaller side must not take turns.
+  if (resigned_at_ && earliest < *resigned_at_ + resignation_interval) {
+    earliest = std::max(earliest, std::max(*resigned_at_, beat_seen_at_) + timing_.lease);
   }
   const log_member* const own = find(self_);
   const bool is_preferred = own == nullptr ? members_.empty() : !own->is_leaving;
