@@ -165,9 +165,9 @@ void follower::send_records(std::vector<streams::record_ptr> records, std::uint6
 void follower::note_pace() {
   if (is_lagging()) {
     peer().replies.fail(context_->tick);
-  } else if (lag_ticks_ >= late_ticks) {
+  } else if (lag_ticks_ + 1 >= late_ticks) {  // the first tick only sets the mark
     peer().replies.late(context_->tick, lag_ticks_);
-  } else if (!is_awaited() && silent_ticks_ > late_ticks + context_->write_ticks &&
+  } else if (!is_awaited() && silent_ticks_ >= late_ticks + context_->write_ticks &&
              peer().replies.is_on_trial(context_->tick)) {
     peer().replies.late(context_->tick, silent_ticks_);
   }
