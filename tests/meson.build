@@ -228,6 +228,8 @@ unit_tests = {
     'cluster/system_start.cpp',
   ],
   'replication': [
+    'cluster/services/leave_watch.cpp',
+    'cluster/services/member_answers.cpp',
     'replication/chosen_options.cpp',
     'replication/history.cpp',
     'replication/host_rules.cpp',
@@ -683,7 +685,10 @@ if libcrypto.found() and libssl.found() and not sanitized
       cpp_args: '-w',
       include_directories: [private, include_directories('.')],
       link_with: doctest_main,
-      objects: [unit_objects['remote'], unit_objects['node'], unit_objects['consensus']],
+      objects: [
+        unit_objects['remote'], unit_objects['node'], unit_objects['consensus'],
+        unit_objects['ddata'],
+      ],
       dependencies: [casty_observe_dep, doctest, libcrypto, libssl],
       override_options: unoptimized,
     ),

@@ -6,6 +6,8 @@
 #include <doctest/doctest.h>
 
 #include "cluster/state/copy_table.hpp"
+#include "support/copies_losses.hpp"
+#include "support/copies_scenarios.hpp"
 #include "support/replicated_operations.hpp"
 #include "support/replicated_races.hpp"
 #include "support/replicated_scenarios.hpp"
@@ -22,6 +24,7 @@ namespace {
 
 using namespace support::replicated;
 using support::detection;
+namespace copies = support::copies;
 
 // A primary has one open proposal, and learns its end. So no run has an outdated one.
 simulation::report run_outdated_proposal(std::uint64_t /*seed*/) {
@@ -46,7 +49,11 @@ TEST_CASE("replication/replicator: each planted bug breaks a promise within 500 
       detection{run_failing_owners, 1},       detection{run_failing_owners, 1},
       detection{run_failing_owners, 1},       detection{run_incomplete_successor, 2},
       detection{run_failing_stores, 1},       detection{run_restarts, 13},
-      detection{run_failing_owners, 4},       detection{run_failing_owners, 30}};
+      detection{run_failing_owners, 4},       detection{run_failing_owners, 30},
+      detection{copies::run_lost_disk, 1},    detection{copies::run_late_files, 1},
+      detection{copies::run_forks, 1},        detection{copies::run_rolling_update, 1},
+      detection{copies::run_partition, 1},    detection{copies::run_slow_parts, 1},
+      detection{copies::run_slow_parts, 1},   detection{copies::run_slow_parts, 1}};
 
   support::detect_each(detections, casty::replication::planted_bugs,
                        casty::replication::planted_bug);

@@ -78,7 +78,7 @@ BUGS = {
         ("if (own_->is_verified() &&", "if ((BUG || own_->is_verified()) &&"),
     ],
     "a new cluster ignores the store list": [
-        ("absent != 0) {", "!BUG && absent != 0) {"),
+        ("if (absent == 0) {", "if (BUG || absent == 0) {"),
     ],
     "a replica acknowledges before its write": [
         (
@@ -89,6 +89,30 @@ BUGS = {
     ],
     "a read in a batch replies before the write": [
         ("if (!is_open() && made.records", "if ((BUG || !is_open()) && made.records"),
+    ],
+    "the floor never rises": [
+        ("settings.wants_floor && eligible", "!BUG && settings.wants_floor && eligible"),
+    ],
+    "a shard without a list waits for no answer": [
+        ("if (!has_list && !each.counts", "if (!BUG && !has_list && !each.counts"),
+    ],
+    "a second history is erased": [
+        ("if (!is_other_history(state_, other))", "if (BUG || !is_other_history(state_, other))"),
+    ],
+    "a node is ready without its copies": [
+        ("if (!type.is_host || type.was_ready)", "if (BUG || !type.is_host || type.was_ready)"),
+    ],
+    "the smaller side shrinks a set": [
+        ("if (majority == change_result::applied)", "if (BUG || majority != change_result::none)"),
+    ],
+    "a slow disk keeps its shards": [
+        ("context_->steps_back && at <", "!BUG && context_->steps_back && at <"),
+    ],
+    "a slow copy returns without a trial": [
+        ("  return is_needed_ ||", "  return BUG || is_needed_ ||"),
+    ],
+    "a catch-up has no window": [
+        ("sent_ - taken_ >= window_)", "(!BUG && sent_ - taken_ >= window_))"),
     ],
 }
 

@@ -254,13 +254,16 @@ void node_copies::review() {
   if (state == nullptr) {
     return;
   }
+  const auto expires = [](const operator_order& each) {
+    return each.action != operator_order::verb::forget;
+  };
   bool may_change = std::ranges::any_of(state->get().copies, [](const auto& each) {
     return std::ranges::find(each.second.rows, 0, &copy_row::version) != each.second.rows.end();
   });
   for (auto& [name, type] : types_) {
     update_view(name, type);
     may_change = may_change || std::ranges::any_of(type.head.awaited, &awaited_node::may_come) ||
-                 !type.head.orders.empty();
+                 std::ranges::any_of(type.head.orders, expires);
   }
   if (may_change) {
     review_after(answers_interval);
