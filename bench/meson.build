@@ -20,6 +20,7 @@ bench_programs = [
   'micro/keeps_behavior.cpp',
   'micro/linear_time.cpp',
   'micro/memory_returned.cpp',
+  'micro/open_file.cpp',
   'micro/persist_memory.cpp',
   'micro/persist_sqlite.cpp',
   'micro/ping_pong.cpp',

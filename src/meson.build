@@ -57,6 +57,7 @@ core_sources = postgres_sources + [
   'persistence/projection.cpp',
   'persistence/sqlite/database.cpp',
   'persistence/sqlite/file_backup.cpp',
+  'persistence/sqlite/file_check.cpp',
   'persistence/sqlite/file_journal.cpp',
   'persistence/sqlite/file_lock.cpp',
   'persistence/sqlite/store.cpp',

@@ -219,6 +219,7 @@ unit_tests = {
     'cluster/services/node_barriers.cpp',
     'cluster/services/node_copies.cpp',
     'cluster/services/node_shards.cpp',
+    'cluster/services/outside_lists.cpp',
     'cluster/services/program_versions.cpp',
     'cluster/services/shard_allocator.cpp',
     'cluster/state/cluster_state.cpp',
@@ -336,7 +337,9 @@ unit_tests = {
   'journal': [
     'persistence/grouped_journal.cpp',
     'persistence/memory_journal.cpp',
+    'persistence/opening_files.cpp',
     'persistence/sqlite/file_backup.cpp',
+    'persistence/sqlite/file_check.cpp',
     'persistence/sqlite/file_journal.cpp',
     'persistence/sqlite/file_lock.cpp',
     'persistence/sqlite/stream_file.cpp',

@@ -12,6 +12,7 @@
 #include "persistence/checksum.hpp"
 #include "persistence/sqlite/database.hpp"
 #include "persistence/write_ahead_log.hpp"
+#include "runtime/services/watched_thread.hpp"
 
 namespace casty::consensus {
 
@@ -278,7 +279,16 @@ sqlite_storage::sqlite_storage(const std::string& path, disk_thread& thread, dam
   open();
 }
 
-sqlite_storage::~sqlite_storage() = default;
+// Closing the file syncs it, and the disk may hang.
+sqlite_storage::~sqlite_storage() {
+  try {
+    const casty::detail::watched_thread closing(
+        casty::detail::disk_step_timeout,
+        [file = std::move(file_)](casty::detail::thread_progress& /*progress*/) {});
+  } catch (const std::exception&) {
+    return;  // without another thread, this one has closed the file
+  }
+}
 
 void sqlite_storage::open() {
   try {

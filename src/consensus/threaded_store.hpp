@@ -22,9 +22,9 @@ class threaded_store final : public log_store {
   void send(store_request request, std::function<void(const store_reply&)> done) override {
     const auto reply = std::make_shared<store_reply>();
     thread_.run(
-        [this, reply, request = std::move(request)] {
+        [client = client_, reply, request = std::move(request)] {
           try {
-            *reply = client_->execute(request);
+            *reply = client->execute(request);
           } catch (const std::exception& failed) {
             reply->failure = in_one_line(failed.what());
           }
@@ -41,7 +41,7 @@ class threaded_store final : public log_store {
     return text;
   }
 
-  std::unique_ptr<store_client> client_;
+  std::shared_ptr<store_client> client_;
   net::blocking_thread thread_;
 };
 

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <chrono>
 #include <condition_variable>
 #include <cstddef>
 #include <cstdint>
@@ -16,7 +17,6 @@
 #include <optional>
 #include <span>
 #include <string>
-#include <thread>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -26,11 +26,12 @@
 #include "persistence/numbers.hpp"
 #include "persistence/returning_writers.hpp"
 #include "persistence/store_requests.hpp"
+#include "runtime/services/watched_thread.hpp"
 
 namespace casty::detail {
 
-/// The queue of operations, and the loop of the thread that empties it. The thread shares
-/// ownership, because it may outlive the journal.
+/// The queue of operations, and the loop of the thread that empties it. The thread owns
+/// it, because it may outlive the journal.
 ///
 /// @tparam Store  Used only by the writer's thread, once it is constructed. `run(request)` returns
 ///                the reply to each kind of request, and is called between `begin()` and
@@ -53,6 +54,8 @@ namespace casty::detail {
 ///                - `work_in_background()` is called between transactions, while
 ///                  `has_background_work(is_ending)`. If it throws, the journal refuses all later
 ///                  operations. Such a journal calls `give_up_background_work(status)` instead.
+///                  An idle writer asks again at `background_deadline()`, if there is one.
+///                - `step_timeout()` and `report_to(progress)`, for a store whose calls may hang.
 template <class Store>
 class group_writer {
  public:
@@ -75,24 +78,36 @@ class group_writer {
     }
   }
 
-  // Ends the loop after all operations that were put before.
+  // Ends the loop after all operations that were put before. The thread may destroy this object as
+  // soon as the mutex is free.
   void end() {
-    {
-      const std::lock_guard lock(mutex_);
-      ends_ = true;
-    }
+    const std::lock_guard lock(mutex_);
+    ends_ = true;
     if constexpr (requires { store_.end(); }) {
       store_.end();
     }
     changed_.notify_one();
   }
 
-  void write() {
+  [[nodiscard]] std::chrono::milliseconds step_timeout() const noexcept {
+    if constexpr (requires { store_.step_timeout(); }) {
+      return store_.step_timeout();
+    }
+    return std::chrono::milliseconds::max();
+  }
+
+  void write(thread_progress& progress) {
+    if constexpr (requires { store_.report_to(progress); }) {
+      store_.report_to(progress);
+    }
     for (bool is_busy = work_in_background();; is_busy = work_in_background()) {
+      const bool is_ending = has_ended();
+      progress.become_idle();
       batch taken = take(!is_busy);
+      progress.begin_step();
       if (!taken.empty()) {
         run_transactions(taken);
-      } else if (!is_busy) {
+      } else if (!is_busy && is_ending) {
         return;
       }
     }
@@ -212,12 +227,24 @@ class group_writer {
     return false;
   }
 
+  [[nodiscard]] std::optional<std::chrono::steady_clock::time_point> background_deadline() const {
+    if constexpr (requires { store_.background_deadline(); }) {
+      return is_broken_ ? std::nullopt : store_.background_deadline();
+    }
+    return std::nullopt;
+  }
+
   [[nodiscard]] batch take(bool waits) {
     if (waits) {
       returns_.wait();
     }
     std::unique_lock lock(mutex_);
-    changed_.wait(lock, [this, waits] { return !waits || ends_ || !waiting_.empty(); });
+    const auto is_ready = [this, waits] { return !waits || ends_ || !waiting_.empty(); };
+    if (const auto deadline = background_deadline()) {
+      changed_.wait_until(lock, *deadline, is_ready);
+    } else {
+      changed_.wait(lock, is_ready);
+    }
     const auto count = std::min(waiting_.size(), group_max_);
     const auto last = waiting_.begin() + static_cast<long>(count);
     batch taken(std::make_move_iterator(waiting_.begin()), std::make_move_iterator(last));
@@ -308,19 +335,10 @@ class grouped_journal : public event_journal, public commit_counter {
  public:
   template <class... Arguments>
   explicit grouped_journal(std::size_t group_max, const Arguments&... arguments)
-      : writer_(std::make_shared<group_writer<Store>>(group_max, arguments...)),
-        thread_([writer = writer_] { writer->write(); }) {}
-  // Returns when all operations that were called before are done. A user may release the journal
-  // while it replies, on the writer's own thread. That thread cannot wait for itself, so the
-  // operations are done soon after.
-  ~grouped_journal() override {
-    writer_->end();
-    if (thread_.get_id() == std::this_thread::get_id()) {
-      thread_.detach();
-    } else {
-      thread_.join();
-    }
-  }
+      : grouped_journal(std::make_unique<group_writer<Store>>(group_max, arguments...)) {}
+  // Returns when all operations that were called before are done, and the store is closed. Both
+  // happen later if the disk hangs, or if a reply releases the journal on the writer's own thread.
+  ~grouped_journal() override { writer_->end(); }
 
   void persist(std::string_view entity, std::uint64_t previous, std::vector<stored_value> events,
                reply_to<journal_status> done) override {
@@ -376,8 +394,13 @@ class grouped_journal : public event_journal, public commit_counter {
   [[nodiscard]] group_writer<Store>& writer() const noexcept { return *writer_; }
 
  private:
-  std::shared_ptr<group_writer<Store>> writer_;
-  std::thread thread_;
+  explicit grouped_journal(std::unique_ptr<group_writer<Store>> made)
+      : writer_(made.get()),
+        thread_(writer_->step_timeout(),
+                [owned = std::move(made)](thread_progress& progress) { owned->write(progress); }) {}
+
+  group_writer<Store>* writer_;
+  watched_thread thread_;
 };
 
 }  // namespace casty::detail

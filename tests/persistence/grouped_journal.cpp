@@ -1,5 +1,6 @@
 #include "persistence/grouped_journal.hpp"
 
+#include <chrono>
 #include <future>
 #include <memory>
 #include <type_traits>
@@ -63,6 +64,38 @@ TEST_CASE(
   // The journal still completes the operations that were requested.
   state.closed.get_future().wait();
   CHECK(state.commits == 3);
+}
+
+// Its commits and its end wait for the disk.
+struct hanging : letting_go {
+  hanging(shared_state* shared, std::shared_future<void> resumed)
+      : letting_go(shared), disk(std::move(resumed)) {
+    held = {};
+  }
+  ~hanging() { disk.wait(); }
+
+  [[nodiscard]] static std::chrono::milliseconds step_timeout() noexcept { return {}; }
+  void sent() const { disk.wait(); }
+
+  std::shared_future<void> disk;
+};
+
+TEST_CASE("persistence/grouped_journal: the destructor returns while a commit or the close hangs") {
+  for (const int operations : {0, 3}) {
+    shared_state state;
+    std::promise<void> resume;
+    {
+      grouped_journal<hanging> journal(1, &state, resume.get_future().share());
+      for (int each = 0; each < operations; ++each) {
+        journal.delete_to("a", 1, casty::ignored);
+      }
+    }
+
+    resume.set_value();
+
+    state.closed.get_future().wait();
+    CHECK(state.commits == operations);
+  }
 }
 
 }  // namespace

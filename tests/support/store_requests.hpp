@@ -30,6 +30,19 @@ inline consensus::shared_bytes patterned_bytes(std::size_t count, std::size_t fi
   return std::make_shared<const std::vector<std::byte>>(std::move(bytes));
 }
 
+inline void check_store_lists(consensus::store_client& store) {
+  using namespace consensus;
+  const std::string type = "it's/\\\xff";
+  const std::string bytes("a\0\xff", 3);
+  CHECK(store.execute(read_list{type}).list.empty());
+  CHECK(store.execute(keep_list{type, 5, "first"}).is_written);
+  CHECK(store.execute(keep_list{type, UINT64_MAX, "higher"}).is_written);
+  CHECK(store.execute(keep_list{type, UINT64_MAX, bytes}).is_written);
+  CHECK_FALSE(store.execute(keep_list{type, 6, "lower"}).is_written);
+  CHECK(store.execute(keep_list{"orders", 0, "other"}).is_written);
+  CHECK(store.execute(read_list{type}).list == bytes);
+}
+
 /// @param store  Is empty.
 inline void check_store_requests(consensus::store_client& store) {
   using namespace consensus;
@@ -41,6 +54,7 @@ inline void check_store_requests(consensus::store_client& store) {
   const log_head first{.cluster_id = UINT64_MAX, .last = 1, .hash = top, .beat = 7};
   const shared_bytes small = patterned_bytes(300, 0);
   const shared_bytes large = patterned_bytes(std::size_t{2} << 20U, 1);
+  check_store_lists(store);
   CHECK(read(0).head == log_head());
   CHECK_FALSE(writes(append_entry{first, small, 2}));
   REQUIRE(writes(replace_log{0, first, small}));
@@ -75,6 +89,7 @@ inline void check_store_requests(consensus::store_client& store) {
   CHECK(*read(150).snapshot == *small);
   CHECK(read(200).entries.empty());
   CHECK_FALSE(writes(renew_lead{.lead = 2, .beat = 12}));
+  CHECK(store.execute(read_list{"orders"}).list == "other");
 }
 
 /// Of the threads that append the same entry at once, one succeeds.

@@ -22,6 +22,7 @@ inline void check_description(const stream_client& client, const store_model& mo
   REQUIRE(description.status.detail == "");
   REQUIRE(description.id == id);
   REQUIRE((description.list == model.list));
+  REQUIRE((description.histories == model.history_states()));
   for (std::uint32_t shard = 0; shard < model.copies.size(); ++shard) {
     REQUIRE((description.copies[shard] == model.copies[shard].state()));
   }
@@ -127,6 +128,21 @@ inline void check_whole_store(const stream_client& client, const store_model& mo
   }
 }
 
+/// Takes each history back, and compares its content.
+inline void check_histories(const stream_client& client, store_model model,
+                            streams::store_id id = 7) {
+  for (const auto& [shard, kept] : model.history_states()) {
+    for (const auto& [number, state] : kept) {
+      const streams::stream_change change{
+          .kind = streams::change_kind::take_back, .shard = shard, .history = number};
+      REQUIRE(client.begin_write({{{streams::change_kind::erase, shard}, change}}).get().detail ==
+              "");
+      model.apply(change);
+      check_whole_store(client, model, id);
+    }
+  }
+}
+
 inline void check_random_query(const stream_client& client, const store_model& model,
                                random_changes& random) {
   const auto shard = static_cast<std::uint32_t>(random.below(model.copies.size()));
@@ -162,6 +178,12 @@ inline void check_random_query(const stream_client& client, const store_model& m
     wrong.kind = streams::change_kind::truncate;
     wrong.end = copy.visible_end() - 1;
   }
+  if (random.below(3) == 0) {
+    const auto& kept = model.histories[0];
+    const bool takes_back = kept.empty() || (copy.end != 0 && random.below(2) == 0);
+    wrong.kind = takes_back ? streams::change_kind::take_back : streams::change_kind::set_aside;
+    wrong.history = kept.empty() ? 1 : kept.begin()->first;
+  }
   write.changes.push_back(wrong);
   return write;
 }
@@ -196,6 +218,8 @@ inline void check_conformance(std::uint64_t seed, unsigned steps, unsigned steps
     }
   }
   check_whole_store(*client, model);
+  check_histories(*client, model);
+  REQUIRE(client->write({streams::change_kind::set_aside}).failure == casty::errc::bad_argument);
 }
 
 }  // namespace support

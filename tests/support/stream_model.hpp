@@ -9,6 +9,7 @@
 #include <random>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "support/stream_client.hpp"
@@ -128,6 +129,33 @@ struct copy_view {
 struct store_model {
   std::vector<copy_model> copies = std::vector<copy_model>(stream_client::default_shards);
   streams::store_list list;
+  std::map<std::uint32_t, std::map<std::uint64_t, copy_model>> histories;  // by shard and number
+
+  void apply(const streams::stream_change& change) {
+    copy_model& copy = copies[change.shard];
+    switch (change.kind) {
+      case streams::change_kind::set_aside:
+        histories[change.shard][change.history] = std::exchange(copy, {});
+        break;
+      case streams::change_kind::take_back:
+        copy = histories[change.shard].at(change.history);
+        [[fallthrough]];
+      case streams::change_kind::discard:
+        histories[change.shard].erase(change.history);
+        break;
+      default:
+        copy.apply(change);
+    }
+  }
+  [[nodiscard]] std::map<std::uint32_t, streams::side_histories> history_states() const {
+    std::map<std::uint32_t, streams::side_histories> states;
+    for (const auto& [shard, kept] : histories) {
+      for (const auto& [number, copy] : kept) {
+        states[shard][number] = copy.state();
+      }
+    }
+    return states;
+  }
 };
 
 /// Makes the changes that a replicator could make, also those of a copy that catches up.
@@ -147,16 +175,42 @@ class random_changes {
     streams::store_write made;
     for (std::uint64_t left = below(4); left != 0; --left) {
       const auto shard = static_cast<std::uint32_t>(below(model.copies.size()));
+      if (below(15) == 0) {
+        change_histories(shard, model, made);
+        if (below(2) == 0) {
+          continue;
+        }
+      }
       made.changes.push_back(change(shard, model.copies[shard]));
       model.copies[shard].apply(made.changes.back());
     }
     if (below(10) == 0) {
-      made.list = model.list = {random_(), {random_(), random_()}, {random_()}};
+      made.list = model.list = {random_(),
+                                {random_(), random_()},
+                                {random_()},
+                                std::string(below(3) * 100, static_cast<char>(below(3)))};
     }
     return made;
   }
 
  private:
+  void change_histories(std::uint32_t shard, store_model& model, streams::store_write& write) {
+    const auto add = [&](streams::change_kind kind, std::uint64_t history) {
+      write.changes.push_back({.kind = kind, .shard = shard, .history = history});
+      model.apply(write.changes.back());
+    };
+    const auto& kept = model.histories[shard];
+    if (below(5) == 0) {
+      add(streams::change_kind::discard, kept.empty() ? 1 : kept.begin()->first);
+      return;
+    }
+    add(streams::change_kind::set_aside, kept.contains(UINT64_MAX) ? random_() | 1U : UINT64_MAX);
+    if (below(3) != 0) {
+      add(streams::change_kind::take_back,
+          below(2) == 0 ? kept.begin()->first : kept.rbegin()->first);
+    }
+  }
+
   [[nodiscard]] streams::stream_change change(std::uint32_t shard, const copy_model& copy) {
     if (below(80) == 0) {
       return {streams::change_kind::erase, shard};

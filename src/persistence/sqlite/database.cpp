@@ -194,6 +194,17 @@ void database::keep_log_at_close() noexcept {
   ::sqlite3_db_config(open_.get(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, static_cast<int*>(nullptr));
 }
 
+void database::report_to(detail::thread_progress& progress) noexcept {
+  constexpr int instructions = 1000;
+  ::sqlite3_progress_handler(
+      open_.get(), instructions,
+      [](void* handle) {
+        static_cast<detail::thread_progress*>(handle)->begin_step();
+        return 0;
+      },
+      &progress);
+}
+
 // `stat` also asks for the times of the file. Since Linux 6.13, the next write then changes the
 // inode, which slows down its sync. `stat` remains for sandboxes that forbid `statx`.
 database::placed_file database::file_at(const char* path) {
@@ -270,6 +281,27 @@ std::string_view execution::text(int column) const noexcept {
 byte_view execution::bytes(int column) const noexcept {
   const auto* first = static_cast<const std::byte*>(::sqlite3_column_blob(prepared(), column));
   return {first, static_cast<std::size_t>(::sqlite3_column_bytes(prepared(), column))};
+}
+
+// SQLite's `quote` ends a text at a null character.
+std::string execution::literals_from(int first) const {
+  constexpr std::string_view hex_digits = "0123456789abcdef";
+  std::string list;
+  for (int column = first; column < ::sqlite3_column_count(prepared()); ++column) {
+    list += column == first ? "" : ", ";
+    const int type = ::sqlite3_column_type(prepared(), column);
+    if (type != SQLITE_TEXT && type != SQLITE_BLOB) {
+      list += std::to_string(number(column));
+      continue;
+    }
+    list += "x'";
+    for (const std::byte each : bytes(column)) {
+      list += hex_digits[std::to_integer<unsigned>(each) / 16];
+      list += hex_digits[std::to_integer<unsigned>(each) % 16];
+    }
+    list += type == SQLITE_TEXT ? "' || ''" : "'";
+  }
+  return list;
 }
 
 }  // namespace casty::sqlite

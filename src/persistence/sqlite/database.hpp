@@ -59,6 +59,8 @@ class database {
   [[nodiscard]] bool is_log_damaged() const;
   /// Closing the connection neither writes the log to the file, nor deletes it.
   void keep_log_at_close() noexcept;
+  /// A long transaction begins new steps while it advances.
+  void report_to(detail::thread_progress& progress) noexcept;
   /// Remembers which files are at the paths of the database and of its log.
   void remember_files();
   /// @throws  `failure`, a final one, if one of these files was deleted, moved or replaced since.
@@ -134,6 +136,8 @@ class execution {
   /// Valid until the next step.
   [[nodiscard]] std::string_view text(int column) const noexcept;
   [[nodiscard]] byte_view bytes(int column) const noexcept;
+  /// This column and all later ones, as a list in SQL.
+  [[nodiscard]] std::string literals_from(int first) const;
 
  private:
   [[nodiscard]] sqlite3_stmt* prepared() const noexcept { return statement_->prepared_.get(); }

@@ -117,9 +117,10 @@ store::store(const std::string& path, const sqlite_options& options, const char*
              const stream_limits& limits)
     : file_(path, vfs),
       streams_(file_, limits),
+      check_(file_),
       checkpoint_at_(log_pages_max),
       waits_for_disk_(options.waits_for_disk) {
-  prepare_file(options);
+  prepare_file(options, limits);
   if (vfs == nullptr) {  // otherwise the paths are not of this machine
     file_.remember_files();
   }
@@ -128,7 +129,7 @@ store::store(const std::string& path, const sqlite_options& options, const char*
 }
 
 // Checks that the file belongs to casty, before anything is written.
-void store::prepare_file(const sqlite_options& options) {
+void store::prepare_file(const sqlite_options& options, const stream_limits& limits) {
   file_.execute("PRAGMA locking_mode = EXCLUSIVE");
   const bool is_empty = file_.number("SELECT count(*) FROM sqlite_schema") == 0;
   const std::int64_t owner = file_.number("PRAGMA application_id");
@@ -152,6 +153,14 @@ void store::prepare_file(const sqlite_options& options) {
                                        : "PRAGMA synchronous = NORMAL");
   if (owner != application_id) {
     make_tables();
+  } else if (file_.number("PRAGMA page_count") * file_.number("PRAGMA page_size") >
+             limits.checked_at_once_bytes) {
+    file_.execute("PRAGMA cell_size_check = ON");  // operations may reach a page before the check
+    // The first pages of these tables are at the beginning of the file.
+    file_.execute(
+        "SELECT min(id) FROM types; SELECT min(id) FROM entities; SELECT min(position) FROM "
+        "events");
+    check_.start_after(limits.check_delay);
   } else if (const std::string found = file_.text("PRAGMA quick_check(1)"); found != "ok") {
     throw failure(errc::corrupt, file_.path() + ": " + found, true);
   }
@@ -159,7 +168,16 @@ void store::prepare_file(const sqlite_options& options) {
   file_.execute("BEGIN IMMEDIATE; COMMIT");  // takes the lock, and keeps it
 }
 
-void store::begin() { sql_->begin.bind().step(); }
+void store::begin_step() noexcept {
+  if (progress_ != nullptr) {
+    progress_->begin_step();
+  }
+}
+
+void store::begin() {
+  begin_step();
+  sql_->begin.bind().step();
+}
 
 // Events are acknowledged after this check, so the next process will find them.
 void store::commit() {
@@ -173,8 +191,15 @@ void store::commit() {
 }
 
 void store::work_in_background() {
+  begin_step();
   if (streams_.has_backups()) {
     return streams_.continue_backup();
+  }
+  if (check_.is_due()) {
+    if (const std::optional<error> damage = check_.step()) {
+      streams_.set_damaged(*damage);
+    }
+    return;
   }
   try {
     begin();
@@ -197,6 +222,7 @@ void store::after_commit() {
   if (file_.log_pages() < checkpoint_at_) {
     return;
   }
+  begin_step();
   bool is_done = false;
   try {
     is_done = file_.checkpoint();

@@ -2,7 +2,9 @@
 /// The tables of a journal in SQLite, and the operations on them.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -12,6 +14,7 @@
 #include "casty/persistence/sqlite_journal.hpp"
 #include "persistence/grouped_journal.hpp"
 #include "persistence/sqlite/database.hpp"
+#include "persistence/sqlite/file_check.hpp"
 #include "persistence/sqlite/stream_file.hpp"
 
 namespace casty::sqlite {
@@ -53,12 +56,24 @@ class store {
     return streams_.num_shards_of(type);
   }
 
-  /// Backups and the deletion of erased streams. That deletion does not delay the end.
+  /// Backups, the deletion of erased streams, and the check. Only backups delay the end.
   [[nodiscard]] bool has_background_work(bool is_ending) const noexcept {
-    return streams_.has_backups() || (!is_ending && streams_.has_erased_rows());
+    return streams_.has_backups() ||
+           (!is_ending && (streams_.has_erased_rows() || check_.is_due()));
+  }
+  [[nodiscard]] std::optional<file_check::clock::time_point> background_deadline() const noexcept {
+    return check_.deadline();
   }
   void work_in_background();
   void give_up_background_work(const journal_status& status) { streams_.fail_backups(status); }
+
+  [[nodiscard]] static std::chrono::milliseconds step_timeout() noexcept {
+    return detail::disk_step_timeout;
+  }
+  void report_to(detail::thread_progress& progress) noexcept {
+    progress_ = &progress;
+    file_.report_to(progress);
+  }
 
   void begin();
   void commit();
@@ -74,7 +89,8 @@ class store {
     std::uint64_t last;  // the number of its last event
   };
 
-  void prepare_file(const sqlite_options& options);
+  void prepare_file(const sqlite_options& options, const stream_limits& limits);
+  void begin_step() noexcept;
   void make_tables();
   [[nodiscard]] known_entity* find(std::string_view name);
   [[nodiscard]] known_entity& find_or_make(std::string_view name);
@@ -92,6 +108,8 @@ class store {
 
   database file_;
   stream_file streams_;
+  file_check check_;
+  detail::thread_progress* progress_ = nullptr;
   int checkpoint_at_;  // pages in the log
   bool waits_for_disk_;
   bool has_list_ = false;  // the transaction writes a store list

@@ -94,6 +94,9 @@ void stream_file::create_tables() {
 }
 
 stream_tables* stream_file::tables() {
+  if (damage_) {
+    throw error(*damage_);
+  }
   if (has_tables_ && tables_ == nullptr) {
     tables_ = std::make_unique<stream_tables>(file_, limits_);
     publish_num_shards();

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -66,6 +67,9 @@ class stream_file {
   /// 0 if the file has no store of this type.
   [[nodiscard]] std::uint32_t num_shards_of(std::string_view type) const;
 
+  /// All later operations fail with this error.
+  void set_damaged(const error& damage) { damage_ = damage; }
+
   void create_tables();
   [[nodiscard]] streams::store_description run(const describe_store& request);
   [[nodiscard]] journal_status run(const write_store& request);
@@ -114,6 +118,7 @@ class stream_file {
   bool has_new_store_ = false;
   bool deletes_erased_rows_ = true;
   bool is_deleting_ = false;
+  std::optional<error> damage_;
   std::unique_ptr<stream_tables> tables_;
   std::deque<queued_backup> backups_;
   std::unique_ptr<file_backup> backup_;  // of the first of `backups_`

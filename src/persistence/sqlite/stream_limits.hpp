@@ -3,7 +3,9 @@
 /// format. Tests use small ones; bench/micro/stream_store.cpp measures the defaults.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
+#include <cstdint>
 
 namespace casty::sqlite {
 
@@ -20,6 +22,10 @@ struct stream_limits {
   std::size_t places_per_run = 32;
   /// A backup copies, and the removal of an erased stream deletes, so much between two commits.
   std::size_t step_bytes = std::size_t{1} << 20U;
+  /// A file up to this size is checked when it is opened, and a larger one in the background.
+  std::int64_t checked_at_once_bytes = std::int64_t{4} << 20U;
+  /// The check in the background leaves the disk to the start of the program for this time.
+  std::chrono::milliseconds check_delay = std::chrono::seconds(1);
 };
 
 }  // namespace casty::sqlite

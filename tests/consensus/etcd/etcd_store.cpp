@@ -184,4 +184,20 @@ TEST_CASE("consensus/etcd_store: an endpoint that is not a URL is refused, witho
   CHECK(has(refusal_of({.endpoints = {"http://etcd:1"}, .ca = "ca.pem"}), "begin it with https"));
 }
 
+TEST_CASE("consensus/etcd_store: the documented deletion of the log keeps the lists") {
+  const etcd_server server;
+  const auto store = consensus::connect_to_etcd({.endpoints = {server.url()}}, "bank");
+  support::check_store_requests(*store);
+
+  // From /casty/bank/ to /casty/bank/types/
+  server.post("kv/deleterange",
+              R"({"key": "L2Nhc3R5L2Jhbmsv", "range_end": "L2Nhc3R5L2JhbmsvdHlwZXMv"})");
+
+  CHECK(store->execute(consensus::read_log{}).head == consensus::log_head());
+  CHECK(store->execute(consensus::read_list{"orders"}).list == "other");
+  // From /casty/bank/ to /casty/bank0
+  server.post("kv/deleterange", R"({"key": "L2Nhc3R5L2Jhbmsv", "range_end": "L2Nhc3R5L2Jhbmsw"})");
+  CHECK(store->execute(consensus::read_list{"orders"}).list.empty());
+}
+
 }  // namespace

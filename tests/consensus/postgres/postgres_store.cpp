@@ -82,4 +82,18 @@ TEST_CASE(
   CHECK(reply.server != server);
 }
 
+TEST_CASE("consensus/postgres_store: the documented deletion of the log keeps the lists") {
+  const support::postgres_server server;
+  support::pg::administrator owner(server.conninfo());
+  const auto store = consensus::connect_to_postgres(server.conninfo(), "bank");
+  support::check_store_requests(*store);
+
+  owner.run("DELETE FROM casty_cluster.heads WHERE name = 'bank'");
+
+  CHECK(store->execute(consensus::read_log{}).head == consensus::log_head());
+  CHECK(store->execute(consensus::read_list{"orders"}).list == "other");
+  owner.run("DELETE FROM casty_cluster.heads WHERE starts_with(name, 'bank/types/')");
+  CHECK(store->execute(consensus::read_list{"orders"}).list.empty());
+}
+
 }  // namespace

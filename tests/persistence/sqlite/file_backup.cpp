@@ -27,7 +27,7 @@ TEST_CASE_FIXTURE(stream_files, "persistence/sqlite/file_backup: all stores get 
   REQUIRE(orders.describe(8).id == 8);
   random_changes random(1);
   store_model model;
-  for (unsigned step = 0; step < 50; ++step) {
+  for (unsigned step = 0; step < 50 || model.history_states().size() < 2; ++step) {
     REQUIRE(!accounts.begin_write(random.write(model)).get().failed());
   }
 
@@ -38,6 +38,7 @@ TEST_CASE_FIXTURE(stream_files, "persistence/sqlite/file_backup: all stores get 
   CHECK((::stat(copy.c_str(), &found) == 0 && (found.st_mode & 0777U) == 0600));
   const casty::journal restored = casty::sqlite_journal(copy);
   check_whole_store({system, restored}, model, 9);
+  check_histories({system, restored}, model, 9);
   CHECK(stream_client(system, restored, "orders").describe().id > 9);
   check_whole_store(accounts, model);
 }

@@ -46,7 +46,7 @@ bool describes(streams::store_description description, const store_model& model)
       return false;
     }
   }
-  return description.list == model.list;
+  return description.list == model.list && description.histories == model.history_states();
 }
 
 void check_outcome(const stream_client& client, const interrupted_run& run) {
@@ -114,6 +114,20 @@ TEST_CASE_FIXTURE(stream_files, "persistence/sqlite/stream_file: a failed move k
   CHECK(client.describe().copies.at(0).end == 2);
   CHECK(!client.write(events_after(0, 2)).failed());
   CHECK(client.load(0, "alice").events.size() == 3);
+}
+
+TEST_CASE("persistence/sqlite/stream_file: a write syncs a list that has not changed") {
+  casty::actor_system system({.workers = 1});
+  faulty_disk disk(1);
+  const stream_client client(system, disk.open());
+  REQUIRE(client.describe().id == 7);
+  for (int round = 0; round < 3; ++round) {
+    const std::uint64_t syncs = disk.syncs();
+
+    REQUIRE(!client.begin_write({.list = streams::store_list{1, {7}, {}, "x"}}).get().failed());
+
+    CHECK(disk.syncs() > syncs);
+  }
 }
 
 // All replies of a store. The text ends with the first failure.
