@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <filesystem>
 #include <fstream>
@@ -29,14 +30,17 @@ constexpr std::uint32_t file_shards = 100;
 
 class sized_file {
  public:
-  // Each commit has records of all shards, so the inbox is in use.
+  // Large records fill the file quickly. The last ones are small, and fill the inbox.
   sized_file(casty::actor_system& system, std::uintmax_t bytes) : system_(system) {
     const support::stream_client client(
         system, casty::sqlite_journal(path_, {.waits_for_disk = false}), "accounts", file_shards);
     bench::require(!client.describe().status.failed(), "the store does not open");
-    for (; std::filesystem::file_size(path_) < bytes; ++end_) {
+    for (int small_left = bench::is_tiny() ? 1 : 50; small_left != 0; ++end_) {
+      const bool is_filled = bench::is_tiny() || std::filesystem::file_size(path_) >= bytes;
+      const std::size_t record_bytes = is_filled ? 1800 : 200'000;
+      small_left -= is_filled ? 1 : 0;
       const auto record = support::one_event(end_ + 1, "account-" + std::to_string(end_ % 100),
-                                             (end_ / 100) + 1, 1800);
+                                             (end_ / 100) + 1, record_bytes);
       casty::streams::store_write write;
       for (std::uint32_t shard = 0; shard < file_shards; ++shard) {
         write.changes.push_back(support::confirmed_append(shard, end_, {record}));
@@ -77,7 +81,7 @@ class sized_file {
 
 void open_file(benchmark::State& state) {
   casty::actor_system system(bench::one_worker());
-  const std::uintmax_t bytes = bench::is_tiny() ? 100'000 : 100'000'000;
+  constexpr std::uintmax_t bytes = 100'000'000;
   sized_file small(system, bytes);
   sized_file large(system, 10 * bytes);
   while (state.KeepRunning()) {
