@@ -32,9 +32,11 @@ struct batch_lane {
   std::deque<open_batch> open;
   std::uint64_t next_number = 0;
 
-  // The open batches are sent again at `retry_at`. After a failure, new ones wait until then.
+  // After a failure, the open batches are sent again at `retry_at`, and new ones wait until then.
+  // Without a failure, a probe is sent at that time.
   duration retry_at = duration::max();
   std::uint64_t attempt = 0;
+  std::int64_t probes = 0;  // since the last reply or repetition
   bool has_failed = false;
   std::string last_failure;  // since the last reply
 

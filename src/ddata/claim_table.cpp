@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "core/check.hpp"
+
 namespace casty::ddata {
 
 namespace {
@@ -55,6 +57,8 @@ void claim_table::grant(claim_ref waiter) {
     granted.grant = first.key();
     granted.element = std::move(first.mapped());
   } else {
+    CASTY_CHECK(content.holders.size() <= content.count,
+                "the holders of a lock or semaphore do not exceed its permits");
     granted.grant = next_ticket();
   }
 }
@@ -247,6 +251,17 @@ void claim_table::end_waiters(const session_id& session) { end_claims(session, f
 void claim_table::end_session(const session_id& session) {
   end_claims(session, true);
   drop_notices(session, UINT64_MAX);
+}
+
+void claim_table::end_all(std::uint64_t epoch) {
+  while (!claims_.empty()) {
+    const structure_ref structure = claims_.begin()->second.structure;
+    remove(claims_.begin(), true);
+    close_if_unused(structure);
+  }
+  notices_.clear();
+  use_epoch(epoch);
+  (void)next_ticket();
 }
 
 std::string claim_table::notices_for(const session_id& session, std::uint64_t seen) const {

@@ -34,6 +34,8 @@ class claim_table {
   void end_waiters(const session_id& session);
   /// Ends all claims and notices.
   void end_session(const session_id& session);
+  /// Ends the claims and notices of all sessions, and takes a ticket of `epoch`.
+  void end_all(std::uint64_t epoch);
 
   /// Numbers the grants of permits, and the notices.
   [[nodiscard]] std::uint64_t last_ticket() const noexcept { return last_ticket_; }

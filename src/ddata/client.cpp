@@ -24,7 +24,8 @@ constexpr duration joining_interval = duration::milliseconds(10);
 constexpr duration retry_delay = duration::milliseconds(100);
 // A message may be lost without a failed ask. The reply to an earlier attempt still counts.
 constexpr duration silence_timeout = duration::seconds(3);
-constexpr duration batch_ask_timeout = duration::seconds(30);
+constexpr duration probe_interval_max = duration::seconds(60);
+constexpr duration batch_ask_timeout = duration::seconds(120);
 constexpr duration watch_timeout = duration::seconds(5);
 
 struct batch_replied {
@@ -32,6 +33,12 @@ struct batch_replied {
   std::uint64_t batch;
   std::uint64_t attempt;
   result<data_replies> replies;
+};
+struct probe_replied {
+  std::uint32_t shard;
+  std::uint64_t last_batch;  // before the probe
+  std::uint64_t attempt;
+  bool has_timed_out;
 };
 struct watch_replied {
   std::uint32_t shard;
@@ -44,8 +51,8 @@ struct survey_replied {
   result<data_replies> summary;
 };
 struct client_tick {};
-struct client_inputs
-    : protocol<client_wakeup, batch_replied, watch_replied, survey_replied, client_tick> {};
+struct client_inputs : protocol<client_wakeup, batch_replied, probe_replied, watch_replied,
+                                survey_replied, client_tick> {};
 
 class client {
  public:
@@ -90,7 +97,7 @@ class client {
     review();
     batch_lane& lane = lanes_[ended.shard];
     const auto batch = std::ranges::find(lane.open, ended.batch, &open_batch::id);
-    if (batch == lane.open.end() || batch->has_replies) {
+    if (batch == lane.open.end() || batch->has_replies || has_timed_out(ended.replies)) {
       return;
     }
     if (ended.replies && ended.replies->refusal != code_of(errc::unavailable)) {
@@ -103,6 +110,15 @@ class client {
       wake_at(lane.retry_at);
     }
     send_later();
+  }
+
+  void receive(const probe_replied& ended) {
+    review();
+    const batch_lane& lane = lanes_[ended.shard];
+    if (!ended.has_timed_out && ended.attempt == lane.attempt && !lane.open.empty() &&
+        lane.open.front().id <= ended.last_batch) {
+      repeat_batches(ended.shard);
+    }
   }
 
   void receive(const watch_replied& ended) {
@@ -119,7 +135,7 @@ class client {
     for (record_reader reader(ended.notices->bytes); !reader.is_at_end();) {
       const record notice = reader.next();
       lane.notices_seen = std::max(lane.notices_seen, notice.mark);
-      claims_.receive_notice(notice, now_);
+      claims_.receive_notice(ended.shard, notice, now_);
     }
     lanes_.mark_changed(ended.shard);
     send_later();
@@ -148,7 +164,7 @@ class client {
       is_busy = true;
       next = std::min(next, lanes_.expire(shard, now_, is_needed_, [&] { return reason(shard); }));
       if (now_ >= lane.retry_at) {
-        repeat_batches(shard);
+        lane.has_failed || lane.open.empty() ? repeat_batches(shard) : send_probe(shard);
       }
       next = std::min(next, lane.retry_at);
       lanes_.mark_changed(shard);
@@ -161,10 +177,15 @@ class client {
   }
 
  private:
+  // Such a request may still wait in a queue.
+  [[nodiscard]] static bool has_timed_out(const result<data_replies>& replies) noexcept {
+    return !replies && replies.error() == errc::timeout;
+  }
+
   [[nodiscard]] static std::string text_of(errc failure) {
     return failure == errc::start_failed
                ? "the shard cannot start; the log of its node has the reason"
-           : failure == errc::no_reply || failure == errc::timeout
+           : failure == errc::no_reply
                ? ""
                : "its last batch has failed with " + std::string(to_string(failure));
   }
@@ -296,10 +317,26 @@ class client {
         });
   }
 
+  // A probe is a batch without operations. A shard replies in order, so an earlier batch is lost if
+  // it is still open after the probe. Copies of batches that only wait would fill links and
+  // mailboxes.
+  void send_probe(std::uint32_t shard) {
+    batch_lane& lane = lanes_[shard];
+    lane.retry_at = now_ + std::clamp(duration::seconds(++lane.probes / 2), silence_timeout,
+                                      probe_interval_max);
+    const open_batch probe{.number = lane.open.front().number};
+    ctx_.pipe_to_self(ask(shard, request_kind::batch, &probe).within(batch_ask_timeout),
+                      [shard, last = lane.open.back().id,
+                       attempt = lane.attempt](const result<data_replies>& replies) {
+                        return probe_replied{shard, last, attempt, has_timed_out(replies)};
+                      });
+  }
+
   // In order, and with the same numbers.
   void repeat_batches(std::uint32_t shard) {
     batch_lane& lane = lanes_[shard];
     ++lane.attempt;
+    lane.probes = 0;
     lane.has_failed = false;
     lane.retry_at = lane.open.empty() ? duration::max() : now_ + silence_timeout;
     for (const open_batch& each : lane.open) {
@@ -315,6 +352,7 @@ class client {
       open_batch batch = std::move(lane.open.front());
       lane.open.pop_front();
       lane.last_failure.clear();
+      lane.probes = 0;
       lane.has_failed = lane.has_failed && !lane.open.empty();
       if (!lane.has_failed) {
         lane.retry_at = lane.open.empty() ? duration::max() : now_ + silence_timeout;
@@ -385,6 +423,7 @@ void spawn_client(actor_system& system, client_settings settings) {
           return behaviors::same;
         },
         receiver(static_cast<batch_replied*>(nullptr)),
+        receiver(static_cast<probe_replied*>(nullptr)),
         receiver(static_cast<watch_replied*>(nullptr)),
         receiver(static_cast<survey_replied*>(nullptr)));
   };

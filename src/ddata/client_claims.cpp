@@ -182,9 +182,21 @@ void client_claims::receive(operation& sent, const record& reply, duration now) 
   }
 }
 
-void client_claims::receive_notice(const record& notice, duration now) {
+void client_claims::receive_notice(std::uint32_t shard, const record& notice, duration now) {
   if (const auto claim = open_.find(notice.count); claim != open_.end()) {
     decide(claim, notice, now);
+    return;
+  }
+  // After a loss, an owner of release 0.3 may grant a claim that has ended here. `end` finds its
+  // claim through any structure of the shard.
+  const auto holds_it = [&](const auto& owner) {
+    return std::ranges::count(owner.second.grants, notice.count, &grant::claim) != 0;
+  };
+  const auto waiter =
+      std::ranges::find(open_, shard, [](const auto& each) { return each.second.target->home; });
+  if (notice.code != code_of(reply_code::absent) && waiter != open_.end() &&
+      std::ranges::none_of(owners_, holds_it)) {
+    send_end(waiter->second.target, op_code::end, notice.count);
   }
 }
 

@@ -34,7 +34,7 @@ class client_claims {
 
   /// The reply to an operation with a claim.
   void receive(operation& sent, const record& reply, duration now);
-  void receive_notice(const record& notice, duration now);
+  void receive_notice(std::uint32_t shard, const record& notice, duration now);
   /// Whether claims wait for notices of this shard.
   [[nodiscard]] bool has_queued(std::uint32_t shard) const noexcept { return queued_[shard] != 0; }
   [[nodiscard]] bool empty() const noexcept { return open_.empty() && owners_.empty(); }

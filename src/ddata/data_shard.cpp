@@ -13,6 +13,7 @@
 #include "ddata/messages.hpp"
 #include "ddata/shard_layout.hpp"
 #include "ddata/shard_log.hpp"
+#include "persistence/stream_host.hpp"
 
 namespace casty::ddata {
 
@@ -36,11 +37,12 @@ struct shard_inputs : protocol<data_request, write_due, write_ended, review_due>
 class data_shard final : public detail::entity_base {
  public:
   data_shard(const actor_context<shard_inputs>& ctx, std::shared_ptr<const shard_settings> settings,
-             std::uint32_t number)
+             std::uint32_t number, std::uint32_t running_shards)
       : entity_base(detail::ref_access::get(ctx.self()).actor),
         ctx_(ctx),
         settings_(std::move(settings)),
         number_(number),
+        running_shards_(running_shards),
         entity_(settings_->entity_prefix + '/' + std::to_string(number)),
         token_(static_cast<const detail::shard_token*>(detail::fencing_token_of(self()).get())) {}
 
@@ -160,18 +162,61 @@ class data_shard final : public detail::entity_base {
       co_await recovering;
       detail::set_recovering(self(), true);
       current_->ticket_epoch = choose_ticket_epoch();
-      current_->log.end_replay(current_->ticket_epoch);
+      std::uint64_t gaps_since = 0;
+      if (current_->log.has_gaps()) {
+        auto loading = epoch_of_mark(detail::gaps_mark);
+        gaps_since = co_await loading;
+      }
+      current_->log.end_replay(current_->ticket_epoch, gaps_since != 0);
       if (!settings_->is_replicated) {
-        auto checking = check_layout(self(), *settings_);
+        auto checking = check_layout(self(), *settings_, running_shards_);
         co_await checking;
       }
       while (has_unsettled_loss()) {
         auto sleeping = ctx_.sleep(review_interval);
         co_await sleeping;
       }
+      if (lost_at() != 0 || gaps_since != 0) {
+        auto cleaning = clean_after_loss();
+        co_await cleaning;
+      }
       detail::set_recovering(self(), false);
     } while (!is_current());
     current_->has_started = true;
+  }
+
+  // The copy may have claims whose end is lost. A ticket from the epoch of the loss shows that an
+  // earlier start has ended them. The claims of an earlier cluster end with their sessions.
+  task<void> clean_after_loss() {
+    auto loading = epoch_of_mark(detail::loss_mark);
+    const std::uint64_t lost_in = co_await loading;
+    if (current_->log.has_gaps()) {
+      ctx_.log().error(
+          "a data shard continues with an earlier state, or empty, because only a partial copy was "
+          "left",
+          {{"type", settings_->type}, {"shard", number_}, {"bytes", current_->state.data_bytes()}});
+    } else if (current_->state.claims().last_ticket() >= lost_in << ticket_bits) {
+      co_return;
+    }
+    current_->state.end_all_claims(lost_in);
+    // Release 0.3 has no such change, but reads the checkpoint once it is the oldest event.
+    current_->log.add_checkpoint();
+    std::uint64_t replaced = 0;
+    while (replaced == 0 && is_current()) {
+      std::vector<stored_value> events = current_->log.begin_write();
+      auto writing = persist(events).outcome();
+      result<journal_status> written = co_await writing;
+      end_persist(std::move(written));
+      replaced = current_->log.end_write();
+    }
+    if (is_current()) {
+      auto deleting =
+          detail::ask_journal<journal_status>(self(), [&](reply_to<journal_status> done) {
+            store()->delete_to(entity_, replaced, std::move(done));
+          });
+      result<journal_status> deleted = co_await deleting;
+      check_stream(std::move(deleted), "deleting events");
+    }
   }
 
   // The index of the last loss of all copies; 0: none.
@@ -326,6 +371,7 @@ class data_shard final : public detail::entity_base {
   actor_context<shard_inputs> ctx_;
   std::shared_ptr<const shard_settings> settings_;
   std::uint32_t number_;
+  std::uint32_t running_shards_;
   std::string entity_;
   const detail::shard_token* token_;
   std::unique_ptr<incarnation> current_;
@@ -337,10 +383,11 @@ class data_shard final : public detail::entity_base {
 }  // namespace
 
 detail::behavior_base data_shard_behavior(std::shared_ptr<const shard_settings> settings,
-                                          std::uint32_t number) {
+                                          std::uint32_t number, std::uint32_t running_shards) {
   using context = actor_context<shard_inputs>;
-  return behaviors::setup<shard_inputs>([settings = std::move(settings), number](context& ctx) {
-    const auto shard = std::make_shared<data_shard>(ctx, settings, number);
+  return behaviors::setup<shard_inputs>([settings = std::move(settings), number,
+                                         running_shards](context& ctx) {
+    const auto shard = std::make_shared<data_shard>(ctx, settings, number, running_shards);
     return behaviors::receive<shard_inputs>(
         [shard](context& /*ctx*/, data_request&& request) {
           return shard->handle(std::move(request));

@@ -29,6 +29,7 @@ struct shard_settings {
 
 /// The behavior takes the messages of `data_protocol`.
 [[nodiscard]] detail::behavior_base data_shard_behavior(
-    std::shared_ptr<const shard_settings> settings, std::uint32_t number);
+    std::shared_ptr<const shard_settings> settings, std::uint32_t number,
+    std::uint32_t running_shards);
 
 }  // namespace casty::ddata

@@ -14,6 +14,7 @@
 #include "persistence/admission.hpp"
 #include "persistence/streams/stream_store.hpp"
 #include "runtime/services/system_services.hpp"
+#include "sharding/shard_count.hpp"
 
 namespace casty {
 
@@ -73,19 +74,20 @@ std::shared_ptr<ddata::client_port> open_object(clustered_actor_system& node,
   const replication_options replication =
       is_replicated ? replication_of(system->config.get(), name, options.replication)
                     : options.replication;
-  std::uint32_t num_shards = options.num_shards;
-  if (system->config.get() != nullptr && num_shards == distributed_options().num_shards) {
-    num_shards = settings_for(*system->config.get(), name).sharding.num_shards.value_or(num_shards);
-  }
+  const std::uint32_t num_shards =
+      options.num_shards == distributed_options().num_shards
+          ? sharding::configured_num_shards(node, name, options.num_shards, store)
+          : options.num_shards;
   // Clusters with different names may share a database.
   const auto settings = std::make_shared<const ddata::shard_settings>(ddata::shard_settings{
       name, num_shards, store, is_replicated, is_in_memory(options),
       "casty.data/" + (is_replicated ? "" : system->name + '/') + name, &shards});
   const detail::entity_factory make_shard(
-      [settings](const std::string& id, const detail::shard_actors& /*shards*/) {
+      [settings](const std::string& id, const detail::shard_actors& running) {
         std::uint32_t number = 0;
         (void)std::from_chars(id.data() + (id.empty() ? 0 : 1), id.data() + id.size(), number);
-        return ddata::data_shard_behavior(settings, number);
+        return ddata::data_shard_behavior(settings, number,
+                                          static_cast<std::uint32_t>(running->size()));
       });
   const detail::shard_actors shard_actors =
       detail::open_shards(node, name, protocol_of_shards(is_replicated), make_shard,
@@ -121,6 +123,7 @@ void check_same(const ddata::port_settings& open, const distributed_options& opt
     option = "num_shards";
   } else if (differs(replication.replicas, open.replication.replicas) ||
              differs(replication.min_acks, open.replication.min_acks) ||
+             differs(replication.serves_alone, open.replication.serves_alone) ||
              differs(replication.ack_timeout, open.replication.ack_timeout)) {
     option = "replication";
   } else if (!options.role.empty() && options.role != open.role) {

@@ -4,11 +4,13 @@
 #include <utility>
 
 #include "casty/persistence/detail/journal_client.hpp"
+#include "casty/sharding/sharded.hpp"
 #include "ddata/record.hpp"
 
 namespace casty::ddata {
 
-task<void> check_layout(detail::cell* self, const shard_settings& settings) {
+task<void> check_layout(detail::cell* self, const shard_settings& settings,
+                        std::uint32_t running_shards) {
   const std::string& entity = settings.entity_prefix;
   const detail::journal_use use{entity, 0, "checking the number of shards"};
   for (;;) {
@@ -18,18 +20,22 @@ task<void> check_layout(detail::cell* self, const shard_settings& settings) {
     result<event_page> loaded = co_await loading;
     const event_page page = detail::settled_reply(std::move(loaded), use);
     if (page.last != 0) {
-      const std::uint64_t stored =
-          record_reader(page.events.empty() ? "" : text_of(page.events[0].bytes)).next().number;
-      if (stored != settings.num_shards) {
+      const record layout =
+          record_reader(page.events.empty() ? "" : text_of(page.events[0].bytes)).next();
+      const std::uint64_t stored = layout.count != 0 ? layout.count : layout.number;
+      const std::uint32_t wanted = layout.count != 0 ? running_shards : settings.num_shards;
+      if (stored != wanted) {
         throw error(errc::bad_argument, "the journal has '" + settings.type + "' with " +
                                             std::to_string(stored) + " shards, but num_shards is " +
-                                            std::to_string(settings.num_shards));
+                                            std::to_string(wanted));
       }
       co_return;
     }
     auto storing = detail::ask_journal<journal_status>(self, [&](reply_to<journal_status> done) {
       const stored_type type({"casty.data_layout", 1, "casty.data_layout/1*"});
-      const std::string text = encoded({.number = settings.num_shards});
+      const bool may_differ = settings.num_shards == sharding_options().num_shards;
+      const std::string text =
+          encoded({.number = settings.num_shards, .count = may_differ ? running_shards : 0});
       const byte_view bytes = bytes_of(text);
       settings.journal->persist(entity, 0, {{type, {bytes.begin(), bytes.end()}}}, std::move(done));
     });

@@ -1,7 +1,10 @@
 #include "ddata/shard_log.hpp"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
+
+#include "core/check.hpp"
 
 namespace casty::ddata {
 
@@ -23,25 +26,22 @@ const stored_type& part_type() {
   return type;
 }
 
-[[noreturn]] void throw_incomplete_checkpoint() {
-  throw error(errc::corrupt, "the oldest events of a data shard are not a complete checkpoint");
-}
-
 }  // namespace
 
 bool shard_log::replay(const stored_value& event, std::uint64_t sequence) {
   if (event.type != changes_type() && event.type != part_type()) {
     return false;
   }
-  is_restoring_ = is_restoring_ || (stored_events_ == 0 && sequence != 1);
+  if (sequence != last_event_ + 1) {
+    has_gaps_ = last_event_ != 0;
+    is_restoring_ = true;
+    restored_parts_ = 0;
+  }
   const std::string_view bytes = text_of(event.bytes);
   record_reader reader(bytes);
   const record head = reader.next();
-  if (is_restoring_ && (event.type != part_type() || head.number != stored_events_)) {
-    throw_incomplete_checkpoint();
-  }
   if (is_restoring_) {
-    replay_part(head);
+    replay_part(head, event.type == part_type());
   } else if (event.type == changes_type()) {
     state_->replay(bytes.substr(reader.last_bytes().size()), head.number);
   }
@@ -51,20 +51,35 @@ bool shard_log::replay(const stored_value& event, std::uint64_t sequence) {
   return true;
 }
 
-void shard_log::replay_part(const record& part) {
+void shard_log::replay_part(const record& part, bool is_part) {
+  if (!is_part || part.number != restored_parts_) {
+    has_gaps_ = true;
+    restored_parts_ = 0;
+    if (!is_part || part.number != 0) {
+      return;
+    }
+  }
+  if (restored_parts_++ == 0) {
+    restored_.clear();
+  }
   restored_.append(part.value);
   if (part.mark != 0) {
     is_restoring_ = false;
     const std::string saved = std::exchange(restored_, {});
+    std::destroy_at(state_);  // it has the events before a gap
+    std::construct_at(state_);
     state_->restore(saved);
     note_checkpoint(saved.size());
   }
 }
 
-void shard_log::end_replay(std::uint64_t epoch) {
-  if (is_restoring_) {
-    throw_incomplete_checkpoint();
+void shard_log::end_replay(std::uint64_t epoch, bool accepts_gaps) {
+  if (has_gaps() && !accepts_gaps) {
+    throw error(
+        errc::corrupt,
+        "the events of a data shard have a gap, or the oldest ones are not a complete checkpoint");
   }
+  std::string().swap(restored_);
   epoch_ = epoch;
 }
 
@@ -107,6 +122,9 @@ void shard_log::note_checkpoint(std::size_t bytes) noexcept {
 }
 
 void shard_log::add_checkpoint() {
+  if (last_event_ == 0) {  // a replay from event 1 skips all checkpoints
+    add_event(changes_type(), encoded({.number = epoch_}));
+  }
   const std::string saved = state_->save();
   note_checkpoint(saved.size());
   stored_events_ = 0;
@@ -139,6 +157,7 @@ std::vector<stored_value> shard_log::begin_write() {
 
 std::uint64_t shard_log::end_write() noexcept {
   confirmed_ += std::exchange(in_flight_, 0);
+  CASTY_CHECK(confirmed_ <= last_event_, "a data shard confirms only events that it has added");
   if (checkpoint_first_ == 0 || confirmed_ < checkpoint_last_) {
     return 0;
   }

@@ -6,7 +6,8 @@
 /// - `casty.data_part` is one record with a part of a checkpoint. Its number counts from 0, and its
 ///   mark is 1 for the last part.
 ///
-/// The oldest event is event 1, or the first part of a complete checkpoint.
+/// The oldest event is event 1, or the first part of a complete checkpoint. Only a partial copy
+/// has gaps. Behind a gap, the replay skips all events up to the next complete checkpoint.
 #pragma once
 
 #include <cstddef>
@@ -28,8 +29,11 @@ class shard_log {
   ///
   /// @throws  `casty::error` with corrupt or unknown_type.
   [[nodiscard]] bool replay(const stored_value& event, std::uint64_t sequence);
-  /// @throws  `casty::error` with corrupt if the oldest checkpoint is incomplete.
-  void end_replay(std::uint64_t epoch);
+  /// Whether the replayed events have a gap, or do not begin with a complete checkpoint.
+  [[nodiscard]] bool has_gaps() const noexcept { return has_gaps_ || is_restoring_; }
+  /// @param accepts_gaps  The caller replaces the events with a checkpoint, before any change.
+  /// @throws              `casty::error` with corrupt for gaps that are not accepted.
+  void end_replay(std::uint64_t epoch, bool accepts_gaps = false);
 
   /// The buffer for the changes of the state.
   [[nodiscard]] std::string& changes();
@@ -46,13 +50,14 @@ class shard_log {
   [[nodiscard]] std::vector<stored_value> begin_write();
   /// Returns the sequence number up to which events can be deleted now, or 0.
   [[nodiscard]] std::uint64_t end_write() noexcept;
+  /// The next writes store the whole state. No change may be open.
+  void add_checkpoint();
 
  private:
-  void replay_part(const record& part);
+  void replay_part(const record& part, bool is_part);
   void add_event(const stored_type& type, std::string_view head, std::string_view rest = {});
   void seal();
   [[nodiscard]] bool is_checkpoint_due() const noexcept;
-  void add_checkpoint();
   void note_checkpoint(std::size_t bytes) noexcept;
 
   shard_state* state_;
@@ -73,6 +78,8 @@ class shard_log {
   std::uint64_t checkpoint_last_ = 0;
 
   bool is_restoring_ = false;
+  bool has_gaps_ = false;
+  std::uint64_t restored_parts_ = 0;
   std::string restored_;
 };
 

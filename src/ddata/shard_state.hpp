@@ -52,6 +52,8 @@ class shard_state {
   void remove_session(const session_id& session, std::uint64_t epoch, std::string& changes);
   /// Ends its grants and reservations, too.
   void end_session(const session_id& session, std::uint64_t epoch, std::string& changes);
+  /// See `claim_table::end_all`. It has no record for `replay`, so a checkpoint must follow.
+  void end_all_claims(std::uint64_t epoch) { claims_.end_all(epoch); }
   /// @throws  `casty::error` with corrupt or unknown_type.
   void replay(std::string_view changes, std::uint64_t epoch);
 

@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "core/check.hpp"
+#include "persistence/stream_host.hpp"
 #include "replication/host_rules.hpp"
 
 namespace casty::replication {
@@ -16,6 +17,27 @@ namespace {
 // The first set of a shard waits for this time until the wanted stores have their copies.
 constexpr duration first_set_timeout = duration::seconds(1);
 
+// The marks of a loss are stored together with the record of the epoch.
+stream_tail first_records(const stream_context& context, local_copy& own, shard_epoch stream) {
+  const cluster::copy_row& row = context.view->shards[stream.shard].copies;
+  const bool has_records = !is_blank(own.state());
+  const bool is_partial = !is_complete(own.state());
+  stream_tail tail(own.begin_epoch(stream.epoch));
+  const auto add_mark = [&](std::string_view name) {
+    streams::stream_record mark{streams::record_kind::snapshot, tail.end() + 1, stream.epoch, 1,
+                                std::string(name)};
+    mark.values.push_back({stored_type({"casty.mark", 1, "casty.mark/1*"}), {std::byte{0}}});
+    tail.push(std::make_shared<const streams::stream_record>(std::move(mark)));
+  };
+  if (has_records && is_partial) {
+    add_mark(detail::gaps_mark);
+  }
+  if (has_records && row.in_sync.empty() && row.lost_at != 0) {
+    add_mark(detail::loss_mark);
+  }
+  return tail;
+}
+
 }  // namespace
 
 primary::primary(stream_context& context, local_copy& own, shard_epoch stream)
@@ -23,7 +45,7 @@ primary::primary(stream_context& context, local_copy& own, shard_epoch stream)
       own_(&own),
       stream_(stream),
       began_at_(context.tick),
-      tail_(own.begin_epoch(stream.epoch)),
+      tail_(first_records(context, own, stream)),
       first_index_(tail_.end()),
       writes_(context, stream, tail_) {
   store_tail();

@@ -14,6 +14,9 @@ namespace {
 
 using detail::journal_access;
 
+// Earlier releases look for the events of a descendant in the local journal.
+constexpr std::uint8_t level_of_descendants = 7;
+
 replicator_ref ref_of(const detail::actor_handle& actor) noexcept {
   return detail::ref_access::make<replicator_messages>(actor);
 }
@@ -99,13 +102,52 @@ bool replicated_type::replaces(const journal& own) const {
     }
     return false;
   }
-  if (&*own != &*store_ && (is_durable_ || !is_in_memory(*source))) {
+  if (!is_journal_of_type(own)) {
     throw error(errc::bad_argument,
                 "an entity of the replicated type '" + type_.name +
                     "' has a journal that other nodes cannot read; pass the same journal to the "
                     "entity and to sharding_options::journal");
   }
   return true;
+}
+
+bool replicated_type::is_journal_of_type(const journal& local) const noexcept {
+  return &*local == &*store_ || (!is_durable_ && is_in_memory(*journal_access::streams_of(local)));
+}
+
+detail::descendant_place replicated_type::place_of_descendant(const journal& own,
+                                                              bool requires_level) const {
+  using enum detail::descendant_place;
+  if (journal_access::streams_of(own) == nullptr) {
+    return own_journal;
+  }
+  if (!is_journal_of_type(own)) {
+    if (!has_noted_local_descendant_.exchange(true)) {
+      log_.warning(
+          "a descendant of a replicated entity has a journal that other nodes cannot read; pass it "
+          "sharding_options::journal",
+          {{"type", type_.name}});
+    }
+    return own_journal;
+  }
+  if (shards_->required_level() >= level_of_descendants) {
+    return stream;
+  }
+  if (requires_level) {
+    shards_->require_level(level_of_descendants);
+  }
+  return shards_->has_member_below(level_of_descendants) ? older_member : undecided;
+}
+
+void replicated_type::skip_to(std::uint32_t shard, std::uint64_t epoch, std::string_view entity,
+                              std::uint64_t sequence, reply_to<journal_status> done) const {
+  auto deletion = std::make_shared<streams::stream_record>(streams::stream_record{
+      .kind = streams::record_kind::deletion, .number = sequence, .entity = std::string(entity)});
+  ref_of(replicator_)
+      .tell(write_request{.stream = {shard, epoch},
+                          .record = std::move(deletion),
+                          .reply_to = std::move(done),
+                          .may_skip = true});
 }
 
 void replicated_type::release(std::uint32_t shard, std::uint64_t epoch, std::uint64_t to) const {

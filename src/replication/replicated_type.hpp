@@ -15,6 +15,7 @@
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/persistence/journal.hpp"
 #include "casty/runtime/log.hpp"
+#include "persistence/stream_host.hpp"
 #include "replication/chosen_options.hpp"
 
 namespace casty::cluster {
@@ -60,6 +61,11 @@ class replicated_type {
   ///
   /// @throws  `casty::error` with bad_argument if the journal would keep the events on this node.
   [[nodiscard]] bool replaces(const journal& own) const;
+  // As in `stream_host`.
+  [[nodiscard]] detail::descendant_place place_of_descendant(const journal& own,
+                                                             bool requires_level) const;
+  void skip_to(std::uint32_t shard, std::uint64_t epoch, std::string_view entity,
+               std::uint64_t sequence, reply_to<journal_status> done) const;
   /// Like `shard_directory::release`, after the open writes of the shard.
   void release(std::uint32_t shard, std::uint64_t epoch, std::uint64_t to) const;
   /// Like `event_journal::read`, at the primary of the shard.
@@ -67,6 +73,8 @@ class replicated_type {
             const reply_to<event_stream_page>& done) const;
 
  private:
+  [[nodiscard]] bool is_journal_of_type(const journal& local) const noexcept;
+
   logger log_;
   cluster::node_shards* shards_;
   detail::shard_type_options type_;
@@ -76,6 +84,7 @@ class replicated_type {
   std::shared_ptr<ready_epochs> ready_;
   detail::actor_handle replicator_;
   mutable std::atomic<bool> has_noted_direct_use_ = false;
+  mutable std::atomic<bool> has_noted_local_descendant_ = false;
 };
 
 }  // namespace casty::replication

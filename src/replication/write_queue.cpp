@@ -69,6 +69,7 @@ bool write_queue::try_append(write_request& request, std::uint64_t deadline) {
       return false;
     }
     if (record.kind == streams::record_kind::deletion) {
+      last = std::max(*last, request.may_skip ? record.number : 0);
       record.number = std::min(record.number, *last);
       indexes = record.number == 0 ? 0 : 1;
     } else if (record.number != *last) {

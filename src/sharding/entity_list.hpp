@@ -2,6 +2,7 @@
 /// Stores the ids of entities that start again after a move without waiting for a message.
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <vector>
 
@@ -9,6 +10,8 @@
 #include "casty/persistence/journal.hpp"
 
 namespace casty::sharding {
+
+inline constexpr std::size_t edits_a_commit_max = 1000;
 
 struct list_edit {
   std::string id;  // of the entity

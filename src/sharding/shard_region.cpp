@@ -19,6 +19,7 @@
 #include "runtime/system/own_actors.hpp"
 #include "sharding/entity_places.hpp"
 #include "sharding/journal_gate.hpp"
+#include "sharding/shard_count.hpp"
 #include "sharding/shard_runner.hpp"
 
 namespace casty::detail {
@@ -128,15 +129,6 @@ actor_handle seen_by_other_nodes(actor_handle shard_actor, const shard_protocol&
   return shard_actor;
 }
 
-// The configuration applies while the option has its default.
-std::uint32_t num_shards_of(const shared_configuration& config, std::string_view name,
-                            std::uint32_t in_code) {
-  if (config.get() == nullptr || in_code != sharding_options().num_shards) {
-    return in_code;
-  }
-  return settings_for(*config.get(), name).sharding.num_shards.value_or(in_code);
-}
-
 replication::shard_hooks hooks_for(const shard_actors& shards) {
   return {.became_ready =
               [shards](std::uint32_t number) {
@@ -216,20 +208,24 @@ shard_actors open_region(clustered_actor_system& node, shard_type_options option
 shard_actors open_shards(clustered_actor_system& node, std::string_view name,
                          const shard_protocol& protocol, const entity_factory& make_entity,
                          const sharding_options& options) {
-  return open_region(
-      node,
-      {.name = std::string(name),
-       .num_shards = num_shards_of(services_of(node)->config, name, options.num_shards),
-       .protocol = std::string(protocol.name),
-       .role = options.role,
-       .strategy = options.strategy,
-       .pinned_to = options.pinned_to},
-      {.protocol = protocol,
-       .make_entity = make_entity,
-       .passivate_after = options.remember_in ? duration() : options.passivate_after,
-       .remember_in = options.remember_in},
-      {{options.mailbox, options.dispatcher}, options.supervision, options.threads},
-      options.journal, options.replication);
+  const std::uint32_t num_shards =
+      options.num_shards == sharding_options().num_shards
+          ? sharding::configured_num_shards(node, std::string(name), options.num_shards,
+                                            options.journal)
+          : options.num_shards;
+  return open_region(node,
+                     {.name = std::string(name),
+                      .num_shards = num_shards,
+                      .protocol = std::string(protocol.name),
+                      .role = options.role,
+                      .strategy = options.strategy,
+                      .pinned_to = options.pinned_to},
+                     {.protocol = protocol,
+                      .make_entity = make_entity,
+                      .passivate_after = options.remember_in ? duration() : options.passivate_after,
+                      .remember_in = options.remember_in},
+                     {{options.mailbox, options.dispatcher}, options.supervision, options.threads},
+                     options.journal, options.replication);
 }
 
 actor_handle open_singleton(clustered_actor_system& node, std::string_view name,

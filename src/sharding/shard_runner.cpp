@@ -11,6 +11,7 @@
 #include "casty/cluster/system.hpp"
 #include "persistence/admission.hpp"
 #include "runtime/services/system_services.hpp"
+#include "sharding/list_dealer.hpp"
 #include "sharding/traced_parcel.hpp"
 
 namespace casty::sharding {
@@ -27,7 +28,6 @@ using detail::shard_event;
 // runner sends no message through a ref of this type.
 struct any_entity {};
 
-constexpr std::size_t edits_a_commit_max = 1000;
 constexpr duration list_retry_delay = duration::milliseconds(100);
 
 detail::behavior_base supervised_by(detail::behavior_base inner, detail::supervision strategy) {
@@ -58,11 +58,18 @@ detail::behavior_base with_token(const std::shared_ptr<shard_token>& token,
       });
 }
 
-class host_of_entities final : public detail::entity_host {
+template <class Make>
+detail::behavior_base supervised_list(const std::shared_ptr<shard_token>& token, Make make) {
+  return supervised_by(with_token(token, {}, std::move(make)),
+                       outermost_strategy(duration::seconds(8), false));
+}
+
+class host_of_entities final : public detail::stream_host {
  public:
   host_of_entities(const shard_type& type, std::uint32_t number, const fencing_token& token)
       : directory_(type.directory),
         shard_actor_((*type.shards)[number]),
+        number_(number),
         replicated_(type.replicated) {
     if (replicated_ != nullptr) {
       stream_ = replicated_->journal_of(number, token);
@@ -77,10 +84,20 @@ class host_of_entities final : public detail::entity_host {
   [[nodiscard]] const journal* replacement_of(const journal& own) const override {
     return stream_ && replicated_->replaces(own) ? &*stream_ : nullptr;
   }
+  [[nodiscard]] detail::descendant_place place_of_descendant(const journal& own,
+                                                             bool requires_level) const override {
+    return stream_ ? replicated_->place_of_descendant(own, requires_level)
+                   : detail::descendant_place::own_journal;
+  }
+  void skip_to(std::uint64_t epoch, std::string_view entity, std::uint64_t sequence,
+               reply_to<journal_status> done) const override {
+    replicated_->skip_to(number_, epoch, entity, sequence, std::move(done));
+  }
 
  private:
   const detail::shard_directory* directory_;
   actor_handle shard_actor_;
+  std::uint32_t number_;
   std::shared_ptr<const replication::replicated_type> replicated_;
   std::optional<journal> stream_;
 };
@@ -192,14 +209,21 @@ void shard_runner::open_list() {
   }
   close_list();
   ++opened_lists_;
-  // With another number of shards, the entities are in other shards.
-  std::string name = shard_.token()->group + " of " + std::to_string(type_->shards->size());
-  detail::behavior_base list = with_token(
-      shard_.token(), {},
-      [name = std::move(name), journal = *store] { return stored_entity_list(name, journal); });
+  const list_place place{std::string(ctx_.system().name()) + '/' + type_->name, number_,
+                         static_cast<std::uint32_t>(type_->shards->size())};
+  const list_factory make_list = [token = shard_.token(),
+                                  journal = *store](const std::string& name) {
+    return supervised_list(token, [=] { return stored_entity_list(name, journal); });
+  };
+  const auto make_dealt = [=, journal = *store] {
+    return dealt_entity_list(place, journal, make_list);
+  };
+  // Pinned shards and replicated streams keep their number of shards.
+  const bool is_fixed = !type_->may_move || (type_->replicated != nullptr &&
+                                             detail::journal_access::streams_of(*store) != nullptr);
   list_ = ref_access::make<entity_list>(detail::spawn_own_child(
       self().actor,
-      supervised_by(std::move(list), outermost_strategy(duration::seconds(8), false))));
+      is_fixed ? make_list(place.name()) : supervised_list(shard_.token(), make_dealt)));
   ask_list();
 }
 

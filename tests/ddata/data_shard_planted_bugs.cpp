@@ -6,6 +6,7 @@
 #include <doctest/doctest.h>
 
 #include "support/data_machine.hpp"
+#include "support/data_older_copy.hpp"
 #include "support/data_scenarios.hpp"
 #include "support/seed_search.hpp"
 
@@ -32,9 +33,10 @@ TEST_CASE("ddata/data_shard: each planted bug breaks a promise within 500 seeds"
       detection{run_alone, 4},           detection{run_unheard_owner, 123},
       detection{run_alone, 1},           detection{run_alone, 1},
       detection{run_alone, 1},           detection{run_delayed_links, 1},
-      detection{run_failing_holders, 2}, detection{run_lost_shard, 37},
+      detection{run_failing_holders, 2}, detection{run_lost_shard, 99},
       detection{run_delayed_links, 2},   detection{run_broken_connections, 2},
-      detection{run_alone, 50},          detection{run_alone, 30}};
+      detection{run_alone, 50},          detection{run_alone, 30},
+      detection{run_older_copy, 1},      detection{run_older_copy, 1}};
 
   support::detect_each(detections, casty::ddata::planted_bugs, casty::ddata::planted_bug);
 }

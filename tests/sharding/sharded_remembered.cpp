@@ -2,6 +2,7 @@
 #include "casty/sharding/sharded.hpp"
 
 #include <algorithm>
+#include <cstdint>
 #include <map>
 #include <set>
 #include <string>
@@ -26,6 +27,7 @@ struct State {
   casty::journal journal = casty::in_memory_journal();
   std::map<unsigned, casty::sharded_ref<Job>> jobs;
   std::map<std::string, std::multiset<unsigned>> places;  // the nodes that run each job
+  std::uint32_t num_shards = 100;
 };
 
 constexpr unsigned count = 20;
@@ -45,12 +47,13 @@ casty::behavior<Job> job(const std::string& id, unsigned node, State& state) {
 void spawn(simulation::node& node, State& state) {
   const unsigned number = node.number();
   state.jobs.insert_or_assign(
-      number,
-      node.system().spawn(
-          behaviors::sharded(
-              [number, &state](const std::string& id) { return job(id, number, state); },
-              {.passivate_after = duration::milliseconds(100), .remember_in = state.journal}),
-          "jobs"));
+      number, node.system().spawn(
+                  behaviors::sharded(
+                      [number, &state](const std::string& id) { return job(id, number, state); },
+                      {.num_shards = state.num_shards,
+                       .passivate_after = duration::milliseconds(100),
+                       .remember_in = state.journal}),
+                  "jobs"));
 }
 
 bool all_run_once(const State& state) {
@@ -135,6 +138,28 @@ TEST_CASE("sharding/sharded: remembered entities that stop during a hand-off do 
       }
     });
   }
+}
+
+TEST_CASE("sharding/sharded: remembered entities start after each change of num_shards") {
+  support::on_formed_clusters<State>(3, spawn, [](simulation::cluster& c, State& state) {
+    begin_jobs(c, state);
+
+    unsigned ended = 0;
+    for (const std::uint32_t next : {7U, 16U, 100U}) {
+      state.jobs.at(0)[std::to_string(ended++)].tell(End{});
+      c.run_for(duration::seconds(1));
+      for (unsigned node = 0; node < c.size(); ++node) {
+        fail(c, state, node);
+      }
+      state.num_shards = next;
+      c.heal();
+      c.run_for(duration::seconds(10));
+
+      for (unsigned each = 0; each < count; ++each) {
+        CHECK(state.places[std::to_string(each)].size() == (each < ended ? 0 : 1));
+      }
+    }
+  });
 }
 
 }  // namespace remembered_entities_test

@@ -82,6 +82,12 @@ BUGS = {
             "  for (const auto& [id, session] : sessions_) {\n    if (BUG) break;\n",
         ),
     ],
+    "an older copy keeps its claims": [
+        ("  while (!claims_.empty()) {", "  while (!BUG && !claims_.empty()) {"),
+    ],
+    "each start after a loss ends all claims": [
+        ("last_ticket() >= lost_in << ticket_bits", "last_ticket() >= lost_in << ticket_bits && !BUG"),
+    ],
 }
 
 planted_bugs.main("ddata", BUGS)

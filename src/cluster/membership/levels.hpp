@@ -5,6 +5,7 @@
 /// its level as a gossip record, and a change is proposed only if all members have its level.
 #pragma once
 
+#include <algorithm>
 #include <charconv>
 #include <cstdint>
 #include <string>
@@ -50,6 +51,9 @@ struct change_levels {
   protocol_level operator()(const drain_store&) const noexcept { return 6; }
   protocol_level operator()(const set_in_sync&) const noexcept { return 6; }
   protocol_level operator()(const recover_shards&) const noexcept { return 6; }
+  protocol_level operator()(const require_level& required) const noexcept {
+    return std::max<protocol_level>(7, required.level);
+  }
 };
 
 [[nodiscard]] inline protocol_level level_of_change(const change& proposed) {
@@ -58,7 +62,9 @@ struct change_levels {
 
 /// The level that a node needs to read a snapshot of the state.
 [[nodiscard]] inline protocol_level level_of_state(const cluster_state& state) noexcept {
-  return state.get().copies.empty() ? first_level : change_levels()(open_store{});
+  return std::max<protocol_level>(state.get().required_level, state.get().copies.empty()
+                                                                  ? first_level
+                                                                  : change_levels()(open_store{}));
 }
 
 /// Returns `first_level` for a missing or invalid record.

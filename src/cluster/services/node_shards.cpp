@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "casty/core/error.hpp"
+#include "cluster/membership/levels.hpp"
 
 namespace casty::cluster {
 
@@ -102,6 +103,26 @@ bool node_shards::is_member(std::uint64_t member) {
   return std::ranges::binary_search(*members_, member);
 }
 
+std::uint32_t node_shards::num_shards_in_use(const std::string& type) {
+  const std::lock_guard lock(mutex_);
+  const auto found = definitions_.find(type);
+  return found == definitions_.end() ? 0 : found->second.num_shards;
+}
+
+bool node_shards::has_member_below(std::uint8_t level) {
+  const std::lock_guard lock(mutex_);
+  return std::ranges::any_of(levels_, [level](const auto& each) { return each.second < level; });
+}
+
+void node_shards::require_level(std::uint8_t level) {
+  transport_.post([this, wanted = cluster::require_level{level}] {
+    if (self_ != 0 && required_level() < wanted.level && host_.all_can_read(wanted) &&
+        !std::exchange(is_requiring_level_, true)) {
+      host_.propose(wanted, [this](change_result /*result*/) { is_requiring_level_ = false; });
+    }
+  });
+}
+
 // Proposes that this member uses the type. The observer gets its rows with the next change.
 void node_shards::begin(const std::string& name, open_type& type) {
   type.seen = 0;
@@ -146,6 +167,10 @@ void node_shards::publish(const std::string& type, journal_record record) {
 
 void node_shards::record_changed(member_id writer, const std::string& key,
                                  const std::string* value) {
+  if (key == level_key && value != nullptr) {
+    const std::lock_guard lock(mutex_);
+    levels_[writer] = level_in_record(value);
+  }
   if (journals_.record_changed(writer, key, value)) {
     report_obstacles();
   }
@@ -225,11 +250,13 @@ void node_shards::release(const std::string& type, std::uint32_t shard, std::uin
 
 void node_shards::state_changed(const cluster_state& state, member_id self) {
   journals_.update(state, self);
+  required_level_.store(state.get().required_level);
   const casty::detail::member_list former_members = members_;
   {
     const std::lock_guard lock(mutex_);
     if (std::vector<member_id> current = state.member_ids(); current != *members_) {
       members_ = std::make_shared<const std::vector<member_id>>(std::move(current));
+      std::erase_if(levels_, [&](const auto& each) { return state.find(each.first) == nullptr; });
     }
     definitions_.clear();
     for (const auto& [name, type] : state.get().shards) {
@@ -372,6 +399,11 @@ void node_shards::begin_batch() {
 void node_shards::member_ended(const member_ending& ending) {
   waiting_moves_.clear();
   journals_.member_ended(ending);
+  is_requiring_level_ = false;
+  {
+    const std::lock_guard lock(mutex_);
+    levels_.clear();
+  }
   if (std::exchange(self_, 0) != 0) {
     for (auto& [name, type] : types_) {
       type.has_journal_change = false;

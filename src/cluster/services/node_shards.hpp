@@ -67,6 +67,17 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   [[nodiscard]] node_sessions& sessions() noexcept { return sessions_; }
   [[nodiscard]] data_objects& data() noexcept { return data_; }
 
+  // From any thread.
+
+  /// Proposes `cluster::require_level` if all members have the level. The caller repeats the call
+  /// until `required_level` shows the effect.
+  void require_level(std::uint8_t level);
+  [[nodiscard]] std::uint8_t required_level() const noexcept { return required_level_.load(); }
+  /// A member counts only when its record has arrived.
+  [[nodiscard]] bool has_member_below(std::uint8_t level);
+  /// 0 if no member uses the type.
+  [[nodiscard]] std::uint32_t num_shards_in_use(const std::string& type);
+
   [[nodiscard]] const shard_strategies& strategies() const noexcept { return strategies_; }
   /// @thread  Any.
   [[nodiscard]] bool is_used() {
@@ -116,12 +127,14 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   service_host& host_;
   node_copies& copies_;
   std::atomic<std::int64_t> acts_until_ = 0;
+  std::atomic<std::uint8_t> required_level_ = 0;
   node_journals journals_;
   node_sessions sessions_;
   data_objects data_;
 
   member_id self_ = 0;
   bool has_lapsed_ = false;  // the member lease; stays set after a removal, until the next join
+  bool is_requiring_level_ = false;
   std::map<std::string, open_type> types_;
   shard_strategies strategies_;
   std::uint64_t last_change_ = 0;  // the index of the newest command
@@ -134,6 +147,7 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   std::unique_ptr<net::operation> next_batch_;
 
   std::mutex mutex_;
+  std::map<member_id, std::uint16_t> levels_;            // as published
   std::map<std::string, shard_definition> definitions_;  // of types that members use
   casty::detail::member_list members_ = std::make_shared<const std::vector<member_id>>();
   std::map<std::string, std::shared_ptr<casty::detail::shard_observer>, std::less<>> observers_;

@@ -254,6 +254,14 @@ struct cluster_state::application {
   change_result apply(const drain_store& drained) { return apply_to_copies(drained); }
   change_result apply(const set_in_sync& wanted) { return apply_to_copies(wanted); }
   change_result apply(const recover_shards& recovered) { return apply_to_copies(recovered); }
+
+  change_result apply(const require_level& required) {
+    if (required.level <= state.required_level) {
+      return change_result::unchanged;
+    }
+    state.required_level = required.level;
+    return change_result::applied;
+  }
 };
 
 cluster_state::cluster_state(const first_state& first) {
@@ -289,10 +297,11 @@ void cluster_state::take_over(std::uint64_t cluster_id) noexcept {
 }
 
 // Earlier releases refuse a struct with more fields. The first byte counts the fields, and the last
-// one is the size of an empty copy table.
+// two are the size of an empty copy table, and the required level.
 std::vector<std::byte> cluster_state::snapshot() const {
   std::vector<std::byte> bytes = to_bytes(content_);
-  if (content_.copies.empty()) {
+  const unsigned unused_fields = content_.required_level != 0 ? 0 : content_.copies.empty() ? 2 : 1;
+  for (unsigned each = 0; each < unused_fields; ++each) {
     bytes.front() = static_cast<std::byte>(std::to_integer<unsigned>(bytes.front()) - 1);
     bytes.pop_back();
   }

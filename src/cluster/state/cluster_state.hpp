@@ -89,11 +89,15 @@ struct arrive {
 struct withdraw {
   std::string barrier = {};
 };
+/// A feature of this level is in use, so the leader admits no older node any more.
+struct require_level {
+  std::uint8_t level = 0;
+};
 
 using change =
     std::variant<admit, set_up, leave, set_reachable, remove_members, unused_change, arrive,
                  withdraw, use_shards, assign_shards, release_shards, raise_epochs, host_first,
-                 open_store, close_store, drain_store, set_in_sync, recover_shards>;
+                 open_store, close_store, drain_store, set_in_sync, recover_shards, require_level>;
 
 struct command {
   member_id proposer = 0;
@@ -185,6 +189,7 @@ class cluster_state {
     std::uint32_t take_overs = 0;  // see `take_over`
     shard_table shards = {};
     copy_table copies = {};  // not in a snapshot while it is empty
+    std::uint8_t required_level = 0;  // not in a snapshot while it is 0
 
     friend bool operator==(const content&, const content&) = default;
   };

@@ -10,6 +10,7 @@
 #include "persistence/admission.hpp"
 #include "persistence/detail/command_batch.hpp"
 #include "persistence/detail/unreadable_snapshot.hpp"
+#include "persistence/stream_host.hpp"
 #include "runtime/actor/journal_times.hpp"
 #include "runtime/services/system_services.hpp"
 
@@ -89,6 +90,10 @@ Reply entity_base::settled(result<Reply>&& reply, std::string_view activity) con
   }
 }
 
+void entity_base::check_stream(result<journal_status>&& reply, std::string_view activity) const {
+  (void)settled(std::move(reply), activity);
+}
+
 const journal& entity_base::store() const noexcept {
   return stream_ != nullptr ? *stream_ : settings().journal;
 }
@@ -127,6 +132,10 @@ task<void> entity_base::recover() {
   is_current_ = false;
   set_recovering(self_, true);
   const std::int64_t began = system_of(self_)->now().count();
+  if (token_ == nullptr && parent_of(self_).actor != nullptr) {
+    auto inheriting = inherit_token();
+    co_await inheriting;
+  }
   for (unsigned own_outages = 0; !is_current_;) {
     try {
       if (token_ != nullptr) {
@@ -207,6 +216,7 @@ task<void> entity_base::replay_journal() {
   requests_.clear();
   sequence_ = 0;
   is_partial_ = false;
+  bool has_newest_snapshot = codec() != nullptr;
   if (codec() != nullptr) {
     auto loading =
         request_timed<snapshot_result>(self_, settings().journal, journal_operation::load,
@@ -224,11 +234,13 @@ task<void> entity_base::replay_journal() {
       try {
         auto restoring = restore(*found.newest);
         co_await restoring;
+        has_newest_snapshot = sequence_ == found.newest->sequence;
       } catch (const unreadable_snapshot& failed) {
         unreadable = failed;
       }
     }
     if (unreadable) {
+      has_newest_snapshot = false;
       auto checking = load(0, 1).outcome();
       result<event_page> first = co_await checking;
       if (!has_all_events(settled(std::move(first), "loading the first event"),
@@ -244,12 +256,29 @@ task<void> entity_base::replay_journal() {
     snapshots_.assign(sequence_ != 0 ? 1 : 0, sequence_);
   }
   last_snapshot_ = sequence_;
+  auto replaying = replay_events(has_newest_snapshot);
+  co_await replaying;
+  is_current_ = true;
+}
+
+// Skipping saves a snapshot, which must not replace a state that another program could read.
+task<void> entity_base::replay_events(bool may_skip_gap) {
   for (bool has_more = true; has_more;) {
     auto loading = load(sequence_, events_a_page).outcome();
     result<event_page> reply = co_await loading;
-    has_more = replay_page(settled(std::move(reply), "loading events"));
+    const event_page page = settled(std::move(reply), "loading events");
+    const bool has_gap = page.events.empty() ? page.last != sequence_ : page.first != sequence_ + 1;
+    if (has_gap && may_skip_gap && !is_partial_) {
+      auto checking = epoch_of_mark(gaps_mark);
+      const std::uint64_t marked_in = co_await checking;
+      if (marked_in != 0) {
+        auto skipping = skip_gap(page);
+        co_await skipping;
+        co_return;
+      }
+    }
+    has_more = replay_page(page);
   }
-  is_current_ = true;
 }
 
 // Returns false after the last page.
@@ -258,7 +287,7 @@ bool entity_base::replay_page(const event_page& page) {
   if (page.events.empty() && page.last != sequence_) {
     throw_gone(id, sequence_, page.last);
   }
-  if (!page.events.empty() && sequence_ == 0 && begins_at_oldest_event()) {
+  if (!page.events.empty() && begins_at_oldest_event()) {
     sequence_ = page.first - 1;
   }
   if (!page.events.empty() && page.first != sequence_ + 1) {

@@ -94,6 +94,7 @@ class entity_base {
   [[nodiscard]] virtual behavior_base decide(plain_command command,
                                              std::vector<stored_value>& records) = 0;
   /// Whether events replace deleted ones, so that recovery begins at the oldest event that is left.
+  /// Such an entity checks the sequence numbers in `replay` itself.
   [[nodiscard]] virtual bool begins_at_oldest_event() const noexcept { return false; }
 
   [[nodiscard]] cell* self() const noexcept { return self_; }
@@ -129,6 +130,12 @@ class entity_base {
   [[nodiscard]] const casty::journal& store() const noexcept;
   [[nodiscard]] std::uint64_t admitted_epoch() const noexcept { return admitted_epoch_; }
 
+  // For a replicated shard: see stream_host.hpp.
+  /// 0 if the stream does not have the mark.
+  [[nodiscard]] task<std::uint64_t> epoch_of_mark(std::string_view mark);
+  /// @throws  `casty::error` if the operation has failed.
+  void check_stream(result<journal_status>&& reply, std::string_view activity) const;
+
   // With `commands_per_write` above 1: see command_batch.hpp.
   void use_batches(std::uint32_t commands_max, std::uint16_t end_tag);
   [[nodiscard]] bool has_batches() const noexcept { return batch_ != nullptr; }
@@ -152,7 +159,10 @@ class entity_base {
   [[nodiscard]] bool has_admitted_epoch() const noexcept;
   [[nodiscard]] task<void> become_writer(unsigned& own_outages);
   [[nodiscard]] task<void> join_stream(unsigned& own_outages);
+  [[nodiscard]] task<void> inherit_token();
   [[nodiscard]] task<void> replay_journal();
+  [[nodiscard]] task<void> replay_events(bool may_skip_gap);
+  [[nodiscard]] task<void> skip_gap(const event_page& page);
   [[nodiscard]] bool replay_page(const event_page& page);
   [[nodiscard]] task<void> restore(const stored_snapshot& snapshot);
   void report_unreadable(const error& failure);

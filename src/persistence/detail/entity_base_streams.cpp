@@ -1,0 +1,124 @@
+// The parts of a recovery that only replicated shards need: descendants of entities, and gaps.
+#include <algorithm>
+#include <utility>
+
+#include "casty/persistence/detail/entity_base.hpp"
+#include "casty/persistence/event_sourcing.hpp"
+#include "casty/runtime/context.hpp"
+#include "persistence/stream_host.hpp"
+#include "runtime/messaging/ask_errors.hpp"
+#include "runtime/services/system_services.hpp"
+
+namespace casty::detail {
+
+namespace {
+
+constexpr duration descendant_pause = duration::milliseconds(10);
+
+const stream_host& stream_host_of(const fencing_token& token) noexcept {
+  return static_cast<const stream_host&>(*token.host);
+}
+
+// Ancestors may run on other threads. Only the token of an entity can be read safely: it is set
+// before the first child exists. Entities are the children of shard actors, which have a place.
+std::shared_ptr<const fencing_token> token_of_ancestor(const cell* actor) {
+  const cell* below_top = nullptr;
+  actor_handle top = parent_of(actor);
+  while (top.actor != nullptr && parent_of(top.actor).actor != nullptr) {
+    below_top = top.actor;
+    top = parent_of(below_top);
+  }
+  return below_top == nullptr || description_of_receiver(top).place.empty()
+             ? nullptr
+             : fencing_token_of(below_top);
+}
+
+auto ask_last_event(cell* self, const journal& store, const std::string& entity) {
+  return ask_journal<event_page>(
+      self, [&](reply_to<event_page> done) { store->load(entity, 0, 1, std::move(done)); });
+}
+
+}  // namespace
+
+task<void> entity_base::inherit_token() {
+  const std::shared_ptr<const fencing_token> token = token_of_ancestor(self_);
+  const entity_settings entity = settings();
+  if (token == nullptr) {
+    co_return;
+  }
+  const stream_host& host = stream_host_of(*token);
+  if (host.place_of_descendant(entity.journal, false) == descendant_place::own_journal) {
+    co_return;
+  }
+  const journal_use use{entity.id, 0, "looking for the events"};
+  auto loading = ask_last_event(self_, entity.journal, entity.id);
+  result<event_page> plain = co_await loading;
+  const bool has_plain_events = settled_reply(std::move(plain), use).last != 0;
+  while (!has_plain_events) {
+    const descendant_place place = host.place_of_descendant(entity.journal, true);
+    bool is_in_stream = place == descendant_place::stream;
+    if (place == descendant_place::older_member) {  // an earlier cluster may have had the level
+      auto searching = ask_last_event(self_, *host.replacement_of(entity.journal), entity.id);
+      result<event_page> found = co_await searching;
+      if (found && found->status.failure != errc::unavailable) {
+        is_in_stream = settled_reply(std::move(found), use).last != 0;
+        if (!is_in_stream) {
+          break;
+        }
+      }
+    }
+    if (is_in_stream) {
+      token_ = token;
+      co_return;
+    }
+    auto pause = sleeping(self_, descendant_pause);
+    co_await pause;
+  }
+  logger(system_of(self_))
+      .error(
+          "the events of a descendant of a replicated entity stay on this node when its shard "
+          "moves",
+          {{"entity", entity.id},
+           {"reason", has_plain_events
+                          ? "the local journal has events of it; give it another entity_id"
+                          : "a member runs release 0.3; update all nodes"}});
+}
+
+task<std::uint64_t> entity_base::epoch_of_mark(std::string_view mark) {
+  if (stream_ == nullptr) {
+    co_return 0;
+  }
+  auto loading = ask_journal<snapshot_result>(self_, [&](reply_to<snapshot_result> done) {
+    store()->load_snapshot(mark, std::move(done));
+  });
+  result<snapshot_result> reply = co_await loading;
+  check_stream(reply ? reply->status : journal_status{errc::unavailable}, "loading a mark");
+  co_return reply->newest ? reply->newest->sequence : 0;
+}
+
+// The snapshot comes first, so that later recoveries begin behind the gap. The partial copy may
+// also have a snapshot without the deletion that carries the entity's last sequence number.
+task<void> entity_base::skip_gap(const event_page& page) {
+  const entity_settings entity = settings();
+  if (page.last > sequence_) {
+    logger(system_of(self_))
+        .error("an entity continues with an earlier state, because its shard has lost events",
+               {{"entity", entity.id}, {"replayed", sequence_}, {"last", page.last}});
+    stored_snapshot snapshot{page.last, codec()->save(state())};
+    auto saving = ask_journal<journal_status>(self_, [&](reply_to<journal_status> done) {
+      store()->save_snapshot(entity.id, std::move(snapshot), 1, std::move(done));
+    });
+    result<journal_status> saved = co_await saving;
+    check_stream(std::move(saved), "saving a snapshot");
+    last_snapshot_ = sequence_ = page.last;
+    snapshots_.assign(1, sequence_);
+  }
+  const std::uint64_t gap_end = page.events.empty() ? sequence_ : page.first - 1;
+  auto skipping = ask_journal<journal_status>(self_, [&](reply_to<journal_status> done) {
+    stream_host_of(*token_).skip_to(admitted_epoch_, entity.id, gap_end, std::move(done));
+  });
+  result<journal_status> skipped = co_await skipping;
+  check_stream(std::move(skipped), "skipping lost events");
+}
+
+}  // namespace casty::detail
