@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/check.hpp"
 #include "persistence/checksum.hpp"
 
 namespace casty::consensus {
@@ -179,6 +180,10 @@ void raft_core::handle(const resign& /*event*/) {
 }
 
 void raft_core::handle(members_changed& event) {
+  if (std::ranges::count(members_, true, &log_member::is_leaving) !=
+      std::ranges::count(event.members, true, &log_member::is_leaving)) {
+    leaving_changed_at_ = now_;
+  }
   members_ = std::move(event.members);
   if (role_ == role::leader) {
     update_peers();
@@ -241,8 +246,11 @@ duration raft_core::learner_deadline() const noexcept {
 // A pre-vote (9.6): a member that cannot win does not disturb the others.
 void raft_core::begin_trial() {
   set_election_timer();
-  role_ = role::pre_candidate;
   leader_ = 0;
+  if (is_disk_stuck()) {  // it could not store its vote
+    return;
+  }
+  role_ = role::pre_candidate;
   votes_ = {settings_.self};
   if (is_majority(votes_)) {
     begin_election(false);
@@ -322,6 +330,7 @@ void raft_core::take(const raft_message& /*message*/, const campaign_now& reques
 }
 
 void raft_core::adopt_term(std::uint64_t term) {
+  CASTY_CHECK(term > vote_.term, "the term only grows");
   vote_ = {term, 0};
   store_vote();
   incoming_ = {};
@@ -359,6 +368,7 @@ void raft_core::reply_to(const raft_message& message, append_request& request) {
     return;  // no leader sends this
   }
   follow(message.from);
+  leader_committed_ = request.committed;
   if (previous > log_.saved().index && log_.term_at(previous) != request.previous_term) {
     const bool is_missing = !log_.term_at(previous).has_value();
     const std::uint64_t next = is_missing ? log_.last_index() + 1 : log_.term_begin(previous);
@@ -387,6 +397,7 @@ std::uint64_t raft_core::add_entries(append_request& request) {
       continue;
     }
     if (index <= log_.last_index()) {
+      CASTY_CHECK(index > committed_, "a committed entry is never replaced");
       log_.truncate_from(index);
       write_.truncate_from =
           write_.truncate_from == 0 ? index : std::min(write_.truncate_from, index);
@@ -406,6 +417,7 @@ void raft_core::reply_to(const raft_message& message, install_request& request) 
     return;  // no leader sends this
   }
   follow(message.from);
+  leader_committed_ = request.index;
   if (request.index <= committed_) {
     send(message.from, install_reply{request.index, 0, true, request.sent_at},
          log_.write_of(request.index));
@@ -435,6 +447,7 @@ void raft_core::reply_to(const raft_message& message, install_request& request) 
 }
 
 void raft_core::restore(snapshot received) {
+  CASTY_CHECK(received.index > committed_, "a snapshot takes back no committed entry");
   if (log_.term_at(received.index) != received.term) {
     write_.truncate_from = received.index + 1;
   }
@@ -446,6 +459,7 @@ void raft_core::restore(snapshot received) {
 }
 
 void raft_core::commit(std::uint64_t index) {
+  CASTY_CHECK(index <= log_.last_index(), "only entries of the log are committed");
   for (committed_ = std::max(committed_, index); delivered_ < committed_;) {
     const entry& next = log_.at(++delivered_);
     if (next.kind != entry_kind::voters) {

@@ -44,6 +44,15 @@ class raft_core {
     set_election_timer();  // the first one may end before a promise that was made before a restart
   }
 
+  /// The voters stay if all members leave together, so any majority of them can continue later.
+  [[nodiscard]] bool keeps_voters() const noexcept {
+    return settings_.is_durable && log_.voters().size() >= 3;
+  }
+  /// The disk has not stored entries for so long that the leader has stopped sending new ones.
+  [[nodiscard]] bool is_left_behind() const noexcept {
+    return is_disk_stuck() && committed_ < leader_committed_;
+  }
+
   // For tests.
   [[nodiscard]] const raft_log& log() const noexcept { return log_; }
   [[nodiscard]] std::uint64_t committed() const noexcept { return committed_; }
@@ -134,6 +143,9 @@ class raft_core {
   void advance_commit();
   void append_as_leader(entry added);
   [[nodiscard]] bool is_stuck() const noexcept;
+  [[nodiscard]] bool is_disk_stuck() const noexcept;
+  void resign_if_disk_lags();
+  [[nodiscard]] bool may_all_leave() const noexcept;
   [[nodiscard]] duration lease_end() const noexcept;
   void change_voters();
   [[nodiscard]] bool has_replies(const planned_change& change) const noexcept;
@@ -170,6 +182,7 @@ class raft_core {
   std::uint64_t vote_write_ = 0;  // with the present term and vote
   std::uint64_t committed_;
   std::uint64_t delivered_;
+  std::uint64_t leader_committed_ = 0;  // in its last request
   storage_write write_;  // of this step
   std::uint64_t write_number_ = 0;
   std::uint64_t durable_write_ = 0;
@@ -183,10 +196,13 @@ class raft_core {
   partial_snapshot incoming_;
 
   std::vector<log_member> members_;
+  duration leaving_changed_at_ = {};  // the number of leaving members
   std::map<log_id, peer> peers_;
   std::uint64_t term_start_ = 0;                // the first entry of this leader
   std::map<log_id, recent_numbers> forwarded_;  // the requests of each member
   duration lead_at_ = {};                       // the next look at peers and writes
+  std::uint64_t awaited_index_ = 0;             // committed, but perhaps not on this leader's disk
+  duration awaited_since_ = {};
   bool is_resigning_ = false;
   duration resigned_at_ = {};
   std::optional<planned_change> planned_change_;

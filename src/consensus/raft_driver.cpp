@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "consensus/raft_codec.hpp"
+#include "core/check.hpp"
 
 namespace casty::consensus {
 
@@ -14,6 +15,9 @@ namespace {
 // A snapshot costs time in proportion to the state, and saves replaying so many commands.
 constexpr std::uint64_t entries_per_snapshot = 10'000;
 constexpr std::size_t bytes_per_snapshot = 4 * 1024 * 1024;
+constexpr duration full_disk_pause = duration::seconds(1);
+// While the disk stores nothing, each leader heartbeat adds a reply.
+constexpr std::size_t waiting_messages_max = 4096;
 
 raft_settings settings_of(raft_settings settings, const log_identity& identity) {
   settings.self = identity.id;
@@ -39,6 +43,10 @@ void raft_driver::start(bool is_first_founder) {
 // The host's timer stays where it is when the deadline moves away, as it does with each heartbeat.
 void raft_driver::wake() {
   wake_at_ = duration::max();
+  if (host_.now() >= write_again_at_) {
+    write_again_at_ = duration::max();
+    begin_write();
+  }
   if (host_.now() >= core_.next_deadline()) {
     step(tick{});
   } else {
@@ -47,7 +55,7 @@ void raft_driver::wake() {
 }
 
 void raft_driver::set_timer() {
-  const duration deadline = core_.next_deadline();
+  const duration deadline = std::min(core_.next_deadline(), write_again_at_);
   if (deadline < wake_at_) {
     wake_at_ = deadline;
     host_.wake_at(deadline);
@@ -88,15 +96,41 @@ void raft_driver::step(raft_event event) {
   set_timer();
 }
 
-void raft_driver::finish_write(std::uint64_t number, const error* failure) {
-  if (failure_) {
+// Entries that wait for the disk share one sync.
+void raft_driver::add_write(storage_write added) {
+  if (writes_.size() > 1 && !added.vote && !added.saved && added.truncate_from == 0) {
+    storage_write& last = writes_.back();
+    last.number = added.number;
+    last.entries.insert(last.entries.end(), added.entries.begin(), added.entries.end());
     return;
   }
-  if (failure != nullptr) {
+  writes_.push_back(std::move(added));
+  if (writes_.size() == 1) {
+    begin_write();
+  }
+}
+
+void raft_driver::begin_write() {
+  const std::uint64_t number = writes_.front().number;
+  storage_.write(writes_.front(),
+                 [this, number](const error* failure) { finish_write(number, failure); });
+}
+
+void raft_driver::finish_write(std::uint64_t number, const error* failure) {
+  CASTY_CHECK(!writes_.empty() && writes_.front().number == number, "writes end in their order");
+  is_disk_full_ = failure != nullptr && failure->code() == errc::full;
+  if (is_disk_full_) {
+    write_again_at_ = host_.now() + full_disk_pause;
+    set_timer();
+  } else if (failure != nullptr) {
     failure_ = *failure;
     waiting_messages_.clear();
     step(write_failed{});
   } else {
+    writes_.pop_front();
+    if (!writes_.empty()) {
+      begin_write();
+    }
     step(write_done{number});
   }
 }
@@ -108,12 +142,13 @@ void raft_driver::handle_outputs() {
   leadership_ = {present.term, present.leader,
                  std::min(present.acts_until, leadership_.acts_until)};
   for (storage_write& each : output.writes) {
-    const std::uint64_t number = each.number;
-    storage_.write(std::move(each),
-                   [this, number](const error* failure) { finish_write(number, failure); });
+    add_write(std::move(each));
   }
   for (outgoing_message& each : output.messages) {
     each.send_after == 0 ? send(each.message) : waiting_messages_.push_back(std::move(each));
+  }
+  while (waiting_messages_.size() > waiting_messages_max) {
+    waiting_messages_.pop_front();
   }
   if (output.restore) {
     entries_since_snapshot_ = 0;
@@ -125,6 +160,7 @@ void raft_driver::handle_outputs() {
   }
   for (const proposal_outcome& each : output.outcomes) {
     const auto found = proposals_.find(each.request);
+    CASTY_CHECK(found != proposals_.end(), "a proposal has one outcome");
     const std::function<void(outcome)> done = std::move(found->second);
     proposals_.erase(found);
     done(each.result);

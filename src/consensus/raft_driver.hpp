@@ -24,7 +24,8 @@ namespace casty::consensus {
 /// - Events of the core are handled one after the other. A call within an event of `agreed_log` is
 ///   handled after it.
 /// - A message leaves when the write that it waits for is durable.
-/// - After a failed write, nothing is written or sent again.
+/// - The storage gets one write at a time. If the disk is full, the write is repeated each second.
+/// - After any other failure of a write, nothing is written or sent again.
 ///
 /// @thread  The event loop.
 class raft_driver final : public agreed_log {
@@ -51,6 +52,7 @@ class raft_driver final : public agreed_log {
   /// For a member that has joined, and so learns the timing of its cluster late. Call it before the
   /// member can get a vote.
   void set_timing(const raft_timing& timing) noexcept { core_.set_timing(timing); }
+  [[nodiscard]] bool is_disk_full() const noexcept { return is_disk_full_; }
 
   void propose(shared_bytes command, std::optional<std::uint64_t> term,
                std::function<void(outcome)> done) override;
@@ -69,6 +71,8 @@ class raft_driver final : public agreed_log {
   void step(raft_event event);
   void handle_outputs();
   void report_committed(const entry& committed);
+  void add_write(storage_write added);
+  void begin_write();
   void finish_write(std::uint64_t number, const error* failure);
   void send(const raft_message& message);
   void send_waiting_messages(std::uint64_t durable);
@@ -83,7 +87,10 @@ class raft_driver final : public agreed_log {
 
   std::deque<raft_event> waiting_events_;
   bool is_stepping_ = false;
-  std::vector<outgoing_message> waiting_messages_;  // for a write
+  std::deque<storage_write> writes_;  // the first one has begun
+  bool is_disk_full_ = false;
+  duration write_again_at_ = duration::max();
+  std::deque<outgoing_message> waiting_messages_;  // for a write
   wire::byte_buffer encoded_;
   leadership leadership_;
   std::uint64_t last_request_;

@@ -1,10 +1,12 @@
 // The Raft leader: replication, commits, its lease, changes of voters, resigning.
 #include <algorithm>
+#include <cstdlib>
 #include <functional>
 #include <utility>
 
 #include "consensus/raft_core.hpp"
 #include "consensus/voter_changes.hpp"
+#include "core/check.hpp"
 #include "persistence/checksum.hpp"
 
 namespace casty::consensus {
@@ -32,6 +34,9 @@ Value raft_core::majority_value(const log_ids& voters, Value own, Value none,
 }
 
 void raft_core::become_leader() {
+  CASTY_CHECK(role_ == role::candidate && vote_.vote == settings_.self,
+              "only a candidate of this term becomes its leader");
+  awaited_index_ = 0;
   role_ = role::leader;
   leader_ = settings_.self;
   is_resigning_ = false;
@@ -76,7 +81,19 @@ void raft_core::lead() {
     }
   }
   change_voters();
+  resign_if_disk_lags();
   transfer_leadership();
+}
+
+// The other voters have committed without this leader. If all disks are slow, it stays.
+void raft_core::resign_if_disk_lags() {
+  if (log_.durable_index(durable_write_) >= awaited_index_) {
+    awaited_index_ = committed_;
+    awaited_since_ = now_;
+  } else if (role_ == role::leader &&
+             now_ >= awaited_since_ + settings_.timing.election_timeout_min) {
+    begin_to_resign();
+  }
 }
 
 // A leader that cannot commit must let others be elected (6.2). Its heartbeats would continue while
@@ -85,8 +102,12 @@ bool raft_core::is_stuck() const noexcept {
   const duration timeout = settings_.timing.election_timeout_min;
   const duration replied = majority_value<duration>(
       log_.voters(), now_, never, [](const peer& each) { return each.replied_at; });
-  return replied + timeout < now_ ||
-         (!open_writes_.empty() && open_writes_.front().second + timeout + timeout < now_);
+  return replied + timeout < now_ || is_disk_stuck();
+}
+
+bool raft_core::is_disk_stuck() const noexcept {
+  const duration timeout = settings_.timing.election_timeout_min;
+  return !open_writes_.empty() && open_writes_.front().second + timeout + timeout < now_;
 }
 
 // A majority has promised at the time of its replies to refuse other candidates for the shortest
@@ -249,6 +270,7 @@ void raft_core::advance_commit() {
 }
 
 void raft_core::append_as_leader(entry added) {
+  CASTY_CHECK(role_ == role::leader, "only the leader creates entries");
   added.index = log_.last_index() + 1;
   added.term = vote_.term;
   write_.entries.push_back(added);
@@ -256,6 +278,13 @@ void raft_core::append_as_leader(entry added) {
 }
 
 // Voters.
+
+// Members that are stopped together begin to leave some time apart.
+bool raft_core::may_all_leave() const noexcept {
+  const auto leaving = std::ranges::count(members_, true, &log_member::is_leaving);
+  return leaving == std::ssize(members_) ||
+         (leaving != 0 && now_ < leaving_changed_at_ + settings_.timing.election_timeout_min);
+}
 
 // One voter at a time (4.1). The last change must be committed, and so must an entry of this term:
 // otherwise two leaders could change the list one after the other, and their majorities would have
@@ -281,7 +310,7 @@ void raft_core::change_voters() {
   }
   const std::optional<voter_change> change =
       next_voter_change(log_.voters(), members_, ready, settings_.self);
-  if (!change) {
+  if (!change || (keeps_voters() && may_all_leave())) {
     planned_change_.reset();
     return;
   }
@@ -295,6 +324,8 @@ void raft_core::change_voters() {
     send_to_peers(true);
   }
   if (has_replies(*planned_change_)) {
+    CASTY_CHECK(std::abs(std::ssize(change->voters) - std::ssize(log_.voters())) == 1,
+                "voters change one at a time");
     append_as_leader({.kind = entry_kind::voters, .voters = change->voters});
     planned_change_.reset();
     update_peers();

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/check.hpp"
+
 namespace casty::consensus {
 
 namespace {
@@ -69,6 +71,7 @@ std::vector<entry> raft_log::entries_from(std::uint64_t index, std::size_t bytes
 }
 
 void raft_log::append(entry added, std::uint64_t write) {
+  CASTY_CHECK(added.index == last_index() + 1, "the log has no gap");
   if (added.kind == entry_kind::voters) {
     voter_changes_.push_back(added.index);
   }

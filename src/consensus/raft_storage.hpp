@@ -40,8 +40,10 @@ class raft_storage {
   ///                 cluster has none.
   [[nodiscard]] virtual stored_log create(const log_identity& identity, snapshot founded) = 0;
   /// Starts a write, which takes effect completely or not at all, and after all earlier writes.
-  /// After a failure, all later writes fail.
+  /// After a failure with `errc::full`, the next write must repeat this one. After any other
+  /// failure, all later writes fail.
   virtual void write(storage_write written, write_result done) = 0;
+  [[nodiscard]] virtual bool is_durable() const noexcept { return true; }
 };
 
 /// Stores nothing: the Raft core has all entries in memory, and the log ends with the process.
@@ -52,6 +54,7 @@ class memory_storage final : public raft_storage {
     return {identity, {.saved = std::move(founded)}};
   }
   void write(storage_write /*written*/, write_result done) override { done(nullptr); }
+  [[nodiscard]] bool is_durable() const noexcept override { return false; }
 };
 
 }  // namespace casty::consensus

@@ -205,6 +205,7 @@ struct raft_settings {
   log_id self = 0;
   std::uint64_t seed = 0;
   raft_timing timing = {};
+  bool is_durable = false;  // the log survives the process
   duration proposal_timeout = duration::seconds(2);
   std::size_t open_proposals_max = 64;  // on their way to the log; others wait
   std::size_t waiting_proposals_max = 1024;

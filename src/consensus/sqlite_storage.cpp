@@ -12,7 +12,6 @@
 #include "persistence/checksum.hpp"
 #include "persistence/sqlite/database.hpp"
 #include "persistence/write_ahead_log.hpp"
-#include "runtime/services/watched_thread.hpp"
 
 namespace casty::consensus {
 
@@ -104,16 +103,26 @@ class sqlite_storage::log_file {
     is_empty_ = false;
   }
 
-  // A write that has failed may be on the disk or not, and so may all later ones.
+  // A write that has failed may be on the disk or not, and so may all later ones. But without
+  // space, SQLite rolls back, and the file stays intact.
   void write(const storage_write& written) {
     if (has_failed_) {
       throw error(errc::unavailable, database_.path() + ": an earlier write has failed");
     }
     has_failed_ = true;
     database_.check_files();
-    in_transaction([&] { apply(written); });
-    if (database_.log_pages() >= checkpoint_pages) {
-      (void)database_.checkpoint();
+    bool is_stored = false;
+    try {
+      in_transaction([&] { apply(written); });
+      is_stored = true;
+      if (database_.log_pages() >= checkpoint_pages) {
+        (void)database_.checkpoint();
+      }
+    } catch (const error& failure) {
+      has_failed_ = failure.code() != errc::full;
+      if (has_failed_ || !is_stored) {
+        throw;
+      }
     }
     has_failed_ = false;
   }
@@ -279,15 +288,9 @@ sqlite_storage::sqlite_storage(const std::string& path, disk_thread& thread, dam
   open();
 }
 
-// Closing the file syncs it, and the disk may hang.
+// Closing the file syncs it, so it may block.
 sqlite_storage::~sqlite_storage() {
-  try {
-    const casty::detail::watched_thread closing(
-        casty::detail::disk_step_timeout,
-        [file = std::move(file_)](casty::detail::thread_progress& /*progress*/) {});
-  } catch (const std::exception&) {
-    return;  // without another thread, this one has closed the file
-  }
+  thread_.run([file = std::move(file_)]() mutable { file.reset(); }, [] {});
 }
 
 void sqlite_storage::open() {

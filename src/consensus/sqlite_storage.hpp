@@ -31,6 +31,7 @@ class sqlite_storage final : public raft_storage {
 
   /// Opens or creates the file, and locks it.
   ///
+  /// @param thread  Outlives the storage, and closes the file after its end.
   /// @param report  Called by the constructor or by `load`, before a damaged log is deleted.
   /// @throws  `casty::error` with unavailable, also if another process has the file open.
   sqlite_storage(const std::string& path, disk_thread& thread, damage_report report = {});

@@ -76,7 +76,7 @@ class disk_log::storage final : public consensus::raft_storage {
       }
     };
     const auto fails = [file = file_, report](const journal_status& status) {
-      file->has_failed = true;
+      file->has_failed = file->has_failed || status.failure != errc::full;
       report(error(status.failure, "data_dir: " + status.detail));
     };
     volume_.disk_.begin({.happens = happens, .fails = fails, .writes = true},

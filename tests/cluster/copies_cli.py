@@ -105,18 +105,34 @@ class Copies(CliTest):
         self.assert_done(self.casty("backup", "accounts", missing), 1, "cannot write")
         self.assert_done(self.casty("backup", "orders", missing), 1, "no open store of 'orders'")
 
+    def test_orders_ask_first_and_refuse_unknown_names(self):
+        [node] = self.settle(1)
+        for words, refusal in (
+            (["forget", "elsewhere:1"], "no replicated type knows"),
+            (["forget", node], "its stores are open"),
+            (["recover", "accounts", "--keep", "5"], "no member has set aside"),
+            (["discard", "accounts", "5"], "no member has set aside"),
+            (["discard", "orders", "5"], "not a replicated type"),
+        ):
+            with self.subTest(words=words):
+                self.assert_done(self.casty(*words), 2, "--yes")
+                self.assert_done(self.casty(*words, "--yes"), 1, refusal)
+
     def test_usage(self):
         for words in (
             ["recover"],
             ["recover", "accounts", "first"],
             ["recover", "accounts", "--cancel"],
+            ["recover", "accounts", "3", "--keep", "5", "--yes"],
+            ["forget", "--yes"],
+            ["discard", "accounts", "--yes"],
             ["drain", "accounts"],
             ["backup", "accounts"],
             ["backup", "accounts", "a.db", "b.db"],
         ):
             with self.subTest(words=words):
                 self.assert_done(self.casty(*words), 2, "casty: ")
-        for command in ("recover", "drain", "backup"):
+        for command in ("recover", "forget", "discard", "drain", "backup"):
             self.assert_done(self.casty(command, "--help"), 0, f"casty cluster {command}")
 
 

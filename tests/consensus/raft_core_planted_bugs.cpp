@@ -6,6 +6,7 @@
 
 #include <doctest/doctest.h>
 
+#include "support/failed_checks.hpp"
 #include "support/raft_faults.hpp"
 
 namespace casty::consensus {
@@ -21,8 +22,8 @@ namespace {
 std::string find_broken_rule() {
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
     try {
-      support::run_with_faults(seed);
-      support::run_with_replaced_entries(seed);
+      support::with_checks([&] { support::run_with_faults(seed); });
+      support::with_checks([&] { support::run_with_replaced_entries(seed); });
     } catch (const std::exception& broken) {
       return broken.what();
     }

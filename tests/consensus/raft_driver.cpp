@@ -183,4 +183,16 @@ TEST_CASE("consensus/raft_driver: refuses bytes that are not a message, and igno
   CHECK(receive(raft_cluster::cluster_id, self) == term + 1);
 }
 
+TEST_CASE("consensus/raft_driver: a leader with a slow disk resigns") {
+  for (const duration delay : {duration::milliseconds(1500), duration::seconds(100)}) {
+    cluster of_three(3, 3);
+    of_three.run(settled);
+    of_three.world.delay_disk(0, delay);
+
+    CHECK(of_three.propose(0, command) == outcome::applied);
+
+    CHECK(of_three.leader() != 0);
+  }
+}
+
 }  // namespace

@@ -8,6 +8,7 @@
 
 #include <doctest/doctest.h>
 
+#include "support/failed_checks.hpp"
 #include "support/restored_store.hpp"
 
 namespace casty::consensus {
@@ -23,7 +24,7 @@ namespace {
 std::string first_broken_promise(std::uint64_t seeds) {
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     try {
-      support::restored_store_run(seed).run();
+      support::with_checks([&] { support::restored_store_run(seed).run(); });
     } catch (const std::runtime_error& broken) {
       MESSAGE("found by seed " << seed);
       return broken.what();

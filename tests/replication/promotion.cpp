@@ -5,6 +5,7 @@
 #include <doctest/doctest.h>
 
 #include "casty/config/load.hpp"
+#include "simulation/run_state.hpp"
 #include "support/spawned_lists.hpp"
 
 namespace {
@@ -131,6 +132,27 @@ TEST_CASE("replication/promotion: a reopened file waits for a second one") {
     lists.spawn({1});
 
     CHECK(*lists.read(0) == numbers{1});
+  });
+}
+
+TEST_CASE("replication/promotion: the list beside a deleted log lets an empty node wait") {
+  with_spawned_lists(3, with_outside_log(), [](spawned_lists& lists) {
+    lists.spawn({0, 1, 2});
+    REQUIRE(lists.append(0, 1).empty());
+    lists.kill({0, 1, 2});
+    (*lists.c)[0].wipe_disk();
+    simulation::memory_store& store = (*lists.c)[0].inside().run.log_store.content;
+    const std::string list = store.execute(casty::consensus::read_list{type_name}).list;
+    lists.c->restore_log_store({});
+    (void)store.execute(casty::consensus::keep_list{.type = type_name, .bytes = list});
+    lists.spawn({0});
+    lists.wait(90);
+    CHECK_FALSE(lists.read(0));
+
+    lists.spawn({1, 2});
+
+    CHECK(*lists.read(0) == numbers{1});
+    CHECK(lists.seen.lost_shards.empty());
   });
 }
 

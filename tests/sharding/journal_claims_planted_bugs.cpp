@@ -8,6 +8,7 @@
 #include <doctest/doctest.h>
 
 #include "support/claim_scenarios.hpp"
+#include "support/failed_checks.hpp"
 
 namespace casty::sharding {
 
@@ -27,7 +28,9 @@ struct detection {
 std::string first_failure(void (*run)(std::uint64_t), std::uint64_t seeds) {
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     try {
-      run(seed);
+      support::with_checks([&] { run(seed); });
+    } catch (const support::failed_check& broken) {
+      return broken.what();
     } catch (const casty::testkit::unexpected& broken) {
       MESSAGE("found by seed " << seed);
       return broken.what();

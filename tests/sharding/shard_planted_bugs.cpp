@@ -8,6 +8,7 @@
 
 #include <doctest/doctest.h>
 
+#include "support/failed_checks.hpp"
 #include "support/shard_faults.hpp"
 #include "support/shard_lease_faults.hpp"
 
@@ -43,7 +44,9 @@ std::string find_broken_promise(void (*run)(std::uint64_t), std::uint64_t seeds)
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     CAPTURE(seed);
     try {
-      run(seed);
+      support::with_checks([&] { run(seed); });
+    } catch (const support::failed_check& broken) {
+      return broken.what();
     } catch (const support::broken_promise& broken) {
       MESSAGE(std::string(broken.what()));
       return broken.what();
@@ -55,7 +58,7 @@ std::string find_broken_promise(void (*run)(std::uint64_t), std::uint64_t seeds)
 bool removes_too_early(std::uint64_t seed) {
   support::shard_world world(seed, {.has_skewed_clocks = true});
   try {
-    support::run_with_lease_fault(world, seed);
+    support::with_checks([&] { support::run_with_lease_fault(world, seed); });
   } catch (const std::runtime_error& broken) {
     REQUIRE(std::string(broken.what()) == "a member is removed while its lease is valid");
     return true;

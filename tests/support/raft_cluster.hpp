@@ -123,6 +123,7 @@ class raft_cluster final : public log_cluster {
                    .write_max = up_to(duration::milliseconds(100))};
     }
   }
+  void delay_disk(std::size_t member, duration delay) { nodes_[member]->disk_delay = delay; }
   void heal() override {
     cut_.clear();
     faults_ = {};
@@ -163,8 +164,8 @@ class raft_cluster final : public log_cluster {
     }
     void run(std::function<void()> work, std::function<void()> done) override {
       const duration begins = disk_queue.empty() ? world.now_ : disk_queue.back().done_at;
-      disk_queue.push_back(
-          {std::move(work), std::move(done), begins + world.up_to(world.faults_.write_max)});
+      disk_queue.push_back({std::move(work), std::move(done),
+                            begins + disk_delay + world.up_to(world.faults_.write_max)});
     }
 
     void open_storage(const std::string& folder);
@@ -189,8 +190,8 @@ class raft_cluster final : public log_cluster {
         disk_queue.front().work();
         disk_queue.pop_front();
       }
-      disk_queue.clear();
       storage.reset();
+      disk_queue.clear();
       timer = duration::max();
     }
 
@@ -200,9 +201,10 @@ class raft_cluster final : public log_cluster {
     bool was_started = false;
     bool must_join_again = false;
     std::optional<consensus::stored_log> disk;  // only for simulated disks
+    std::deque<disk_work> disk_queue;           // outlives the storage
+    duration disk_delay = {};
     std::unique_ptr<consensus::raft_storage> storage;
     std::unique_ptr<consensus::raft_driver> driver;
-    std::deque<disk_work> disk_queue;
     duration timer = duration::max();
     duration paused_until = {};
     double rate = 1;

@@ -14,6 +14,7 @@
 
 #include "casty/simulation.hpp"
 #include "casty/testkit/unexpected.hpp"
+#include "support/failed_checks.hpp"
 #include "support/seed_range.hpp"
 
 namespace support {
@@ -54,7 +55,10 @@ inline std::uint64_t failing_seed(const detection& search) {
   for (std::uint64_t tried = 0; tried < seeds_max; ++tried) {
     const std::uint64_t seed = ((search.first_seed - 1 + tried) % seeds_max) + 1;
     try {
-      (void)search.run(seed);
+      with_checks([&] { return search.run(seed); });
+    } catch (const failed_check& broken) {
+      MESSAGE("seed " << seed << ": " << std::string(broken.what()));
+      return seed;
     } catch (const casty::testkit::unexpected& broken) {
       MESSAGE("seed " << seed << ": " << std::string(broken.what()).substr(0, 110));
       return seed;

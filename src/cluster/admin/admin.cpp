@@ -329,6 +329,11 @@ std::vector<admin::obstacle> admin::membership_obstacles(duration now) const {
                            "within a minute."}};
   }
   std::vector<obstacle> found;
+  if (driver_.is_disk_full()) {
+    found.push_back({"disk_full",
+                     "The disk with data_dir is full, so this node does not vote or lead. Free "
+                     "some space; the node tries again each second."});
+  }
   if (const std::string contact = core->idle_contact(); !contact.empty()) {
     found.push_back({lost_majority, idle_contact_text(contact), {contact}});
   } else if (core->cluster_id() == 0) {

@@ -12,10 +12,10 @@ namespace {
 constexpr duration lease_grace = duration::seconds(5);
 
 // The reasons of `admin::obstacles`. Each one has a series from the start.
-constexpr std::array<std::string_view, 15> obstacle_reasons{
+constexpr std::array<std::string_view, 16> obstacle_reasons{
     "left",         "removed", "seed_nodes",    "missing_founders", "forming",       "no_leader",
     "joining",      "journal", "lost_majority", "missing_quorum",   "missing_hosts", "copies",
-    "lease_lapsed", "store",   "slow_store"};
+    "lease_lapsed", "store",   "slow_store",    "disk_full"};
 
 }  // namespace
 

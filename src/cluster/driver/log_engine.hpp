@@ -97,6 +97,7 @@ class log_engine {
   /// The next incarnation continues this log, if it is stored.
   virtual void keep_log() {}
   /// See `membership_driver`.
+  [[nodiscard]] virtual bool is_disk_full() const noexcept { return false; }
   [[nodiscard]] virtual bool can_take_over() const noexcept { return false; }
   /// Prepares the log of the next incarnation. False if the end of this log removes this node.
   [[nodiscard]] virtual bool take_over() { return false; }

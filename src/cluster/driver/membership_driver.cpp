@@ -8,6 +8,7 @@
 #include "casty/core/error.hpp"
 #include "cluster/driver/raft_engine.hpp"
 #include "cluster/driver/store_engine.hpp"
+#include "core/check.hpp"
 
 namespace casty::cluster {
 
@@ -61,6 +62,7 @@ void membership_driver::begin(const opened_log& opened) {
                                .is_local = settings_.is_local,
                                .has_store = has_store()};
   settings.self.log_id = opened.id;
+  CASTY_CHECK(!core_ || has_ended_, "a node has one incarnation at a time");
   ++next_incarnation_;
   has_ended_ = false;
   has_joined_ = false;
@@ -116,8 +118,8 @@ void membership_driver::handle(membership_output& output) {
   }
   // A state above the limit is not saved, so the log keeps growing, which costs memory. An error
   // instead would end all members at once.
-  if (output.saved &&
-      output.saved->state->size() <= consensus::raft_settings().snapshot_bytes_max) {
+  if (output.saved && fits("the state of the cluster", output.saved->state->size(),
+                           consensus::raft_settings().snapshot_bytes_max)) {
     call_log([&] { engine_->log()->save_snapshot(output.saved->index, output.saved->state); });
   }
   for (const proposal& each : output.proposals) {
@@ -175,7 +177,20 @@ void membership_driver::update_log_members() {
   call_log([&] { engine_->log()->set_members(std::move(members)); });
 }
 
+bool membership_driver::fits(const char* content, std::size_t bytes, std::size_t bytes_max) {
+  if (bytes > bytes_max) {
+    host_.too_large(content, bytes, bytes_max);
+  }
+  return bytes <= bytes_max;
+}
+
 void membership_driver::propose(const proposal& proposed) {
+  if (!fits("a command", proposed.command->size(),
+            has_store() ? consensus::store_log::command_bytes_max
+                        : consensus::raft_settings().command_bytes_max)) {
+    step(proposal_failed{.request = proposed.request, .may_appear = false, .is_too_large = true});
+    return;
+  }
   call_log([&] {
     engine_->log()->propose(
         proposed.command, proposed.term,

@@ -91,6 +91,8 @@ class membership_driver final : private log_engine_host {
   [[nodiscard]] bool has_store() const noexcept { return settings_.store != nullptr; }
   /// The reason why the last request to the store has failed. Empty after a success.
   [[nodiscard]] std::string store_failure() const { return engine_->store_failure(); }
+  /// A write of the agreed log waits for space in `data_dir`.
+  [[nodiscard]] bool is_disk_full() const noexcept { return engine_->is_disk_full(); }
 
   /// Null while this node waits to join again, and after it has left.
   [[nodiscard]] const membership* core() const noexcept {
@@ -120,6 +122,7 @@ class membership_driver final : private log_engine_host {
   void step(membership_event event);
   void handle(membership_output& output);
   void update_log_members();
+  [[nodiscard]] bool fits(const char* content, std::size_t bytes, std::size_t bytes_max);
   void propose(const proposal& proposed);
   void end(const ending& reason);
   void note_log_status();

@@ -49,6 +49,9 @@ class membership_host {
   virtual void record_changed(member_id writer, const std::string& key) = 0;
   /// A record of this node is too large.
   virtual void record_refused(const std::string& reason) = 0;
+  /// The agreed log cannot store a command or a snapshot.
+  virtual void too_large(const char* /*content*/, std::size_t /*bytes*/,
+                         std::size_t /*bytes_max*/) {}
   /// A change waits for members of an earlier release.
   virtual void level_missing(const missing_level& /*missing*/) {}
   /// Requests to the store fail for this reason. Empty: they succeed again.

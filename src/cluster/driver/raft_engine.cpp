@@ -87,8 +87,9 @@ void raft_engine::start_log(const consensus::stored_log& stored, bool is_candida
   timing_ = raft_timing_of(own_timing_);
   consensus::raft_host& self = *this;
   log_ = std::make_unique<consensus::raft_driver>(
-      consensus::raft_settings{.seed = host_.random(), .timing = timing_}, stored, *storage_, self,
-      driver_);
+      consensus::raft_settings{
+          .seed = host_.random(), .timing = timing_, .is_durable = storage_->is_durable()},
+      stored, *storage_, self, driver_);
   driver_.call_log([&] { log_->start(is_candidate); });
 }
 
@@ -148,7 +149,9 @@ log_changed raft_engine::status() const {
           .acts_until = seen.acts_until,
           .last_term = entries.last_term(),
           .last_index = entries.last_index(),
-          .voters = entries.voters()};
+          .voters = entries.voters(),
+          .is_cut_off = log_->core().is_left_behind(),
+          .keeps_voters = log_->core().keeps_voters()};
 }
 
 const member* raft_engine::member_of(consensus::log_id log) const noexcept {

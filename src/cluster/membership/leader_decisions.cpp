@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/membership/member_watch.hpp"
+#include "core/check.hpp"
 
 namespace casty::cluster {
 
@@ -54,6 +55,11 @@ bool leader_decisions::has_lease_ended(duration now, member_id id) const noexcep
   const report* const latest = find(id);
   return (latest != nullptr && latest->has_stopped) ||
          now >= last_renewal(id) + lengthened(timing_.member_lease);
+}
+
+bool leader_decisions::has_stopped(member_id id) const noexcept {
+  const report* const latest = find(id);
+  return latest != nullptr && latest->has_stopped;
 }
 
 std::uint64_t leader_decisions::applied_by_all(const cluster_state& state) const noexcept {
@@ -136,12 +142,11 @@ std::vector<change> leader_decisions::decide(duration now, const cluster_state& 
   std::vector<member_id> removed;
   std::set<member_id> unreachable;
   for (const auto& [id, each] : state.members()) {
-    const report* const latest = find(id);
     const bool has_vote = std::ranges::find(voters, each.node.log_id) != voters.end();
     if (id == self_ || std::ranges::find(changed, id, &set_reachable::member) != changed.end()) {
       continue;
     }
-    if (latest != nullptr && latest->has_stopped && !has_vote) {
+    if (has_stopped(id) && !has_vote) {
       removed.push_back(id);
     } else if (!each.is_reachable) {
       unreachable.insert(id);
@@ -153,6 +158,8 @@ std::vector<change> leader_decisions::decide(duration now, const cluster_state& 
                          [&](member_id id) { return has_lease_ended(now, id); });
   }
 
+  CASTY_CHECK(std::ranges::all_of(removed, [&](member_id id) { return has_lease_ended(now, id); }),
+              "a member is removed only after its member lease");
   std::vector<change> changes(changed.begin(), changed.end());
   if (!removed.empty()) {
     changes.emplace_back(remove_members{removed});

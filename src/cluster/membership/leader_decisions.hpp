@@ -42,6 +42,8 @@ class leader_decisions {
 
   /// Whether the shards of this member, or former member, may be given to others.
   [[nodiscard]] bool has_lease_ended(duration now, member_id id) const noexcept;
+  /// The member leaves, and has reported that it serves no shards.
+  [[nodiscard]] bool has_stopped(member_id id) const noexcept;
   /// All members have applied the log up to this index.
   [[nodiscard]] std::uint64_t applied_by_all(const cluster_state& state) const noexcept;
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "casty/core/error.hpp"
+#include "core/check.hpp"
 
 namespace casty::cluster {
 
@@ -268,7 +269,9 @@ void membership::handle(const restored& event) {
 }
 
 void membership::handle(const proposal_failed& event) {
-  if (commands_.fail(now_, event.request, event.may_appear)) {
+  if (event.is_too_large) {
+    settle(event.request, change_result::too_large);
+  } else if (commands_.fail(now_, event.request, event.may_appear)) {
     settle(event.request, change_result::none);
   }
 }
@@ -370,6 +373,7 @@ bool membership::may_propose(const change& proposed) {
 }
 
 void membership::begin_as_member(const member& own) {
+  CASTY_CHECK(self_ == 0, "an incarnation becomes a member once");
   self_ = own.id;
   output_.joined = state_as_events();
   quorum_.joined();
@@ -380,8 +384,12 @@ void membership::begin_as_member(const member& own) {
   }
 }
 
-void membership::settle(std::uint64_t request, change_result result) {
-  commands_.settle(request);
+void membership::settle(std::uint64_t part, change_result result) {
+  const std::optional<settled_changes> whole = commands_.settle(part, result);
+  if (!whole) {
+    return;
+  }
+  const std::uint64_t request = whole->request;
   if (request == decision_ && decisions_) {
     decisions_->settle();
     decision_ = 0;
@@ -389,7 +397,7 @@ void membership::settle(std::uint64_t request, change_result result) {
   std::ranges::replace(duty_requests_, request, std::uint64_t{0});
   std::erase_if(admissions_, [&](const auto& each) { return each.second == request; });
   if (const auto token = tokens_.extract(request); !token.empty()) {
-    output_.changes.push_back({token.mapped(), result});
+    output_.changes.push_back({token.mapped(), whole->result});
   }
 }
 
@@ -405,6 +413,21 @@ void membership::end(end_reason reason, std::optional<duration> restart_after, s
   output_.ended = ending{reason, leaving_since_ ? std::nullopt : restart_after, std::move(detail)};
   has_ended_ = true;
   deadline_ = duration::max();
+}
+
+// When all members leave, the voters stay in the stored log. The leader ends them by a notice.
+void membership::stop_together() {
+  if (has_ended_ || !has_stopped_ || !log_.keeps_voters || !acts() ||
+      !std::ranges::all_of(member_ids_,
+                           [&](member_id id) { return decisions_->has_stopped(id); })) {
+    return;
+  }
+  for (const member_id id : member_ids_) {
+    if (id != self_) {
+      send(id, removal_notice{cluster_id_});
+    }
+  }
+  end(end_reason::left, std::nullopt);
 }
 
 void membership::end_removed() {
@@ -434,6 +457,7 @@ void membership::finish_step() {
   if (is_running()) {
     contact_founders();
     continue_leaving();
+    stop_together();
   }
   if (has_ended_) {
     return;

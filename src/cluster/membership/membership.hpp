@@ -79,7 +79,8 @@ struct log_changed {
   std::uint64_t last_term = 0;  // of the newest entry
   std::uint64_t last_index = 0;
   std::vector<std::uint64_t> voters = {};  // log ids
-  bool is_cut_off = false;                 // from the store, for longer than a member lease
+  bool is_cut_off = false;                 // from the store, or from new entries by its own disk
+  bool keeps_voters = false;               // see `raft_core::keeps_voters`
 };
 struct committed {
   std::uint64_t index;
@@ -99,6 +100,7 @@ struct restored {
 struct proposal_failed {
   std::uint64_t request;
   bool may_appear;
+  bool is_too_large = false;  // final
 };
 /// Proposes a change for a user of this node, such as `arrive`. The change waits until all members
 /// have its level, and later changes of a lower level pass it.
@@ -270,7 +272,7 @@ class membership {
   void begin_as_member(const member& own);
   void propose_as(member_id proposer);
   [[nodiscard]] bool may_propose(const change& proposed);
-  void settle(std::uint64_t request, change_result result);
+  void settle(std::uint64_t part, change_result result);
   void save_state();
   void end(end_reason reason, std::optional<duration> restart_after, std::string detail = {});
   void end_removed();
@@ -310,6 +312,7 @@ class membership {
   void gossip_soon();
   [[nodiscard]] bool has_handed_off();
   void continue_leaving();
+  void stop_together();
   void receive(const node_incarnation& from, const lease_renewal& received);
   void receive(const node_incarnation& from, const lease_confirmation& received);
   void receive(const node_incarnation& from, const leave_request& received);

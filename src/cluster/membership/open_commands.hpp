@@ -21,6 +21,12 @@ struct proposal {
   std::optional<std::uint64_t> term = {};  // only the leader of this term may append it
 };
 
+/// The end of all commands of one call of `open_commands::add`.
+struct settled_changes {
+  std::uint64_t request = 0;  // as `add` has returned it
+  change_result result = {};  // too_large if any command was, otherwise applied if any was
+};
+
 class open_commands {
  public:
   /// This node has become a member, or another member than before. Commands of the former member
@@ -32,14 +38,20 @@ class open_commands {
   /// The log contains commands of this proposer up to this number, perhaps of an earlier process.
   void continue_after(std::uint64_t request) noexcept { next_ = std::max(next_, request + 1); }
 
-  /// @returns  The number of the command.
+  /// Changes above 32 KiB become several commands, which may be applied in any order. So they must
+  /// not depend on each other, and neither must the shards or members that one change lists.
+  ///
+  /// @returns  The number of the first command.
   std::uint64_t add(std::vector<change> changes, std::optional<std::uint64_t> term);
   /// The command has been applied, or never will be.
-  void settle(std::uint64_t request) { open_.erase(request); }
+  ///
+  /// @returns  Nothing while other commands with the same changes are open.
+  std::optional<settled_changes> settle(std::uint64_t request,
+                                        change_result result = change_result::none);
   /// The log has not accepted the command.
   ///
   /// @param may_appear  It is uncertain whether it is in the log.
-  /// @returns           Whether this settles the command. All others are repeated.
+  /// @returns           Whether the caller must settle the command. All others are repeated.
   [[nodiscard]] bool fail(duration now, std::uint64_t request, bool may_appear);
   /// Commands for an earlier term can never be appended any more.
   void start_term(std::uint64_t term);
@@ -50,10 +62,11 @@ class open_commands {
  private:
   struct open_command {
     proposal proposed;
+    settled_changes whole;     // with the result of the parts that are settled
     duration propose_at = {};  // max: it is on its way
   };
 
-  [[nodiscard]] bool may_be_sent(std::uint64_t request) const noexcept;
+  [[nodiscard]] std::uint64_t window_end() const noexcept;
 
   member_id proposer_ = 0;
   std::uint64_t next_ = 1;

@@ -15,6 +15,8 @@ namespace casty::cluster {
 namespace {
 
 constexpr duration maintenance_interval = duration::seconds(10);
+// A log that is not closed is as safe as after a crash.
+constexpr duration log_close_timeout = duration::seconds(2);
 constexpr duration lookup_interval = duration::seconds(1);
 constexpr duration unused_max = duration::seconds(30);  // then a connection is closed
 
@@ -29,12 +31,13 @@ membership_driver_settings with_duties(membership_driver_settings settings,
 // Writes the agreed log to the disk.
 class node_membership::log_thread final : public consensus::disk_thread {
  public:
-  explicit log_thread(node_membership& owner) : owner_(owner), thread_(owner.transport_) {}
+  explicit log_thread(node_membership& owner)
+      : owner_(owner), thread_(owner.transport_, log_close_timeout) {}
 
   void run(std::function<void()> work, std::function<void()> done) override {
     thread_.run(std::move(work), [this, done = std::move(done)] {
       done();
-      owner_.driver_.log_written();
+      owner_.log_written();
     });
   }
 
@@ -113,7 +116,7 @@ std::unique_ptr<consensus::raft_storage> node_membership::open_storage() {
     return std::make_unique<consensus::memory_storage>();
   }
   if (volume_ != nullptr) {
-    return volume_->open([this] { driver_.log_written(); });
+    return volume_->open([this] { log_written(); });
   }
   std::error_code failed;
   std::filesystem::create_directories(data_dir_, failed);
@@ -129,6 +132,20 @@ std::unique_ptr<consensus::raft_storage> node_membership::open_storage() {
         log.error("the stored cluster state is damaged and is deleted; check the disk",
                   {{"file", file}, {"reason", damage}});
       });
+}
+
+void node_membership::log_written() {
+  driver_.log_written();
+  const bool is_full = driver_.is_disk_full();
+  if (std::exchange(is_full_disk_logged_, is_full) == is_full) {
+    return;
+  }
+  if (is_full) {
+    system_.log().error("the disk is full; this node does not vote or lead until there is space",
+                        {{"reason", "disk_full"}, {"data_dir", data_dir_}});
+  } else if (driver_.core() != nullptr) {
+    system_.log().info("the disk has space again", {{"data_dir", data_dir_}});
+  }
 }
 
 std::vector<cluster_member> node_membership::members() const {
@@ -180,6 +197,7 @@ void node_membership::run_maintenance() {
   if (const std::string failure = driver_.store_failure(); !failure.empty()) {
     store_changed(failure);
   }
+  is_too_large_logged_ = false;
   std::erase_if(sent_at_, [&](const auto& each) {
     const bool is_unused = now - each.second > unused_max;
     if (is_unused) {
@@ -211,6 +229,7 @@ void node_membership::state_changed() {
     if (members_.empty()) {  // only this thread changes them
       check_timing(state->get().timing);
     }
+    check_single_seed(*state);
     for (const auto& [id, each] : state->members()) {
       members.push_back(describe(each));
     }
@@ -218,6 +237,18 @@ void node_membership::state_changed() {
   set_members(std::move(members));
   admin_.state_changed(now());
   services_.state_changed();
+}
+
+void node_membership::check_single_seed(const cluster_state& state) {
+  if (state.members().size() >= 3 && state.get().founders.size() == 1 &&
+      state.get().required_quorum <= 1 && data_dir_.empty() && !driver_.has_store() &&
+      !std::exchange(is_single_seed_logged_, true)) {
+    system_.log().warning(
+        "this cluster has a single seed node, which forms a second, empty cluster if it restarts "
+        "during a partition; list three seed_nodes, set data_dir, or set required_quorum above "
+        "half of the nodes",
+        {{"seed_node", state.get().founders.front().address}});
+  }
 }
 
 void node_membership::check_timing(const cluster_timing& agreed) {
@@ -283,6 +314,16 @@ void node_membership::lease_changed(local_event changed) {
 void node_membership::record_refused(const std::string& reason) {
   system_.log().warning("other members do not learn the latest services of this node",
                         {{"reason", reason}});
+}
+
+void node_membership::too_large(const char* content, std::size_t bytes, std::size_t bytes_max) {
+  if (!std::exchange(is_too_large_logged_, true)) {
+    system_.log().error(
+        "the agreed log refuses content that is too large; use shorter names, or fewer shards",
+        {{"content", content},
+         {"bytes", std::uint64_t{bytes}},
+         {"limit", std::uint64_t{bytes_max}}});
+  }
 }
 
 void node_membership::level_missing(const missing_level& missing) {

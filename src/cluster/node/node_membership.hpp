@@ -108,6 +108,7 @@ class node_membership final : private membership_host, private remote::cluster_m
     services_.record_changed(writer, key);
   }
   void record_refused(const std::string& reason) override;
+  void too_large(const char* content, std::size_t bytes, std::size_t bytes_max) override;
   void level_missing(const missing_level& missing) override;
   void store_changed(const std::string& failure) override;
   void ended(const ending& reason) override;
@@ -119,6 +120,8 @@ class node_membership final : private membership_host, private remote::cluster_m
 
   void set_members(std::vector<cluster_member> members);
   void check_timing(const cluster_timing& agreed);
+  void check_single_seed(const cluster_state& state);
+  void log_written();
   void founder_met(const std::string& advertised);
   void run_maintenance();
   void look_up_seeds(std::size_t done);
@@ -131,6 +134,9 @@ class node_membership final : private membership_host, private remote::cluster_m
   std::string address_;
   cluster_timing own_timing_;
   bool is_terminating_ = false;
+  bool is_single_seed_logged_ = false;
+  bool is_full_disk_logged_ = false;  // and its end is not
+  bool is_too_large_logged_ = false;  // since the last maintenance
   std::optional<duration> store_failure_logged_at_;
   bool is_store_failure_logged_ = false;     // and its end is not
   std::map<std::string, duration> sent_at_;  // the last message to each address

@@ -11,6 +11,7 @@
 
 #include "cluster/services/program_versions.hpp"
 #include "cluster/state/copy_placement.hpp"
+#include "core/check.hpp"
 
 namespace casty::cluster {
 
@@ -29,12 +30,23 @@ struct owner_candidate {
   std::size_t rank = 0;  // of its store
 };
 
+std::set<member_id> members_catching_up(const cluster_state& state) {
+  std::set<member_id> found;
+  for (const auto& [name, type] : state.get().copies) {
+    for (const auto& [id, shards] : lacking_copies(state, name)) {
+      found.insert(find_store(type, id)->member);
+    }
+  }
+  return found;
+}
+
 // The stores of a type, and the number of shards of each member.
 class owner_choice {
  public:
-  owner_choice(const cluster_state& state, const std::string& name)
+  owner_choice(const cluster_state& state, const std::string& name, shard_totals& totals)
       : state_(state),
         name_(name),
+        totals_(totals),
         owners_(state.get().shards.at(name).rows),
         copies_(state.get().copies.at(name)),
         eligible_(eligible_stores(state, copies_)) {
@@ -51,7 +63,17 @@ class owner_choice {
   [[nodiscard]] const std::vector<shard_row>& owners() const noexcept { return owners_; }
   [[nodiscard]] const replicated_type& copies() const noexcept { return copies_; }
   [[nodiscard]] bool has_eligible_store() const noexcept { return !eligible_.empty(); }
-  [[nodiscard]] std::size_t& owned(member_id member) { return owned_[member]; }
+  [[nodiscard]] std::size_t owned(member_id member) { return owned_[member]; }
+  [[nodiscard]] std::size_t total(member_id member) { return totals_[member]; }
+  void count_move(std::uint32_t shard, member_id receiver) {
+    CASTY_CHECK(may_own(copies_, shard, receiver), "a new owner has an in-sync copy");
+    if (const member_id owner = owners_[shard].owner; owner != 0) {
+      --owned_[owner];
+      --totals_[owner];
+    }
+    ++owned_[receiver];
+    ++totals_[receiver];
+  }
   [[nodiscard]] bool is_updating() const {
     return std::ranges::any_of(eligible_, [&](const store_row& each) {
       return state_.find(each.member)->node.version != newest_version_;
@@ -65,7 +87,8 @@ class owner_choice {
     std::vector<store_id> ranked;
     for (const store_row& store : copies_.stores) {
       const bool has_copy = row.in_sync.empty() || is_in_sync(row, store.id);
-      const member* const host = has_copy ? state_.find(store.member) : nullptr;
+      const member* const host =
+          has_copy && store.member != 0 ? state_.find(store.member) : nullptr;
       if (host == nullptr || !host->is_reachable || host->status == member_status::joining) {
         continue;
       }
@@ -88,7 +111,7 @@ class owner_choice {
   [[nodiscard]] const owner_candidate* best_of(const std::vector<owner_candidate>& candidates) {
     const auto best = std::ranges::min_element(candidates, {}, [&](const owner_candidate& each) {
       return std::tuple(each.is_leaving, each.is_draining, !each.is_wanted, each.has_old_version,
-                        owned_[each.member], each.rank);
+                        owned_[each.member], totals_[each.member], each.rank);
     });
     return best == candidates.end() ? nullptr : &*best;
   }
@@ -96,6 +119,7 @@ class owner_choice {
  private:
   const cluster_state& state_;
   const std::string& name_;
+  shard_totals& totals_;
   const std::vector<shard_row>& owners_;
   const replicated_type& copies_;
   std::vector<store_row> eligible_;
@@ -106,9 +130,14 @@ class owner_choice {
 // The moves of one type. A shard moves at most once in a plan.
 class replicated_plan {
  public:
-  replicated_plan(const cluster_state& state, const std::string& name,
+  replicated_plan(const cluster_state& state, const std::string& name, shard_totals& totals,
+                  const std::set<member_id>& catching_up,
                   std::map<member_id, std::vector<shard_move>>& moves)
-      : state_(state), name_(name), choice_(state, name), moves_(moves) {}
+      : state_(state),
+        name_(name),
+        choice_(state, name, totals),
+        catching_up_(catching_up),
+        moves_(moves) {}
 
   void make(move_scope scope) {
     for (std::uint32_t shard = 0; shard < choice_.owners().size(); ++shard) {
@@ -125,6 +154,7 @@ class replicated_plan {
     }
     if (!choice_.is_updating()) {
       balance();
+      balance_totals();
     }
   }
 
@@ -141,8 +171,7 @@ class replicated_plan {
 
   bool move(std::uint32_t shard, member_id receiver, std::size_t moves_max) {
     const shard_row& row = choice_.owners()[shard];
-    --choice_.owned(row.owner);
-    ++choice_.owned(receiver);
+    choice_.count_move(shard, receiver);
     has_moves_ = true;
     std::vector<shard_move>& requested = moves_[row.owner];
     if (requested.size() >= moves_max) {
@@ -170,9 +199,13 @@ class replicated_plan {
     if (std::erase_if(wanted, [&](const auto& each) { return each.member == owner; }) != 0) {
       movable_shard& movable = movable_[owner].emplace_back(movable_shard{.shard = shard});
       for (const owner_candidate& each : wanted) {
-        movable.receivers.push_back(each.member);
+        if (!catching_up_.contains(each.member)) {
+          movable.receivers.push_back(each.member);
+        }
       }
-    } else if (const owner_candidate* const best = choice_.best_of(wanted)) {
+    } else if (const owner_candidate* const best = choice_.best_of(wanted);
+               best != nullptr && (!catching_up_.contains(best->member) ||
+                                   store_of(choice_.copies(), owner)->is_draining)) {
       move(shard, best->member, calm_moves_max);
     }
   }
@@ -192,6 +225,25 @@ class replicated_plan {
     for (auto each = numbers.begin(); each != numbers.end() && !has_moves_; ++each) {
       if (const std::optional<single_move> last = end_of_chain(*each)) {
         move(last->shard, last->receiver, calm_moves_max);
+      }
+    }
+  }
+
+  // One move that keeps an even type even, and lowers the sum of the squares of the totals. A
+  // singleton stays.
+  void balance_totals() {
+    if (has_moves_ || choice_.owners().size() == 1) {
+      return;
+    }
+    for (const auto& [giver, shards] : movable_) {
+      for (const movable_shard& each : shards) {
+        for (const member_id receiver : each.receivers) {
+          if (choice_.owned(receiver) < choice_.owned(giver) &&
+              choice_.total(receiver) + 2 <= choice_.total(giver)) {
+            move(each.shard, receiver, calm_moves_max);
+            return;
+          }
+        }
       }
     }
   }
@@ -255,6 +307,7 @@ class replicated_plan {
   const cluster_state& state_;
   const std::string& name_;
   owner_choice choice_;
+  const std::set<member_id>& catching_up_;
   std::map<member_id, std::vector<shard_move>>& moves_;
   std::map<member_id, std::vector<movable_shard>> movable_;  // by owner
   bool has_moves_ = false;
@@ -281,8 +334,8 @@ void keep_newest_version(const cluster_state& state, std::vector<owner_candidate
 // A leaving member gets a shard only if it has the last copy, and another store can receive it.
 std::vector<owner_change> assign_replicated(
     const cluster_state& state, const std::string& type,
-    const std::function<bool(member_id former)>& has_lease_ended) {
-  owner_choice choice(state, type);
+    const std::function<bool(member_id former)>& has_lease_ended, shard_totals& totals) {
+  owner_choice choice(state, type, totals);
   std::vector<owner_change> changes;
   for (std::uint32_t shard = 0; shard < choice.owners().size(); ++shard) {
     const shard_row& row = choice.owners()[shard];
@@ -295,16 +348,26 @@ std::vector<owner_change> assign_replicated(
     }
     const owner_candidate* const best = choice.best_of(candidates);
     if (best != nullptr && (!best->is_leaving || choice.has_eligible_store())) {
-      ++choice.owned(best->member);
+      choice.count_move(shard, best->member);
       changes.push_back({.shard = shard, .epoch = row.epoch, .owner = best->member});
     }
   }
   return changes;
 }
 
-void plan_replicated_moves(const cluster_state& state, const std::string& type, move_scope scope,
+void plan_replicated_moves(const cluster_state& state, move_scope scope, shard_totals totals,
                            std::map<member_id, std::vector<shard_move>>& moves) {
-  replicated_plan(state, type, moves).make(scope);
+  for (const auto& [owner, planned] : moves) {
+    for (const shard_move& each : planned) {
+      --totals[owner];
+      ++totals[each.wanted.owner];
+    }
+  }
+  const std::set<member_id> catching_up =
+      scope == move_scope::all ? members_catching_up(state) : std::set<member_id>();
+  for (const auto& [name, type] : state.get().copies) {
+    replicated_plan(state, name, totals, catching_up, moves).make(scope);
+  }
 }
 
 // The copies of other leaving members do not count, because they end, too.

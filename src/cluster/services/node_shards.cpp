@@ -236,15 +236,36 @@ void node_shards::propose_use(const std::string& name, const open_type& type) {
 void node_shards::release(const std::string& type, std::uint32_t shard, std::uint64_t epoch,
                           std::uint64_t to) {
   transport_.post([=, this] {
-    const release_shards released{type, {{.shard = shard, .epoch = epoch, .owner = to}}};
-    host_.propose(released, [=, this](change_result result) {
-      if (result != change_result::applied && types_.contains(type)) {
-        types_.at(type).observer->release_refused(shard, epoch);
-      }
-    });
+    const auto [waiting, is_first] = releases_.try_emplace(type);
+    waiting->second.push_back({.shard = shard, .epoch = epoch, .owner = to});
+    if (is_first) {
+      propose_releases(type);
+    }
     if (closing_.erase({type, shard}) != 0 && closing_.empty()) {
       begin_batch();
     }
+  });
+}
+
+// Each command makes all members look at all shards of the type. So releases that arrive while a
+// command is open share the next one.
+void node_shards::propose_releases(const std::string& type) {
+  const release_shards released{type, std::exchange(releases_[type], {})};
+  if (released.changes.empty()) {
+    releases_.erase(type);
+    return;
+  }
+  host_.propose(released, [this, released](change_result result) {
+    if (const auto found = types_.find(released.type); found != types_.end()) {
+      const std::vector<shard_row>& rows = found->second.rows;
+      for (const owner_change& each : released.changes) {
+        if (result != change_result::applied || rows[each.shard].epoch == each.epoch ||
+            rows[each.shard].owner != each.owner) {
+          found->second.observer->release_refused(each.shard, each.epoch);
+        }
+      }
+    }
+    propose_releases(released.type);
   });
 }
 
@@ -267,6 +288,7 @@ void node_shards::state_changed(const cluster_state& state, member_id self) {
   }
   if (self_ != self) {
     self_ = self;
+    releases_.clear();  // commands of an earlier incarnation get no result
     has_lapsed_ = false;
     for (auto& [name, type] : types_) {
       begin(name, type);

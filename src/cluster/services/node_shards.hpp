@@ -113,6 +113,7 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
 
   void begin(const std::string& name, open_type& type);
   void move_requested(const shard_move& move);
+  void propose_releases(const std::string& type);
   void begin_batch();
   void propose_use(const std::string& name, const open_type& type);
   void propose_for_journal(const std::string& name, const change& wanted);
@@ -143,6 +144,7 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   std::map<shard_key, owner_change> waiting_moves_;
   std::set<shard_key> closing_;  // the current batch, without the shards released since
   shard_key last_closed_;
+  std::map<std::string, std::vector<owner_change>> releases_;  // behind the open one of a type
   std::size_t batch_size_ = 0;
   std::unique_ptr<net::operation> next_batch_;
 

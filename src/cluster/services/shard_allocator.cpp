@@ -258,8 +258,8 @@ class plan {
 std::map<member_id, std::vector<shard_move>> with_replicated_moves(
     const cluster_state& state, move_scope scope,
     std::map<member_id, std::vector<shard_move>> moves = {}) {
-  for (const auto& [name, type] : state.get().copies) {
-    plan_replicated_moves(state, name, scope, moves);
+  if (!state.get().copies.empty()) {
+    plan_replicated_moves(state, scope, count_all(state), moves);
   }
   return moves;
 }
@@ -322,7 +322,7 @@ duration shard_allocator::next_deadline(duration now) const noexcept {
 std::vector<change> shard_allocator::decide(duration now, const cluster_state& state,
                                             const lease_check& has_lease_ended) {
   std::vector<change> changes;
-  counts total = count_all(state);
+  counts total;  // most calls need none
   for (const auto& [name, type] : state.get().shards) {
     if (std::ranges::find(type.rows, 0, &shard_row::owner) == type.rows.end()) {
       continue;
@@ -331,8 +331,11 @@ std::vector<change> shard_allocator::decide(duration now, const cluster_state& s
     if (receivers.empty() || !may_begin(now, state, name, type)) {
       continue;
     }
+    if (total.empty()) {
+      total = count_all(state);
+    }
     if (state.get().copies.contains(name)) {
-      if (assign_shards assigned{name, assign_replicated(state, name, has_lease_ended)};
+      if (assign_shards assigned{name, assign_replicated(state, name, has_lease_ended, total)};
           !assigned.changes.empty()) {
         changes.emplace_back(std::move(assigned));
       }

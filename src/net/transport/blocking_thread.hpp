@@ -2,86 +2,88 @@
 /// A thread for work that would block the network's thread, such as disk writes.
 #pragma once
 
+#include <chrono>
 #include <condition_variable>
 #include <deque>
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
+#include <thread>
 #include <utility>
 
 #include "net/transport/transport.hpp"
-#include "runtime/services/watched_thread.hpp"
 
 namespace casty::net {
 
-/// Runs tasks one after the other. Its end waits for all of them, unless one is stuck. So a task
-/// must own all that it uses.
+/// Runs tasks one after the other. Its end waits for all of them.
 ///
 /// @thread  Any.
 class blocking_thread {
  public:
-  explicit blocking_thread(transport& transport)
-      : queue_(std::make_shared<task_queue>(transport)),
-        thread_(casty::detail::disk_step_timeout,
-                [queue = queue_](casty::detail::thread_progress& progress) {
-                  queue->run_tasks(progress);
-                }) {}
+  /// @param end_timeout  Limits the wait of the destructor. The remaining work then continues
+  ///                     without its `done`, so it must own all that it uses.
+  explicit blocking_thread(transport& transport, std::optional<duration> end_timeout = {})
+      : end_timeout_(end_timeout),
+        queue_(std::make_shared<task_queue>()),
+        thread_([queue = queue_, &transport] { run_tasks(*queue, transport); }) {}
   blocking_thread(const blocking_thread&) = delete;
   blocking_thread& operator=(const blocking_thread&) = delete;
   ~blocking_thread() {
-    const std::lock_guard lock(queue_->mutex);
-    queue_->network = nullptr;
-    queue_->changed.notify_one();
+    run({}, {});
+    std::unique_lock lock(queue_->mutex);
+    if (end_timeout_ &&
+        !queue_->changed.wait_for(lock, std::chrono::nanoseconds(end_timeout_->count()),
+                                  [this] { return queue_->tasks.empty(); })) {
+      queue_->is_abandoned = true;
+      thread_.detach();
+      return;
+    }
+    lock.unlock();
+    thread_.join();
   }
 
-  /// Runs `work` after all earlier work, and then `done` on the network's thread. Work that ends
-  /// after the destructor has begun drops its `done`.
+  /// Runs `work` after all earlier work, and then `done` on the network's thread.
   void run(std::function<void()> work, std::function<void()> done) {
-    {
-      const std::lock_guard lock(queue_->mutex);
-      queue_->tasks.push_back({std::move(work), std::move(done)});
-    }
-    queue_->changed.notify_one();
+    const std::lock_guard lock(queue_->mutex);
+    queue_->tasks.push_back({std::move(work), std::move(done)});
+    queue_->changed.notify_all();
   }
 
  private:
   struct task {
-    std::function<void()> work;
+    std::function<void()> work;  // empty in the last task
     std::function<void()> done;
   };
-
   struct task_queue {
-    explicit task_queue(transport& transport) : network(&transport) {}
-
-    void run_tasks(casty::detail::thread_progress& progress) {
-      std::unique_lock lock(mutex);
-      while (true) {
-        progress.become_idle();
-        changed.wait(lock, [this] { return network == nullptr || !tasks.empty(); });
-        if (tasks.empty()) {
-          return;
-        }
-        task next = std::move(tasks.front());
-        tasks.pop_front();
-        lock.unlock();
-        progress.begin_step();
-        next.work();
-        next.work = nullptr;  // may close a file
-        lock.lock();
-        if (network != nullptr) {
-          network->post(std::move(next.done));
-        }
-      }
-    }
-
     std::mutex mutex;
     std::condition_variable changed;
     std::deque<task> tasks;
-    transport* network;  // null when the owner ends
+    bool is_abandoned = false;  // the transport may have ended
   };
 
+  static void run_tasks(task_queue& queue, transport& transport) {
+    std::unique_lock lock(queue.mutex);
+    while (true) {
+      queue.changed.wait(lock, [&] { return !queue.tasks.empty(); });
+      task next = std::move(queue.tasks.front());
+      queue.tasks.pop_front();
+      if (!next.work) {
+        queue.changed.notify_all();
+        return;
+      }
+      lock.unlock();
+      std::exchange(next.work, {})();  // its destructor may block, too
+      lock.lock();
+      if (!queue.is_abandoned) {
+        transport.post(std::move(next.done));
+      }
+    }
+  }
+
+  std::optional<duration> end_timeout_;
   std::shared_ptr<task_queue> queue_;
-  casty::detail::watched_thread thread_;
+  std::thread thread_;
 };
 
 }  // namespace casty::net

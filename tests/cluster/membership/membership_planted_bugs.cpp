@@ -6,6 +6,7 @@
 
 #include <doctest/doctest.h>
 
+#include "support/failed_checks.hpp"
 #include "support/membership_faults.hpp"
 
 namespace casty::cluster {
@@ -21,8 +22,10 @@ namespace {
 std::string find_broken_promise(std::uint64_t seeds) {
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     try {
-      support::membership_world world(seed, support::options_of(seed));
-      support::run_with_faults(world, seed);
+      support::with_checks([&] {
+        support::membership_world world(seed, support::options_of(seed));
+        support::run_with_faults(world, seed);
+      });
     } catch (const std::exception& broken) {
       return broken.what();
     }

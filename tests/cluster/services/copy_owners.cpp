@@ -37,8 +37,9 @@ struct PlacedCopies : support::copied_state {
     return ranked;
   }
   void assign_free(bool have_leases_ended = true) {
-    const auto changes =
-        assign_replicated(state(), "accounts", [&](member_id) { return have_leases_ended; });
+    shard_totals totals;
+    const auto changes = assign_replicated(
+        state(), "accounts", [&](member_id) { return have_leases_ended; }, totals);
     for (const owner_change& each : changes) {
       REQUIRE(assign(each.shard, each.owner) == change_result::applied);
     }
@@ -264,6 +265,36 @@ TEST_CASE(
       REQUIRE(is_as_even_as_possible(cluster));
     }
   }
+}
+
+TEST_CASE("cluster/services/copy_owners: no shard moves to a member that still lacks a copy") {
+  PlacedCopies cluster(2, 6, 1);
+  for (std::uint32_t shard = 0; shard < 6; ++shard) {
+    cluster.assign(shard, 1);
+    cluster.set(shard, shard == 0 ? Ids{101} : Ids{101, 102});
+  }
+  CHECK(cluster.plan().empty());
+
+  cluster.set(0, {101, 102});
+
+  CHECK(cluster.plan().size() == 3);
+}
+
+TEST_CASE(
+    "cluster/services/copy_owners: a small type goes to the members with the fewest in total") {
+  PlacedCopies cluster(3, 2, 2);
+  shard_totals totals{{1, 4}, {2, 5}, {3, 4}};
+
+  for (const owner_change& each : assign_replicated(cluster.state(), "accounts", {}, totals)) {
+    cluster.assign(each.shard, each.owner);
+  }
+  cluster.copy_to_wanted();
+  std::map<member_id, std::vector<shard_move>> moves;
+  plan_replicated_moves(cluster.state(), move_scope::all, {{1, 5}, {2, 4}, {3, 6}}, moves);
+
+  CHECK(totals == Counts{{1, 5}, {2, 5}, {3, 5}});
+  REQUIRE(moves.size() == 1);
+  CHECK(moves.at(3).at(0).wanted.owner == 2);
 }
 
 }  // namespace

@@ -1,8 +1,7 @@
 #include "net/transport/blocking_thread.hpp"
 
-#include <string>
-#include <thread>
-#include <vector>
+#include <future>
+#include <memory>
 
 #include <doctest/doctest.h>
 
@@ -10,30 +9,20 @@
 
 namespace {
 
-TEST_CASE(
-    "net/transport/blocking_thread: work runs in order, and completion runs on the network's "
-    "thread") {
-  casty::net::tcp_transport network;
-  std::vector<std::string> done;
-  std::vector<std::thread::id> threads(2);
+TEST_CASE("net/transport/blocking_thread: with a timeout, its end leaves hung work behind") {
+  std::promise<void> disk;
+  const auto closed = std::make_shared<std::promise<void>>();
   {
-    casty::net::blocking_thread thread(network);
-    for (int each = 0; each < 2; ++each) {
-      thread.run([&threads, each] { threads[each] = std::this_thread::get_id(); },
-                 [&, each] {
-                   done.push_back(std::to_string(each));
-                   if (each == 1) {
-                     network.stop();
-                   }
-                 });
-    }
+    casty::net::tcp_transport transport;
+    casty::net::blocking_thread thread(transport, casty::duration::milliseconds(10));
+    thread.run([works = disk.get_future().share()] { works.wait(); }, [] {});
+    thread.run([closed] { closed->set_value(); }, [] {});
   }
-  CHECK(done.empty());
-  network.run();
+  std::future<void> closing = closed->get_future();
 
-  CHECK(done == std::vector<std::string>{"0", "1"});
-  CHECK(threads[0] == threads[1]);
-  CHECK(threads[0] != std::this_thread::get_id());
+  disk.set_value();
+
+  CHECK_NOTHROW(closing.get());
 }
 
 }  // namespace
