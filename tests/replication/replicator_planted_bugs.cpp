@@ -40,6 +40,16 @@ simulation::report run_outdated_proposal(std::uint64_t /*seed*/) {
   return {};
 }
 
+// The first sets of these shards need more than one command.
+simulation::report run_many_shards(std::uint64_t seed) {
+  drawn_run drawn(seed);
+  drawn.options.nodes = 1;
+  drawn.options.node.seed_nodes.resize(1);
+  drawn.program = {.num_shards = 4096, .replication = {.replicas = 2}, .has_clients = false};
+  drawn.is_watched = false;
+  return run_drawn(drawn, [](checked_run& run) { run.expect_service(duration::seconds(3)); });
+}
+
 TEST_CASE("replication/replicator: each planted bug breaks a promise within 500 seeds") {
   constexpr std::array detections{
       detection{run_late_notes, 3},           detection{run_outdated_proposal, 1},
@@ -53,7 +63,8 @@ TEST_CASE("replication/replicator: each planted bug breaks a promise within 500 
       detection{copies::run_lost_disk, 1},    detection{copies::run_late_files, 1},
       detection{copies::run_forks, 1},        detection{copies::run_rolling_update, 1},
       detection{copies::run_partition, 1},    detection{copies::run_slow_parts, 1},
-      detection{copies::run_slow_parts, 1},   detection{copies::run_slow_parts, 1}};
+      detection{copies::run_slow_parts, 1},   detection{copies::run_slow_parts, 1},
+      detection{run_many_shards, 1}};
 
   support::detect_each(detections, casty::replication::planted_bugs,
                        casty::replication::planted_bug);

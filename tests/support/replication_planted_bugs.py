@@ -114,6 +114,9 @@ BUGS = {
     "a catch-up has no window": [
         ("sent_ - taken_ >= window_)", "(!BUG && sent_ - taken_ >= window_))"),
     ],
+    "a large command is not split": [
+        ("bytes->size() > part_bytes_max &&", "!BUG && bytes->size() > part_bytes_max &&"),
+    ],
 }
 
 planted_bugs.main("replication", BUGS)
