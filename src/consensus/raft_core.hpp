@@ -52,6 +52,7 @@ class raft_core {
   [[nodiscard]] bool is_left_behind() const noexcept {
     return is_disk_stuck() && committed_ < leader_committed_;
   }
+  [[nodiscard]] bool has_stored_term() const noexcept { return durable_write_ >= vote_write_; }
 
   // For tests.
   [[nodiscard]] const raft_log& log() const noexcept { return log_; }

@@ -12,7 +12,7 @@
 namespace casty::cluster {
 
 /// The first byte of each message about the cluster.
-enum class message_kind : std::uint8_t { membership = 1, log = 2, outdated = 3 };
+enum class message_kind : std::uint8_t { membership = 1, log = 2, outdated = 3, command = 4 };
 /// Small states and records are sent over the control lane, where a connection exists already.
 inline constexpr std::size_t control_bytes_max = std::size_t{16} * 1024;
 
@@ -96,6 +96,8 @@ class log_engine {
   virtual void set_timing(const cluster_timing& /*agreed*/) {}
   /// The next incarnation continues this log, if it is stored.
   virtual void keep_log() {}
+  /// Raft sends nothing in a term that is not on the disk yet.
+  [[nodiscard]] virtual bool has_stored_term() const noexcept { return true; }
   /// See `membership_driver`.
   [[nodiscard]] virtual bool is_disk_full() const noexcept { return false; }
   [[nodiscard]] virtual bool can_take_over() const noexcept { return false; }

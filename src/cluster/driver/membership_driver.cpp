@@ -16,6 +16,9 @@ namespace {
 
 // The most commands of a lost cluster that this node may have missed.
 constexpr std::uint64_t missed_commands_max = std::uint64_t{1} << 20U;
+// A healthy disk stores a term much sooner.
+constexpr duration relay_delay = duration::milliseconds(200);
+constexpr protocol_level relaying_level = 7;
 
 auto fields(const log_changed& status) {
   return std::tie(status.term, status.leader, status.acts_until, status.last_term,
@@ -191,10 +194,14 @@ void membership_driver::propose(const proposal& proposed) {
     step(proposal_failed{.request = proposed.request, .may_appear = false, .is_too_large = true});
     return;
   }
+  if (!proposed.term) {
+    unrelayed_[proposed.request] = proposed.command;
+  }
   call_log([&] {
     engine_->log()->propose(
         proposed.command, proposed.term,
         [this, request = proposed.request](consensus::outcome result) {
+          unrelayed_.erase(request);
           if (result != consensus::outcome::applied) {
             step(proposal_failed{request, result == consensus::outcome::unknown});
           }
@@ -202,11 +209,53 @@ void membership_driver::propose(const proposal& proposed) {
   });
 }
 
+void membership_driver::relay_later() {
+  if (relay_timer_ == nullptr && !has_ended_ && !unrelayed_.empty() &&
+      !engine_->has_stored_term()) {
+    relay_timer_ = host_.after(relay_delay, [this] { relay(); });
+  }
+}
+
+// A member whose disk hangs or is full must still hand off its shards. So the leader proposes its
+// commands for it. The cluster state applies a command once, however often the log contains it.
+void membership_driver::relay() {
+  relay_timer_.reset();
+  const member* const leader =
+      core_->self() == 0 ? nullptr : core_->state()->find_log(log_status_.leader);
+  if (leader == nullptr || engine_->has_stored_term() ||
+      level_of_member(core_->records(), leader->id) < relaying_level) {
+    return;
+  }
+  for (const auto& [request, command] : std::exchange(unrelayed_, {})) {
+    wire::byte_buffer message;
+    message.append_number(static_cast<std::uint8_t>(message_kind::command));
+    message.append_number(core_->cluster_id());
+    message.append(command->data(), command->size());
+    host_.send(leader->node.address,
+               message.size() <= control_bytes_max ? consensus::message_lane::control
+                                                   : consensus::message_lane::bulk,
+               message.view());
+  }
+}
+
+void membership_driver::take_relayed(const std::string& from, std::uint64_t cluster_id,
+                                     byte_view command) {
+  const member_id proposer = decode_command(command).proposer;
+  const member* const sender = core_->self() == 0 ? nullptr : core_->state()->find(proposer);
+  if (sender != nullptr && sender->node.address == from && cluster_id == core_->cluster_id()) {
+    const auto bytes =
+        std::make_shared<const std::vector<std::byte>>(command.begin(), command.end());
+    call_log([&] { engine_->log()->propose(bytes, log_status_.term, [](consensus::outcome) {}); });
+  }
+}
+
 // The core and the log may be among the callers, so they are destroyed later.
 void membership_driver::end(const ending& reason) {
   has_ended_ = true;
   has_left_ = is_leaving_ || !reason.restart_after;
   timer_.reset();
+  relay_timer_.reset();
+  unrelayed_.clear();
   engine_->stop();
   failures_ = has_failed(reason) ? failures_ + 1 : 0;
   if (core_->state() != nullptr) {
@@ -318,6 +367,11 @@ void membership_driver::receive(const std::string& from, byte_view message) {
     continue_after(reader.read_number<std::uint64_t>());
     return;
   }
+  if (kind == message_kind::command) {
+    const auto cluster_id = reader.read_number<std::uint64_t>();
+    take_relayed(from, cluster_id, message.subspan(reader.position()));
+    return;
+  }
   if (kind != message_kind::log) {
     throw error(errc::corrupt, "a message of an unknown kind");
   }
@@ -401,6 +455,7 @@ void membership_driver::call_log(const std::function<void()>& call) {
 }
 
 void membership_driver::note_log_status() {
+  relay_later();
   log_changed status = engine_->status();
   if (fields(status) != fields(log_status_)) {
     log_status_ = status;

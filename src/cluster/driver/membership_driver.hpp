@@ -124,6 +124,9 @@ class membership_driver final : private log_engine_host {
   void update_log_members();
   [[nodiscard]] bool fits(const char* content, std::size_t bytes, std::size_t bytes_max);
   void propose(const proposal& proposed);
+  void relay_later();
+  void relay();
+  void take_relayed(const std::string& from, std::uint64_t cluster_id, byte_view command);
   void end(const ending& reason);
   void note_log_status();
   void set_timer();
@@ -147,6 +150,8 @@ class membership_driver final : private log_engine_host {
   duration wake_at_ = duration::max();
   std::unique_ptr<net::operation> timer_;
   std::unique_ptr<net::operation> restart_;
+  std::map<std::uint64_t, consensus::shared_bytes> unrelayed_;  // open commands, by request
+  std::unique_ptr<net::operation> relay_timer_;
 
   std::unique_ptr<log_engine> engine_;
   unsigned log_calls_ = 0;  // that have not returned

@@ -32,6 +32,9 @@ class raft_engine final : public log_engine, private consensus::raft_host {
                byte_view message) override;
   void set_timing(const cluster_timing& agreed) override;
   void keep_log() override { keeps_log_ = log_ != nullptr; }
+  [[nodiscard]] bool has_stored_term() const noexcept override {
+    return log_ == nullptr || log_->core().has_stored_term();
+  }
   [[nodiscard]] bool is_disk_full() const noexcept override {
     return log_ != nullptr && log_->is_disk_full();
   }
