@@ -15,6 +15,7 @@ constexpr std::size_t pages_max = 4;
 constexpr unsigned doublings_max = 4;
 constexpr std::uint64_t late_ticks = ticks_in(duration::milliseconds(500));
 constexpr unsigned missed_joins_max = 2;
+constexpr std::size_t small_rest_bytes = std::size_t{16} << 10U;
 
 }  // namespace
 
@@ -121,7 +122,7 @@ void follower::take_page(streams::stream_page&& page, stream_position confirmed)
   }
   is_trailing_ = page.is_last;
   if (page.is_last && may_join() &&
-      ((page_ends_.empty() && bytes <= peer().pages.window()) ||
+      ((page_ends_.empty() && bytes <= std::max(small_rest_bytes, peer().pages.window())) ||
        ++missed_joins_ > missed_joins_max)) {
     is_joining_ = true;
   }

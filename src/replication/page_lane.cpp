@@ -9,8 +9,7 @@ namespace casty::replication {
 
 namespace {
 
-constexpr duration queue_time = duration::milliseconds(100);
-constexpr std::size_t window_min = std::size_t{8} << 10U;
+constexpr duration queue_time = duration::milliseconds(50);
 constexpr std::size_t window_max = std::size_t{4} << 20U;
 constexpr std::size_t pieces_of_a_window = 4;
 // An empty piece requests a reply, in case that the last pieces or their replies were lost.
@@ -25,7 +24,7 @@ std::uint64_t page_lane::push(const note& page) {
 }
 
 std::optional<page_piece> page_lane::next_piece(duration now) {
-  if (pages_.empty() || sent_ - taken_ >= window_) {
+  if (pages_.empty() || sent_ - taken_ >= window()) {
     if (sent_ == taken_ || ticks_ < last_sent_at_ + ticks_in(empty_piece_interval)) {
       return std::nullopt;
     }
@@ -34,7 +33,7 @@ std::optional<page_piece> page_lane::next_piece(duration now) {
   }
   page_piece piece{.offset = offset_,
                    .page_size = pages_.front().size(),
-                   .bytes = pages_.front().substr(offset_, window_ / pieces_of_a_window)};
+                   .bytes = pages_.front().substr(offset_, window() / pieces_of_a_window)};
   sent_ += piece.bytes.size();
   piece.end = sent_;
   offset_ += piece.bytes.size();
@@ -62,6 +61,12 @@ void page_lane::receive(const piece_taken& reply, duration now) {
                             : std::clamp(fitting, window_, std::min(grown, window_max));
     taken_ = piece.end;
   }
+}
+
+// On busy nodes, the delay comes from their mailboxes. The copies must still gain on the streams.
+void page_lane::tick(std::size_t written) noexcept {
+  ++ticks_;
+  busy_window_ = std::min((busy_window_ * 3 / 4) + written, window_max);
 }
 
 void page_lane::clear() noexcept {

@@ -212,7 +212,9 @@ void primary::confirm() {
   CASTY_CHECK(own_->state().confirmed.index < reached && reached <= tail_.end(),
               "the confirmed position grows, and stays within the stream");
   own_->confirm({stream_.epoch, reached});
+  const std::size_t former_bytes = tail_.bytes();
   tail_.remove_to(reached);
+  context_->written_bytes += former_bytes - tail_.bytes();
   const std::uint64_t former_end = tail_.end();
   writes_.confirmed(reached);
   if (!is_ready_ || tail_.end() != former_end) {

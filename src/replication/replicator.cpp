@@ -297,8 +297,9 @@ void replicator::tick() {
   ++context_.tick;
   watch_store();
   for (auto& [member, peer] : context_.peers) {
-    peer.pages.tick();
+    peer.pages.tick(context_.written_bytes);
   }
+  context_.written_bytes = 0;
   if (context_.tick == reopen_at_) {
     open_store();
   }

@@ -139,6 +139,7 @@ struct stream_context {
   std::map<member_id, peer_state> peers = {};
   std::uint64_t write_ticks = 0;  // that the last write of this node's store has taken
   bool steps_back = false;   // this node's store is slow, and the others had time to say the same
+  std::size_t written_bytes = 0;  // by the primaries, since the last tick
   std::uint64_t copied = 0;  // see `copy_report`
 
   std::map<member_id, std::size_t> pages_in_flight = {};  // to copies that catch up

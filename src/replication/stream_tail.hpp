@@ -28,6 +28,7 @@ class stream_tail {
     return records_.empty() ? previous_ : records_.back()->index;
   }
   [[nodiscard]] bool empty() const noexcept { return records_.empty(); }
+  [[nodiscard]] std::size_t bytes() const noexcept { return bytes_; }
   /// A tail has at most 4 MiB, or one larger record.
   [[nodiscard]] bool has_space_for(const streams::stream_record& record) const noexcept {
     return records_.empty() || bytes_ + streams::bytes_of(record) <= bytes_max;

@@ -62,7 +62,7 @@ TEST_CASE("replication/page_lane: lost pieces lose their page, and the lane cont
   std::string arrived;
 
   for (int tick = 0; tick < 20; ++tick) {
-    lane.tick();
+    lane.tick(0);
   }
   while (const std::optional<page_piece> piece = lane.next_piece({})) {
     arrived += assembly.add(*piece);
@@ -72,6 +72,14 @@ TEST_CASE("replication/page_lane: lost pieces lose their page, and the lane cont
   CHECK(lane.is_idle());
   CHECK(read_notes(arrived).size() == 1);
   CHECK(arrived.size() < 60'000);
+}
+
+TEST_CASE("replication/page_lane: the window exceeds what busy primaries write in a round trip") {
+  page_lane lane;
+  for (int tick = 0; tick < 10; ++tick) {
+    lane.tick(100'000);
+  }
+  CHECK(lane.window() > 300'000);
 }
 
 }  // namespace

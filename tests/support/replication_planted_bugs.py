@@ -112,7 +112,7 @@ BUGS = {
         ("  return is_needed_ ||", "  return BUG || is_needed_ ||"),
     ],
     "a catch-up has no window": [
-        ("sent_ - taken_ >= window_)", "(!BUG && sent_ - taken_ >= window_))"),
+        ("sent_ - taken_ >= window())", "(!BUG && sent_ - taken_ >= window()))"),
     ],
     "a large command is not split": [
         ("bytes->size() > part_bytes_max &&", "!BUG && bytes->size() > part_bytes_max &&"),
