@@ -24,7 +24,9 @@ list_keeper::list_keeper(stream_context& context, cluster::copy_directory& direc
       settings_{.wants_floor = rules_.min_acks ? rules_.min_acks != 0U
                                                : rules_.replicas >= 2 && !options.serves_alone},
       record_{.is_durable = context.is_durable},
-      published_(record_) {}
+      published_(record_) {
+  context.wants_floor = settings_.wants_floor;
+}
 
 void list_keeper::reset(streams::store_list stored, bool has_copies) {
   auto details = cluster::record_value<list_details>(&stored.details);

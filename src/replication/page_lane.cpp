@@ -11,6 +11,7 @@ namespace {
 
 constexpr duration queue_time = duration::milliseconds(50);
 constexpr std::size_t window_max = std::size_t{4} << 20U;
+constexpr std::size_t piece_max = std::size_t{64} << 10U;
 constexpr std::size_t pieces_of_a_window = 4;
 // An empty piece requests a reply, in case that the last pieces or their replies were lost.
 constexpr duration empty_piece_interval = duration::seconds(2);
@@ -31,9 +32,10 @@ std::optional<page_piece> page_lane::next_piece(duration now) {
     last_sent_at_ = ticks_;
     return page_piece{.end = sent_};
   }
-  page_piece piece{.offset = offset_,
-                   .page_size = pages_.front().size(),
-                   .bytes = pages_.front().substr(offset_, window() / pieces_of_a_window)};
+  page_piece piece{
+      .offset = offset_,
+      .page_size = pages_.front().size(),
+      .bytes = pages_.front().substr(offset_, std::min(window() / pieces_of_a_window, piece_max))};
   sent_ += piece.bytes.size();
   piece.end = sent_;
   offset_ += piece.bytes.size();
@@ -64,9 +66,11 @@ void page_lane::receive(const piece_taken& reply, duration now) {
 }
 
 // On busy nodes, the delay comes from their mailboxes. The copies must still gain on the streams.
+// A single large write says nothing about the link, so it does not count.
 void page_lane::tick(std::size_t written) noexcept {
   ++ticks_;
-  busy_window_ = std::min((busy_window_ * 3 / 4) + written, window_max);
+  const std::size_t steady = std::min(std::exchange(last_written_, written), written);
+  busy_window_ = std::min((busy_window_ * 3 / 4) + steady, window_max);
 }
 
 void page_lane::clear() noexcept {

@@ -60,6 +60,7 @@ class page_lane {
   std::uint64_t taken_ = 0;
   std::size_t window_ = window_min;  // so the first round trips show a link without a queue
   std::size_t busy_window_ = 0;
+  std::size_t last_written_ = 0;
   duration shortest_trip_ = duration::max();
   std::uint64_t ticks_ = 0;
   std::uint64_t last_sent_at_ = 0;  // a tick

@@ -146,7 +146,9 @@ promotion_step promotion::decide_in_set(const std::vector<store_id>& in_sync) {
                 [&](const candidate& each) { return doubts_set && !has(in_sync, each.store); });
   const bool are_opening = doubts_set && context_->view->users_without_store != 0;
   const bool is_alone = copies.size() == 1 && in_sync.size() > 1;
-  const bool has_floor = context_->copies_min() > 1;
+  // The floor may have fallen during the wait, but only `recover` accepts a loss.
+  const bool has_floor =
+      context_->copies_min() > 1 || (context_->was_doubled && context_->wants_floor);
   if (is_alone && has_floor) {
     if (std::optional<promotion_step> step = wait_for_second(in_sync)) {
       return *step;
@@ -195,8 +197,7 @@ promotion_step promotion::wait_for_host(const std::string& address,
     return {.reason = reason + "; " + address + ' ' + node->reason};
   }
   return wait_for_operator(reason + "; start " + address +
-                           (context_->is_durable ? " with its file" : "") +
-                           ", or, if it is gone for good, run: casty cluster forget " + address);
+                           (context_->is_durable ? " with its file" : ""));
 }
 
 std::optional<promotion_step> promotion::wait_for_second(
@@ -206,12 +207,10 @@ std::optional<promotion_step> promotion::wait_for_second(
   std::optional<promotion_step> step;
   for (const store_id each : in_sync) {
     const cluster::store_row& row = *context_->find(each);
-    const listed_host* const host = find_host(context_->hosts, row.address);
     if (row.member != 0 && each != context_->store) {
       return promotion_step{.reason = reason + ", on " + row.address};
     }
-    if (row.member == 0 && host != nullptr && !has_answered(*host) &&
-        (!step || step->needs_recover)) {
+    if (present_at(*context_->view, row.address) == nullptr && (!step || step->needs_recover)) {
       step = wait_for_host(row.address, reason);
     }
   }
@@ -271,13 +270,13 @@ std::optional<promotion_step> promotion::wait_for_answers(bool has_list) const {
   return std::nullopt;
 }
 
-// Whether it is known that the host has no store beside those that are present.
+// Whether it is known that the host has no store beside those that are present. One that has left
+// may have returned since.
 bool promotion::has_answered(const listed_host& host) const {
   const copy_view& view = *context_->view;
   const bool has_no_memory =
-      std::ranges::count(view.members, host.address) != 0
-          ? std::ranges::count(view.awaited, host.address, &cluster::awaited_node::address) == 0
-          : host.status == host_status::left;
+      std::ranges::count(view.members, host.address) != 0 &&
+      std::ranges::count(view.awaited, host.address, &cluster::awaited_node::address) == 0;
   return present_at(view, host.address) != nullptr || host.status == host_status::retired ||
          (!context_->is_durable && has_no_memory);
 }
@@ -292,13 +291,21 @@ std::optional<promotion_step> promotion::wait_for_stores(const shown_list& list)
                              (context_->is_durable ? "journal files" : "stores") +
                              " of the earlier cluster have not returned";
   std::size_t replaced = 0;  // hosts
+  std::string addresses;
   std::optional<promotion_step> step;
   for (const listed_host& host : context_->hosts.hosts) {
     const bool had_store =
         std::erase_if(unplaced, [&](store_id each) { return has(host.stores, each); }) != 0;
     replaced += had_store ? 1 : 0;
+    addresses += had_store ? (addresses.empty() ? ", on " : ", ") + host.address : "";
+    const bool is_given_up = present_at(*context_->view, host.address) == nullptr &&
+                             is_forgotten(*context_->view, host.address);
+    replaced += !had_store && is_given_up ? 1 : 0;
     if (!has_answered(host) && (had_store || list.is_doubled) && (!step || step->needs_recover)) {
       step = wait_for_host(host.address, reason);
+      if (step->needs_recover && list.is_doubled && had_store && absent == 1) {
+        step->reason += ", or, if it is gone for good, run: casty cluster forget " + host.address;
+      }
     }
   }
   // A list of release 0.3 has no addresses.
@@ -311,7 +318,7 @@ std::optional<promotion_step> promotion::wait_for_stores(const shown_list& list)
     return step;
   }
   if (context_->is_durable) {
-    return wait_for_operator(reason);
+    return wait_for_operator(reason + addresses);
   }
   return list.version == 0 ? std::nullopt
                            : std::optional(promotion_step{.next = accept_loss, .reason = reason});

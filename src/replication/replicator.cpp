@@ -18,6 +18,8 @@ constexpr std::size_t early_notes_max = 65'536;
 // A store that hangs takes no further notes. Their records are limited by the tails of the
 // primaries.
 constexpr std::size_t unwritten_notes_max = 65'536;
+// A file is checked in the background, and only its next operation reports the damage.
+constexpr duration idle_read_interval = duration::seconds(30);
 // If all disks are slow, nothing should move. Gossip shows that within this time.
 constexpr duration step_back_delay = duration::milliseconds(500);
 
@@ -278,6 +280,9 @@ void replicator::watch_store() {
   const std::uint64_t busy = store_.tick();
   if (!context_.is_durable || !context_.is_open()) {
     return;
+  }
+  if (busy == 0 && context_.tick % ticks_in(idle_read_interval) == 0) {
+    store_->load_snapshot(0, "casty", store_.expect<snapshot_result>([](auto& /*reply*/) {}));
   }
   const bool is_late = busy > ticks_in(context_.view->lag_max);
   if (is_late) {

@@ -128,6 +128,7 @@ struct stream_context {
   std::shared_ptr<const cluster::copy_view> view = std::make_shared<const cluster::copy_view>();
   store_choice choice = {};
   streams::store_list inherited_list = {};  // of the store, when this node entered the cluster
+  bool wants_floor = false;
   bool was_doubled = false;                 // at that time
   cluster::host_list hosts = {};
   cluster::replication_rules own_rules = {};       // with the floor

@@ -220,6 +220,7 @@ TEST_CASE("ddata/distributed: a node with another kind of journal is refused") {
           {.name = "kept", .journal = shares ? node.shared_journal("db") : node.journal("file")});
     };
     with_data([&](data_cluster& nodes) {
+      nodes.c[2].system().started();
       const casty::distributed_data first = open(nodes.c[0], is_shared);
       (void)open(nodes.c[1], is_shared);
       CHECK(first.counter("c").increment().get() == 1);

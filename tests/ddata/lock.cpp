@@ -236,6 +236,7 @@ TEST_CASE("ddata/lock: a shard gets a new epoch before its tokens run out") {
             held.push_back(pool.hold());
           }
           CHECK(pool.hold().get().is_held());
+          nodes.c.run_for(1ms);  // otherwise, the seed decides whether the network gets a turn
         }
 
         CHECK((pool.hold().get().token() >> 20U) > (first >> 20U));

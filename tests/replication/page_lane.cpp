@@ -76,6 +76,8 @@ TEST_CASE("replication/page_lane: lost pieces lose their page, and the lane cont
 
 TEST_CASE("replication/page_lane: the window exceeds what busy primaries write in a round trip") {
   page_lane lane;
+  lane.tick(4'000'000);
+  CHECK(lane.window() < 10'000);
   for (int tick = 0; tick < 10; ++tick) {
     lane.tick(100'000);
   }

@@ -89,6 +89,7 @@ TEST_CASE("replication/promotion: an operator switches between two histories, an
     const std::string older = std::to_string(*lists.histories.begin());
     CHECK(lists.shows(2, "recover lists --keep " + older));
     CHECK_FALSE(lists.order(2, "keep lists 5"));
+    CHECK_FALSE(lists.order(0, "drain"));
 
     CHECK(lists.order(2, "keep lists " + older));
     CHECK(*lists.read(1) == numbers{1});
@@ -127,6 +128,7 @@ TEST_CASE("replication/promotion: a reopened file waits for a second one") {
     (*lists.c)[0].restore_disk(older);
     lists.spawn({0});
     lists.wait(90);
+    CHECK(lists.order(0, "forget " + address_of(2)));  // it accepts no loss
     CHECK(lists.shows(0, "may be an older one"));
 
     lists.spawn({1});

@@ -234,10 +234,11 @@ int keep(const arguments& asked, const tool::node_client& node) {
   const bool is_running = asked.history == "running";
   confirm(
       asked,
-      "The forked shards of '" + asked.type + "' continue with " +
-          (is_running ? "their running history. The other one stays set aside."
-                      : "the history " + asked.history +
-                            ". Their running one is set aside, and you can switch back to it."));
+      is_running
+          ? "The forked shards of '" + asked.type +
+                "' continue with their running history. The other one stays set aside."
+          : "Only those shards of '" + asked.type + "' that have the history " + asked.history +
+                " switch to it. Their running one is set aside, and you can switch back to it.");
   const auto has_switched = [&](const json::object& status) {
     return is_member(status) &&
            (is_running ? !tool::lists(status, asked.type, "histories", "stops_shards", true)
@@ -262,7 +263,7 @@ int discard(const arguments& asked, const tool::node_client& node) {
 }
 
 int forget(const arguments& asked, const tool::node_client& node) {
-  confirm(asked, "No replicated type waits for " + asked.address +
+  confirm(asked, "Replicated types do not count on " + asked.address +
                      " any more. A type without other data begins empty. With fewer than three "
                      "hosts, a write may be on one machine only.");
   const auto is_forgotten = [&](const json::object& status) {

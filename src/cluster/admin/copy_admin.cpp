@@ -223,6 +223,11 @@ void copy_admin::drain(bool is_draining) {
         is_draining && !reason.empty()) {
       refuse(reason);
     }
+    if (is_draining && has_last_history(state, name, copies_.answers(), host_.self())) {
+      refuse("only this node has a history of '" + name +
+             "' that is set aside, and a drain does not move it; first use casty cluster recover "
+             "--keep, or discard");
+    }
     changes.push_back({name, own->id, is_draining});
   }
   if (changes.empty()) {

@@ -75,7 +75,9 @@ std::string addresses_of_sets(const replicated_type& type,
   std::set<std::string_view> addresses;
   for (const std::uint32_t shard : shards) {
     for (const store_id id : type.rows[shard].in_sync) {
-      addresses.insert(find_store(type, id)->address);
+      if (const store_row* const store = find_store(type, id); !store->is_gone) {
+        addresses.insert(store->address);
+      }
     }
   }
   std::string text;
@@ -113,9 +115,9 @@ std::string copy_reports::absent_stores_text(const std::string& name,
          shortened(ranges_text(shards), named_ranges_bytes_max) + " are absent, on " +
          addresses_of_sets(type, shards) +
          (expected_files(name, type).empty()
-              ? "; start these nodes with their journals, or accept the loss with casty cluster "
-                "recover " +
-                    name
+              ? "; start these nodes" +
+                    std::string(type.stores.front().is_durable ? " with their journals" : "") +
+                    ", or accept the loss with casty cluster recover " + name
               : "; a node there runs, and the shards continue when it has spawned the type");
 }
 

@@ -31,9 +31,19 @@ std::map<std::uint64_t, kept_history> histories_of(const cluster_state& state,
   return histories;
 }
 
+bool has_last_history(const cluster_state& state, const std::string& type,
+                      const member_answers& answers, member_id id) {
+  return std::ranges::any_of(histories_of(state, type, answers), [&](const auto& each) {
+    const member* const host = state.find_address(each.second.hosts.front());
+    return each.second.hosts.size() == 1 && host->id == id;
+  });
+}
+
 std::string fork_text(const std::string& type, std::uint64_t number, const kept_history& history) {
   const std::string name = std::to_string(number);
-  return history.hosts.front() + " has set aside the history " + name +
+  return history.hosts.front() + " has set aside the history " + name + " of " +
+         std::to_string(history.shards.size()) +
+         (history.shards.size() == 1 ? " shard" : " shards") +
          ", with acknowledged events that the running shards lack; casty cluster shards lists it. "
          "To switch to it, run: casty cluster recover " +
          type + " --keep " + name + ". To delete it: casty cluster discard " + type + ' ' + name;

@@ -25,6 +25,10 @@ struct kept_history {
                                                                  const std::string& type,
                                                                  const member_answers& answers);
 
+/// Whether a member has set aside a history that no other one has.
+[[nodiscard]] bool has_last_history(const cluster_state& state, const std::string& type,
+                                    const member_answers& answers, member_id id);
+
 /// Names the history, and the choices of the operator.
 [[nodiscard]] std::string fork_text(const std::string& type, std::uint64_t number,
                                     const kept_history& history);

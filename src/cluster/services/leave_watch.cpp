@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "cluster/services/copy_owners.hpp"
+#include "cluster/services/kept_histories.hpp"
 #include "cluster/state/copy_placement.hpp"
 
 namespace casty::cluster {
@@ -48,6 +49,12 @@ void leave_watch::begin(duration since) {
   timer_ = transport_.after(leave_review_interval, [this] { review(); });
   std::vector<drain_store> marks;
   for (const auto& [name, type] : host_.state()->get().copies) {
+    if (has_last_history(*host_.state(), name, copies_.answers(), host_.self())) {
+      log_.error(
+          "this node leaves with a history that no other member has set aside; in memory, it is "
+          "lost, and a file must be kept",
+          {{"type", name}});
+    }
     if (const store_row* const own = store_of(type, host_.self());
         own != nullptr && !own->is_durable) {
       marks.push_back({name, own->id});

@@ -21,7 +21,7 @@ constexpr unsigned answering_level = 7;
 constexpr duration spawn_time = duration::seconds(2);
 // The time that release 0.3 gives a member for opening its store.
 constexpr duration old_opening_time = duration::seconds(10);
-// An order about a history must not apply to copies that are set aside much later.
+// An order about a history, or a running member, must not apply to a much later fork or failure.
 constexpr duration order_lifetime = duration::seconds(30);
 
 bool has_begun(const cluster_state& state, const std::string& type) {
@@ -52,14 +52,14 @@ void member_answers::publish(const std::string& type, const store_record& own) {
 
 void member_answers::give(operator_order order) {
   order.index = host_.state()->get().index;
+  order.expires = order.action != operator_order::verb::forget ||
+                  host_.state()->find_address(order.subject) != nullptr;
   std::erase_if(own_.orders, [&](const operator_order& each) {
     return each.subject == order.subject && each.history == order.history;
   });
   own_.orders.push_back(std::move(order));
   orders_timer_ = transport_.after(order_lifetime, [this] {
-    std::erase_if(own_.orders, [](const operator_order& each) {
-      return each.action != operator_order::verb::forget;
-    });
+    std::erase_if(own_.orders, [](const operator_order& each) { return each.expires; });
     publish_own();
   });
   publish_own();
@@ -142,7 +142,8 @@ void member_answers::note_removal(const cluster_state& state, const known_member
     }
   }
   for (const auto& [name, store] : removed.stores) {
-    owed.by_type[name] = !store->is_blank;
+    const bool has_ended = !store->is_durable && removed.seen.status == member_status::leaving;
+    owed.by_type[name] = !store->is_blank && !has_ended;
   }
   own_.debts[removed.seen.node.address] = std::move(owed);
 }

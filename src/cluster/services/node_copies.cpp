@@ -108,10 +108,19 @@ bool drops_member(const replicated_type& type, const in_sync_change& wanted) {
 }
 
 // The shards whose in-sync copies were all in the memory of nodes that have ended. See
-// `leave_watch::begin` for the mark.
-std::vector<recovered_shard> gone_shards(const replicated_type& type) {
-  const auto is_gone = [](const store_row& store) {
-    return store.member == 0 && !store.is_durable && (store.is_gone || store.is_draining);
+// `leave_watch::begin` for the mark. An operator's drain sets it, too, but that host has not left.
+std::vector<recovered_shard> gone_shards(const replicated_type& type,
+                                         const store_records& records) {
+  const auto has_failed = [&](const store_row& store) {
+    return std::ranges::any_of(records, [&](const auto& each) {
+      const std::vector<listed_host>& hosts = each.second->list.hosts;
+      const auto host = std::ranges::find(hosts, store.address, &listed_host::address);
+      return host != hosts.end() && host->status == host_status::established;
+    });
+  };
+  const auto is_gone = [&](const store_row& store) {
+    return store.member == 0 && !store.is_durable &&
+           (store.is_gone || (store.is_draining && !has_failed(store)));
   };
   std::vector<recovered_shard> shards;
   if (std::ranges::any_of(type.stores, is_gone)) {
@@ -254,16 +263,13 @@ void node_copies::review() {
   if (state == nullptr) {
     return;
   }
-  const auto expires = [](const operator_order& each) {
-    return each.action != operator_order::verb::forget;
-  };
   bool may_change = std::ranges::any_of(state->get().copies, [](const auto& each) {
     return std::ranges::find(each.second.rows, 0, &copy_row::version) != each.second.rows.end();
   });
   for (auto& [name, type] : types_) {
     update_view(name, type);
     may_change = may_change || std::ranges::any_of(type.head.awaited, &awaited_node::may_come) ||
-                 std::ranges::any_of(type.head.orders, expires);
+                 std::ranges::any_of(type.head.orders, &operator_order::expires);
   }
   if (may_change) {
     review_after(answers_interval);
@@ -439,7 +445,7 @@ void node_copies::update_store(const std::string& name, open_type& type) {
     return;
   }
   if (agreed != nullptr && agreed->id == type.store->id && agreed->rules == type.store->rules) {
-    if (const recover_shards gone{name, gone_shards(*copies)};
+    if (const recover_shards gone{name, gone_shards(*copies, type.head.records)};
         !gone.shards.empty() && !agreed->is_draining) {
       propose_for_store(name, type, gone);
     }

@@ -94,6 +94,7 @@ struct operator_order {
   std::string subject = {};   // an address for `forget`, and otherwise a type
   std::uint64_t history = 0;  // 0: the running one
   std::uint64_t index = 0;    // of the agreed log, when the order was given
+  bool expires = false;
 
   friend bool operator==(const operator_order&, const operator_order&) = default;
 };

@@ -80,7 +80,8 @@ task<void> entity_base::inherit_token() {
           "moves",
           {{"entity", entity.id},
            {"reason", has_plain_events
-                          ? "the local journal has events of it; give it another entity_id"
+                          ? "the local journal has events of it, which hide those that it has "
+                            "stored on other nodes; give it another entity_id"
                           : "a member runs release 0.3; update all nodes"}});
 }
 
