@@ -177,8 +177,12 @@ void replicator::view_changed(std::shared_ptr<const cluster::copy_view> view) {
       each.copy().forget_promise();
     }
   }
+  // A new cluster has the same numbers of members, and accepts any epoch at first.
   if (is_other_member) {
     proposals_.clear();
+    early_.clear();
+    context_.out.notes.clear();
+    context_.out.recoveries.clear();
   }
   peers_.review();
   review();

@@ -119,6 +119,37 @@ TEST_CASE(
   });
 }
 
+// The paused node wakes up as a former owner, just before the survivors form a new cluster.
+TEST_CASE("replication/promotion: a new cluster continues with the newest copy in memory") {
+  for (std::int64_t tenths = 0; tenths < 20; tenths += 2) {
+    with_spawned_lists(3, founders_with(), [tenths](spawned_lists& lists) {
+      simulation::cluster& c = *lists.c;
+      lists.seen.program.is_durable = false;
+      lists.spawn({0, 1, 2});
+      const auto view = newest_view(c);
+      const unsigned owner = node_of_member(c, *view, view->shards.at(0).owner);
+      const unsigned other = (owner + 1) % 3;
+      REQUIRE(lists.append(owner, 1).empty());
+      c[owner].pause();
+      lists.wait(7);
+      REQUIRE(lists.append(other, 2).empty());
+      c.run_for(duration::milliseconds(200 + (100 * tenths)));
+      const bool leads = lists.shows(other, R"("leader":")" + address_of(other));
+      const unsigned leader = leads ? other : (owner + 2) % 3;
+      const unsigned survivor = 3 - owner - leader;
+      lists.kill({leader});
+      c.hold(survivor, owner);  // so the owner does not learn of its removal yet
+      c[owner].resume();
+      c.run_for(duration::milliseconds(300));
+      c.release(survivor, owner);
+
+      lists.spawn({leader});
+
+      CHECK(*lists.read(owner) == numbers{1, 2});
+    });
+  }
+}
+
 TEST_CASE("replication/promotion: a reopened file waits for a second one") {
   with_spawned_lists(3, with_outside_log(), [](spawned_lists& lists) {
     lists.spawn({0, 1, 2});
