@@ -385,23 +385,23 @@ class data_shard final : public detail::entity_base {
 detail::behavior_base data_shard_behavior(std::shared_ptr<const shard_settings> settings,
                                           std::uint32_t number, std::uint32_t running_shards) {
   using context = actor_context<shard_inputs>;
-  return behaviors::setup<shard_inputs>([settings = std::move(settings), number,
-                                         running_shards](context& ctx) {
-    const auto shard = std::make_shared<data_shard>(ctx, settings, number, running_shards);
-    return behaviors::receive<shard_inputs>(
-        [shard](context& /*ctx*/, data_request&& request) {
-          return shard->handle(std::move(request));
-        },
-        [shard](write_due /*due*/) {
-          shard->write();
-          return behaviors::same;
-        },
-        [shard](write_ended&& ended) {
-          shard->end_write(std::move(ended));
-          return behaviors::same;
-        },
-        [shard](context& /*ctx*/, review_due /*due*/) { return shard->review(); });
-  });
+  return behaviors::setup<shard_inputs>(
+      [settings = std::move(settings), number, running_shards](context& ctx) {
+        const auto shard = std::make_shared<data_shard>(ctx, settings, number, running_shards);
+        return behaviors::receive<shard_inputs>(
+            [shard](context& /*ctx*/, data_request&& request) {
+              return shard->handle(std::move(request));
+            },
+            [shard](write_due /*due*/) {
+              shard->write();
+              return behaviors::same;
+            },
+            [shard](write_ended&& ended) {
+              shard->end_write(std::move(ended));
+              return behaviors::same;
+            },
+            [shard](context& /*ctx*/, review_due /*due*/) { return shard->review(); });
+      });
 }
 
 }  // namespace casty::ddata

@@ -129,7 +129,7 @@ struct stream_context {
   store_choice choice = {};
   streams::store_list inherited_list = {};  // of the store, when this node entered the cluster
   bool wants_floor = false;
-  bool was_doubled = false;                 // at that time
+  bool was_doubled = false;  // at that time
   cluster::host_list hosts = {};
   cluster::replication_rules own_rules = {};       // with the floor
   std::map<std::uint64_t, dispute> disputes = {};  // by history
@@ -139,9 +139,9 @@ struct stream_context {
 
   std::map<member_id, peer_state> peers = {};
   std::uint64_t write_ticks = 0;  // that the last write of this node's store has taken
-  bool steps_back = false;   // this node's store is slow, and the others had time to say the same
+  bool steps_back = false;  // this node's store is slow, and the others had time to say the same
   std::size_t written_bytes = 0;  // by the primaries, since the last tick
-  std::uint64_t copied = 0;  // see `copy_report`
+  std::uint64_t copied = 0;       // see `copy_report`
 
   std::map<member_id, std::size_t> pages_in_flight = {};  // to copies that catch up
   std::set<std::uint32_t> waiting_for_pages = {};         // shards

@@ -60,7 +60,7 @@ void loss_watch::report_forks() {
   auto reported = std::exchange(forks_, {});
   for (const auto& [name, type] : host_.state()->get().copies) {
     for (const auto& [number, history] : histories_of(*host_.state(), name, copies_.answers())) {
-      shard_bits& known = reported[{name, number}];
+      const shard_bits& known = reported[{name, number}];
       if (known.empty()) {
         log_.error("replicated shards have two histories, and both are kept",
                    {{"type", name}, {"reason", fork_text(name, number, history)}});

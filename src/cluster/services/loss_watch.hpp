@@ -47,7 +47,7 @@ class loss_watch final : public cluster_service {
   const node_copies& copies_;
   event_stream events_;
   std::map<std::pair<std::string, std::uint64_t>, shard_bits> forks_;  // by type and history
-  std::uint64_t seen_ = 0;                 // a log index
+  std::uint64_t seen_ = 0;                                             // a log index
   std::unique_ptr<net::operation> timer_;  // while some shard may have no store
 };
 

@@ -22,6 +22,16 @@ namespace casty::cluster {
 
 using store_records = std::map<member_id, std::shared_ptr<const store_record>>;
 
+struct answer_debt {
+  std::vector<std::string> roles = {};
+  std::map<std::string, bool> by_type = {};  // whether it is owed
+  // For all other types.
+  bool owes_files = true;
+  bool owes_memory = true;
+
+  friend bool operator==(const answer_debt&, const answer_debt&) = default;
+};
+
 /// @thread  The network's.
 class member_answers {
  public:
@@ -31,15 +41,7 @@ class member_answers {
     bool is_durable = false;
     duration asked_at = {};
   };
-  struct debt {
-    std::vector<std::string> roles = {};
-    std::map<std::string, bool> by_type = {};  // whether it is owed
-    // For all other types.
-    bool owes_files = true;
-    bool owes_memory = true;
-
-    friend bool operator==(const debt&, const debt&) = default;
-  };
+  using debt = answer_debt;
   /// The value of a gossip record. A member without one has these defaults.
   struct record {
     bool has_started = false;

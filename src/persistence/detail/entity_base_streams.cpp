@@ -94,7 +94,8 @@ task<std::uint64_t> entity_base::epoch_of_mark(std::string_view mark) {
   });
   result<snapshot_result> reply = co_await loading;
   check_stream(reply ? reply->status : journal_status{errc::unavailable}, "loading a mark");
-  co_return reply->newest ? reply->newest->sequence : 0;
+  const auto& newest = reply->newest;
+  co_return newest ? newest->sequence : 0;
 }
 
 // The snapshot comes first, so that later recoveries begin behind the gap. The partial copy may

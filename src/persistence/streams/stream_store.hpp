@@ -48,7 +48,7 @@ struct store_description {
   journal_status status = {};
   store_id id = 0;
   store_list list = {};
-  std::map<std::uint32_t, copy_state> copies = {};  // by shard; empty copies may be missing
+  std::map<std::uint32_t, copy_state> copies = {};         // by shard; empty copies may be missing
   std::map<std::uint32_t, side_histories> histories = {};  // by shard
 };
 
