@@ -63,7 +63,7 @@ TEST_CASE("cluster/node_membership: any two nodes continue after all three have 
       await_cluster(c);
       for (unsigned each = 0; each < 3; ++each) {
         (void)support::admin_request(c, (each + (seed / 3)) % 3, "leave");
-        c.run_for(duration::milliseconds(c.below(300)));
+        c.run_for(duration::milliseconds(static_cast<int>(c.below(300))));
       }
       c.run_for(duration::seconds(2));
       for (unsigned each = 0; each < 3; ++each) {

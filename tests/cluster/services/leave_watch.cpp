@@ -11,7 +11,7 @@ using namespace support::replicated;
 
 // The transfer takes 40 s. Returns the seconds until the first node has ended.
 std::int64_t leave_during_transfer(spawned_lists& lists) {
-  simulation::cluster& c = *lists.c;
+  const simulation::cluster& c = *lists.c;
   c[1].system().started();
   lists.spawn({0});
   (void)c[0].system().ask<Append>(lists.seen.list_at(0, 0), 1U, 4'000'000U).get();
