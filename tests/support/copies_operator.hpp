@@ -150,6 +150,7 @@ inline bool has_events(promise_run& run, const std::vector<replicated::observati
   run.seen.has_load = false;
   const unsigned node = run.running().front();
   std::vector<replicated::numbers> lists;
+  lists.reserve(list_count);
   for (unsigned each = 0; each < list_count; ++each) {
     run.seen.list_at(node, each).tell(replicated::Unload{});
   }

@@ -86,7 +86,10 @@ BUGS = {
         ("  while (!claims_.empty()) {", "  while (!BUG && !claims_.empty()) {"),
     ],
     "each start after a loss ends all claims": [
-        ("last_ticket() >= lost_in << ticket_bits", "last_ticket() >= lost_in << ticket_bits && !BUG"),
+        (
+            "last_ticket() >= lost_in << ticket_bits",
+            "last_ticket() >= lost_in << ticket_bits && !BUG",
+        ),
     ],
 }
 
