@@ -1,7 +1,7 @@
 /// @file
 /// The record of something that may be slow: a peer, or this node's disk.
 ///
-/// What was too slow steps back, and returns after a *trial*, in which nobody waits for it and it
+/// A slow one steps back, and returns after a *trial*, in which nobody waits for it and it
 /// is not late. The trial lasts 1 s, doubles with each relapse up to 30 s, and is reset after 5
 /// quiet minutes.
 #pragma once

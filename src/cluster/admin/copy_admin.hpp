@@ -51,7 +51,7 @@ class copy_admin {
   [[nodiscard]] std::string catch_up_of(const std::string& type) const;
   /// The addresses of the members whose stores of a type are slow.
   [[nodiscard]] std::vector<std::string> slow_stores(const std::string& type) const;
-  /// What an operator should know, although nothing waits for it.
+  /// Findings for an operator that are not a reason to wait.
   [[nodiscard]] std::vector<observe::finding> notes() const;
   [[nodiscard]] std::string unreadiness() const { return copies_.unreadiness(); }
   [[nodiscard]] const copy_reports& reports() const noexcept { return copies_.reports(); }

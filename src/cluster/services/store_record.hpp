@@ -1,5 +1,5 @@
 /// @file
-/// What members tell each other about their stores, and what operators tell them.
+/// The records that members publish about their stores, and the orders of operators.
 ///
 /// These are values of gossip records, so the agreed log keeps the forms that release 0.3 reads.
 #pragma once
