@@ -271,16 +271,16 @@ unit_tests = {
   ],
   'ddata': [
     'ddata/barrier.cpp',
-    'ddata/client_port.cpp',
+    'ddata/client/client_port.cpp',
     'ddata/counter.cpp',
-    'ddata/data_shard.cpp',
-    'ddata/data_shard_faults.cpp',
     'ddata/distributed.cpp',
     'ddata/lock.cpp',
     'ddata/map.cpp',
     'ddata/queue.cpp',
-    'ddata/shard_log.cpp',
-    'ddata/shard_state.cpp',
+    'ddata/shard/data_shard.cpp',
+    'ddata/shard/data_shard_faults.cpp',
+    'ddata/shard/shard_log.cpp',
+    'ddata/shard/shard_state.cpp',
   ],
   'consensus': [
     'consensus/raft_codec.cpp',
@@ -705,7 +705,7 @@ if libcrypto.found() and libssl.found() and not sanitized
     'ddata_planted_bugs',
     executable(
       'test_ddata_planted_bugs',
-      'ddata/data_shard_planted_bugs.cpp',
+      'ddata/shard/data_shard_planted_bugs.cpp',
       custom_target(
         'ddata_with_bugs',
         input: unit_files['ddata'],
@@ -895,7 +895,7 @@ if not sanitized
       casty_tool,
       executable(
         'data_node',
-        'ddata/data_shard_node.cpp',
+        'ddata/shard/data_shard_node.cpp',
         cpp_args: [casty_warnings, libpq.found() ? '-DCASTY_HAS_POSTGRES' : []],
         dependencies: casty_ddata_dep,
         override_options: unoptimized,
@@ -1039,7 +1039,7 @@ if cpp.get_id() == 'clang' and get_option('b_sanitize').contains('address') and 
     'consensus/raft_codec_fuzz.cpp': [],
     'consensus/raft_core_fuzz.cpp': ['-max_total_time=30'],
     'cluster/membership/membership_fuzz.cpp': [],
-    'ddata/shard_state_fuzz.cpp': [],
+    'ddata/shard/shard_state_fuzz.cpp': [],
     'remote/node_inbound_fuzz.cpp': slow_inputs,
     'net/peer/endpoint_fuzz.cpp': slow_inputs,
     'net/peer/handshake_fuzz.cpp': [],

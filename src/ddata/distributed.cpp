@@ -8,9 +8,9 @@
 
 #include "casty/sharding/sharded.hpp"
 #include "config/resolving.hpp"
-#include "ddata/client.hpp"
-#include "ddata/data_shard.hpp"
-#include "ddata/messages.hpp"
+#include "ddata/client/client.hpp"
+#include "ddata/format/messages.hpp"
+#include "ddata/shard/data_shard.hpp"
 #include "persistence/admission.hpp"
 #include "persistence/streams/stream_store.hpp"
 #include "runtime/services/system_services.hpp"

@@ -10,11 +10,17 @@
 #include "cluster/services/node_journals.hpp"
 #include "cluster/services/record_text.hpp"
 #include "cluster/state/cluster_state.hpp"
-#include "ddata/messages.hpp"
 #include "protocol_samples.hpp"
 #include "replication/notes.hpp"
 #include "replication/replicator_messages.hpp"
 #include "support/bytes.hpp"
+
+// record.py compiles this file with the sources of a release.
+#if __has_include("ddata/messages.hpp")
+#include "ddata/messages.hpp"
+#else
+#include "ddata/format/messages.hpp"
+#endif
 
 namespace releases {
 

@@ -17,7 +17,7 @@
 #include "casty/config/load.hpp"
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/persistence/detail/request_records.hpp"
-#include "ddata/shard_log.hpp"
+#include "ddata/shard/shard_log.hpp"
 #include "sharding/journal_claims.hpp"
 #include "stored_node.hpp"
 #include "support/folder.hpp"

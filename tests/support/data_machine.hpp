@@ -14,7 +14,7 @@
 
 #include "casty/testkit/test_system.hpp"
 #include "casty/testkit/unexpected.hpp"
-#include "ddata/shard_log.hpp"
+#include "ddata/shard/shard_log.hpp"
 
 namespace support::data {
 

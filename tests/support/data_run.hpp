@@ -12,7 +12,7 @@
 
 #include "casty/testkit/test_system.hpp"
 #include "cluster/services/node_shards.hpp"
-#include "ddata/structure.hpp"
+#include "ddata/client/structure.hpp"
 #include "support/admin_request.hpp"
 #include "support/data_program.hpp"
 #include "support/simulated_members.hpp"

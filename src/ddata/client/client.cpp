@@ -1,0 +1,435 @@
+#include "ddata/client/client.hpp"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "casty/sharding/detail/shard_region.hpp"
+#include "ddata/client/client_claims.hpp"
+#include "ddata/client/definition_gates.hpp"
+#include "ddata/client/operation_result.hpp"
+#include "ddata/client/survey.hpp"
+#include "runtime/messaging/ask_errors.hpp"
+#include "runtime/services/system_services.hpp"
+#include "runtime/system/own_actors.hpp"
+
+namespace casty::ddata {
+
+namespace {
+
+// While anything is open, the client looks at its session and its futures at this interval.
+constexpr duration tick_interval = duration::milliseconds(100);
+constexpr duration joining_interval = duration::milliseconds(10);
+constexpr duration retry_delay = duration::milliseconds(100);
+// A message may be lost without a failed ask. The reply to an earlier attempt still counts.
+constexpr duration silence_timeout = duration::seconds(3);
+constexpr duration probe_interval_max = duration::seconds(60);
+constexpr duration batch_ask_timeout = duration::seconds(120);
+constexpr duration watch_timeout = duration::seconds(5);
+
+struct batch_replied {
+  std::uint32_t shard;
+  std::uint64_t batch;
+  std::uint64_t attempt;
+  result<data_replies> replies;
+};
+struct probe_replied {
+  std::uint32_t shard;
+  std::uint64_t last_batch;  // before the probe
+  std::uint64_t attempt;
+  bool has_timed_out;
+};
+struct watch_replied {
+  std::uint32_t shard;
+  std::uint64_t session;  // see `client::sessions_`
+  result<data_replies> notices;
+};
+struct survey_replied {
+  std::uint32_t shard;
+  std::shared_ptr<std::pair<survey, client_port::survey_handler>> whole;
+  result<data_replies> summary;
+};
+struct client_tick {};
+struct client_inputs : protocol<client_wakeup, batch_replied, probe_replied, watch_replied,
+                                survey_replied, client_tick> {};
+
+class client {
+ public:
+  client(const actor_context<client_inputs>& ctx, client_settings settings)
+      : ctx_(ctx),
+        system_(detail::services_of(ctx.system())),
+        settings_(std::move(settings)),
+        lanes_(settings_.port->settings().num_shards),
+        gates_(lanes_),
+        claims_(lanes_, ctx.system().log()) {
+    for (std::uint32_t shard = 0; shard < lanes_.size(); ++shard) {
+      entities_.push_back(detail::entity_access::in_shard<data_protocol>(
+          (*settings_.shard_actors)[shard], '_' + std::to_string(shard)));
+    }
+  }
+  client(const client&) = delete;
+  client& operator=(const client&) = delete;
+  client(client&&) = delete;
+  client& operator=(client&&) = delete;
+  ~client() {
+    settings_.port->close();
+    if (!system_->is_killed) {
+      end_session(errc::system_terminated, {});
+    }
+  }
+
+  void wake() {
+    review();
+    settings_.port->take(submitted_, surveys_);
+    for (submission& each : submitted_) {
+      accept(each);
+    }
+    submitted_.clear();
+    for (client_port::survey_handler& each : std::exchange(surveys_, {})) {
+      begin_survey(std::move(each));
+    }
+    send_changes();
+    wake_at(now_ + (session_.member == 0 ? joining_interval : tick_interval));
+  }
+
+  void receive(batch_replied& ended) {
+    review();
+    batch_lane& lane = lanes_[ended.shard];
+    const auto batch = std::ranges::find(lane.open, ended.batch, &open_batch::id);
+    if (batch == lane.open.end() || batch->has_replies || has_timed_out(ended.replies)) {
+      return;
+    }
+    if (ended.replies && ended.replies->refusal != code_of(errc::unavailable)) {
+      batch->replies = std::move(*ended.replies);
+      batch->has_replies = true;
+      complete_batches(ended.shard);
+    } else if (ended.attempt == lane.attempt && !std::exchange(lane.has_failed, true)) {
+      lane.last_failure = ended.replies ? ended.replies->bytes : text_of(ended.replies.error());
+      lane.retry_at = now_ + retry_delay;
+      wake_at(lane.retry_at);
+    }
+    send_later();
+  }
+
+  void receive(const probe_replied& ended) {
+    review();
+    const batch_lane& lane = lanes_[ended.shard];
+    if (!ended.has_timed_out && ended.attempt == lane.attempt && !lane.open.empty() &&
+        lane.open.front().id <= ended.last_batch) {
+      repeat_batches(ended.shard);
+    }
+  }
+
+  void receive(const watch_replied& ended) {
+    review();
+    if (ended.session != sessions_) {
+      return;
+    }
+    batch_lane& lane = lanes_[ended.shard];
+    lane.is_watching = false;
+    if (!ended.notices || ended.notices->refusal != 0) {
+      lane.watch_at = now_ + retry_delay;
+      return;
+    }
+    for (record_reader reader(ended.notices->bytes); !reader.is_at_end();) {
+      const record notice = reader.next();
+      lane.notices_seen = std::max(lane.notices_seen, notice.mark);
+      claims_.receive_notice(ended.shard, notice, now_);
+    }
+    lanes_.mark_changed(ended.shard);
+    send_later();
+  }
+
+  void receive(const survey_replied& ended) {
+    auto& [merged, done] = *ended.whole;
+    const bool has_summary = ended.summary && ended.summary->refusal == 0;
+    merged.add(ended.shard, has_summary ? ended.summary->bytes : std::string_view());
+    if (merged.is_complete()) {
+      done(merged.json(*settings_.shards->sessions().view()));
+    }
+  }
+
+  void tick() {
+    wakes_at_ = duration::max();
+    review();
+    const auto reason = [this](std::uint32_t shard) { return obstacle_of(shard); };
+    duration next = std::min(claims_.expire(now_, reason), gates_.expire(now_, reason));
+    bool is_busy = !claims_.empty() || gates_.has_waiting();
+    for (std::uint32_t shard = 0; shard < lanes_.size(); ++shard) {
+      const batch_lane& lane = lanes_[shard];
+      if (lane.open.empty() && lane.unsent.empty() && !claims_.has_queued(shard)) {
+        continue;
+      }
+      is_busy = true;
+      next = std::min(next, lanes_.expire(shard, now_, is_needed_, [&] { return reason(shard); }));
+      if (now_ >= lane.retry_at) {
+        lane.has_failed || lane.open.empty() ? repeat_batches(shard) : send_probe(shard);
+      }
+      next = std::min(next, lane.retry_at);
+      lanes_.mark_changed(shard);
+    }
+    send_changes();
+    if (is_busy) {
+      wake_at(std::min({next, now_ + (session_.member == 0 ? joining_interval : tick_interval),
+                        lease_left_ > duration() ? now_ + lease_left_ : next}));
+    }
+  }
+
+ private:
+  // Such a request may still wait in a queue.
+  [[nodiscard]] static bool has_timed_out(const result<data_replies>& replies) noexcept {
+    return !replies && replies.error() == errc::timeout;
+  }
+
+  [[nodiscard]] static std::string text_of(errc failure) {
+    return failure == errc::start_failed
+               ? "the shard cannot start; the log of its node has the reason"
+           : failure == errc::no_reply
+               ? ""
+               : "its last batch has failed with " + std::string(to_string(failure));
+  }
+
+  [[nodiscard]] std::string obstacle_of(std::uint32_t shard) {
+    const detail::receiver_text owner =
+        detail::description_of_receiver((*settings_.shard_actors)[shard]);
+    const std::string& reason =
+        owner.obstacle.empty() ? lanes_[shard].last_failure : owner.obstacle;
+    return reason.empty()
+               ? "shard " + std::to_string(shard) + " of " + owner.place + " has not replied"
+               : reason;
+  }
+
+  // Each handler begins with it, so that no reply is used after its session or its shard is lost.
+  void review() {
+    now_ = system_->now();
+    cluster::node_sessions& sessions = settings_.shards->sessions();
+    const std::shared_ptr<const cluster::session_view> view = sessions.view();
+    if (session_.member != 0 && session_ != session_id{view->cluster_id, view->self}) {
+      end_session(errc::unavailable, "this node is not a member of its cluster any more");
+    }
+    has_left_ = view->has_left;
+    if (has_left_) {
+      end_session(errc::unavailable, "this node has left its cluster");
+    }
+    const duration lease = sessions.lease_end() - sessions.now();
+    if (session_.member == 0 && view->self != 0 && lease > duration()) {
+      session_ = {view->cluster_id, view->self};
+    }
+    // Others wait for a whole member lease. A tenth of it is left for the clocks, and for
+    // `on_lost`.
+    lease_left_ = lease + duration::nanoseconds(view->member_lease.count() / 10 * 9);
+    claims_.allow_grants(lease_left_ > duration());
+    review_losses();
+  }
+
+  void review_losses() {
+    const std::shared_ptr<const cluster::copy_view> former =
+        std::exchange(copies_, settings_.shards->copies().view_of(settings_.port->settings().type));
+    for (std::uint32_t shard = 0; former != copies_ && shard < copies_->shards.size(); ++shard) {
+      // The id of a member is the index of its admission.
+      const bool is_known = former != nullptr && shard < former->shards.size();
+      const std::uint64_t seen = is_known ? former->shards[shard].copies.lost_at : copies_->self;
+      if (copies_->shards[shard].copies.lost_at > seen) {
+        claims_.lose(shard, errc::unavailable, "its shard has lost all in-sync copies");
+        send_later();
+      }
+    }
+  }
+
+  void end_session(errc failure, std::string_view reason) {
+    session_ = {};
+    ++sessions_;
+    claims_.lose(std::nullopt, failure, reason);
+    gates_.reset(failure, reason);
+    lanes_.reset(failure, reason);
+  }
+
+  void accept(submission& next) {
+    operation& content = next.content;
+    if (has_left_) {
+      content.fail(errc::unavailable, "this node has left its cluster");
+    } else if (next.claim != nullptr) {
+      wake_at(claims_.submit(std::move(next), now_));
+    } else {
+      content.deadline = now_ + content.target->timeout;
+      wake_at(content.deadline);
+      content.target->keys == nullptr ? lanes_.add(std::move(content))
+                                      : gates_.pass(std::move(content));
+    }
+  }
+
+  void wake_at(duration time) {
+    if (time < wakes_at_) {
+      wakes_at_ = time;
+      ctx_.timers().once("tick", client_tick{}, std::max(time - now_, duration()));
+    }
+  }
+
+  // The callbacks of futures may have submitted operations, which should share the next batches.
+  void send_later() {
+    if (lanes_.has_changes()) {
+      settings_.port->wake();
+    }
+  }
+
+  void send_changes() {
+    if (session_.member == 0) {
+      return;
+    }
+    lanes_.take_changed(changed_);
+    for (const std::uint32_t shard : changed_) {
+      batch_lane& lane = lanes_[shard];
+      while (const open_batch* const batch = lanes_.begin_batch(shard, is_needed_)) {
+        for (const operation& each : batch->operations) {
+          if (each.claim != 0) {
+            claims_.note_sent(each);
+          }
+        }
+        lane.retry_at = std::min(lane.retry_at, now_ + silence_timeout);
+        send(shard, *batch);
+      }
+      if (claims_.has_queued(shard) && !lane.is_watching && now_ >= lane.watch_at) {
+        lane.is_watching = true;
+        ctx_.pipe_to_self(ask(shard, request_kind::watch).within(watch_timeout),
+                          [shard, session = sessions_](result<data_replies> notices) {
+                            return watch_replied{shard, session, std::move(notices)};
+                          });
+      }
+    }
+    changed_.clear();
+  }
+
+  [[nodiscard]] pending<data_replies> ask(std::uint32_t shard, request_kind kind,
+                                          const open_batch* batch = nullptr) {
+    const batch_lane& lane = lanes_[shard];
+    return ctx_.ask<data_request>(entities_[shard], kind, session_.cluster_id, session_.member,
+                                  batch == nullptr ? 0 : batch->number,
+                                  batch == nullptr ? 0 : lane.open.front().number,
+                                  lane.notices_seen, batch == nullptr ? "" : batch->bytes);
+  }
+
+  void send(std::uint32_t shard, const open_batch& batch) {
+    ctx_.pipe_to_self(
+        ask(shard, request_kind::batch, &batch).within(batch_ask_timeout),
+        [shard, id = batch.id, attempt = lanes_[shard].attempt](result<data_replies> replies) {
+          return batch_replied{shard, id, attempt, std::move(replies)};
+        });
+  }
+
+  // A probe is a batch without operations. A shard replies in order, so an earlier batch is lost if
+  // it is still open after the probe. Copies of batches that only wait would fill links and
+  // mailboxes.
+  void send_probe(std::uint32_t shard) {
+    batch_lane& lane = lanes_[shard];
+    lane.retry_at = now_ + std::clamp(duration::seconds(++lane.probes / 2), silence_timeout,
+                                      probe_interval_max);
+    const open_batch probe{.number = lane.open.front().number};
+    ctx_.pipe_to_self(ask(shard, request_kind::batch, &probe).within(batch_ask_timeout),
+                      [shard, last = lane.open.back().id,
+                       attempt = lane.attempt](const result<data_replies>& replies) {
+                        return probe_replied{shard, last, attempt, has_timed_out(replies)};
+                      });
+  }
+
+  // In order, and with the same numbers.
+  void repeat_batches(std::uint32_t shard) {
+    batch_lane& lane = lanes_[shard];
+    ++lane.attempt;
+    lane.probes = 0;
+    lane.has_failed = false;
+    lane.retry_at = lane.open.empty() ? duration::max() : now_ + silence_timeout;
+    for (const open_batch& each : lane.open) {
+      if (!each.has_replies) {
+        send(shard, each);
+      }
+    }
+  }
+
+  void complete_batches(std::uint32_t shard) {
+    batch_lane& lane = lanes_[shard];
+    while (!lane.open.empty() && lane.open.front().has_replies) {
+      open_batch batch = std::move(lane.open.front());
+      lane.open.pop_front();
+      lane.last_failure.clear();
+      lane.probes = 0;
+      lane.has_failed = lane.has_failed && !lane.open.empty();
+      if (!lane.has_failed) {
+        lane.retry_at = lane.open.empty() ? duration::max() : now_ + silence_timeout;
+      }
+      complete(batch, {lanes_, gates_, claims_, now_});
+    }
+    if (!lane.unsent.empty()) {
+      lanes_.mark_changed(shard);
+    }
+  }
+
+  void begin_survey(client_port::survey_handler done) {
+    const auto whole = std::make_shared<std::pair<survey, client_port::survey_handler>>(
+        survey(settings_.port->settings().type, lanes_.size()), std::move(done));
+    for (std::uint32_t shard = 0; shard < lanes_.size(); ++shard) {
+      ctx_.pipe_to_self(ask(shard, request_kind::survey), [=](result<data_replies> summary) {
+        return survey_replied{shard, whole, std::move(summary)};
+      });
+    }
+  }
+
+  actor_context<client_inputs> ctx_;
+  detail::system_services* system_;
+  client_settings settings_;
+  std::vector<entity_ref<data_protocol>> entities_;
+  batch_lanes lanes_;
+  definition_gates gates_;
+  client_claims claims_;
+  const batch_lanes::filter is_needed_ = [this](const operation& unsent) {
+    return claims_.is_needed(unsent);
+  };
+
+  session_id session_;          // member 0: none; operations wait
+  std::uint64_t sessions_ = 0;  // that have ended
+  bool has_left_ = false;
+  duration lease_left_;  // until the grants must be given up
+  std::shared_ptr<const cluster::copy_view> copies_;
+  duration now_;
+  duration wakes_at_ = duration::max();
+
+  // They keep their capacity.
+  std::vector<submission> submitted_;
+  std::vector<client_port::survey_handler> surveys_;
+  std::vector<std::uint32_t> changed_;
+};
+
+}  // namespace
+
+void spawn_client(actor_system& system, client_settings settings) {
+  const std::shared_ptr<client_port> port = settings.port;
+  // The port also closes if the system terminates before the actor has started.
+  settings.port = {port.get(), [port](client_port* /*same*/) { port->close(); }};
+  auto start = [settings = std::move(settings)](actor_context<client_inputs>& ctx) {
+    const auto self = std::make_shared<client>(ctx, settings);
+    const auto receiver = [self]<class Message>(Message* /*type*/) {
+      return [self](Message&& message) {
+        self->receive(message);
+        return behaviors::same;
+      };
+    };
+    return behaviors::receive<client_inputs>(
+        [self](client_wakeup /*wakeup*/) {
+          self->wake();
+          return behaviors::same;
+        },
+        [self](client_tick /*tick*/) {
+          self->tick();
+          return behaviors::same;
+        },
+        receiver(static_cast<batch_replied*>(nullptr)),
+        receiver(static_cast<probe_replied*>(nullptr)),
+        receiver(static_cast<watch_replied*>(nullptr)),
+        receiver(static_cast<survey_replied*>(nullptr)));
+  };
+  port->connect(detail::ref_access::make<client_inputs>(detail::spawn_own(
+      detail::services_of(system), behaviors::setup<client_inputs>(std::move(start)),
+      "_data:" + port->settings().type)));
+}
+
+}  // namespace casty::ddata

@@ -1,0 +1,24 @@
+/// @file
+/// The client: the actor that sends the operations of a node to the data shards, repeats batches,
+/// and completes the futures.
+#pragma once
+
+#include <memory>
+
+#include "casty/actor.hpp"
+#include "casty/sharding/entity_ref.hpp"
+#include "cluster/services/node_shards.hpp"
+#include "ddata/client/client_port.hpp"
+
+namespace casty::ddata {
+
+struct client_settings {
+  std::shared_ptr<client_port> port;
+  detail::shard_actors shard_actors;
+  cluster::node_shards* shards;
+};
+
+/// Spawns the client, and connects the port with it. The port closes when the client ends.
+void spawn_client(actor_system& system, client_settings settings);
+
+}  // namespace casty::ddata

@@ -1,0 +1,99 @@
+#include "ddata/client/client_port.hpp"
+
+#include <array>
+#include <string_view>
+
+#include "runtime/messaging/ask.hpp"
+#include "runtime/messaging/ask_errors.hpp"
+
+namespace casty::ddata {
+
+namespace {
+
+constexpr std::array<std::string_view, 24> call_names{
+    " increment", " decrement",       " get",   " put",   " add",     " contains",    " erase",
+    " remove",    " compare_and_set", " size",  " pages", " destroy", " enqueue",     " peek",
+    " dequeue",   " reserve",         " ack",   " nack",  " acquire", " try_acquire", " hold",
+    " try_hold",  " release",         " arrive"};
+static_assert(call_names.size() == code_of(data_call::arrive) + 1);
+
+}  // namespace
+
+detail::ask_state* client_port::open_future(const structure& target, data_call function,
+                                            const detail::data_reply& reply,
+                                            duration shown_timeout) const {
+  detail::ask_state* const ask = detail::open_future(*settings_.home, reply, duration::max());
+  calls_[code_of(function)].fetch_add(1, std::memory_order_relaxed);
+  ask->head.tag = detail::pack_timeout(shown_timeout);
+  std::array<char, detail::lookup_target_bytes / 2> text;
+  std::size_t size = call_names[code_of(function)].copy(text.data(), text.size());
+  size += target.subject.copy(text.data() + size, text.size() - size);
+  detail::describe_request(ask, {text.data(), size});
+  return ask;
+}
+
+void client_port::add_metrics(detail::metric_list& to) {
+  for (std::size_t at = 0; at < calls_.size(); ++at) {
+    if (const std::uint64_t count = calls_[at]; count != 0) {
+      to.add({"data_operations_total", "Operations on distributed data that this node has begun."},
+             {{"data", settings_.type}, {"operation", std::string(call_names[at].substr(1))}},
+             count);
+    }
+  }
+  to.add({"data_operations_open", "Operations on distributed data that wait for their results."},
+         {{"data", settings_.type}}, budget_.operations());
+}
+
+bool client_port::charge(open_reply& reply, std::size_t bytes) noexcept {
+  if (!reply.charge(budget_, bytes)) {
+    reply.fail(errc::mailbox_full,
+               "65,536 operations or 64 MiB are open on this node; wait for some of them");
+  }
+  return reply.is_open();
+}
+
+void client_port::notify(std::unique_lock<std::mutex>& lock) {
+  if (!std::exchange(is_notified_, true) && client_) {
+    lock.unlock();
+    client_->tell(client_wakeup{});
+  }
+}
+
+void client_port::submit(submission& added) {
+  std::unique_lock lock(mutex_);
+  if (!is_closed_) {
+    submitted_.push_back(std::move(added));
+    notify(lock);
+  }
+}
+
+void client_port::describe(survey_handler done) {
+  std::unique_lock lock(mutex_);
+  if (!is_closed_) {
+    surveys_.push_back(std::move(done));
+    notify(lock);
+  }
+}
+
+void client_port::wake() {
+  std::unique_lock lock(mutex_);
+  notify(lock);
+}
+
+void client_port::take(std::vector<submission>& submitted, std::vector<survey_handler>& surveys) {
+  const std::lock_guard lock(mutex_);
+  is_notified_ = false;
+  submitted.swap(submitted_);
+  surveys.swap(surveys_);
+}
+
+// The operations fail outside of the lock, because their callbacks may submit others.
+void client_port::close() {
+  std::vector<submission> submitted;
+  const std::lock_guard lock(mutex_);
+  is_closed_ = true;
+  submitted.swap(submitted_);
+  surveys_.clear();
+}
+
+}  // namespace casty::ddata

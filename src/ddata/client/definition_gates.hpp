@@ -1,0 +1,44 @@
+/// @file
+/// Checks the definition of a map or set in its home shard, before the first operation of this
+/// node. Otherwise a handle with another key type could write to a shard that has no part of the
+/// map yet.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "ddata/client/batch_lanes.hpp"
+
+namespace casty::ddata {
+
+/// The operations of one name keep their order, also those of different handles.
+class definition_gates {
+ public:
+  explicit definition_gates(batch_lanes& lanes) noexcept : lanes_(&lanes) {}
+
+  /// Adds the operation to the lanes, now or after the check.
+  void pass(operation&& next);
+  /// The reply to a `define`.
+  void receive(const structure& target, const record& reply);
+
+  [[nodiscard]] bool has_waiting() const noexcept { return !waiting_.empty(); }
+  /// Returns the next deadline.
+  [[nodiscard]] duration expire(duration now,
+                                const std::function<std::string(std::uint32_t shard)>& reason);
+  /// Fails the waiting operations, and forgets all definitions.
+  void reset(errc failure, std::string_view reason);
+
+ private:
+  void forget(const structure& target);
+
+  batch_lanes* lanes_;
+  std::map<std::string, std::string> checked_;            // definitions, by id
+  std::map<std::string, std::deque<operation>> waiting_;  // by id, while a `define` is open
+  structure_ptr last_passed_;                             // saves the lookups
+};
+
+}  // namespace casty::ddata

@@ -1,0 +1,153 @@
+#include "ddata/client/structure.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "ddata/client/client_port.hpp"
+#include "ddata/client/gathering.hpp"
+#include "runtime/services/printable_text.hpp"
+#include "wire/spelling.hpp"
+
+namespace casty::ddata {
+
+namespace {
+
+constexpr std::size_t name_bytes_max = 256;
+constexpr std::size_t shown_name_bytes_max = 48;  // the text of an error also needs a reason
+constexpr std::uint32_t shards_max = 4096;
+
+// FNV-1a, whose low bits are weak, and the finalizer of SplitMix64.
+std::uint32_t hash_below(std::string_view text, std::uint32_t bound) noexcept {
+  std::uint64_t hash = wire::fingerprint_of_text(text);
+  hash = (hash ^ (hash >> 30U)) * 0xBF58476D1CE4E5B9U;
+  hash = (hash ^ (hash >> 27U)) * 0x94D049BB133111EBU;
+  return static_cast<std::uint32_t>(((hash >> 32U) * bound) >> 32U);
+}
+
+std::string subject_of(const detail::data_definition& definition) {
+  std::string name;
+  detail::append_printable(name, definition.name.substr(0, shown_name_bytes_max));
+  return " of " + std::string(name_of(definition.kind)) + " '" + name +
+         (definition.name.size() > shown_name_bytes_max ? "...'" : "'");
+}
+
+void check_definition(const detail::data_definition& definition, const std::string& subject) {
+  const structure_options& options = *definition.options;
+  const auto refuse = [&](errc code, const std::string& option, const std::string& problem) {
+    throw error(code, option + subject + ' ' + problem);
+  };
+  if (definition.name.empty() || definition.name.size() > name_bytes_max) {
+    refuse(errc::bad_name, "the name",
+           "has " + std::to_string(definition.name.size()) + " bytes; allowed are 1 to 256");
+  }
+  if (options.shards == 0 || options.shards > shards_max) {
+    refuse(errc::bad_argument, "shards",
+           "is " + std::to_string(options.shards) + "; allowed are 1 to 4096");
+  }
+  if (options.timeout <= duration()) {
+    refuse(errc::bad_argument, "timeout", "must be positive");
+  }
+  if (!options.party.empty() && definition.kind != data_kind::barrier) {
+    refuse(errc::bad_argument, "party", "has no effect; only a barrier has parties");
+  }
+  if (options.party.size() > name_bytes_max) {
+    refuse(errc::bad_argument, "party",
+           "has " + std::to_string(options.party.size()) + " bytes; the limit is 256");
+  }
+  if (definition.kind == data_kind::semaphore && definition.permits == 0) {
+    refuse(errc::bad_argument, "permits", "is 0; a semaphore needs at least one");
+  }
+}
+
+}  // namespace
+
+std::uint32_t home_of(std::string_view name, std::uint32_t num_shards) noexcept {
+  return hash_below(name, num_shards);
+}
+
+std::string_view name_of(data_kind kind) noexcept {
+  constexpr std::array<std::string_view, 8> names{"structure", "counter", "map",       "set",
+                                                  "queue",     "lock",    "semaphore", "barrier"};
+  return names[code_of(kind) < names.size() ? code_of(kind) : 0];
+}
+
+structure::structure(std::shared_ptr<client_port> client, const detail::data_definition& defined)
+    : port(std::move(client)),
+      subject(subject_of(defined)),
+      keys(defined.keys),
+      values(defined.values),
+      timeout(defined.options->timeout),
+      permits(defined.permits),
+      num_shards(port->settings().num_shards),
+      drops_unknown_fields(defined.options->drops_unknown_fields) {
+  check_definition(defined, subject);
+  id = static_cast<char>(defined.kind) + std::string(defined.name);
+  home = home_of(defined.name, num_shards);
+  const std::string label = values == nullptr ? "" : encoded_label(*values->label);
+  record selected{.code = code_of(op_code::select), .key = id, .value = label};
+  if (keys != nullptr) {
+    parts = std::min(defined.options->shards, num_shards);
+    selected.count = defined.options->shards;
+    selected.other = keys->label->description;
+    definition = encoded({.count = selected.count, .other = selected.other});
+  }
+  selection = encoded(selected);
+  if (defined.kind == data_kind::barrier) {
+    const party_name& chosen = defined.options->party;
+    party = chosen.empty() ? std::string_view(port->settings().address) : chosen.view();
+  }
+}
+
+// Shards compare schemas as bytes, because each release must replay their logs with one result.
+bool structure::adopt_key_schema(std::string_view refusal) const {
+  constexpr std::string_view prefix = "its keys are ";
+  record selected = record_reader(selection).next();
+  const std::string suffix = ", not " + std::string(selected.other);
+  if (keys == nullptr || !refusal.starts_with(prefix) || !refusal.ends_with(suffix)) {
+    return false;
+  }
+  const std::string_view stored =
+      refusal.substr(prefix.size(), refusal.size() - prefix.size() - suffix.size());
+  const std::string_view own = keys->label->description;
+  const wire::respelled_text found = wire::respell({own, keys->spelled}, stored);
+  if (found.text != own || stored == selected.other) {
+    return false;
+  }
+  if (found.is_assumed) {
+    wire::warn_of_assumed(own, stored);
+  }
+  selected.other = stored;
+  definition = encoded({.count = selected.count, .other = stored});
+  selection = encoded(selected);
+  return true;
+}
+
+std::uint32_t structure::shard_of_key(std::string_view key) const noexcept {
+  return shard_of_part(hash_below(key, parts));
+}
+
+void operation::fail(errc failure, std::string_view reason) noexcept {
+  reply.fail(failure, reason);
+  if (whole != nullptr) {
+    whole->fail(failure, reason);
+  }
+}
+
+detail::data_outcome outcome_of(const structure& target, const record& reply,
+                                wire::type_label& label) {
+  detail::data_outcome outcome{.number = reply.number};
+  if (reply.code == code_of(reply_code::value) && target.values != nullptr) {
+    label = reply.key.empty() ? *target.values->label : label_in(reply.key);
+    outcome.label = &label;
+    outcome.value = bytes_of(reply.value);
+  }
+  return outcome;
+}
+
+errc failure_in(std::uint64_t number) noexcept {
+  return number == 0 || number > code_of(errc::start_failed) ? errc::corrupt
+                                                             : static_cast<errc>(number);
+}
+
+}  // namespace casty::ddata

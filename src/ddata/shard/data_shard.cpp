@@ -1,0 +1,407 @@
+#include "ddata/shard/data_shard.hpp"
+
+#include <algorithm>
+#include <deque>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "casty/persistence/detail/entity_base.hpp"
+#include "casty/persistence/event_sourcing.hpp"
+#include "casty/sharding/detail/shard_token.hpp"
+#include "ddata/format/messages.hpp"
+#include "ddata/shard/shard_layout.hpp"
+#include "ddata/shard/shard_log.hpp"
+#include "persistence/stream_host.hpp"
+
+namespace casty::ddata {
+
+namespace {
+
+constexpr duration review_interval = duration::milliseconds(100);
+// A watch without notices gets an empty reply after this time, before its ask times out.
+constexpr duration watch_time = duration::milliseconds(2500);
+constexpr std::uint64_t tickets_before_new_epoch = std::uint64_t{1} << (ticket_bits - 1);
+
+/// The shard sends it to itself. So the batches in its mailbox share a write.
+struct write_due {};
+struct write_ended {
+  std::uint64_t recovery;
+  result<journal_status> status;
+};
+struct review_due {};
+// Begins like `data_protocol`.
+struct shard_inputs : protocol<data_request, write_due, write_ended, review_due> {};
+
+class data_shard final : public detail::entity_base {
+ public:
+  data_shard(const actor_context<shard_inputs>& ctx, std::shared_ptr<const shard_settings> settings,
+             std::uint32_t number, std::uint32_t running_shards)
+      : entity_base(detail::ref_access::get(ctx.self()).actor),
+        ctx_(ctx),
+        settings_(std::move(settings)),
+        number_(number),
+        running_shards_(running_shards),
+        entity_(settings_->entity_prefix + '/' + std::to_string(number)),
+        token_(static_cast<const detail::shard_token*>(detail::fencing_token_of(self()).get())) {}
+
+  task<behavior<shard_inputs>> handle(data_request request) {
+    if (!is_serving()) {
+      auto starting = start();
+      co_await starting;
+    }
+    review_sessions();
+    serve(request);
+    continue_work();
+    co_return behaviors::same;
+  }
+
+  task<behavior<shard_inputs>> review() {
+    is_review_due_ = false;
+    if (!is_serving() && current_ != nullptr) {  // the epoch has changed
+      auto starting = start();
+      co_await starting;
+    }
+    if (is_serving()) {
+      review_sessions();
+      end_old_watches();
+      continue_work();
+    }
+    co_return behaviors::same;
+  }
+
+  void write() {
+    is_write_due_ = false;
+    if (!is_serving()) {
+      current_.reset();
+    } else if (current_->log.can_write()) {
+      std::vector<stored_value> events = current_->log.begin_write();
+      ctx_.pipe_to_self(persist(events), [recovery = recoveries_](result<journal_status> status) {
+        return write_ended{recovery, std::move(status)};
+      });
+    }
+  }
+
+  // After a failure, the waiting asks fail. The clients repeat them, and the shard recovers.
+  void end_write(write_ended&& ended) {
+    if (ended.recovery != recoveries_ || current_ == nullptr) {
+      return;
+    }
+    std::unique_ptr<incarnation> kept = std::move(current_);
+    end_persist(std::move(ended.status));
+    current_ = std::move(kept);
+    if (const std::uint64_t replaced = current_->log.end_write(); replaced != 0) {
+      store()->delete_to(entity_, replaced, ignored);
+    }
+    std::deque<held_reply>& held = current_->held;
+    for (; !held.empty() && held.front().event <= current_->log.confirmed(); held.pop_front()) {
+      held.front().to.tell({0, std::move(held.front().bytes)});
+    }
+    if (!is_serving()) {
+      current_.reset();
+      return;
+    }
+    continue_work();
+  }
+
+ private:
+  struct held_reply {
+    std::uint64_t event;
+    reply_to<data_replies> to;
+    std::string bytes;
+  };
+  struct open_watch {
+    std::uint64_t notices_seen;
+    duration ends_at;
+    reply_to<data_replies> to;
+  };
+  /// All that ends with a failed write, or with the epoch.
+  struct incarnation {
+    shard_state state;
+    shard_log log{state};
+    std::uint64_t ticket_epoch = 0;
+    bool has_started = false;
+    std::deque<held_reply> held;
+    std::map<session_id, open_watch> watches;
+    std::uint64_t notified_ticket = 0;
+    std::shared_ptr<const cluster::session_view> members;
+    bool has_removed_sessions = false;
+    bool has_requested_epoch = false;
+  };
+
+  // entity_base
+  [[nodiscard]] detail::entity_settings settings() const noexcept override {
+    static constexpr snapshot_policy no_snapshots;
+    return {entity_, settings_->journal, no_snapshots};
+  }
+  void reset_state() override { current_ = std::make_unique<incarnation>(); }
+  [[nodiscard]] bool replay(const stored_value& event, std::uint64_t sequence) override {
+    return current_->log.replay(event, sequence);
+  }
+  [[nodiscard]] bool begins_at_oldest_event() const noexcept override { return true; }
+  [[nodiscard]] const detail::state_codec* codec() const noexcept override { return nullptr; }
+  [[nodiscard]] void* state() noexcept override { return nullptr; }
+  [[nodiscard]] detail::behavior_base decide(detail::plain_command /*command*/,
+                                             std::vector<stored_value>& /*records*/) override {
+    return detail::behavior_base(outcome::same);
+  }
+
+  [[nodiscard]] cluster::node_sessions& sessions() const noexcept {
+    return settings_->shards->sessions();
+  }
+  [[nodiscard]] bool is_serving() const noexcept {
+    return current_ != nullptr && current_->has_started && is_current();
+  }
+
+  task<void> start() {
+    do {
+      current_.reset();
+      ++recoveries_;
+      auto recovering = recover();
+      co_await recovering;
+      detail::set_recovering(self(), true);
+      current_->ticket_epoch = choose_ticket_epoch();
+      std::uint64_t gaps_since = 0;
+      if (current_->log.has_gaps()) {
+        auto loading = epoch_of_mark(detail::gaps_mark);
+        gaps_since = co_await loading;
+      }
+      current_->log.end_replay(current_->ticket_epoch, gaps_since != 0);
+      if (!settings_->is_replicated) {
+        auto checking = check_layout(self(), *settings_, running_shards_);
+        co_await checking;
+      }
+      while (has_unsettled_loss()) {
+        auto sleeping = ctx_.sleep(review_interval);
+        co_await sleeping;
+      }
+      if (lost_at() != 0 || gaps_since != 0) {
+        auto cleaning = clean_after_loss();
+        co_await cleaning;
+      }
+      detail::set_recovering(self(), false);
+    } while (!is_current());
+    current_->has_started = true;
+  }
+
+  // The copy may have claims whose end is lost. A ticket from the epoch of the loss shows that an
+  // earlier start has ended them. The claims of an earlier cluster end with their sessions.
+  task<void> clean_after_loss() {
+    auto loading = epoch_of_mark(detail::loss_mark);
+    const std::uint64_t lost_in = co_await loading;
+    if (current_->log.has_gaps()) {
+      ctx_.log().error(
+          "a data shard continues with an earlier state, or empty, because only a partial copy was "
+          "left",
+          {{"type", settings_->type}, {"shard", number_}, {"bytes", current_->state.data_bytes()}});
+    } else if (current_->state.claims().last_ticket() >= lost_in << ticket_bits) {
+      co_return;
+    }
+    current_->state.end_all_claims(lost_in);
+    // Release 0.3 has no such change, but reads the checkpoint once it is the oldest event.
+    current_->log.add_checkpoint();
+    std::uint64_t replaced = 0;
+    while (replaced == 0 && is_current()) {
+      std::vector<stored_value> events = current_->log.begin_write();
+      auto writing = persist(events).outcome();
+      result<journal_status> written = co_await writing;
+      end_persist(std::move(written));
+      replaced = current_->log.end_write();
+    }
+    if (is_current()) {
+      auto deleting =
+          detail::ask_journal<journal_status>(self(), [&](reply_to<journal_status> done) {
+            store()->delete_to(entity_, replaced, std::move(done));
+          });
+      result<journal_status> deleted = co_await deleting;
+      check_stream(std::move(deleted), "deleting events");
+    }
+  }
+
+  // The index of the last loss of all copies; 0: none.
+  [[nodiscard]] std::uint64_t lost_at() const {
+    const auto view = settings_->shards->copies().view_of(settings_->type);
+    return view != nullptr && number_ < view->shards.size() ? view->shards[number_].copies.lost_at
+                                                            : 0;
+  }
+
+  // A lost shard must not grant a lock that somebody still holds. A holder gives it up when it
+  // learns of the loss, or one member lease after it has been cut off.
+  [[nodiscard]] bool has_unsettled_loss() const { return lost_at() > sessions().settled_index(); }
+
+  // Journals and take-overs raise epochs beyond the wall clock, from which the next cluster begins.
+  // Data in memory ends with its cluster, so its tickets stay behind that clock. Only after a loss
+  // must they pass all earlier ones without the state, and without trust in a clock.
+  [[nodiscard]] std::uint64_t choose_ticket_epoch() const {
+    return settings_->is_in_memory && lost_at() == 0
+               ? std::min(admitted_epoch(), sessions().epoch_of_clock())
+               : admitted_epoch();
+  }
+
+  // The view of a later member of this node says nothing about the sessions of this owner.
+  void review_sessions() {
+    std::shared_ptr<const cluster::session_view> newest = sessions().view();
+    const bool is_same = newest == current_->members;
+    current_->members = std::move(newest);
+    const cluster::session_view& members = *current_->members;
+    if ((is_same && !current_->has_removed_sessions) || members.self != token_->member) {
+      return;
+    }
+    std::vector<std::pair<session_id, bool>> changed;  // with whether the session ends
+    current_->has_removed_sessions = false;
+    for (const auto& [id, session] : current_->state.sessions()) {
+      if (const std::optional<duration> end = members.end_of(id.cluster_id, id.member)) {
+        const bool has_ended = sessions().now() >= *end;
+        current_->has_removed_sessions |= !has_ended;
+        if (has_ended || !session.is_removed) {
+          changed.emplace_back(id, has_ended);
+        }
+      }
+    }
+    // All waiters end first, so that none of these sessions gets a grant.
+    for (const auto& [id, has_ended] : changed) {
+      current_->watches.erase(id);
+      current_->state.remove_session(id, current_->ticket_epoch, current_->log.changes());
+    }
+    for (const auto& [id, has_ended] : changed) {
+      if (has_ended) {
+        current_->state.end_session(id, current_->ticket_epoch, current_->log.changes());
+      }
+    }
+  }
+
+  void serve(data_request& request) {
+    const session_id session{request.cluster_id, request.member};
+    const cluster::session_view& members = *current_->members;
+    if (request.kind == request_kind::survey) {
+      wire::byte_buffer summary;
+      wire::encode(summary, current_->state.describe());
+      reply_when_confirmed(std::move(request.reply_to), std::string(text_of(summary.view())));
+    } else if (session.cluster_id != members.cluster_id ||
+               !members.members.contains(session.member)) {
+      request.reply_to.tell({code_of(errc::unavailable), "this node is not a member any more"});
+    } else if (request.kind == request_kind::watch) {
+      watch(session, request);
+    } else if (request.kind == request_kind::batch) {
+      apply(session, request);
+    } else {
+      request.reply_to.tell({code_of(errc::unknown_type), "the owner runs an older casty"});
+    }
+  }
+
+  void apply(const session_id& session, data_request& request) {
+    const batch_view batch{session, request.number, request.open_from, request.notices_seen,
+                           request.operations};
+    std::string replies;
+    try {
+      if (!current_->state.apply(batch, current_->ticket_epoch, replies, current_->log.changes())) {
+        request.reply_to.tell({code_of(errc::unavailable), "an earlier batch has not arrived"});
+        return;
+      }
+    } catch (const error& refused) {
+      request.reply_to.tell({code_of(refused.code()), refused.what()});
+      return;
+    }
+    reply_when_confirmed(std::move(request.reply_to), std::move(replies));
+  }
+
+  void reply_when_confirmed(reply_to<data_replies>&& to, std::string&& bytes) {
+    if (const std::uint64_t event = current_->log.last_change();
+        event > current_->log.confirmed()) {
+      current_->held.push_back({event, std::move(to), std::move(bytes)});
+    } else {
+      to.tell({0, std::move(bytes)});
+    }
+  }
+
+  void watch(const session_id& session, data_request& request) {
+    std::string notices = current_->state.claims().notices_for(session, request.notices_seen);
+    if (!notices.empty()) {
+      reply_when_confirmed(std::move(request.reply_to), std::move(notices));
+    } else {
+      current_->watches.insert_or_assign(
+          session, open_watch{request.notices_seen, sessions().now() + watch_time,
+                              std::move(request.reply_to)});
+    }
+  }
+
+  void send_notices() {
+    const claim_table& claims = current_->state.claims();
+    if (std::exchange(current_->notified_ticket, claims.last_ticket()) == claims.last_ticket()) {
+      return;
+    }
+    for (auto each = current_->watches.begin(); each != current_->watches.end();) {
+      std::string notices = claims.notices_for(each->first, each->second.notices_seen);
+      if (notices.empty()) {
+        ++each;
+      } else {
+        reply_when_confirmed(std::move(each->second.to), std::move(notices));
+        each = current_->watches.erase(each);
+      }
+    }
+  }
+
+  void end_old_watches() {
+    std::erase_if(current_->watches, [now = sessions().now()](const auto& each) {
+      if (now >= each.second.ends_at) {
+        each.second.to.tell({});
+      }
+      return now >= each.second.ends_at;
+    });
+  }
+
+  void continue_work() {
+    send_notices();
+    if (current_->log.can_write() && !std::exchange(is_write_due_, true)) {
+      ctx_.self().tell(write_due{});
+    }
+    const claim_table& claims = current_->state.claims();
+    if ((claims.has_claims() || !current_->watches.empty()) &&
+        !std::exchange(is_review_due_, true)) {
+      ctx_.timers().once("review", review_due{}, review_interval);
+    }
+    // The tickets must stay below those of the next epoch.
+    if (claims.last_ticket() >= (admitted_epoch() << ticket_bits) + tickets_before_new_epoch &&
+        !std::exchange(current_->has_requested_epoch, true)) {
+      settings_->shards->release(settings_->type, number_, admitted_epoch(), token_->member);
+    }
+  }
+
+  actor_context<shard_inputs> ctx_;
+  std::shared_ptr<const shard_settings> settings_;
+  std::uint32_t number_;
+  std::uint32_t running_shards_;
+  std::string entity_;
+  const detail::shard_token* token_;
+  std::unique_ptr<incarnation> current_;
+  std::uint64_t recoveries_ = 0;
+  bool is_write_due_ = false;
+  bool is_review_due_ = false;
+};
+
+}  // namespace
+
+detail::behavior_base data_shard_behavior(std::shared_ptr<const shard_settings> settings,
+                                          std::uint32_t number, std::uint32_t running_shards) {
+  using context = actor_context<shard_inputs>;
+  return behaviors::setup<shard_inputs>(
+      [settings = std::move(settings), number, running_shards](context& ctx) {
+        const auto shard = std::make_shared<data_shard>(ctx, settings, number, running_shards);
+        return behaviors::receive<shard_inputs>(
+            [shard](context& /*ctx*/, data_request&& request) {
+              return shard->handle(std::move(request));
+            },
+            [shard](write_due /*due*/) {
+              shard->write();
+              return behaviors::same;
+            },
+            [shard](write_ended&& ended) {
+              shard->end_write(std::move(ended));
+              return behaviors::same;
+            },
+            [shard](context& /*ctx*/, review_due /*due*/) { return shard->review(); });
+      });
+}
+
+}  // namespace casty::ddata

@@ -1,0 +1,83 @@
+/// @file
+/// The state of a data shard: a deterministic state machine without I/O. The same changes in the
+/// same epochs give the same replies, and the same bytes in `save`.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "ddata/shard/claim_table.hpp"
+#include "ddata/shard/key_tables.hpp"
+
+namespace casty::ddata {
+
+struct batch_view {
+  session_id session = {};
+  /// How many batches with changes the session has sent to this shard before.
+  std::uint64_t number = 0;
+  std::uint64_t open_from = 0;     ///< the client has the replies to all lower numbers
+  std::uint64_t notices_seen = 0;  ///< the ticket of the last notice that the client has
+  std::string_view operations = {};
+};
+
+struct session_state {
+  std::uint64_t next_batch = 0;
+  bool is_removed = false;                            // its grants still last
+  std::map<std::uint64_t, std::string> replies = {};  // to the batches from `open_from` on
+};
+
+class shard_state {
+ public:
+  shard_state() = default;
+  shard_state(const shard_state&) = delete;
+  shard_state& operator=(const shard_state&) = delete;
+  shard_state(shard_state&&) = delete;
+  shard_state& operator=(shard_state&&) = delete;
+  ~shard_state() = default;
+
+  /// Applies each batch with changes once and in order. Its reads are stored with it, and a
+  /// repetition gets the stored replies. So a read never sees a later change of its batch.
+  ///
+  /// @param replies  Is replaced.
+  /// @param changes  Receives records for `replay`, if the state has changed.
+  /// @returns        False, without any effect, if the batch is out of order or its session
+  /// removed.
+  /// @throws         `casty::error` with corrupt or unknown_type, without any effect.
+  [[nodiscard]] bool apply(const batch_view& batch, std::uint64_t epoch, std::string& replies,
+                           std::string& changes);
+  /// Ends the waiters of a session, and refuses its batches.
+  void remove_session(const session_id& session, std::uint64_t epoch, std::string& changes);
+  /// Ends its grants and reservations, too.
+  void end_session(const session_id& session, std::uint64_t epoch, std::string& changes);
+  /// See `claim_table::end_all`. It has no record for `replay`, so a checkpoint must follow.
+  void end_all_claims(std::uint64_t epoch) { claims_.end_all(epoch); }
+  /// @throws  `casty::error` with corrupt or unknown_type.
+  void replay(std::string_view changes, std::uint64_t epoch);
+
+  [[nodiscard]] const std::map<session_id, session_state>& sessions() const noexcept {
+    return sessions_;
+  }
+  [[nodiscard]] const claim_table& claims() const noexcept { return claims_; }
+  /// About the size of the keys and values.
+  [[nodiscard]] std::size_t data_bytes() const noexcept { return keys_.bytes() + claims_.bytes(); }
+  [[nodiscard]] shard_summary describe() const;
+
+  [[nodiscard]] std::string save() const;
+  /// For a new object.
+  ///
+  /// @throws  `casty::error` with corrupt or unknown_type.
+  void restore(std::string_view saved);
+
+ private:
+  void run(const batch_view& batch, std::string& replies);
+
+  value_labels labels_;
+  key_tables keys_{labels_};
+  claim_table claims_{labels_};
+  std::map<session_id, session_state> sessions_;
+};
+
+}  // namespace casty::ddata

@@ -1,0 +1,44 @@
+// The scenarios of distributed data find the bugs of support/ddata_planted_bugs.py.
+#include <array>
+#include <cstdint>
+#include <span>
+
+#include <doctest/doctest.h>
+
+#include "support/data_machine.hpp"
+#include "support/data_older_copy.hpp"
+#include "support/data_scenarios.hpp"
+#include "support/seed_search.hpp"
+
+namespace casty::ddata {
+
+extern int planted_bug;
+extern const std::span<const char* const> planted_bugs;
+
+}  // namespace casty::ddata
+
+namespace {
+
+using namespace support::data;
+using support::detection;
+
+simulation::report run_alone(std::uint64_t seed) {
+  run_machine(seed);
+  return {};
+}
+
+TEST_CASE("ddata/shard/data_shard: each planted bug breaks a promise within 500 seeds") {
+  constexpr std::array detections{
+      detection{run_failing_owners, 1},  detection{run_delayed_links, 1},
+      detection{run_alone, 4},           detection{run_unheard_owner, 123},
+      detection{run_alone, 1},           detection{run_alone, 1},
+      detection{run_alone, 1},           detection{run_delayed_links, 1},
+      detection{run_failing_holders, 2}, detection{run_lost_shard, 99},
+      detection{run_delayed_links, 2},   detection{run_broken_connections, 2},
+      detection{run_alone, 50},          detection{run_alone, 30},
+      detection{run_older_copy, 1},      detection{run_older_copy, 1}};
+
+  support::detect_each(detections, casty::ddata::planted_bugs, casty::ddata::planted_bug);
+}
+
+}  // namespace
