@@ -167,6 +167,39 @@ TEST_CASE("replication/replicated_type: a descendant keeps its local events, and
   CHECK(log.count("a journal that other nodes cannot read") == 1);
 }
 
+TEST_CASE("replication/replicated_type: local events of a descendant hide no replicated ones") {
+  support::recorded_log log;
+  run(3, log, [](simulation::cluster& c) {
+    const auto count_plain = [&](const char* id) {
+      const auto plain = c[1].system().spawn(tally(id, c[1].journal("tallies.db"), 0));
+      return c[1].system().ask<Count>(plain).get();
+    };
+    CHECK(count_plain("b") + count_plain("c") == 0);
+    c[1].system().started();
+    c[2].system().started();
+    const auto first = spawn_tallies(c[0], 1);
+    for (int number = 0; number < 150; ++number) {  // more than a page of names
+      REQUIRE(first("b" + std::to_string(number)) == 0);
+    }
+    CHECK(first("c") + first("c") == 1);
+    const auto second = spawn_tallies(c[1], 1);
+    c.run_for(duration::seconds(10));
+
+    restart(c, 0);
+    CHECK(second("b") == 1);
+    CHECK(second("c") == -1);
+
+    (void)spawn_tallies(c[0], 1);
+    c.run_for(duration::seconds(10));
+    (void)support::admin_request(c, 1, "drain");
+    c.run_for(duration::seconds(15));
+    CHECK(second("c") == 2);
+    CHECK(count_plain("c") == 1);
+  });
+  CHECK(log.count("actor failed") == 1);
+  CHECK(log.count("stay on this node") == 1);
+}
+
 TEST_CASE("cluster/levels: a required level only rises, and is part of a snapshot") {
   namespace cluster = casty::cluster;
   cluster::cluster_state state(cluster::first_state{.cluster_id = 1, .founders = {{"a:1", 1, 1}}});

@@ -1,5 +1,7 @@
 // The parts of a recovery that only replicated shards need: descendants of entities, and gaps.
 #include <algorithm>
+#include <cstddef>
+#include <string>
 #include <utility>
 
 #include "casty/persistence/detail/entity_base.hpp"
@@ -14,6 +16,7 @@ namespace casty::detail {
 namespace {
 
 constexpr duration descendant_pause = duration::milliseconds(10);
+constexpr std::size_t searched_names_max = 100;  // in one page
 
 const stream_host& stream_host_of(const fencing_token& token) noexcept {
   return static_cast<const stream_host&>(*token.host);
@@ -33,9 +36,27 @@ std::shared_ptr<const fencing_token> token_of_ancestor(const cell* actor) {
              : fencing_token_of(below_top);
 }
 
-auto ask_last_event(cell* self, const journal& store, const std::string& entity) {
-  return ask_journal<event_page>(
-      self, [&](reply_to<event_page> done) { store->load(entity, 0, 1, std::move(done)); });
+// Searches the names, because a stream refuses to load an entity that has plain events. Like
+// `join_stream`, it waits until the shard has a primary or stops its entities.
+task<bool> has_events_in_stream(cell* self, journal stream, std::string entity) {
+  const journal_use use{entity, 0, "looking for the events"};
+  std::string previous = entity.substr(0, entity.size() - 1);
+  for (;;) {
+    auto listing = ask_journal<entity_page>(self, [&](reply_to<entity_page> done) {
+      stream->entities(previous, searched_names_max, std::move(done));
+    });
+    result<entity_page> reply = co_await listing;
+    if (!reply || reply->status.failure == errc::unavailable) {
+      auto pause = sleeping(self, descendant_pause);
+      co_await pause;
+      continue;
+    }
+    const entity_page page = settled_reply(std::move(reply), use);
+    if (page.entities.empty() || page.entities.back() >= entity) {
+      co_return std::ranges::binary_search(page.entities, entity);
+    }
+    previous = page.entities.back();
+  }
 }
 
 }  // namespace
@@ -51,28 +72,37 @@ task<void> entity_base::inherit_token() {
     co_return;
   }
   const journal_use use{entity.id, 0, "looking for the events"};
-  auto loading = ask_last_event(self_, entity.journal, entity.id);
+  auto loading = ask_journal<event_page>(self_, [&](reply_to<event_page> done) {
+    entity.journal->load(entity.id, 0, 1, std::move(done));
+  });
   result<event_page> plain = co_await loading;
   const bool has_plain_events = settled_reply(std::move(plain), use).last != 0;
   while (!has_plain_events) {
     const descendant_place place = host.place_of_descendant(entity.journal, true);
-    bool is_in_stream = place == descendant_place::stream;
-    if (place == descendant_place::older_member) {  // an earlier cluster may have had the level
-      auto searching = ask_last_event(self_, *host.replacement_of(entity.journal), entity.id);
-      result<event_page> found = co_await searching;
-      if (found && found->status.failure != errc::unavailable) {
-        is_in_stream = settled_reply(std::move(found), use).last != 0;
-        if (!is_in_stream) {
-          break;
-        }
-      }
-    }
-    if (is_in_stream) {
+    if (place == descendant_place::stream) {
       token_ = token;
       co_return;
     }
+    if (place == descendant_place::older_member) {
+      break;
+    }
     auto pause = sleeping(self_, descendant_pause);
     co_await pause;
+  }
+  // Another node may have used the stream, or an earlier cluster that had the level.
+  auto searching = has_events_in_stream(self_, *host.replacement_of(entity.journal), entity.id);
+  const bool is_in_stream = co_await searching;
+  if (is_in_stream && has_plain_events) {
+    throw error(errc::conflict,
+                "'" + entity.id +
+                    "' has replicated events, and unreplicated ones in the journal of this node; "
+                    "to continue with the replicated events, run casty cluster drain for this "
+                    "node, and restart it with a new journal; keep the old journal, which has the "
+                    "only copy of the unreplicated events");
+  }
+  if (is_in_stream) {
+    token_ = token;
+    co_return;
   }
   logger(system_of(self_))
       .error(
@@ -80,8 +110,8 @@ task<void> entity_base::inherit_token() {
           "moves",
           {{"entity", entity.id},
            {"reason", has_plain_events
-                          ? "the local journal has events of it, which hide those that it has "
-                            "stored on other nodes; give it another entity_id"
+                          ? "the local journal has unreplicated events of it; copy its state to a "
+                            "descendant with another entity_id"
                           : "a member runs release 0.3; update all nodes"}});
 }
 
