@@ -38,6 +38,12 @@ void entity_places::set_obstacle(const std::string& obstacle) {
 detail::receiver_text entity_places::text_of(std::uint32_t shard, const char* prefix) const {
   const std::lock_guard lock(mutex_);
   detail::receiver_text text{prefix + ("'" + type_ + "'"), obstacle_};
+  // A type has one obstacle, which may name only the first of the shards that wait.
+  if (const std::string own = "shard " + std::to_string(shard);
+      obstacle_.find("shard ") != std::string::npos &&
+      obstacle_.find(own + ' ') == std::string::npos) {
+    text.obstacle = "the request is for " + own + ", which may wait like another: " + obstacle_;
+  }
   if (!owners_[shard].empty()) {
     text.place += " on " + owners_[shard];
   } else if (obstacle_.empty() && pinned_to_.empty()) {

@@ -1,4 +1,6 @@
 // The errors of asks to entities name the entity, its node, and the cause.
+#include "sharding/entity_places.hpp"
+
 #include <map>
 #include <string>
 #include <utility>
@@ -126,6 +128,21 @@ TEST_CASE("sharding/entity_places: a timeout names a singleton and the cause") {
                   .ends_with("Do to singleton 'clock' after 5 s: no member with the role 'gpu' "
                              "hosts the type"));
       });
+}
+
+TEST_CASE("sharding/entity_places: the obstacle of another shard follows the entity's own shard") {
+  casty::sharding::entity_places places({.name = "counters", .num_shards = 20});
+  const casty::detail::actor_handle actor{nullptr, 1, 0};
+  places.describe(actor, 1, "");
+  const auto shown = [&](const std::string& obstacle) {
+    places.set_obstacle(obstacle);
+    return casty::detail::description_of_receiver(actor).obstacle;
+  };
+
+  CHECK(shown("shard 12 waits: a file") ==
+        "the request is for shard 1, which may wait like another: shard 12 waits: a file");
+  CHECK(shown("shard 1 waits: a file") == "shard 1 waits: a file");
+  CHECK(shown("no leader") == "no leader");
 }
 
 }  // namespace entity_places_test
