@@ -208,8 +208,10 @@ shard_actors open_region(clustered_actor_system& node, shard_type_options option
 shard_actors open_shards(clustered_actor_system& node, std::string_view name,
                          const shard_protocol& protocol, const entity_factory& make_entity,
                          const sharding_options& options) {
+  // Distributed data has another default, and has applied the configuration itself.
+  const bool is_chosen = protocol.name.starts_with("distributed data ");
   const std::uint32_t num_shards =
-      options.num_shards == sharding_options().num_shards
+      !is_chosen && options.num_shards == sharding_options().num_shards
           ? sharding::configured_num_shards(node, std::string(name), options.num_shards,
                                             options.journal)
           : options.num_shards;

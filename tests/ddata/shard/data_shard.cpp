@@ -111,6 +111,7 @@ TEST_CASE("ddata/distributed: stored data keeps the default num_shards against t
 
     CHECK(open_counter(c, 16).increment().get() == 1);
     (void)c[0].system().distributed({.name = "new"});
+    CHECK_NOTHROW((void)c[0].system().distributed({.name = "explicit", .num_shards = 100}));
   };
   support::with_data(scenario, support::open_in_memory, options);
   CHECK(log.count("num_shards of the configuration is ignored") == 1);
