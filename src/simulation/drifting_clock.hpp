@@ -10,6 +10,9 @@
 
 namespace casty::simulation {
 
+/// A right wall clock shows this time when the world begins: the first moment of 2026.
+inline constexpr duration wall_time_at_start = duration::seconds(1'767'225'600);
+
 class drifting_clock final : public clock {
  public:
   drifting_clock(const world& world, duration begins_at) noexcept
@@ -18,6 +21,10 @@ class drifting_clock final : public clock {
   [[nodiscard]] duration now() const noexcept override {
     return is_detached_ ? base_ : base_ + scaled(world_.now() - since_, drift_);
   }
+  [[nodiscard]] duration wall_time() const noexcept override {
+    return wall_time_at_start + world_.now() + wall_error_;
+  }
+  void set_wall_error(duration ahead) noexcept { wall_error_ = ahead; }
   /// The first time of the world at which this clock shows `local`.
   [[nodiscard]] duration in_world(duration local) const noexcept {
     if (local == duration::max()) {
@@ -58,6 +65,7 @@ class drifting_clock final : public clock {
   const world& world_;
   duration since_;
   duration base_;
+  duration wall_error_;
   std::int32_t drift_ = 0;
   bool is_detached_ = false;
 };

@@ -21,7 +21,7 @@ constexpr duration wall_clock_error_max = duration::seconds(std::int64_t{50} * 3
 // with it, also from one cluster to the next. The second part keeps two starts at the same time
 // apart.
 std::uint64_t new_incarnation(detail::run_state& run, duration clock_error) {
-  constexpr std::int64_t year_2026_us = 1'767'225'600'000'000;
+  constexpr std::int64_t year_2026_us = wall_time_at_start.count() / 1000;
   const std::int64_t since_2026_us = (run.clockwork.now() + clock_error).count() / 1000;
   return static_cast<std::uint64_t>(year_2026_us + since_2026_us) + ++run.last_run;
 }
@@ -35,6 +35,7 @@ node_process::node_process(detail::run_state& run, node::run_state& machine)
       log(run.clockwork, machine.storage, runs),
       store(run.clockwork, run.log_store, machine.store_link, net),
       incarnation(new_incarnation(run, machine.wall_clock_error)) {
+  runs.time().set_wall_error(machine.wall_clock_error);
   cluster_options settled = run.settings.node;
   settled.workers = 0;  // the scheduler determines it
   settled.advertise.clear();
@@ -208,6 +209,9 @@ void node::set_wall_clock_error(duration ahead) {
                                         "; the limit is 50 years in either direction");
   }
   parts_->wall_clock_error = ahead;
+  if (parts_->is_up) {
+    parts_->process().runs.time().set_wall_error(ahead);
+  }
 }
 
 void node::slow_down(std::uint32_t times) {

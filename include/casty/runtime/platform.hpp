@@ -19,6 +19,8 @@ class clock {
   virtual ~clock() = default;
   /// The time since a fixed moment. Never decreases.
   [[nodiscard]] virtual duration now() const noexcept = 0;
+  /// The time since 1970, which may jump in both directions. The default is the system clock.
+  [[nodiscard]] virtual duration wall_time() const noexcept;
 };
 
 /// A source of random numbers, for jitter and for schedulers that choose the next actor at random.

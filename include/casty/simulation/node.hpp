@@ -126,6 +126,7 @@ class node {
   void set_drift(std::int32_t millionths);
   /// Sets the wall clock of the machine ahead by this time, or back if it is negative. A process
   /// reads the wall clock when it starts, for its incarnation and the epochs of a new cluster.
+  /// Distributed data reads it to continue its deadlines when a shard gets another owner.
   ///
   /// @throws  `casty::error` with bad_argument if the error exceeds 50 years.
   void set_wall_clock_error(duration ahead);

@@ -17,6 +17,10 @@
 #include "runtime/services/futex_word.hpp"
 #include "runtime/services/processor_count.hpp"
 
+casty::duration casty::clock::wall_time() const noexcept {
+  return std::chrono::system_clock::now().time_since_epoch();
+}
+
 namespace casty::detail {
 
 namespace {
