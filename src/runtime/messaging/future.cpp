@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "casty/runtime/ask.hpp"
+#include "runtime/messaging/abandonment.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_times.hpp"
 #include "runtime/messaging/delivery.hpp"
@@ -31,6 +32,31 @@ enum state : std::uint32_t { open, blocked, called, done, expired, left };
 [[nodiscard]] bool move(ask_state* block, std::uint32_t from, std::uint32_t to) noexcept {
   return __atomic_compare_exchange_n(&block->word, &from, to, false, __ATOMIC_ACQ_REL,
                                      __ATOMIC_ACQUIRE);
+}
+
+constexpr std::uint8_t listener_flag = 32;
+
+[[nodiscard]] bool has_listener(const ask_state* block) noexcept {
+  return (block->head.flags & listener_flag) != 0;
+}
+
+// The first caller gets the listener.
+void end_listener(ask_state* block, bool is_abandoned) noexcept {
+  if (has_listener(block)) [[unlikely]] {
+    const std::unique_ptr<abandonment_listener> listener(reinterpret_cast<abandonment_listener*>(
+        __atomic_exchange_n(&block->head.next, nullptr, __ATOMIC_ACQ_REL)));
+    if (listener != nullptr && is_abandoned) {
+      listener->abandoned();
+    }
+  }
+}
+
+[[nodiscard]] bool expire(ask_state* block, std::uint32_t from) noexcept {
+  const bool has_expired = move(block, from, expired);
+  if (has_expired) {
+    end_listener(block, true);
+  }
+  return has_expired;
 }
 
 void refuse_on_actors_threads() {
@@ -128,6 +154,18 @@ ask_state* open_ask(system_services* system, const reply_operations& operations,
   return block;
 }
 
+void listen_for_abandonment(ask_state* block,
+                            std::unique_ptr<abandonment_listener> listener) noexcept {
+  block->head.flags |= listener_flag;
+  block->head.next = reinterpret_cast<envelope*>(listener.release());
+}
+
+void abandon_piped_future(ask_state* block) noexcept {
+  if (block != nullptr && has_listener(block) && expire(block, called)) {
+    call_then(block, errc::no_reply);
+  }
+}
+
 bool is_ask_complete(const ask_state* block) noexcept { return state_of(block) == done; }
 
 errc future_error(const ask_state* block) noexcept {
@@ -143,6 +181,7 @@ bool complete_future(ask_state* block) noexcept {
   const errc failure = block->failure;
   const bool is_counted = is_counted_request(block);
   note_end_of_future(block);
+  end_listener(block, false);
   for (std::uint32_t seen = state_of(block);; seen = state_of(block)) {
     if (seen == expired || seen == left) {
       reply_to_dead_letters(block);
@@ -180,6 +219,8 @@ void release_future(ask_state* block) noexcept {
     destroy_reply(block);
   } else if (state == expired) {
     note_end_of_future(block);
+  } else {
+    end_listener(block, true);
   }
   if (block->phase == ask_phase::awaited && block->waiting != nullptr) {
     forget_awaited(block);
@@ -200,10 +241,10 @@ errc wait_for_reply(ask_state* block) {
   }
   const waiting_platform platform = platform_of(block);
   if (platform.threads == nullptr) {
-    return move(block, blocked, expired) ? errc::system_terminated : future_error(block);
+    return expire(block, blocked) ? errc::system_terminated : future_error(block);
   }
   const duration until = duration::nanoseconds(block->timer.due);
-  if (!wait_until_replied(block, platform, until) && move(block, blocked, expired)) {
+  if (!wait_until_replied(block, platform, until) && expire(block, blocked)) {
     return errc::timeout;
   }
   return future_error(block);
@@ -247,7 +288,7 @@ future_timeout::~future_timeout() {
 }
 
 void abandon_future_timeout(ask_state* block) noexcept {
-  if (move(block, called, expired)) {
+  if (expire(block, called)) {
     call_then(block, errc::system_terminated);
   }
   release_holder(block);
@@ -260,7 +301,7 @@ void set_future_timeout(worker& worker, ask_state* block) noexcept {
     worker.ask_timeouts.set(block->timer);
     return;
   }
-  if (seen == called && move(block, called, expired)) {
+  if (seen == called && expire(block, called)) {
     call_then(block, errc::timeout);
   }
   release_holder(block);

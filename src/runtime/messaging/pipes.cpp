@@ -1,5 +1,6 @@
 // The pipes of an actor: each turns a reply, or the failure of its ask, into a message.
 #include "casty/runtime/ask.hpp"
+#include "runtime/messaging/abandonment.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/traced_messages.hpp"
 
@@ -37,7 +38,9 @@ void abandon_piped(cell* actor) noexcept {
   }
   while (pipe* mapper = actor->rare->piped) {
     if (mapper->holder->kind == envelope_kind::system) {
-      payload_of<piped_end>(mapper->holder).mapper = nullptr;
+      auto& end = payload_of<piped_end>(mapper->holder);
+      end.mapper = nullptr;
+      abandon_piped_future(end.block);
     } else {
       ask_state* block = ask_of(mapper->holder);
       block->waiting = nullptr;
