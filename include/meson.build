@@ -102,6 +102,7 @@ public_headers = [
   'casty/wire/schema_lock.hpp',
   'casty/wire/serializable.hpp',
   'casty/wire/detail/shapes.hpp',
+  'casty/wire/detail/sorted_tables.hpp',
   'casty/wire/detail/spelling.hpp',
   'casty/wire/detail/times.hpp',
   'casty/wire/shared_objects.hpp',

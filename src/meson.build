@@ -163,6 +163,7 @@ core_sources = postgres_sources + [
   'wire/schema_tree.cpp',
   'wire/shared_objects.cpp',
   'wire/skipping.cpp',
+  'wire/sorted_tables.cpp',
   'wire/spelling.cpp',
   'wire/times.cpp',
 ]
@@ -368,6 +369,7 @@ if libcrypto.found() and libssl.found()
     'ddata/client/batch_lanes.cpp',
     'ddata/client/client.cpp',
     'ddata/client/client_claims.cpp',
+    'ddata/client/client_claims_grants.cpp',
     'ddata/client/client_port.cpp',
     'ddata/client/data_handle.cpp',
     'ddata/client/definition_gates.cpp',
@@ -382,6 +384,7 @@ if libcrypto.found() and libssl.found()
     'ddata/format/record.cpp',
     'ddata/shard/claim_table.cpp',
     'ddata/shard/claim_table_checkpoint.cpp',
+    'ddata/shard/claim_table_queues.cpp',
     'ddata/shard/data_shard.cpp',
     'ddata/shard/key_tables.cpp',
     'ddata/shard/shard_layout.cpp',

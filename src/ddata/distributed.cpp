@@ -101,7 +101,8 @@ std::shared_ptr<ddata::client_port> open_object(clustered_actor_system& node,
   auto port = std::make_shared<ddata::client_port>(
       ddata::port_settings{name, node.address(), static_cast<std::uint32_t>(shard_actors->size()),
                            replication.min_acks != 0U, system->first_inbox, is_in_memory(options),
-                           journal_access::weak(store), replication, options.role});
+                           journal_access::weak(store), replication, options.role},
+      shards);
   enlist(system->measures.sources, port);
   ddata::spawn_client(node, {port, shard_actors, &shards});
   return port;

@@ -136,7 +136,7 @@ detail::descendant_place replicated_type::place_of_descendant(const journal& own
   if (requires_level) {
     shards_->require_level(level_of_descendants);
   }
-  return shards_->has_member_below(level_of_descendants) ? older_member : undecided;
+  return shards_->member_below(level_of_descendants).empty() ? undecided : older_member;
 }
 
 void replicated_type::skip_to(std::uint32_t shard, std::uint64_t epoch, std::string_view entity,

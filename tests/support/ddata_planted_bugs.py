@@ -7,7 +7,7 @@ usage: ddata_planted_bugs.py SOURCE... OUTPUT
 import planted_bugs
 
 TICKET = "  last_ticket_ = std::max(last_ticket_ + 1, epoch_ << ticket_bits);"
-UNKNOWN_END = "    reply_with(replies, reply_code::done, code_of(claim_state::unknown));"
+UNKNOWN_END = "    reply_with(asked.replies, reply_code::done, code_of(claim_state::unknown));"
 CONFIRMED = "    reply_when_confirmed(std::move(request.reply_to), std::move(replies));"
 REPEATED = "  if (batch.number < next) {"
 
@@ -28,19 +28,24 @@ BUGS = {
     "a late release returns a permit again": [
         (
             UNKNOWN_END,
-            "if (const auto lock = structures_.find(selection.key);"
+            "if (const auto lock = structures_.find(asked.selection.id);"
             " BUG && lock != structures_.end() && !lock->second.holders.empty()) {"
-            " remove(claims_.find(lock->second.holders.begin()->second), true); serve(lock); }\n"
+            " remove(claims_.find(lock->second.holders.begin()->second)); serve(lock); }\n"
             + UNKNOWN_END,
         ),
     ],
     "a read leaves before the change that it saw is confirmed": [
         (
             CONFIRMED,
-            "if (BUG && !check_operations(request.operations))"
+            "if (BUG && has_only_reads(request.operations))"
             " { request.reply_to.tell({0, std::move(replies)}); return; }\n" + CONFIRMED,
         ),
-        ("struct write_due {};", "struct write_due {};\nbool check_operations(std::string_view);"),
+        (
+            "struct write_due {};",
+            "struct write_due {};\nbool has_only_reads(std::string_view bytes) {"
+            " for (record_reader reader(bytes); !reader.is_at_end();)"
+            " { if (is_change(op_code{reader.next().code})) return false; } return true; }",
+        ),
     ],
     "replies are dropped before the client has them": [
         (REPEATED, "  if (batch.number < next && !(BUG && batch.number + 1 < next)) {"),
@@ -52,25 +57,26 @@ BUGS = {
         ("known->second.is_removed)", "known->second.is_removed && !BUG)"),
     ],
     "an element returns to the end of the queue": [
-        ("emplace(removed.grant,", "emplace(BUG ? ++last_position_ : removed.grant,"),
+        ("emplace(holder.grant,", "emplace(BUG ? ++last_position_ : holder.grant,"),
     ],
     "on_lost is called after the end of the session": [
-        ("member_lease.count() / 10 * 9", "member_lease.count() / 10 * (BUG ? 50 : 9)"),
+        ("period = sessions.grant_period();", "period = BUG ? 1 : sessions.grant_period();"),
+        ("shards_->sessions().grant_period()", "(BUG ? 1 : shards_->sessions().grant_period())"),
     ],
     "a lost shard grants locks at once": [
         ("while (has_unsettled_loss()) {", "while (!BUG && has_unsettled_loss()) {"),
     ],
     "barrier parties are released one by one": [
         (
-            "    remove(released, false);\n",
-            "    remove(released, false);\n    if (BUG) break;\n",
+            "    remove(released);\n",
+            "    remove(released);\n    if (BUG) break;\n",
         ),
     ],
     "the cursor counts positions instead of keys": [
         (
-            " : entries.upper_bound(operation.key);",
+            " : entries.upper_bound(*wanted.after_key);",
             " : BUG ? std::next(entries.begin(), std::min<std::size_t>(entries.size(), 1000))"
-            " : entries.upper_bound(operation.key);",
+            " : entries.upper_bound(*wanted.after_key);",
         ),
     ],
     "events are deleted before the checkpoint is complete": [

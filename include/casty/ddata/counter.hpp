@@ -20,13 +20,24 @@ class distributed_counter {
   [[nodiscard]] std::string_view name() const noexcept { return handle_.name(); }
 
   /// Returns the new value. An overflow fails with bad_argument, and changes nothing.
-  future<std::int64_t> increment(std::int64_t amount = 1) const {
-    return handle_.call<std::int64_t>(detail::data_call::increment, {.number = amount});
+  ///
+  /// @param lifetime  The counter is deleted after this time, unless it has a lifetime already. So
+  ///                  `increment(1, 1min).get() <= 100` is a rate limit with a fixed window.
+  future<std::int64_t> increment(std::int64_t amount = 1,
+                                 duration lifetime = duration::max()) const {
+    return handle_.call<std::int64_t>(detail::data_call::increment,
+                                      {.number = amount, .lifetime = lifetime});
   }
-  future<std::int64_t> decrement(std::int64_t amount = 1) const {
-    return handle_.call<std::int64_t>(detail::data_call::decrement, {.number = amount});
+  future<std::int64_t> decrement(std::int64_t amount = 1,
+                                 duration lifetime = duration::max()) const {
+    return handle_.call<std::int64_t>(detail::data_call::decrement,
+                                      {.number = amount, .lifetime = lifetime});
   }
   future<std::int64_t> get() const { return handle_.call<std::int64_t>(detail::data_call::get); }
+  /// Replaces the lifetime; `duration::max()` removes it. False if the counter does not exist.
+  future<bool> expire(duration lifetime) const {
+    return handle_.call<bool>(detail::data_call::expire, {.lifetime = lifetime});
+  }
   /// Deletes the counter, so that it is 0 again. Returns whether it existed.
   future<bool> destroy() const { return handle_.call<bool>(detail::data_call::destroy); }
 

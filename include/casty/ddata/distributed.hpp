@@ -31,9 +31,11 @@ namespace casty {
 /// in the order of the calls. Their futures fail with:
 ///
 /// - timeout or unavailable. A change may have been applied, or may still be.
-/// - mailbox_full if 65,536 operations or 64 MiB are open on this node. Nothing was sent.
+/// - mailbox_full if 65,536 operations or 64 MiB are open on this node, and the shard has its share
+/// of them. Nothing was sent.
 /// - too_large for a value above 1 MiB, or a key above 64 KiB
 /// - schema_mismatch if a stored value cannot be read as the type of the handle
+/// - bad_argument for a lifetime that is not positive, or a negative delay
 /// - system_terminated
 ///
 /// @thread  Any.

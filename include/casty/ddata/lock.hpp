@@ -28,7 +28,9 @@ class [[nodiscard]] held_lock {
 
   /// The fencing token: greater than that of each earlier grant, and below 2^63.
   [[nodiscard]] std::uint64_t token() const noexcept { return token_; }
-  /// False after the release, and when `on_lost` is due. A paused process learns of a loss late.
+  /// False after the release, and before anybody else can get the lock. It reads the clock, so busy
+  /// workers do not delay it. But a process may be paused just after the call: check the token,
+  /// too.
   [[nodiscard]] bool is_held() const noexcept;
   /// See `distributed_semaphore::on_lost`. Calls `callback` at once if the lock is lost already.
   void on_lost(std::function<void()> callback) const;
@@ -50,7 +52,9 @@ class [[nodiscard]] held_lock {
 ///
 /// See `distributed_data` for the errors of operations. A wait also fails with:
 ///
-/// - timeout after its `timeout`. The waiter then never gets the permit.
+/// - timeout after its `timeout`. The waiter then never gets the permit. The shard decides that; if
+/// it does not
+///   reply, the wait ends 1 s later.
 /// - unavailable if this node was removed from the cluster, or the shard was lost
 /// - bad_argument if others hold or await the semaphore with another number of permits
 ///
@@ -77,7 +81,7 @@ class distributed_semaphore {
   /// The fencing token of this owner's newest permit; 0 if it holds none.
   [[nodiscard]] std::uint64_t token() const noexcept;
   /// Sets the function that is called when this owner loses its permits, before anybody else can
-  /// get them. It runs on a worker, so it must not block.
+  /// get them. It runs on a worker or on the thread of the timers, so it must not block.
   void on_lost(std::function<void()> callback) const;
 
   /// Like `acquire`, but the permit belongs to the result instead of this handle.

@@ -15,7 +15,7 @@ namespace casty {
 
 /// An operation on one key is linearizable. See `distributed_data` for the errors of operations.
 ///
-/// The first operation defines the type of the keys, and `structure_options::shards`. Operations of
+/// The first entry defines the type of the keys, and `structure_options::shards`. Operations of
 /// a handle with another definition fail with schema_mismatch or bad_argument.
 ///
 /// @tparam Key    Compared by its encoded bytes, of which it has up to 64 KiB.
@@ -29,14 +29,18 @@ class distributed_map {
   [[nodiscard]] std::string_view name() const noexcept { return handle_.name(); }
 
   /// Adds or replaces an entry. Returns whether the key is new.
-  future<bool> put(const Key& key, const Value& value) const {
-    return handle_.call<bool>(detail::data_call::put, {.key = &key, .value = &value});
+  ///
+  /// @param lifetime  The entry is erased after this time. It replaces an earlier lifetime.
+  future<bool> put(const Key& key, const Value& value, duration lifetime = duration::max()) const {
+    return handle_.call<bool>(detail::data_call::put,
+                              {.key = &key, .value = &value, .lifetime = lifetime});
   }
   /// For a temporary that g++ 12 would destroy twice within a `co_await`; it gives a warning there.
-  auto put(const Key& key, Value&& value) const -> detail::await_separately<future<bool>>
+  auto put(const Key& key, Value&& value, duration lifetime = duration::max()) const
+      -> detail::await_separately<future<bool>>
     requires detail::is_destroyed_twice<Value>
   {
-    return put(key, std::as_const(value));
+    return put(key, std::as_const(value), lifetime);
   }
   future<std::optional<Value>> get(const Key& key) const {
     return handle_.call<std::optional<Value>, &detail::value_in<Value>>(detail::data_call::get,
@@ -45,18 +49,25 @@ class distributed_map {
   future<bool> contains(const Key& key) const {
     return handle_.call<bool>(detail::data_call::contains, {.key = &key});
   }
+  /// Replaces the lifetime of an entry; `duration::max()` removes it. False if the key is absent.
+  future<bool> expire(const Key& key, duration lifetime) const {
+    return handle_.call<bool>(detail::data_call::expire, {.key = &key, .lifetime = lifetime});
+  }
   /// Returns whether the key existed.
   future<bool> erase(const Key& key) const {
     return handle_.call<bool>(detail::data_call::erase, {.key = &key});
   }
   /// Stores `desired` if the encoded value equals `expected`, and returns whether it did.
-  /// `std::nullopt` stands for an absent key, in both arguments.
+  /// `std::nullopt` stands for an absent key, in both arguments. The order within hash tables does
+  /// not count. `lifetime` is as for `put`.
   future<bool> compare_and_set(const Key& key, const std::optional<Value>& expected,
-                               const std::optional<Value>& desired) const {
+                               const std::optional<Value>& desired,
+                               duration lifetime = duration::max()) const {
     return handle_.call<bool>(detail::data_call::compare_and_set,
                               {.key = &key,
                                .value = desired ? &*desired : nullptr,
-                               .expected = expected ? &*expected : nullptr});
+                               .expected = expected ? &*expected : nullptr,
+                               .lifetime = lifetime});
   }
 
   // The next three functions visit several shards, each at another moment.
@@ -70,7 +81,8 @@ class distributed_map {
     return handle_.call<page, &detail::entries_in<Key, Value>>(detail::data_call::pages,
                                                                {.cursor = &from});
   }
-  /// Deletes the entries and the definition. Returns whether there was an entry.
+  /// Deletes the entries and the definition, also another one than this handle has. Returns whether
+  /// there was an entry.
   future<bool> destroy() const { return handle_.call<bool>(detail::data_call::destroy); }
 
  private:

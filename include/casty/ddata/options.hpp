@@ -71,6 +71,23 @@ struct structure_options {
   /// `compare_and_set`, `dequeue` and `reserve` fail for them with schema_mismatch, so that the
   /// fields are not lost. This option accepts their loss.
   bool drops_unknown_fields = false;
+
+  // For queues. Each option applies to the operations of this handle, and 0 means no limit.
+
+  /// `enqueue` fails with full, or waits, if the queue has so many elements. Reserved and delayed
+  /// elements count, and failed ones do not.
+  std::uint64_t capacity = 0;
+  /// A reservation ends after this time, unless `reservation::extend` renews it.
+  duration reserve_for = {};
+  /// An element moves to `distributed_queue::failed` after so many reservations without `ack`.
+  std::uint32_t attempts_max = 0;
+};
+
+struct enqueue_options {
+  /// The element joins the end of the queue only after this time.
+  duration delay = {};
+  /// The time to wait for `structure_options::capacity`. Producers that wait are served in order.
+  duration wait = {};
 };
 
 }  // namespace casty

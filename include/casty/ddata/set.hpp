@@ -22,15 +22,20 @@ class distributed_set {
 
   [[nodiscard]] std::string_view name() const noexcept { return handle_.name(); }
 
-  /// Returns whether the element is new.
-  future<bool> add(const Element& element) const {
-    return handle_.call<bool>(detail::data_call::add, {.key = &element});
+  /// Returns whether the element is new. `lifetime` is as for `distributed_map::put`.
+  future<bool> add(const Element& element, duration lifetime = duration::max()) const {
+    return handle_.call<bool>(detail::data_call::add, {.key = &element, .lifetime = lifetime});
   }
   /// For a temporary that g++ 12 would destroy twice within a `co_await`; it gives a warning there.
-  auto add(Element&& element) const -> detail::await_separately<future<bool>>
+  auto add(Element&& element, duration lifetime = duration::max()) const
+      -> detail::await_separately<future<bool>>
     requires detail::is_destroyed_twice<Element>
   {
-    return add(std::as_const(element));
+    return add(std::as_const(element), lifetime);
+  }
+  /// See `distributed_map::expire`.
+  future<bool> expire(const Element& element, duration lifetime) const {
+    return handle_.call<bool>(detail::data_call::expire, {.key = &element, .lifetime = lifetime});
   }
   /// Returns whether the element existed.
   future<bool> remove(const Element& element) const {

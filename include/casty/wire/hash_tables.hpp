@@ -7,12 +7,14 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <memory>
 #include <unordered_map>
 #include <unordered_set>
 #include <utility>
 #include <vector>
 
 #include "casty/wire/bytes.hpp"
+#include "casty/wire/detail/sorted_tables.hpp"
 #include "casty/wire/elements.hpp"
 
 namespace casty::wire {
@@ -118,12 +120,40 @@ template <class Table>
   return false;
 }
 
+// Each key gets an archive of its own, because an archive numbers the shared objects in its order.
+template <class Archive, class Table>
+void save_sorted(Archive& archive, const Table& table, sorted_tables& sorter) {
+  std::vector<sorted_tables::element> elements(table.size());
+  auto next = elements.begin();
+  for (const auto& each : table) {
+    next->address = std::addressof(each);
+    Archive scratch;
+    scratch.value() = archive.value();
+    scratch.value().to = &(next++)->order;
+    if (const auto& key = detail::key_of<Table>(each); table.count(key) == 1) {
+      scratch(key);
+    } else {
+      wire::save_element(scratch, each);
+    }
+  }
+  sorter.sort(elements);
+  archive.bytes().append_varint(elements.size());
+  for (const sorted_tables::element& each : elements) {
+    wire::save_element(archive, *static_cast<const typename Table::value_type*>(each.address));
+  }
+}
+
 template <class Archive, class Table>
 void save_table(Archive& archive, const Table& table) {
   if (!archive.value().is_stored) {
     detail::check_collisions(table);
   }
-  wire::save_elements(archive, table);
+  if (sorted_tables* const sorter = sorted_tables::current();
+      sorter != nullptr && table.size() > 1) {
+    detail::save_sorted(archive, table, *sorter);
+  } else {
+    wire::save_elements(archive, table);
+  }
 }
 
 template <class Archive, class Table>

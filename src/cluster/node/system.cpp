@@ -280,6 +280,11 @@ struct clustered_actor_system::parts {
     if (has_cluster) {
       start_membership();
     }
+    node.finish_jobs = [this](duration timeout) {
+      return pass_data_phase(cluster::data_phase::finishing_jobs, timeout,
+                             "reserved elements were not acknowledged in time, and will return; "
+                             "shutdown_deadline_seconds sets twice this time");
+    };
     node.leave_cluster = [this] { leave_cluster(); };
     node.program_started = [this] {
       platform->transport().post([this] { membership->program_started(); });
@@ -329,12 +334,33 @@ struct clustered_actor_system::parts {
     }
   }
 
+  // False if the node has no distributed data.
+  bool pass_data_phase(cluster::data_phase phase, duration timeout, std::string_view if_late) {
+    const auto objects = membership->shards().data().list();
+    if (objects.empty()) {
+      return false;
+    }
+    for (const auto& each : objects) {
+      each->begin_phase(phase);
+    }
+    const auto has_ended = [&] {
+      return std::ranges::all_of(objects, &cluster::data_object::has_ended_phase);
+    };
+    platform->wait_until(has_ended, timeout);
+    if (!has_ended() && !node.system()->is_killed) {
+      node.facade->log().warning(if_late, {{"waited_ms", timeout.count() / 1'000'000}});
+    }
+    return true;
+  }
+
   void leave_cluster() {
     const duration since = platform->transport().now();
     const bool has_entities = has_cluster && membership->shards().is_used();
     if (has_entities) {
+      pass_data_phase(cluster::data_phase::closing, reply_timeout,
+                      "operations on distributed data are still open, and may be lost");
       platform->wait_until([this] { return !detail::has_open_requests(*node.system()); },
-                           reply_timeout);
+                           since + reply_timeout - platform->transport().now());
     }
     platform->transport().post([this, since] { membership->leave(since); });
     for (bool stays = has_cluster; std::exchange(stays, false);) {

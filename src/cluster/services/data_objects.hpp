@@ -2,6 +2,7 @@
 /// The objects of distributed data that a node has opened. Operators list their structures.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -11,6 +12,13 @@
 
 namespace casty::cluster {
 
+/// The steps of an object while its node terminates, before the node leaves its cluster.
+enum class data_phase : std::uint8_t {
+  running,
+  finishing_jobs,  ///< consumers get no further elements; it ends with the last reservation
+  closing,         ///< threads begin no operations; it ends with the earlier operations
+};
+
 /// The library casty-ddata implements it.
 ///
 /// @thread  Any.
@@ -19,6 +27,8 @@ class data_object {
   virtual ~data_object() = default;
   /// Calls `done` with the structures in JSON, from any thread. A node that terminates may drop it.
   virtual void describe(std::function<void(std::string)> done) = 0;
+  virtual void begin_phase(data_phase next) = 0;
+  [[nodiscard]] virtual bool has_ended_phase() const = 0;
 };
 
 /// @thread  Any.

@@ -37,14 +37,17 @@ std::uint64_t node_sessions::epoch_of_clock() const {
 }
 
 void node_sessions::state_changed(const cluster_state& state, member_id self) {
-  if (const member* const own = state.find(self)) {
+  const member* const own = state.find(self);
+  const bool is_leaving = own != nullptr && own->status == member_status::leaving;
+  if (own != nullptr) {
     incarnation_.store(own->node.incarnation / incarnations_per_process);
   }
   const bool is_same_member = view_->self == self && view_->cluster_id == state.get().cluster_id;
   const auto have_same_id = [](const auto& left, const auto& right) {
     return left.first == right.first;
   };
-  if (is_same_member && std::ranges::equal(view_->members, state.members(), have_same_id)) {
+  if (is_same_member && view_->is_leaving == is_leaving &&
+      std::ranges::equal(view_->members, state.members(), have_same_id)) {
     return;
   }
   const duration time = transport_.boot_time();
@@ -53,6 +56,7 @@ void node_sessions::state_changed(const cluster_state& state, member_id self) {
                                                     .self = self,
                                                     .member_lease = state.get().timing.member_lease,
                                                     .joined_at = time};
+  next.is_leaving = is_leaving;
   std::erase_if(next.removed_at,
                 [&](const auto& each) { return each.second + next.member_lease < time; });
   for (const auto& [id, address] : std::exchange(next.members, {})) {
@@ -68,6 +72,12 @@ void node_sessions::state_changed(const cluster_state& state, member_id self) {
 }
 
 void node_sessions::lease_extended(duration until) {
+  // Others wait for a whole member lease. A tenth of it is left for the clocks, and for `on_lost`.
+  const duration grace = duration::nanoseconds(view_->member_lease.count() / 10 * 9);
+  if (now() >= grants_end()) {
+    ++grant_period_;
+  }
+  grants_end_.store(until == duration() ? 0 : (until + grace).count());
   lease_end_.store(until.count(), std::memory_order_release);
   const std::uint64_t applied = host_.applied_by_all();
   if (applied > (unsettled_.empty() ? settled_index() : unsettled_.back().index) &&
@@ -80,6 +90,7 @@ void node_sessions::lease_extended(duration until) {
 }
 
 void node_sessions::member_ended(const member_ending& ending) {
+  grants_end_.store(0);
   lease_end_.store(0, std::memory_order_release);
   unsettled_.clear();
   settled_index_.store(0, std::memory_order_release);

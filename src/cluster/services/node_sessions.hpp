@@ -23,6 +23,7 @@ struct session_view {
   std::uint64_t cluster_id = 0;
   member_id self = 0;     // 0: this node is not a member
   bool has_left = false;  // it will not be a member again
+  bool is_leaving = false;
   duration member_lease = {};
   duration joined_at = {};
   std::map<member_id, std::string> members = {};  // with their addresses
@@ -42,6 +43,16 @@ class node_sessions final : public cluster_service {
   [[nodiscard]] std::shared_ptr<const session_view> view();
   /// A clock that also counts while the machine is suspended.
   [[nodiscard]] duration now() const { return transport_.recent_boot_time(); }
+  /// `now` may be some milliseconds behind it.
+  [[nodiscard]] duration exact_now() const { return transport_.boot_time(); }
+  /// Numbers the periods in which this node may hold grants; 0 outside of them. A period ends with
+  /// the member, or at `grants_end`. It reads the clock, so it needs no other thread to be right.
+  [[nodiscard]] std::uint64_t grant_period() const {
+    return now() < grants_end() ? grant_period_.load() : 0;
+  }
+  [[nodiscard]] duration grants_end() const noexcept {
+    return duration::nanoseconds(grants_end_.load());
+  }
   /// The end of this node's member lease. 0 before its first lease, and when it leaves.
   [[nodiscard]] duration lease_end() const noexcept {
     return duration::nanoseconds(lease_end_.load(std::memory_order_acquire));
@@ -71,6 +82,8 @@ class node_sessions final : public cluster_service {
   duration started_at_;
   std::atomic<std::uint64_t> incarnation_ = 0;  // the wall clock at `started_at_`
   std::atomic<std::int64_t> lease_end_ = 0;
+  std::atomic<std::int64_t> grants_end_ = 0;
+  std::atomic<std::uint64_t> grant_period_ = 0;
   std::atomic<std::uint64_t> settled_index_ = 0;
   std::deque<applied_index> unsettled_;
 

@@ -109,9 +109,15 @@ std::uint32_t node_shards::num_shards_in_use(const std::string& type) {
   return found == definitions_.end() ? 0 : found->second.num_shards;
 }
 
-bool node_shards::has_member_below(std::uint8_t level) {
+std::string node_shards::member_below(std::uint8_t level) {
+  const std::shared_ptr<const session_view> view = sessions_.view();
   const std::lock_guard lock(mutex_);
-  return std::ranges::any_of(levels_, [level](const auto& each) { return each.second < level; });
+  for (const auto& [id, published] : levels_) {
+    if (published < level && view->members.contains(id)) {
+      return view->members.at(id);
+    }
+  }
+  return {};
 }
 
 void node_shards::require_level(std::uint8_t level) {

@@ -73,8 +73,8 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   /// until `required_level` shows the effect.
   void require_level(std::uint8_t level);
   [[nodiscard]] std::uint8_t required_level() const noexcept { return required_level_.load(); }
-  /// A member counts only when its record has arrived.
-  [[nodiscard]] bool has_member_below(std::uint8_t level);
+  /// The address of an older member, or an empty text. A member counts when its record has arrived.
+  [[nodiscard]] std::string member_below(std::uint8_t level);
   /// 0 if no member uses the type.
   [[nodiscard]] std::uint32_t num_shards_in_use(const std::string& type);
 

@@ -46,7 +46,26 @@ void batch_lanes::take_changed(std::vector<std::uint32_t>& shards) noexcept {
   }
 }
 
-open_batch* batch_lanes::begin_batch(std::uint32_t shard, const filter& is_needed) {
+bool batch_lanes::has_early() const noexcept {
+  const auto is_early = [](const operation& each) { return !each.is_late; };
+  return std::ranges::any_of(lanes_, [&](const batch_lane& lane) {
+    return std::ranges::any_of(lane.unsent, is_early) ||
+           std::ranges::any_of(lane.open, [&](const open_batch& batch) {
+             return std::ranges::any_of(batch.operations, is_early);
+           });
+  });
+}
+
+open_batch batch_lanes::take_with_terms(std::uint32_t shard) {
+  open_batch taken;
+  for (operation& each : std::exchange(lanes_[shard].unsent, {})) {
+    each.has_terms() ? taken.operations.push_back(std::move(each)) : add(std::move(each));
+  }
+  return taken;
+}
+
+open_batch* batch_lanes::begin_batch(std::uint32_t shard, const filter& is_needed,
+                                     bool allows_terms) {
   batch_lane& lane = lanes_[shard];
   if (lane.unsent.empty() || lane.has_failed || lane.open.size() == open_batches_max ||
       (!lane.open.empty() && (lane.open.back().may_run_again || !is_worth_overlap(lane.unsent)))) {
@@ -56,13 +75,18 @@ open_batch* batch_lanes::begin_batch(std::uint32_t shard, const filter& is_neede
   batch.operations.reserve(std::min(lane.unsent.size(), batch_operations_max));
   const structure* selected = nullptr;
   bool has_changes = false;
-  for (; !lane.unsent.empty() && batch.operations.size() < batch_operations_max &&
-         batch.bytes.size() < batch_bytes_max;
+  for (bool has_ended = false;
+       !has_ended && !lane.unsent.empty() && batch.operations.size() < batch_operations_max &&
+       batch.bytes.size() < batch_bytes_max;
        lane.unsent.pop_front()) {
     operation& next = lane.unsent.front();
     if (next.claim != 0 && !is_needed(next)) {
       continue;
     }
+    if (!allows_terms && next.has_terms()) {
+      break;
+    }
+    has_ended = next.ends_batch;
     const structure& target = *next.target;
     if (selected == nullptr) {
       batch.bytes.reserve(

@@ -18,9 +18,10 @@ namespace casty::ddata {
 
 namespace {
 
-// While anything is open, the client looks at its session and its futures at this interval.
+// While anything is open, the client looks at its session and its lanes at this interval. A tick
+// visits all operations, so it never follows another one before the short interval.
 constexpr duration tick_interval = duration::milliseconds(100);
-constexpr duration joining_interval = duration::milliseconds(10);
+constexpr duration short_interval = duration::milliseconds(10);
 constexpr duration retry_delay = duration::milliseconds(100);
 // A message may be lost without a failed ask. The reply to an earlier attempt still counts.
 constexpr duration silence_timeout = duration::seconds(3);
@@ -51,8 +52,9 @@ struct survey_replied {
   result<data_replies> summary;
 };
 struct client_tick {};
+struct claims_due {};
 struct client_inputs : protocol<client_wakeup, batch_replied, probe_replied, watch_replied,
-                                survey_replied, client_tick> {};
+                                survey_replied, client_tick, claims_due> {};
 
 class client {
  public:
@@ -79,9 +81,9 @@ class client {
     }
   }
 
-  void wake() {
+  void receive(client_wakeup /*wakeup*/) {
+    phase_ = settings_.port->take(submitted_, surveys_);
     review();
-    settings_.port->take(submitted_, surveys_);
     for (submission& each : submitted_) {
       accept(each);
     }
@@ -90,7 +92,23 @@ class client {
       begin_survey(std::move(each));
     }
     send_changes();
-    wake_at(now_ + (session_.member == 0 ? joining_interval : tick_interval));
+    review_phase();
+    wake_at(next_tick());
+  }
+
+  void receive(claims_due /*due*/) {
+    claims_due_at_ = duration::max();
+    review();
+    claims_.expire(now_, [this](std::uint32_t shard) { return obstacle_of(shard); });
+    send_changes();
+  }
+
+  /// Follows each message.
+  void plan_claims() {
+    if (const duration due = claims_.first_deadline(); due < claims_due_at_) {
+      claims_due_at_ = due;
+      ctx_.timers().once("claims", claims_due{}, std::max(due - now_, duration()));
+    }
   }
 
   void receive(batch_replied& ended) {
@@ -133,9 +151,10 @@ class client {
       return;
     }
     for (record_reader reader(ended.notices->bytes); !reader.is_at_end();) {
-      const record notice = reader.next();
-      lane.notices_seen = std::max(lane.notices_seen, notice.mark);
-      claims_.receive_notice(ended.shard, notice, now_);
+      if (const record notice = reader.next(); notice.mark > lane.notices_seen) {
+        lane.notices_seen = notice.mark;
+        claims_.receive_notice(ended.shard, notice, now_);
+      }
     }
     lanes_.mark_changed(ended.shard);
     send_later();
@@ -150,11 +169,11 @@ class client {
     }
   }
 
-  void tick() {
+  void receive(client_tick /*tick*/) {
     wakes_at_ = duration::max();
     review();
     const auto reason = [this](std::uint32_t shard) { return obstacle_of(shard); };
-    duration next = std::min(claims_.expire(now_, reason), gates_.expire(now_, reason));
+    duration next = gates_.expire(now_, reason);
     bool is_busy = !claims_.empty() || gates_.has_waiting();
     for (std::uint32_t shard = 0; shard < lanes_.size(); ++shard) {
       const batch_lane& lane = lanes_[shard];
@@ -170,13 +189,28 @@ class client {
       lanes_.mark_changed(shard);
     }
     send_changes();
+    review_phase();
     if (is_busy) {
-      wake_at(std::min({next, now_ + (session_.member == 0 ? joining_interval : tick_interval),
-                        lease_left_ > duration() ? now_ + lease_left_ : next}));
+      const duration regular = next_tick();
+      wake_at(std::min({std::max(next, now_ + short_interval), regular,
+                        lease_left_ > duration() ? now_ + lease_left_ : regular}));
     }
   }
 
  private:
+  void review_phase() {
+    if (phase_ != ended_phase_ &&
+        !(phase_ == cluster::data_phase::finishing_jobs
+              ? claims_.has_jobs()
+              : claims_.has_early() || gates_.has_early() || lanes_.has_early())) {
+      settings_.port->end_phase(ended_phase_ = phase_);
+    }
+  }
+
+  [[nodiscard]] duration next_tick() const {
+    return now_ + (session_.member == 0 || phase_ != ended_phase_ ? short_interval : tick_interval);
+  }
+
   // Such a request may still wait in a queue.
   [[nodiscard]] static bool has_timed_out(const result<data_replies>& replies) noexcept {
     return !replies && replies.error() == errc::timeout;
@@ -193,6 +227,9 @@ class client {
   [[nodiscard]] std::string obstacle_of(std::uint32_t shard) {
     const detail::receiver_text owner =
         detail::description_of_receiver((*settings_.shard_actors)[shard]);
+    if (owner.obstacle.empty() && lanes_[shard].open.empty() && awaits_level_) {
+      return "the cluster has not yet agreed to require casty 0.4";
+    }
     const std::string& reason =
         owner.obstacle.empty() ? lanes_[shard].last_failure : owner.obstacle;
     return reason.empty()
@@ -204,6 +241,8 @@ class client {
   void review() {
     now_ = system_->now();
     cluster::node_sessions& sessions = settings_.shards->sessions();
+    const std::uint64_t period =
+        sessions.grant_period();  // first, so that it is not of a later member
     const std::shared_ptr<const cluster::session_view> view = sessions.view();
     if (session_.member != 0 && session_ != session_id{view->cluster_id, view->self}) {
       end_session(errc::unavailable, "this node is not a member of its cluster any more");
@@ -216,31 +255,32 @@ class client {
     if (session_.member == 0 && view->self != 0 && lease > duration()) {
       session_ = {view->cluster_id, view->self};
     }
-    // Others wait for a whole member lease. A tenth of it is left for the clocks, and for
-    // `on_lost`.
-    lease_left_ = lease + duration::nanoseconds(view->member_lease.count() / 10 * 9);
-    claims_.allow_grants(lease_left_ > duration());
+    lease_left_ = sessions.grants_end() - sessions.now();
+    claims_.set_period(period);
+    claims_.set_leaving(phase_ != cluster::data_phase::running ? errc::system_terminated
+                        : view->is_leaving                     ? errc::unavailable
+                                                               : errc{},
+                        now_);
     review_losses();
   }
 
   void review_losses() {
-    const std::shared_ptr<const cluster::copy_view> former =
-        std::exchange(copies_, settings_.shards->copies().view_of(settings_.port->settings().type));
-    for (std::uint32_t shard = 0; former != copies_ && shard < copies_->shards.size(); ++shard) {
-      // The id of a member is the index of its admission.
-      const bool is_known = former != nullptr && shard < former->shards.size();
-      const std::uint64_t seen = is_known ? former->shards[shard].copies.lost_at : copies_->self;
-      if (copies_->shards[shard].copies.lost_at > seen) {
-        claims_.lose(shard, errc::unavailable, "its shard has lost all in-sync copies");
-        send_later();
-      }
+    auto newest = settings_.shards->copies().view_of(settings_.port->settings().type);
+    if (newest == copies_ || newest == nullptr || session_.member == 0 ||
+        newest->self != session_.member) {
+      return;
     }
+    copies_ = std::move(newest);
+    for (std::uint32_t shard = 0; shard < lanes_.size(); ++shard) {
+      claims_.set_loss(shard, last_loss(copies_.get(), shard));
+    }
+    send_later();
   }
 
   void end_session(errc failure, std::string_view reason) {
     session_ = {};
     ++sessions_;
-    claims_.lose(std::nullopt, failure, reason);
+    claims_.lose_all(failure, reason);
     gates_.reset(failure, reason);
     lanes_.reset(failure, reason);
   }
@@ -248,9 +288,12 @@ class client {
   void accept(submission& next) {
     operation& content = next.content;
     if (has_left_) {
-      content.fail(errc::unavailable, "this node has left its cluster");
+      content.fail(
+          phase_ == cluster::data_phase::running ? errc::unavailable : errc::system_terminated,
+          "this node has left its cluster");
     } else if (next.claim != nullptr) {
-      wake_at(claims_.submit(std::move(next), now_));
+      wake_at(now_ + content.target->timeout);
+      claims_.submit(std::move(next), now_);
     } else {
       content.deadline = now_ + content.target->timeout;
       wake_at(content.deadline);
@@ -277,10 +320,12 @@ class client {
     if (session_.member == 0) {
       return;
     }
+    const bool allows_terms = settings_.shards->required_level() >= level_of_terms;
+    awaits_level_ = awaits_level_ && !allows_terms;
     lanes_.take_changed(changed_);
     for (const std::uint32_t shard : changed_) {
       batch_lane& lane = lanes_[shard];
-      while (const open_batch* const batch = lanes_.begin_batch(shard, is_needed_)) {
+      while (const open_batch* const batch = lanes_.begin_batch(shard, is_needed_, allows_terms)) {
         for (const operation& each : batch->operations) {
           if (each.claim != 0) {
             claims_.note_sent(each);
@@ -288,6 +333,9 @@ class client {
         }
         lane.retry_at = std::min(lane.retry_at, now_ + silence_timeout);
         send(shard, *batch);
+      }
+      if (!allows_terms && !lane.unsent.empty() && lane.unsent.front().has_terms()) {
+        require_terms(shard);
       }
       if (claims_.has_queued(shard) && !lane.is_watching && now_ >= lane.watch_at) {
         lane.is_watching = true;
@@ -298,6 +346,22 @@ class client {
       }
     }
     changed_.clear();
+  }
+
+  // From the first terms on, the cluster admits no older node, because it could not read the shard.
+  void require_terms(std::uint32_t shard) {
+    const std::string older = settings_.shards->member_below(level_of_terms);
+    awaits_level_ = older.empty();
+    if (awaits_level_) {
+      settings_.shards->require_level(level_of_terms);
+      wake_at(now_ + short_interval);
+      return;
+    }
+    open_batch refused = lanes_.take_with_terms(shard);
+    refused.replies = {code_of(errc::unavailable),
+                       "it needs casty 0.4 on all members; update " + older};
+    complete(refused, {lanes_, gates_, claims_, now_});
+    send_later();
   }
 
   [[nodiscard]] pending<data_replies> ask(std::uint32_t shard, request_kind kind,
@@ -388,10 +452,14 @@ class client {
   session_id session_;          // member 0: none; operations wait
   std::uint64_t sessions_ = 0;  // that have ended
   bool has_left_ = false;
+  bool awaits_level_ = false;
+  cluster::data_phase phase_ = cluster::data_phase::running;
+  cluster::data_phase ended_phase_ = cluster::data_phase::running;
   duration lease_left_;  // until the grants must be given up
   std::shared_ptr<const cluster::copy_view> copies_;
   duration now_;
   duration wakes_at_ = duration::max();
+  duration claims_due_at_ = duration::max();
 
   // They keep their capacity.
   std::vector<submission> submitted_;
@@ -410,22 +478,17 @@ void spawn_client(actor_system& system, client_settings settings) {
     const auto receiver = [self]<class Message>(Message* /*type*/) {
       return [self](Message&& message) {
         self->receive(message);
+        self->plan_claims();
         return behaviors::same;
       };
     };
-    return behaviors::receive<client_inputs>(
-        [self](client_wakeup /*wakeup*/) {
-          self->wake();
-          return behaviors::same;
-        },
-        [self](client_tick /*tick*/) {
-          self->tick();
-          return behaviors::same;
-        },
-        receiver(static_cast<batch_replied*>(nullptr)),
-        receiver(static_cast<probe_replied*>(nullptr)),
-        receiver(static_cast<watch_replied*>(nullptr)),
-        receiver(static_cast<survey_replied*>(nullptr)));
+    return behaviors::receive<client_inputs>(receiver(static_cast<client_wakeup*>(nullptr)),
+                                             receiver(static_cast<client_tick*>(nullptr)),
+                                             receiver(static_cast<claims_due*>(nullptr)),
+                                             receiver(static_cast<batch_replied*>(nullptr)),
+                                             receiver(static_cast<probe_replied*>(nullptr)),
+                                             receiver(static_cast<watch_replied*>(nullptr)),
+                                             receiver(static_cast<survey_replied*>(nullptr)));
   };
   port->connect(detail::ref_access::make<client_inputs>(detail::spawn_own(
       detail::services_of(system), behaviors::setup<client_inputs>(std::move(start)),

@@ -2,7 +2,8 @@
 /// The claims of a client: those that wait for their result, and the grants of its owners.
 ///
 /// Whatever ends a claim that may have reached its shard, `end` follows it in the same lane. So a
-/// grant that nobody takes is returned.
+/// grant that nobody takes is returned. At the end of a wait, the shard decides whether the grant
+/// or the end came first.
 #pragma once
 
 #include <cstddef>
@@ -14,6 +15,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "casty/runtime/log.hpp"
@@ -24,44 +26,62 @@ namespace casty::ddata {
 class client_claims {
  public:
   client_claims(batch_lanes& lanes, const logger& log)
-      : lanes_(&lanes), log_(log), queued_(lanes.size()) {}
+      : lanes_(&lanes), log_(log), shards_(lanes.size()) {}
 
-  /// Returns the time at which `expire` must be called for it.
-  [[nodiscard]] duration submit(submission&& request, duration now);
+  void submit(submission&& request, duration now);
   /// False for the operation of a claim that has ended before it was sent.
   [[nodiscard]] bool is_needed(const operation& unsent) const;
   void note_sent(const operation& sent);
 
   /// The reply to an operation with a claim.
   void receive(operation& sent, const record& reply, duration now);
+  /// Takes each notice once.
   void receive_notice(std::uint32_t shard, const record& notice, duration now);
   /// Whether claims wait for notices of this shard.
-  [[nodiscard]] bool has_queued(std::uint32_t shard) const noexcept { return queued_[shard] != 0; }
+  [[nodiscard]] bool has_queued(std::uint32_t shard) const noexcept {
+    return shards_[shard].queued != 0;
+  }
   [[nodiscard]] bool empty() const noexcept { return open_.empty() && owners_.empty(); }
+  /// Whether the node has reservations, or requests for them.
+  [[nodiscard]] bool has_jobs() const noexcept;
+  /// Whether a claim without `is_late` waits for its result.
+  [[nodiscard]] bool has_early() const noexcept;
 
-  /// Ends the waits that are over, or whose future is gone. Returns the next deadline.
-  [[nodiscard]] duration expire(duration now,
-                                const std::function<std::string(std::uint32_t shard)>& reason);
-  /// Without a member lease, other members may soon get the grants. So they are given up, and new
-  /// ones are refused.
-  void allow_grants(bool is_allowed);
-  /// Gives up the grants and fails the waiters, of one shard or of all.
-  void lose(std::optional<std::uint32_t> shard, errc failure, std::string_view reason);
+  [[nodiscard]] duration first_deadline() const noexcept {
+    return deadlines_.empty() ? duration::max() : deadlines_.begin()->first;
+  }
+  void expire(duration now, const std::function<std::string(std::uint32_t shard)>& reason);
+  /// While the node leaves, consumers fail with this code, and other waits are short. errc{}: the
+  /// node stays.
+  void set_leaving(errc failure, duration now);
+
+  /// Grants end with their `node_sessions::grant_period`. In period 0, new ones are refused.
+  void set_period(std::uint64_t period);
+  /// A new `last_loss` of a shard ends its grants, and fails its waiters.
+  void set_loss(std::uint32_t shard, std::uint64_t loss);
+  /// Gives up all grants, and fails all waiters.
+  void lose_all(errc failure, std::string_view reason);
 
  private:
   enum class step : std::uint8_t {
     unsent,
     sent,
     queued,
-    ending,  // the reply to `end` or `ack` decides the result
+    closing,   // the wait is over, and the shard decides its result
+    granted,   // the shard has kept the claim, and its notice has the result
+    removing,  // the `ack` of a `dequeue` is open
   };
   struct open_claim {
     structure_ptr target;
     claim_request request;
     open_reply reply;
+    bool is_late = false;
     step state = step::unsent;
-    duration wait_until = {};  // the end of the time in the queue
-    duration deadline = {};    // for the reply of the shard
+    duration wait_until = {};
+    duration deadline = duration::max();  // of the step
+    errc cut_by = {};                     // `set_leaving` has shortened the wait
+    bool is_doubtful = false;             // it was sent before a loss of its shard
+    std::string early_grant = {};         // a record that has arrived in the step `closing`
   };
   using claim_ref = std::map<std::uint64_t, open_claim>::iterator;
 
@@ -77,32 +97,46 @@ class client_claims {
   };
   using owner_ref = std::map<std::uint64_t, owner_claims>::iterator;
 
-  [[nodiscard]] duration begin(submission&& request, duration now);
-  void end_oldest(submission&& request, duration now);
-  void end_owner(std::uint64_t id);
-  void send_end(const structure_ptr& target, op_code code, std::uint64_t claim,
-                open_reply reply = {}, duration deadline = duration::max());
-  void set_state(open_claim& claim, step next);
+  struct shard_claims {
+    std::size_t queued = 0;
+    structure_ptr last_target = {};  // `end` finds its claim through any structure of the shard
+    std::uint64_t loss = 0;
+  };
+
+  void begin(std::uint64_t id, open_claim&& claim, std::string_view element, duration now);
+  void cut_wait(open_claim& claim, duration now) const;
+  void set_state(claim_ref claim, step next, duration deadline);
+  void send_end(const structure_ptr& target, const end_fields& end, op_code code = op_code::end);
   /// Removes a claim from `open_`, and returns it.
   open_claim close(claim_ref claim);
   /// The same, and ends it in its shard.
   open_claim withdraw(claim_ref claim);
+
+  void decide(claim_ref claim, const record& reply, duration now);
+  void decide_after_loss(claim_ref claim, duration now);
+  void accept_element(claim_ref claim, const record& reply, duration now);
+  void end_step(claim_ref claim, duration now,
+                const std::function<std::string(std::uint32_t shard)>& reason);
+  void end_wait(claim_ref claim, claim_state found, duration now);
+
+  // client_claims_grants.cpp
+  void accept_grant(claim_ref claim, const record& reply);
+  void end_oldest(submission&& request, duration now);
+  void end_owner(std::uint64_t id);
   /// Publishes the token of an owner, and forgets an owner without claims.
   void update(owner_ref owner);
   void lose_grants(std::optional<std::uint32_t> shard);
 
-  void decide(claim_ref claim, const record& reply, duration now);
-  void accept_grant(claim_ref claim, const record& reply);
-  void accept_element(claim_ref claim, const record& reply, duration now);
-  void end_wait(claim_ref claim, duration now, const std::string& reason);
+  static constexpr std::string_view lost_text = "its shard has lost all in-sync copies";
 
   batch_lanes* lanes_;
   logger log_;
   std::map<std::uint64_t, open_claim> open_;
+  std::set<std::pair<duration, std::uint64_t>> deadlines_;  // of the claims in `open_`
   std::map<std::uint64_t, owner_claims> owners_;
-  std::vector<std::size_t> queued_;  // claims, by shard
-  std::uint64_t last_claim_ = 0;
-  bool allows_grants_ = true;
+  std::vector<shard_claims> shards_;
+  std::uint64_t period_ = 0;
+  errc leaving_ = {};
 };
 
 }  // namespace casty::ddata

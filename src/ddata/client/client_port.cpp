@@ -3,6 +3,7 @@
 #include <array>
 #include <string_view>
 
+#include "cluster/services/node_shards.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 
@@ -10,14 +11,36 @@ namespace casty::ddata {
 
 namespace {
 
-constexpr std::array<std::string_view, 24> call_names{
-    " increment", " decrement",       " get",   " put",   " add",     " contains",    " erase",
-    " remove",    " compare_and_set", " size",  " pages", " destroy", " enqueue",     " peek",
-    " dequeue",   " reserve",         " ack",   " nack",  " acquire", " try_acquire", " hold",
-    " try_hold",  " release",         " arrive"};
+constexpr std::array<std::string_view, 29> call_names{
+    " increment",    " decrement",   " get",
+    " put",          " add",         " contains",
+    " erase",        " remove",      " compare_and_set",
+    " size",         " pages",       " destroy",
+    " enqueue",      " peek",        " dequeue",
+    " reserve",      " ack",         " nack",
+    " acquire",      " try_acquire", " hold",
+    " try_hold",     " release",     " expire",
+    " extend",       " fail",        " fail_first",
+    " retry_failed", " arrive"};
 static_assert(call_names.size() == code_of(data_call::arrive) + 1);
 
 }  // namespace
+
+// The id of a member is the index of its admission.
+std::uint64_t last_loss(const cluster::copy_view* copies, std::uint32_t shard) noexcept {
+  if (copies == nullptr || shard >= copies->shards.size()) {
+    return 0;
+  }
+  const std::uint64_t index = copies->shards[shard].copies.lost_at;
+  return index > copies->self ? index : 0;
+}
+
+bool client_port::is_valid(const grant_basis& basis, std::uint32_t shard) {
+  const std::lock_guard lock(mutex_);
+  return !is_closed_ &&
+         last_loss(shards_->copies().view_of(settings_.type).get(), shard) <= basis.loss &&
+         shards_->sessions().grant_period() == basis.period;
+}
 
 detail::ask_state* client_port::open_future(const structure& target, data_call function,
                                             const detail::data_reply& reply,
@@ -44,8 +67,11 @@ void client_port::add_metrics(detail::metric_list& to) {
          {{"data", settings_.type}}, budget_.operations());
 }
 
-bool client_port::charge(open_reply& reply, std::size_t bytes) noexcept {
-  if (!reply.charge(budget_, bytes)) {
+bool client_port::charge(operation& added) noexcept {
+  const structure& target = *added.target;
+  open_reply& reply = added.reply;
+  const bool is_confirmed = target.is_confirmed.load(std::memory_order_relaxed);
+  if (!reply.charge(budget_.of(is_confirmed ? added.shard : target.home), added.bytes.size())) {
     reply.fail(errc::mailbox_full,
                "65,536 operations or 64 MiB are open on this node; wait for some of them");
   }
@@ -59,8 +85,16 @@ void client_port::notify(std::unique_lock<std::mutex>& lock) {
   }
 }
 
+// Entities handle messages until their hand-off, so actors may continue while the port is closing.
 void client_port::submit(submission& added) {
   std::unique_lock lock(mutex_);
+  if (phase_.load(std::memory_order_relaxed) == cluster::data_phase::closing) [[unlikely]] {
+    if (!detail::worker::is_worker_thread() &&
+        (added.claim == nullptr || added.claim->wanted == claim_request::action::begin)) {
+      return;
+    }
+    added.content.is_late = true;
+  }
   if (!is_closed_) {
     submitted_.push_back(std::move(added));
     notify(lock);
@@ -75,16 +109,26 @@ void client_port::describe(survey_handler done) {
   }
 }
 
+void client_port::begin_phase(cluster::data_phase next) {
+  std::unique_lock lock(mutex_);
+  if (!is_closed_) {
+    phase_ = next;
+    notify(lock);
+  }
+}
+
 void client_port::wake() {
   std::unique_lock lock(mutex_);
   notify(lock);
 }
 
-void client_port::take(std::vector<submission>& submitted, std::vector<survey_handler>& surveys) {
+cluster::data_phase client_port::take(std::vector<submission>& submitted,
+                                      std::vector<survey_handler>& surveys) {
   const std::lock_guard lock(mutex_);
   is_notified_ = false;
   submitted.swap(submitted_);
   surveys.swap(surveys_);
+  return phase_;
 }
 
 // The operations fail outside of the lock, because their callbacks may submit others.

@@ -19,7 +19,24 @@
 #include "ddata/client/structure.hpp"
 #include "runtime/services/metric_list.hpp"
 
+namespace casty::cluster {
+class node_shards;
+struct copy_view;
+}  // namespace casty::cluster
+
 namespace casty::ddata {
+
+/// A grant is valid while both numbers stay the same.
+struct grant_basis {
+  std::uint64_t period = 0;  // see `node_sessions::grant_period`
+  std::uint64_t loss = 0;    // see `last_loss`
+
+  friend bool operator==(const grant_basis&, const grant_basis&) = default;
+};
+
+/// The index at which a shard has last lost all its copies; 0: not since this member has joined.
+[[nodiscard]] std::uint64_t last_loss(const cluster::copy_view* copies,
+                                      std::uint32_t shard) noexcept;
 
 /// The port has operations or surveys, or a lane may send again.
 struct client_wakeup {};
@@ -46,7 +63,8 @@ class client_port final : public cluster::data_object, public detail::metric_sou
  public:
   using survey_handler = std::function<void(std::string)>;
 
-  explicit client_port(port_settings settings) : settings_(std::move(settings)) {}
+  client_port(port_settings settings, cluster::node_shards& shards)
+      : settings_(std::move(settings)), budget_(settings_.num_shards), shards_(&shards) {}
 
   [[nodiscard]] const port_settings& settings() const noexcept { return settings_; }
   /// Comes before all other calls.
@@ -57,18 +75,28 @@ class client_port final : public cluster::data_object, public detail::metric_sou
                                                const detail::data_reply& reply,
                                                duration shown_timeout) const;
   /// Counts an operation until it completes. False, and the future has failed, if it does not fit.
-  [[nodiscard]] bool charge(open_reply& reply, std::size_t bytes) noexcept;
+  [[nodiscard]] bool charge(operation& added) noexcept;
   [[nodiscard]] std::uint64_t new_owner_id() noexcept { return ++last_owner_id_; }
+  [[nodiscard]] std::uint64_t new_claim() noexcept { return ++last_claim_; }
+  /// It does not depend on the client, whose worker may be busy.
+  [[nodiscard]] bool is_valid(const grant_basis& basis, std::uint32_t shard);
 
-  /// After `close`, the operation stays with the caller, and fails when it is destroyed.
+  /// A refused operation stays with the caller, and fails when it is destroyed.
   void submit(submission& added);
   void describe(survey_handler done) override;
+  void begin_phase(cluster::data_phase next) override;
+  [[nodiscard]] bool has_ended_phase() const override {
+    return ended_phase_.load() >= phase_.load();
+  }
   void add_metrics(detail::metric_list& to) override;
 
   // For the client.
   void wake();
-  /// Exchanges the lists with empty ones.
-  void take(std::vector<submission>& submitted, std::vector<survey_handler>& surveys);
+  /// Exchanges the lists with empty ones. All operations from before the returned phase are taken
+  /// then.
+  [[nodiscard]] cluster::data_phase take(std::vector<submission>& submitted,
+                                         std::vector<survey_handler>& surveys);
+  void end_phase(cluster::data_phase ended) noexcept { ended_phase_ = ended; }
   void close();
 
  private:
@@ -79,8 +107,12 @@ class client_port final : public cluster::data_object, public detail::metric_sou
   operation_budget budget_;
   mutable std::array<std::atomic<std::uint64_t>, code_of(data_call::arrive) + 1> calls_ = {};
   std::atomic<std::uint64_t> last_owner_id_ = 0;
+  std::atomic<std::uint64_t> last_claim_ = 0;
+  std::atomic<cluster::data_phase> phase_ = cluster::data_phase::running;  // changes need the mutex
+  std::atomic<cluster::data_phase> ended_phase_ = cluster::data_phase::running;
 
   std::mutex mutex_;
+  cluster::node_shards* shards_;  // valid until `close`
   std::vector<submission> submitted_;
   std::vector<survey_handler> surveys_;
   bool is_notified_ = false;

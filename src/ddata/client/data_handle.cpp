@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "casty/ddata/page.hpp"
+#include "casty/wire/detail/sorted_tables.hpp"
 #include "ddata/client/client_port.hpp"
 #include "ddata/client/gathering.hpp"
 #include "ddata/client/grant_owner.hpp"
@@ -45,6 +46,12 @@ op_code op_code_of(data_call function, data_kind kind) noexcept {
       return op_code::destroy;
     case data_call::enqueue:
       return op_code::enqueue;
+    case data_call::expire:
+      return op_code::expire;
+    case data_call::fail_first:
+      return op_code::fail_first;
+    case data_call::retry_failed:
+      return op_code::retry_failed;
     default:
       return op_code::peek;
   }
@@ -59,7 +66,11 @@ class encoded_arguments {
     buffer_.clear();
     key_end_ = add(target.keys, arguments.key);
     value_end_ = add(target.values, arguments.value);
-    (void)add(target.values, arguments.expected);
+    if (arguments.expected != nullptr) {
+      wire::detail::sorted_tables tables;  // NOLINT(misc-const-correctness): the encoder changes it
+      (void)add(target.values, arguments.expected);
+      expects_tables_ = tables.has_sorted();
+    }
   }
   encoded_arguments(const encoded_arguments&) = delete;
   encoded_arguments& operator=(const encoded_arguments&) = delete;
@@ -76,6 +87,8 @@ class encoded_arguments {
     return text().substr(key_end_, value_end_ - key_end_);
   }
   [[nodiscard]] std::string_view expected() const { return text().substr(value_end_); }
+  /// The expected value has hash tables, which may be stored in any order.
+  [[nodiscard]] bool expects_tables() const noexcept { return expects_tables_; }
 
   /// Empty if nothing is too large.
   [[nodiscard]] std::string excess() const {
@@ -105,37 +118,69 @@ class encoded_arguments {
   wire::byte_buffer buffer_;
   std::size_t key_end_ = 0;
   std::size_t value_end_ = 0;
+  bool expects_tables_ = false;
 };
 
 // Returns the reason why the arguments are too large, or an empty text.
 std::string encode(ddata::operation& made, const data_arguments& arguments) {
-  ddata::record fields{.code = ddata::code_of(made.code),
-                       .number = ddata::zigzag(arguments.number)};
+  const ddata::structure& target = *made.target;
+  const std::uint8_t code = ddata::code_of(made.code);
   if (arguments.key == nullptr && arguments.value == nullptr) {
-    made.bytes = ddata::encoded(fields);
+    made.bytes = ddata::encoded({code, made.code == op_code::retry_failed
+                                           ? static_cast<std::uint64_t>(arguments.number)
+                                           : ddata::zigzag(arguments.number)});
     return {};
   }
-  const encoded_arguments bytes(*made.target, arguments);
+  const encoded_arguments bytes(target, arguments);
   if (std::string excess = bytes.excess(); !excess.empty()) {
     return excess;
   }
-  fields.key = bytes.key();
-  fields.value = bytes.value();
-  std::string expected;
-  if (made.code == op_code::compare_and_set) {
-    fields.number = (arguments.expected == nullptr ? 0 : ddata::cas_flags::has_expected) |
-                    (arguments.value == nullptr ? 0 : ddata::cas_flags::has_desired);
-    expected = ddata::encoded({.value = bytes.expected()});
-    fields.other = expected;
-  } else if (made.code == op_code::put && arguments.value != nullptr &&
-             !made.target->drops_unknown_fields) {
-    fields.number = ddata::put_flags::keeps_unknown_fields;
+  const bool has_value = arguments.value != nullptr;
+  if (made.code == op_code::put) {
+    made.bytes =
+        ddata::put_fields{bytes.key(), bytes.value(), has_value && !target.drops_unknown_fields}
+            .bytes();
+  } else if (made.code == op_code::compare_and_set) {
+    made.ends_batch = bytes.expects_tables();
+    const std::string label = made.ends_batch ? ddata::encoded_label(*target.values->label) : "";
+    made.bytes = ddata::comparison_fields{.key = bytes.key(),
+                                          .has_expected = arguments.expected != nullptr,
+                                          .has_desired = has_value,
+                                          .expected = bytes.expected(),
+                                          .desired = bytes.value(),
+                                          .expected_label = label}
+                     .bytes();
+  } else if (made.code != op_code::enqueue) {
+    made.bytes = ddata::encoded({.code = code, .key = bytes.key()});
+  } else if (arguments.wait > duration()) {
+    made.bytes = bytes.value();
+  } else {
+    made.bytes = ddata::claim_fields{.element = bytes.value()}.bytes(made.code);
   }
   if (arguments.key != nullptr) {
-    made.shard = made.target->shard_of_key(fields.key);
+    made.shard = target.shard_of_key(bytes.key());
   }
-  made.bytes = ddata::encoded(fields);
   return {};
+}
+
+// Null if the times are possible.
+const char* flaw_of_times(const ddata::structure& target, const data_arguments& arguments) {
+  if (arguments.lifetime <= duration()) {
+    return "lifetime must be positive";
+  }
+  if (arguments.wait > duration() && target.capacity == 0) {
+    return "wait has no effect without a capacity; to postpone the element, use delay";
+  }
+  return ddata::flaw_of_delay(arguments.delay);
+}
+
+void add_terms(ddata::operation& made, const data_arguments& arguments) {
+  const bool adds_elements = made.code == op_code::enqueue || made.code == op_code::retry_failed;
+  const ddata::terms_fields terms{
+      arguments.lifetime == duration::max() ? arguments.delay : arguments.lifetime,
+      adds_elements ? made.target->capacity : 0};
+  made.bytes.insert(0,
+                    made.code >= op_code::expire ? terms.bytes() : made.target->prefix_of(terms));
 }
 
 }  // namespace
@@ -152,6 +197,14 @@ std::shared_ptr<ddata::grant_owner> data_handle::new_owner() const {
   return std::make_shared<ddata::grant_owner>(structure_);
 }
 
+data_handle data_handle::failed() const {
+  const structure_options options{.timeout = structure_->timeout,
+                                  .drops_unknown_fields = structure_->drops_unknown_fields,
+                                  .reserve_for = structure_->reserve_for};
+  return {structure_->port,
+          {data_kind::failed_queue, name(), &options, nullptr, structure_->values}};
+}
+
 ask_state* data_handle::begin(data_call function, const data_reply& reply,
                               const data_arguments& arguments) const {
   if (function == data_call::reserve || function == data_call::hold ||
@@ -165,9 +218,21 @@ ask_state* data_handle::begin(data_call function, const data_reply& reply,
                                 .wait = arguments.wait});
   }
   const ddata::structure& target = *structure_;
-  ddata::submission added{{structure_, op_code_of(function, target.kind()), target.home}};
+  ddata::submission added{
+      {.target = structure_, .code = op_code_of(function, target.kind()), .shard = target.home}};
   ddata::operation& made = added.content;
   const std::string excess = encode(made, arguments);
+  const char* flaw = nullptr;
+  if (arguments.lifetime != duration::max() || made.code == op_code::expire ||
+      target.kind() >= data_kind::queue) {
+    flaw = flaw_of_times(target, arguments);
+    if (arguments.wait > duration() && flaw == nullptr && excess.empty()) {
+      return ddata::submit_claim(
+          structure_, reply, {.call = function, .wait = arguments.wait, .delay = arguments.delay},
+          std::move(made.bytes));
+    }
+    add_terms(made, arguments);
+  }
   if (target.keys != nullptr && arguments.key == nullptr) {
     made.whole = std::make_shared<ddata::gathering>(arguments.cursor);
   }
@@ -175,18 +240,21 @@ ask_state* data_handle::begin(data_call function, const data_reply& reply,
   made.reply = ddata::open_reply(ask);
   if (!excess.empty()) {
     made.reply.fail(errc::too_large, excess);
-  } else if (target.port->charge(made.reply, made.bytes.size())) {
+  } else if (flaw != nullptr) {
+    made.reply.fail(errc::bad_argument, flaw);
+  } else if (target.port->charge(made)) {
     target.port->submit(added);
   }
   return ask;
 }
 
-future<bool> end_grant(const std::shared_ptr<ddata::grant_owner>& owner, data_call function) {
+future<bool> end_grant(const std::shared_ptr<ddata::grant_owner>& owner, data_call function,
+                       duration delay) {
   if (owner == nullptr) {
     throw error(errc::already_taken, "the lock or reservation has been moved to another object");
   }
   return ask_access::make<future<bool>>(
-      owner->end_oldest(function, data_reply_of<bool, &number_in<bool>>));
+      owner->end_oldest(function, data_reply_of<bool, &number_in<bool>>, delay));
 }
 
 void throw_other_value(const wire::type_label& stored, const wire::type_label& expected) {

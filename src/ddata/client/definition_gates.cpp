@@ -13,8 +13,17 @@ namespace {
 // A program may use ever new names. A forgotten definition is checked again.
 constexpr std::size_t checked_definitions_max = 65'536;
 
+bool may_add_entry(const operation& next) {
+  if (next.code != op_code::compare_and_set) {
+    return next.code == op_code::put;
+  }
+  const auto wanted = comparison_fields::from(record_reader(next.body()).next());
+  return wanted.has_desired && !wanted.has_expected;
+}
+
 }  // namespace
 
+// `destroy` needs no check: it is the way to another definition.
 void definition_gates::pass(operation&& next) {
   if (next.target != last_passed_) {
     const structure& target = *next.target;
@@ -22,17 +31,29 @@ void definition_gates::pass(operation&& next) {
       open->second.push_back(std::move(next));
       return;
     }
-    if (const auto known = checked_.find(target.id);
-        known == checked_.end() || known->second != target.definition) {
-      last_passed_ = nullptr;
-      lanes_->add({next.target, op_code::define, target.home, encoded({code_of(op_code::define)})});
+    const auto known = checked_.find(target.id);
+    const bool is_confirmed = known != checked_.end() && known->second == target.definition;
+    target.is_confirmed.store(is_confirmed, std::memory_order_relaxed);
+    last_passed_ = is_confirmed ? next.target : nullptr;
+    if (!is_confirmed && next.code != op_code::destroy) {
+      const op_code check = may_add_entry(next) ? op_code::define : op_code::size;
+      lanes_->add({.target = next.target,
+                   .code = check,
+                   .is_check = true,
+                   .is_late = true,
+                   .shard = target.home,
+                   .bytes = encoded({code_of(check)})});
       waiting_[target.id].push_back(std::move(next));
       return;
     }
-    last_passed_ = next.target;
   }
+  add_to_lanes(std::move(next));
+}
+
+void definition_gates::add_to_lanes(operation&& next) {
   if (next.code == op_code::destroy) {
-    forget(*next.target);
+    checked_.erase(next.target->id);
+    last_passed_ = nullptr;
   }
   if (const std::shared_ptr<gathering> whole = next.whole) {
     whole->begin(std::move(next), *lanes_);
@@ -41,15 +62,13 @@ void definition_gates::pass(operation&& next) {
   }
 }
 
-void definition_gates::forget(const structure& target) {
-  checked_.erase(target.id);
-  last_passed_ = nullptr;
-}
-
-void definition_gates::receive(const structure& target, const record& reply) {
+void definition_gates::receive(const operation& check, const record& reply) {
+  const structure& target = *check.target;
   auto waited = waiting_.extract(target.id);
   const bool has_failed = reply.code == code_of(reply_code::failed);
-  if (!has_failed) {
+  // An owner of release 0.3 shows a definition only by its entries.
+  const bool exists = check.code == op_code::define || reply.count != 0 || reply.number != 0;
+  if (!has_failed && exists) {
     if (checked_.size() >= checked_definitions_max) {
       checked_.clear();
     }
@@ -59,14 +78,27 @@ void definition_gates::receive(const structure& target, const record& reply) {
   if (waited.empty()) {
     return;
   }
-  const bool is_refused = has_failed && !target.adopt_key_schema(reply.value);
+  // Both results hold only until an operation may have changed the definition.
+  bool is_refused = has_failed && !target.adopt_key_schema(reply.value);
+  bool is_absent = !has_failed && !exists;
   for (operation& each : waited.mapped()) {
-    if (is_refused && each.target->definition == target.definition) {
+    const bool is_same = each.target->definition == target.definition;
+    is_refused = is_refused && each.code != op_code::destroy;
+    is_absent = is_absent && !may_add_entry(each);
+    if (is_refused && is_same) {
       each.fail(failure_in(reply.number), reply.value);
+    } else if (is_absent) {
+      add_to_lanes(std::move(each));
     } else {
       pass(std::move(each));
     }
   }
+}
+
+bool definition_gates::has_early() const noexcept {
+  return std::ranges::any_of(waiting_, [](const auto& each) {
+    return !std::ranges::all_of(each.second, &operation::is_late);
+  });
 }
 
 duration definition_gates::expire(duration now,

@@ -2,6 +2,9 @@
 /// Checks the definition of a map or set in its home shard, before the first operation of this
 /// node. Otherwise a handle with another key type could write to a shard that has no part of the
 /// map yet.
+///
+/// Only an operation that may add an entry stores the definition. The others check it with a read,
+/// again and again while the map does not exist.
 #pragma once
 
 #include <cstdint>
@@ -22,10 +25,12 @@ class definition_gates {
 
   /// Adds the operation to the lanes, now or after the check.
   void pass(operation&& next);
-  /// The reply to a `define`.
-  void receive(const structure& target, const record& reply);
+  /// The reply to an operation with `is_check`.
+  void receive(const operation& check, const record& reply);
 
   [[nodiscard]] bool has_waiting() const noexcept { return !waiting_.empty(); }
+  /// Whether an operation without `is_late` waits.
+  [[nodiscard]] bool has_early() const noexcept;
   /// Returns the next deadline.
   [[nodiscard]] duration expire(duration now,
                                 const std::function<std::string(std::uint32_t shard)>& reason);
@@ -33,11 +38,11 @@ class definition_gates {
   void reset(errc failure, std::string_view reason);
 
  private:
-  void forget(const structure& target);
+  void add_to_lanes(operation&& next);
 
   batch_lanes* lanes_;
   std::map<std::string, std::string> checked_;            // definitions, by id
-  std::map<std::string, std::deque<operation>> waiting_;  // by id, while a `define` is open
+  std::map<std::string, std::deque<operation>> waiting_;  // by id, while a check is open
   structure_ptr last_passed_;                             // saves the lookups
 };
 

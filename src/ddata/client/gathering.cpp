@@ -20,14 +20,13 @@ void gathering::begin(operation&& whole, batch_lanes& lanes) {
   // An earlier definition may have had more parts.
   missing_ = whole.code == op_code::destroy ? lanes.size() : whole.target->parts;
   for (std::uint32_t part = 0; part < missing_; ++part) {
-    lanes.add({whole.target,
-               whole.code,
-               whole.target->shard_of_part(part),
-               whole.bytes,
-               {},
-               whole.deadline,
-               0,
-               whole.whole});
+    lanes.add({.target = whole.target,
+               .code = whole.code,
+               .is_late = whole.is_late,
+               .shard = whole.target->shard_of_part(part),
+               .bytes = whole.bytes,
+               .deadline = whole.deadline,
+               .whole = whole.whole});
   }
 }
 
@@ -41,9 +40,9 @@ void gathering::continue_page(operation&& part, batch_lanes& lanes) {
     return;
   }
   part.shard = target.shard_of_part(cursor_.part_);
-  part.bytes = encoded({code_of(op_code::page), page_entries_max - sum_,
-                        page_bytes_max - entries_.size(), cursor_.last_key_ ? 1U : 0U,
-                        cursor_.last_key_ ? *cursor_.last_key_ : std::string_view()});
+  part.bytes =
+      page_fields{page_entries_max - sum_, page_bytes_max - entries_.size(), cursor_.last_key_}
+          .bytes();
   lanes.add(std::move(part));
 }
 

@@ -16,6 +16,8 @@ namespace {
 constexpr std::size_t name_bytes_max = 256;
 constexpr std::size_t shown_name_bytes_max = 48;  // the text of an error also needs a reason
 constexpr std::uint32_t shards_max = 4096;
+// A shorter reservation would end before its consumer could acknowledge it.
+constexpr duration reserve_for_min = duration::milliseconds(10);
 
 // FNV-1a, whose low bits are weak, and the finalizer of SplitMix64.
 std::uint32_t hash_below(std::string_view text, std::uint32_t bound) noexcept {
@@ -58,6 +60,17 @@ void check_definition(const detail::data_definition& definition, const std::stri
   if (definition.kind == data_kind::semaphore && definition.permits == 0) {
     refuse(errc::bad_argument, "permits", "is 0; a semaphore needs at least one");
   }
+  const char* const of_queues = options.capacity != 0               ? "capacity"
+                                : options.reserve_for != duration() ? "reserve_for"
+                                : options.attempts_max != 0         ? "attempts_max"
+                                                                    : nullptr;
+  if (of_queues != nullptr && definition.kind != data_kind::queue &&
+      definition.kind != data_kind::failed_queue) {
+    refuse(errc::bad_argument, of_queues, "has no effect; only a queue has this option");
+  }
+  if (options.reserve_for != duration() && options.reserve_for < reserve_for_min) {
+    refuse(errc::bad_argument, "reserve_for", "must be at least 10 ms, or 0 for no limit");
+  }
 }
 
 }  // namespace
@@ -67,8 +80,9 @@ std::uint32_t home_of(std::string_view name, std::uint32_t num_shards) noexcept 
 }
 
 std::string_view name_of(data_kind kind) noexcept {
-  constexpr std::array<std::string_view, 8> names{"structure", "counter", "map",       "set",
-                                                  "queue",     "lock",    "semaphore", "barrier"};
+  constexpr std::array<std::string_view, 9> names{"structure", "counter", "map",
+                                                  "set",       "queue",   "lock",
+                                                  "semaphore", "barrier", "failed_queue"};
   return names[code_of(kind) < names.size() ? code_of(kind) : 0];
 }
 
@@ -80,19 +94,22 @@ structure::structure(std::shared_ptr<client_port> client, const detail::data_def
       timeout(defined.options->timeout),
       permits(defined.permits),
       num_shards(port->settings().num_shards),
-      drops_unknown_fields(defined.options->drops_unknown_fields) {
+      drops_unknown_fields(defined.options->drops_unknown_fields),
+      capacity(defined.options->capacity),
+      reserve_for(defined.options->reserve_for),
+      attempts_max(defined.options->attempts_max) {
   check_definition(defined, subject);
   id = static_cast<char>(defined.kind) + std::string(defined.name);
   home = home_of(defined.name, num_shards);
   const std::string label = values == nullptr ? "" : encoded_label(*values->label);
-  record selected{.code = code_of(op_code::select), .key = id, .value = label};
+  selection_fields selected{id, label};
   if (keys != nullptr) {
     parts = std::min(defined.options->shards, num_shards);
-    selected.count = defined.options->shards;
-    selected.other = keys->label->description;
-    definition = encoded({.count = selected.count, .other = selected.other});
+    selected.shards = defined.options->shards;
+    selected.key_schema = keys->label->description;
+    definition = encoded({.count = selected.shards, .other = selected.key_schema});
   }
-  selection = encoded(selected);
+  selection = selected.bytes();
   if (defined.kind == data_kind::barrier) {
     const party_name& chosen = defined.options->party;
     party = chosen.empty() ? std::string_view(port->settings().address) : chosen.view();
@@ -102,8 +119,8 @@ structure::structure(std::shared_ptr<client_port> client, const detail::data_def
 // Shards compare schemas as bytes, because each release must replay their logs with one result.
 bool structure::adopt_key_schema(std::string_view refusal) const {
   constexpr std::string_view prefix = "its keys are ";
-  record selected = record_reader(selection).next();
-  const std::string suffix = ", not " + std::string(selected.other);
+  selection_fields selected = selection_fields::from(record_reader(selection).next());
+  const std::string suffix = ", not " + std::string(selected.key_schema);
   if (keys == nullptr || !refusal.starts_with(prefix) || !refusal.ends_with(suffix)) {
     return false;
   }
@@ -111,20 +128,28 @@ bool structure::adopt_key_schema(std::string_view refusal) const {
       refusal.substr(prefix.size(), refusal.size() - prefix.size() - suffix.size());
   const std::string_view own = keys->label->description;
   const wire::respelled_text found = wire::respell({own, keys->spelled}, stored);
-  if (found.text != own || stored == selected.other) {
+  if (found.text != own || stored == selected.key_schema) {
     return false;
   }
   if (found.is_assumed) {
     wire::warn_of_assumed(own, stored);
   }
-  selected.other = stored;
-  definition = encoded({.count = selected.count, .other = stored});
-  selection = encoded(selected);
+  selected.key_schema = stored;
+  definition = encoded({.count = selected.shards, .other = stored});
+  selection = selected.bytes();
   return true;
 }
 
 std::uint32_t structure::shard_of_key(std::string_view key) const noexcept {
   return shard_of_part(hash_below(key, parts));
+}
+
+std::string_view operation::body() const {
+  record_reader reader(bytes);
+  if (has_terms()) {
+    (void)reader.next();
+  }
+  return std::string_view(bytes).substr(reader.last_bytes().size());
 }
 
 void operation::fail(errc failure, std::string_view reason) noexcept {

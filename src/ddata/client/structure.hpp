@@ -2,6 +2,7 @@
 /// A structure as its handles know it, and the operations that they submit to the client.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -9,7 +10,7 @@
 
 #include "casty/ddata/detail/data_handle.hpp"
 #include "ddata/client/open_reply.hpp"
-#include "ddata/format/operations.hpp"
+#include "ddata/format/fields.hpp"
 
 namespace casty::ddata {
 
@@ -28,9 +29,14 @@ struct structure {
     return (home + part) % num_shards;
   }
   [[nodiscard]] std::uint32_t shard_of_key(std::string_view key) const noexcept;
-  /// Continues with the schema of the keys that a refusal of `define` names, if that is the
+  /// Continues with the schema of the keys that a refusal of the home shard names, if that is the
   /// handle's schema in the spelling of another compiler.
   [[nodiscard]] bool adopt_key_schema(std::string_view refusal) const;
+  /// The bytes that precede an operation. They are empty without a time or a limit, so that release
+  /// 0.3 can run it.
+  [[nodiscard]] std::string prefix_of(const terms_fields& terms) const {
+    return terms.empty() && kind() != data_kind::failed_queue ? std::string() : terms.bytes();
+  }
 
   std::shared_ptr<client_port> port;
   std::string id;
@@ -47,6 +53,11 @@ struct structure {
   std::uint32_t home = 0;
   std::uint32_t parts = 1;
   bool drops_unknown_fields;
+  std::uint64_t capacity;
+  duration reserve_for;
+  std::uint32_t attempts_max;
+  /// Until the home shard has confirmed the definition, all operations wait for that shard.
+  mutable std::atomic<bool> is_confirmed = false;
 };
 using structure_ptr = std::shared_ptr<const structure>;
 
@@ -57,26 +68,38 @@ using structure_ptr = std::shared_ptr<const structure>;
 struct operation {
   /// Fails the future of the operation, or of the whole that it is a part of.
   void fail(errc failure, std::string_view reason) noexcept;
+  [[nodiscard]] bool has_terms() const noexcept {
+    return bytes[0] == static_cast<char>(op_code::terms);
+  }
+  /// Its record, without the terms.
+  [[nodiscard]] std::string_view body() const;
 
   structure_ptr target;
   op_code code = {};
+  bool is_check = false;    // of a definition
+  bool ends_batch = false;  // it needs a second step, which later operations must not overtake
+  bool is_late = false;     // the termination does not wait for it
   std::uint32_t shard = 0;
-  std::string bytes = {};  // its record
+  std::string bytes = {};
   open_reply reply = {};
   duration deadline = duration::max();
   std::uint64_t claim = 0;
   std::shared_ptr<gathering> whole = {};  // of an operation that visits several shards
 };
 
-/// Begins or ends a claim. The client encodes such an operation, because it numbers the claims.
+/// Begins or ends a claim. The client encodes the operation; `operation::bytes` has the element of
+/// an `enqueue`, and `operation::claim` the number of a claim that begins or is abandoned.
 struct claim_request {
+  enum class action : std::uint8_t { begin, abandon, end_oldest, end_owner };
+
+  action wanted = action::begin;
   data_call call = {};
-  bool ends_owner = false;  // replaces `call`
   std::uint64_t owner_id = 0;
   std::weak_ptr<grant_owner> owner = {};
   std::shared_ptr<grant_owner> new_owner = {};  // becomes a part of the result
   std::uint32_t count = 0;
   duration wait = {};
+  duration delay = {};
 };
 
 struct submission {

@@ -19,68 +19,63 @@ namespace casty::ddata {
 
 using detail::data_kind;
 
-/// Each comment names the fields of the record, and after the arrow the result.
+/// Members from this level on know `terms`, and store times.
+inline constexpr std::uint8_t level_of_terms = 7;
+
+/// Each comment names the fields, and after the arrow the result. `fields.hpp` has the structs.
 enum class op_code : std::uint8_t {
-  /// Chooses the structure of the next operations, and has no reply. key: its id; value: the label
-  /// of the handle's values; count: `shards` of a map or set; other: the schema of its keys.
-  select = 1,
+  // Prefixes, which have no reply.
+  select = 1,  ///< `selection_fields`: the structure of the next operations
+  terms = 8,   ///< `terms_fields`: a time and a limit for the next operation
 
   // Reads.
   counter_get = 2,  ///< -> number
   get = 3,          ///< key -> value or absent
   contains = 4,     ///< key -> number
-  size = 5,         ///< -> number
-  /// number: most entries; count: most bytes; mark: 1 to begin after `key` -> a value that has a
-  /// record for each entry (key; value; other: label), with the number 1 if more entries follow
+  size = 5,         ///< -> number; the count is 1 if the shard has a definition of the map or set
+  /// `page_fields` -> a value that has a record for each entry (key; value; other: label), with the
+  /// number 1 if more entries follow
   page = 6,
   peek = 7,  ///< -> value or absent
 
   // Changes.
-  counter_add = 32,       ///< number: zigzag -> the new value
+  counter_add = 32,       ///< number: the amount, as zigzag -> the new value
   counter_subtract = 33,  ///< the same
   define = 34,            ///< stores the definition of a map or set, or checks it
-  put = 35,               ///< key, value; number: `put_flags` -> whether the key is new
+  put = 35,               ///< `put_fields` -> whether the key is new
   erase = 36,             ///< key -> whether it existed
-  /// key; number: `cas_flags`; value: desired; other: a record with the expected value, and its
-  /// label as the key -> whether it matched; the stored value if that has another label
+  /// `comparison_fields` -> whether it matched; the stored value if that has another label
   compare_and_set = 37,
   destroy = 38,  ///< -> whether it had content
-  enqueue = 39,  ///< value -> the size
-  /// number: claim; mark: `claim_flags` -> a value with the number 1 if it is reserved, absent, or
-  /// queued
+  enqueue = 39,  ///< `claim_fields`, with a claim only if it may wait -> the size, or queued
+  /// `claim_fields` -> absent, queued, or a value. Its number is 0 if the element was removed, and
+  /// else 1 + its counted attempts.
   take = 40,
-  acquire = 41,  ///< number: claim; count: permits; mark: `claim_flags` -> ticket, absent or queued
-  arrive = 42,   ///< number: claim; count: parties; key: the party -> done or queued
-  end = 43,      ///< number: claim -> `claim_state`
+  acquire = 41,  ///< `claim_fields` -> ticket, absent or queued
+  arrive = 42,   ///< `claim_fields` -> done or queued
+  end = 43,      ///< `end_fields` -> `claim_state`
   ack = 44,      ///< the same, but a reserved element does not return
+
+  // Changes that always have `terms`.
+  expire = 45,        ///< key, unless it is a counter -> whether it exists
+  extend = 46,        ///< `end_fields` -> `claim_state`
+  fail_first = 47,    ///< -> whether there was an element
+  retry_failed = 48,  ///< number: most elements -> the number of moved ones
 };
 
+[[nodiscard]] constexpr bool is_prefix(op_code code) noexcept {
+  return code == op_code::select || code == op_code::terms;
+}
 [[nodiscard]] constexpr bool is_read(op_code code) noexcept {
   return code >= op_code::counter_get && code <= op_code::peek;
 }
 [[nodiscard]] constexpr bool is_change(op_code code) noexcept {
-  return code >= op_code::counter_add && code <= op_code::ack;
+  return code >= op_code::counter_add && code <= op_code::retry_failed;
 }
 /// Whether the operation may have to run again: its batch may be read-only, or its reply large.
 [[nodiscard]] constexpr bool may_run_again(op_code code) noexcept {
   return is_read(code) || code == op_code::take || code == op_code::compare_and_set;
 }
-
-namespace put_flags {
-/// The operation fails if the stored value has fields that the label of the handle lacks.
-inline constexpr std::uint64_t keeps_unknown_fields = 1;
-}  // namespace put_flags
-
-namespace cas_flags {
-inline constexpr std::uint64_t has_expected = 1;
-inline constexpr std::uint64_t has_desired = 2;
-}  // namespace cas_flags
-
-namespace claim_flags {
-inline constexpr std::uint64_t may_wait = 1;
-/// An element with the label of the handle is removed at once. Any other one is reserved.
-inline constexpr std::uint64_t removes = 2;
-}  // namespace claim_flags
 
 /// The state in which `end` or `ack` has found a claim.
 enum class claim_state : std::uint8_t { unknown, waiting, granted };
@@ -117,6 +112,13 @@ struct session_id {
 /// The id of a structure is the byte of its kind, and its name.
 [[nodiscard]] inline data_kind kind_in(std::string_view id) noexcept {
   return static_cast<data_kind>(id.empty() ? 0 : id.front());
+}
+[[nodiscard]] inline bool is_queue(std::string_view id) noexcept {
+  return kind_in(id) == data_kind::queue || kind_in(id) == data_kind::failed_queue;
+}
+/// The failed elements of a queue have its name, and so its shard.
+[[nodiscard]] inline std::string failed_id_of(std::string_view queue) {
+  return static_cast<char>(data_kind::failed_queue) + std::string(queue.substr(1));
 }
 
 }  // namespace casty::ddata

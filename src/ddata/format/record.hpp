@@ -3,11 +3,13 @@
 /// checkpoints are sequences of records. Decision 68 has the formats.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
 
+#include "casty/core/duration.hpp"
 #include "casty/wire/codec.hpp"
 
 namespace casty::ddata {
@@ -65,6 +67,15 @@ class record_reader {
 ///
 /// @throws  `casty::error` with corrupt.
 [[nodiscard]] wire::type_label label_in(std::string_view bytes);
+
+/// Times are nanoseconds, and never negative.
+[[nodiscard]] constexpr std::uint64_t number_of(duration time) noexcept {
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(time.count(), 0));
+}
+[[nodiscard]] constexpr duration time_in(std::uint64_t number) noexcept {
+  return duration::nanoseconds(
+      static_cast<std::int64_t>(std::min<std::uint64_t>(number, INT64_MAX)));
+}
 
 /// Small negative numbers become small varints.
 [[nodiscard]] constexpr std::uint64_t zigzag(std::int64_t number) noexcept {

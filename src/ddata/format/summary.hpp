@@ -50,7 +50,7 @@ void summarize(shard_summary& to, const Table& table, const Describe& describe) 
       ++each;
     } else {
       to.cut_kinds.push_back(code_of(kind));
-      each = kind >= data_kind::barrier
+      each = kind >= data_kind::failed_queue
                  ? table.end()
                  : table.lower_bound(std::string(1, static_cast<char>(code_of(kind) + 1)));
     }

@@ -1,17 +1,10 @@
 #include "ddata/shard/claim_table.hpp"
 
 #include <algorithm>
-#include <set>
 
 #include "core/check.hpp"
 
 namespace casty::ddata {
-
-namespace {
-
-bool is_queue(std::string_view id) noexcept { return kind_in(id) == data_kind::queue; }
-
-}  // namespace
 
 std::uint64_t claim_table::next_ticket() noexcept {
   last_ticket_ = std::max(last_ticket_ + 1, epoch_ << ticket_bits);
@@ -27,7 +20,7 @@ claim_table::structure_ref claim_table::open(std::string_view id) {
 
 void claim_table::close_if_unused(structure_ref structure) {
   const contended& content = structure->second;
-  if (content.waiters.empty() && content.holders.empty() && content.elements.empty()) {
+  if (content.waiters.empty() && content.producers.empty() && content.load() == 0) {
     structures_.erase(structure);
   }
 }
@@ -53,9 +46,7 @@ void claim_table::grant(claim_ref waiter) {
   contended& content = granted.structure->second;
   content.holders.insert(content.waiters.extract(granted.position));
   if (is_queue(granted.structure->first)) {
-    auto first = content.elements.extract(content.elements.begin());
-    granted.grant = first.key();
-    granted.element = std::move(first.mapped());
+    reserve_first(granted);
   } else {
     CASTY_CHECK(content.holders.size() <= content.count,
                 "the holders of a lock or semaphore do not exceed its permits");
@@ -63,187 +54,178 @@ void claim_table::grant(claim_ref waiter) {
   }
 }
 
-void claim_table::notify(const claim_id& id, std::uint64_t ticket) {
-  notices_[{id.session, ticket}] = id.number;
+bool claim_table::is_granted(const session_id& session, std::uint64_t number) const {
+  const auto found = claims_.find({session, number});
+  return found != claims_.end() && found->second.grant != 0;
+}
+
+void claim_table::notify(const claim_id& id, std::uint64_t ticket,
+                         std::optional<std::uint64_t> size) {
+  notices_[{id.session, ticket}] = {id.number, size};
 }
 
 void claim_table::serve(structure_ref structure) {
-  while (!structure->second.waiters.empty() && can_grant(structure)) {
-    const auto waiter = claims_.find(structure->second.waiters.begin()->second);
-    grant(waiter);
-    notify(waiter->first, is_queue(structure->first) ? next_ticket() : waiter->second.grant);
-  }
+  do {
+    while (!structure->second.waiters.empty() && can_grant(structure)) {
+      const auto waiter = claims_.find(structure->second.waiters.begin()->second);
+      grant(waiter);
+      notify(waiter->first, is_queue(structure->first) ? next_ticket() : waiter->second.grant);
+    }
+  } while (admit_producer(structure));
   close_if_unused(structure);
 }
 
-void claim_table::remove(claim_ref ended, bool returns_element) {
+void claim_table::serve_changed() {
+  for (const std::string& id : changed_) {
+    serve(open(id));
+  }
+  changed_.clear();
+}
+
+void claim_table::remove(claim_ref ended) {
   claim& removed = ended->second;
   contended& content = removed.structure->second;
   if (removed.grant == 0) {
     content.waiters.erase(removed.position);
+    content.producers.erase(removed.position);
     if (const auto party = content.parties.find(removed.party);
         party != content.parties.end() && --party->second == 0) {
       content.parties.erase(party);
     }
   } else {
     content.holders.erase(removed.position);
-    if (is_queue(removed.structure->first) && returns_element) {
-      content.elements.emplace(removed.grant, std::move(removed.element));
-    } else if (is_queue(removed.structure->first)) {
+    if (is_queue(removed.structure->first)) {
+      set_deadline(removed, {});
       bytes_ -= removed.element.bytes.size() + element_overhead;
     }
   }
   claims_.erase(ended);
 }
 
-void claim_table::apply(const session_id& session, const record& selection, const record& operation,
-                        std::string& replies) {
-  const claim_id id{session, operation.number};
-  const auto code = static_cast<op_code>(operation.code);
-  if (code == op_code::take || code == op_code::acquire || code == op_code::arrive) {
-    begin_claim(id, selection, operation, replies);
-  } else if (code != op_code::end && code != op_code::ack) {
-    apply_to_queue(selection, operation, replies);
-  } else if (const auto found = claims_.find(id); found == claims_.end()) {
-    reply_with(replies, reply_code::done, code_of(claim_state::unknown));
+void claim_table::release(claim_ref ended, end_reason reason, duration delay) {
+  claim& released = ended->second;
+  if (released.grant == 0 || !is_queue(released.structure->first)) {
+    remove(ended);
   } else {
-    const structure_ref structure = found->second.structure;
-    reply_with(replies, reply_code::done,
-               code_of(found->second.grant == 0 ? claim_state::waiting : claim_state::granted));
-    remove(found, code == op_code::end);
-    serve(structure);
+    return_element(released, reason, delay);
+    claims_.erase(ended);
   }
 }
 
-void claim_table::begin_claim(const claim_id& id, const record& selection, const record& operation,
-                              std::string& replies) {
-  const data_kind kind = kind_in(selection.key);
-  const op_code expected = kind == data_kind::queue     ? op_code::take
-                           : kind == data_kind::barrier ? op_code::arrive
+void claim_table::apply(const session_id& session, const selection_fields& selection,
+                        const record& operation, const terms_fields& terms, std::string& replies) {
+  const auto code = static_cast<op_code>(operation.code);
+  const claim_fields wanted = claim_fields::from(operation);
+  const request asked{code, {session, wanted.claim}, selection, terms, replies};
+  if (code == op_code::take || code == op_code::acquire || code == op_code::arrive) {
+    begin_claim(asked, wanted);
+  } else if (code == op_code::end || code == op_code::ack || code == op_code::extend) {
+    end_claim(asked, end_fields::from(operation).reason);
+  } else {
+    apply_to_queue(asked, operation);
+  }
+  serve_changed();
+}
+
+void claim_table::end_claim(const request& asked, end_reason reason) {
+  const auto found = claims_.find(asked.id);
+  if (found == claims_.end()) {
+    reply_with(asked.replies, reply_code::done, code_of(claim_state::unknown));
+    return;
+  }
+  const structure_ref structure = found->second.structure;
+  reply_with(asked.replies, reply_code::done,
+             code_of(found->second.grant == 0 ? claim_state::waiting : claim_state::granted));
+  if (asked.code == op_code::ack) {
+    remove(found);
+  } else if (asked.code == op_code::end) {
+    release(found, reason, asked.terms.time);
+  } else if (found->second.deadline != duration() && asked.terms.has_time()) {
+    set_deadline(found->second, now_ + asked.terms.time);
+  }
+  serve(structure);
+}
+
+void claim_table::begin_claim(const request& asked, const claim_fields& wanted) {
+  std::string& replies = asked.replies;
+  const bool is_barrier = kind_in(asked.selection.id) == data_kind::barrier;
+  const op_code expected = is_queue(asked.selection.id) ? op_code::take
+                           : is_barrier                 ? op_code::arrive
                                                         : op_code::acquire;
-  if (operation.code != code_of(expected) || operation.count > UINT32_MAX || claims_.contains(id) ||
-      operation.key.empty() == (kind == data_kind::barrier)) {
+  if (asked.code != expected || wanted.count > UINT32_MAX || wanted.claim == 0 ||
+      claims_.contains(asked.id) || wanted.party.empty() == is_barrier) {
     reply_with(replies, errc::bad_argument, "the claim is not valid");
     return;
   }
-  const auto structure = open(selection.key);
+  const auto structure = open(asked.selection.id);
   contended& content = structure->second;
   if (content.waiters.empty() && content.holders.empty()) {
-    content.count = static_cast<std::uint32_t>(operation.count);
+    content.count = static_cast<std::uint32_t>(wanted.count);
   }
-  if (content.count != operation.count) {
+  if (content.count != wanted.count) {
     reply_with(replies, errc::bad_argument,
                "others use it with " + std::to_string(content.count) +
-                   (kind == data_kind::barrier ? " parties, not " : " permits, not ") +
-                   std::to_string(operation.count));
-  } else if (kind == data_kind::barrier) {
-    arrive(id, structure, operation, replies);
+                   (is_barrier ? " parties, not " : " permits, not ") +
+                   std::to_string(wanted.count));
+  } else if (is_barrier) {
+    arrive(asked, structure, wanted.party);
   } else if (can_grant(structure)) {
-    const auto holder = add_waiter(structure, id, ++last_position_);
+    const auto holder = add_waiter(structure, asked.id, ++last_position_);
+    holder->second.terms = asked.terms;
     grant(holder);
-    take_granted(holder, selection, operation, replies);
-  } else if ((operation.mark & claim_flags::may_wait) != 0) {
-    add_waiter(structure, id, ++last_position_);
+    reply_with_grant(asked, holder, wanted.removes);
+  } else if (wanted.may_wait) {
+    add_waiter(structure, asked.id, ++last_position_)->second.terms = asked.terms;
     reply_with(replies, reply_code::queued);
   } else {
     reply_with(replies, reply_code::absent);
   }
-  close_if_unused(structure);
+  serve(structure);
 }
 
-void claim_table::take_granted(claim_ref holder, const record& selection, const record& operation,
-                               std::string& replies) {
-  if (!is_queue(selection.key)) {
-    reply_with(replies, reply_code::done, holder->second.grant);
+void claim_table::reply_with_grant(const request& asked, claim_ref holder, bool removes) {
+  if (asked.code == op_code::acquire) {
+    reply_with(asked.replies, reply_code::done, holder->second.grant);
     return;
   }
-  const data_value& element = holder->second.element;
-  const std::string_view label = labels_->unless(selection.value, element);
-  const bool is_removed = (operation.mark & claim_flags::removes) != 0 && label.empty();
-  append(replies, {.code = code_of(reply_code::value),
-                   .number = is_removed ? 0U : 1U,
-                   .key = label,
-                   .value = element.bytes});
-  if (is_removed) {
-    remove(holder, false);
+  record reply = reservation_of(holder->second);
+  if (reply.key == asked.selection.label) {
+    reply.key = {};
+    reply.number = removes ? 0 : reply.number;
+  }
+  append(asked.replies, reply);
+  if (reply.number == 0) {
+    remove(holder);
   }
 }
 
-void claim_table::arrive(const claim_id& id, structure_ref structure, const record& operation,
-                         std::string& replies) {
+void claim_table::arrive(const request& asked, structure_ref structure, std::string_view party) {
   contended& content = structure->second;
-  const auto arrived = add_waiter(structure, id, ++last_position_, operation.key);
+  const auto arrived = add_waiter(structure, asked.id, ++last_position_, party);
   if (content.parties.size() < content.count) {
-    reply_with(replies, reply_code::queued);
+    reply_with(asked.replies, reply_code::queued);
     return;
   }
-  remove(arrived, false);
+  remove(arrived);
   while (!content.waiters.empty()) {
     const auto released = claims_.find(content.waiters.begin()->second);
     notify(released->first, next_ticket());
-    remove(released, false);
+    remove(released);
   }
-  reply_with(replies, reply_code::done);
-}
-
-void claim_table::apply_to_queue(const record& selection, const record& operation,
-                                 std::string& replies) {
-  if (!is_queue(selection.key)) {
-    reply_with(replies, errc::bad_argument, "the structure does not have this operation");
-    return;
-  }
-  const auto code = static_cast<op_code>(operation.code);
-  const auto queue = open(selection.key);
-  by_position<data_value>& elements = queue->second.elements;
-  if (code == op_code::enqueue) {
-    elements.emplace_hint(elements.end(), ++last_position_,
-                          data_value{std::string(operation.value), labels_->add(selection.value)});
-    bytes_ += operation.value.size() + element_overhead;
-    reply_with(replies, reply_code::done, elements.size());
-  } else if (code == op_code::size) {
-    reply_with(replies, reply_code::done, elements.size());
-  } else if (code == op_code::peek && elements.empty()) {
-    reply_with(replies, reply_code::absent);
-  } else if (code == op_code::peek) {
-    const data_value& first = elements.begin()->second;
-    append(replies, {.code = code_of(reply_code::value),
-                     .key = labels_->unless(selection.value, first),
-                     .value = first.bytes});
-  } else if (code == op_code::destroy) {
-    reply_with(replies, reply_code::done,
-               elements.empty() && queue->second.holders.empty() ? 0 : 1);
-    destroy_queue(queue);
-  } else {
-    reply_with(replies, errc::bad_argument, "the structure does not have this operation");
-  }
-  serve(queue);
-}
-
-// Consumers that wait stay.
-void claim_table::destroy_queue(structure_ref queue) {
-  contended& content = queue->second;
-  while (!content.holders.empty()) {
-    remove(claims_.find(content.holders.begin()->second), false);
-  }
-  for (const auto& [position, element] : std::exchange(content.elements, {})) {
-    bytes_ -= element.bytes.size() + element_overhead;
-  }
+  reply_with(asked.replies, reply_code::done);
 }
 
 // The structures are served last, so that the session gets no grant, and elements keep their order.
 void claim_table::end_claims(const session_id& session, bool ends_grants) {
-  std::set<std::string> changed;
   for (auto next = claims_.lower_bound({session, 0});
        next != claims_.end() && next->first.session == session;) {
     const auto each = next++;
     if (ends_grants || each->second.grant == 0) {
-      changed.insert(each->second.structure->first);
-      remove(each, true);
+      changed_.insert(each->second.structure->first);
+      release(each);
     }
   }
-  for (const std::string& id : changed) {
-    serve(structures_.find(id));
-  }
+  serve_changed();
 }
 
 void claim_table::end_waiters(const session_id& session) { end_claims(session, false); }
@@ -256,7 +238,7 @@ void claim_table::end_session(const session_id& session) {
 void claim_table::end_all(std::uint64_t epoch) {
   while (!claims_.empty()) {
     const structure_ref structure = claims_.begin()->second.structure;
-    remove(claims_.begin(), true);
+    release(claims_.begin(), end_reason::unused);
     close_if_unused(structure);
   }
   notices_.clear();
@@ -270,19 +252,17 @@ std::string claim_table::notices_for(const session_id& session, std::uint64_t se
        each != notices_.end() && each->first.first == session && replies.size() < reply_bytes_max;
        ++each) {
     const std::uint64_t ticket = each->first.second;
-    record notice{code_of(reply_code::absent), ticket, each->second, ticket};
-    // The claim of a released party has ended. So has that of a destroyed element.
-    if (const auto holder = claims_.find({session, each->second}); holder == claims_.end()) {
-      notice.number = 0;
-    } else if (is_queue(holder->second.structure->first)) {
-      notice.code = code_of(reply_code::value);
-      notice.number = 1;
-      notice.key = labels_->of(holder->second.element);
-      notice.value = holder->second.element.bytes;
-    } else {
-      notice.code = code_of(reply_code::done);
+    const notice& due = each->second;
+    // The claim of a released party has ended. So has that of a destroyed or expired reservation.
+    record reply{code_of(due.size ? reply_code::done : reply_code::absent), due.size.value_or(0)};
+    if (const auto holder = claims_.find({session, due.claim});
+        holder != claims_.end() && holder->second.grant != 0) {
+      reply = is_queue(holder->second.structure->first) ? reservation_of(holder->second)
+                                                        : record{code_of(reply_code::done), ticket};
     }
-    append(replies, notice);
+    reply.count = due.claim;
+    reply.mark = ticket;
+    append(replies, reply);
   }
   return replies;
 }

@@ -13,6 +13,12 @@ std::string claim_record(const session_id& session, std::uint64_t number) {
   return encoded({.number = session.cluster_id, .count = session.member, .mark = number});
 }
 
+void save_element(std::string& to, state_code code, std::uint64_t position,
+                  const data_value& element, std::string_view details) {
+  append(to,
+         {code_of(code), element.label, position, element.attempts, {}, element.bytes, details});
+}
+
 [[noreturn]] void throw_bad_claim() {
   throw error(errc::corrupt, "a claim or an element in a checkpoint does not fit its structure");
 }
@@ -20,25 +26,37 @@ std::string claim_record(const session_id& session, std::uint64_t number) {
 }  // namespace
 
 void claim_table::save(std::string& to) const {
+  const auto save_claims = [&](state_code code, const by_position<claim_id>& claims) {
+    for (const auto& [position, each] : claims) {
+      const claim& saved = claims_.at(each);
+      std::string details = claim_record(each.session, each.number);
+      if (!saved.terms.empty() || saved.element.attempts != 0) {
+        details += saved.terms.bytes();
+        append(details, {.number = number_of(saved.deadline), .count = saved.element.attempts});
+      }
+      append(to, {code_of(code), saved.element.label, position, saved.grant, saved.party,
+                  saved.element.bytes, details});
+    }
+  };
   append(to, {code_of(state_code::numbers), last_ticket_, last_position_});
   for (const auto& [id, content] : structures_) {
     append(to, {.code = code_of(state_code::contended), .count = content.count, .key = id});
     for (const auto& [position, element] : content.elements) {
-      append(to, {code_of(state_code::element), element.label, position, 0, {}, element.bytes});
+      save_element(to, state_code::element, position, element, {});
     }
-    for (const by_position<claim_id>* const claims : {&content.waiters, &content.holders}) {
-      for (const auto& [position, each] : *claims) {
-        const claim& saved = claims_.at(each);
-        append(to, {code_of(saved.grant == 0 ? state_code::waiter : state_code::holder),
-                    saved.element.label, position, saved.grant, saved.party, saved.element.bytes,
-                    claim_record(each.session, each.number)});
-      }
+    for (const auto& [position, each] : content.delayed) {
+      save_element(to, state_code::delayed, position, each.element,
+                   encoded({.number = number_of(each.until)}));
     }
+    save_claims(state_code::waiter, content.waiters);
+    save_claims(state_code::holder, content.holders);
+    save_claims(state_code::producer, content.producers);
   }
-  for (const auto& [notice, number] : notices_) {
+  for (const auto& [key, each] : notices_) {
     append(to, {.code = code_of(state_code::notice),
-                .mark = notice.second,
-                .other = claim_record(notice.first, number)});
+                .number = each.size ? *each.size + 1 : 0,
+                .mark = key.second,
+                .other = claim_record(key.first, each.claim)});
   }
 }
 
@@ -47,40 +65,66 @@ void claim_table::restore(const record& saved) {
   if (code == state_code::numbers) {
     last_ticket_ = saved.number;
     last_position_ = saved.count;
-    return;
-  }
-  if (code == state_code::contended) {
+  } else if (code == state_code::contended) {
     open(saved.key)->second.count = static_cast<std::uint32_t>(saved.count);
+  } else if (code == state_code::notice) {
+    const record named = record_reader(saved.other).next();
+    notify({{named.number, named.count}, named.mark}, saved.mark,
+           saved.number == 0 ? std::nullopt : std::optional(saved.number - 1));
+  } else if (structures_.empty() || saved.count > last_position_) {
+    throw_bad_claim();
+  } else if (code == state_code::element || code == state_code::delayed) {
+    restore_element(saved, std::prev(structures_.end()));
+  } else {
+    restore_claim(saved, std::prev(structures_.end()));
+  }
+}
+
+void claim_table::restore_element(const record& saved, structure_ref queue) {
+  contended& content = queue->second;
+  data_value element = labels_->restored(saved);
+  element.attempts = static_cast<std::uint32_t>(saved.mark);
+  bytes_ += saved.value.size() + element_overhead;
+  if (saved.code == code_of(state_code::element)) {
+    content.elements.emplace_hint(content.elements.end(), saved.count, std::move(element));
     return;
   }
-  const record named = code == state_code::element ? record() : record_reader(saved.other).next();
-  const claim_id id{{named.number, named.count}, named.mark};
-  if (code == state_code::notice) {
-    notify(id, saved.mark);
-    return;
-  }
-  if (structures_.empty() || saved.count > last_position_) {
+  const duration until = time_in(record_reader(saved.other).next().number);
+  if (!content.holders.empty() ||
+      !content.delayed.emplace(saved.count, delayed_element{until, std::move(element)}).second) {
     throw_bad_claim();
   }
-  const auto structure = std::prev(structures_.end());
+  deadlines_.emplace(std::pair(until, saved.count), queue);
+}
+
+void claim_table::restore_claim(const record& saved, structure_ref structure) {
+  const auto code = static_cast<state_code>(saved.code);
+  const bool is_holder = code == state_code::holder;
+  const bool is_reservation = is_holder && is_queue(structure->first);
   contended& content = structure->second;
-  if (code == state_code::element) {
-    content.elements.emplace_hint(content.elements.end(), saved.count, labels_->restored(saved));
-    bytes_ += saved.value.size() + element_overhead;
-    return;
-  }
-  if (claims_.contains(id) || content.waiters.contains(saved.count) ||
-      content.holders.contains(saved.count) || (code == state_code::holder) != (saved.mark != 0)) {
+  record_reader details(saved.other);
+  const record named = details.next();
+  const claim_id id{{named.number, named.count}, named.mark};
+  const std::uint64_t position = saved.count;
+  if (claims_.contains(id) || content.waiters.contains(position) ||
+      content.holders.contains(position) || content.producers.contains(position) ||
+      content.delayed.contains(position) || is_holder != (saved.mark != 0)) {
     throw_bad_claim();
   }
-  claim& restored = add_waiter(structure, id, saved.count, saved.key)->second;
-  if (code == state_code::holder) {
-    content.holders.insert(content.waiters.extract(saved.count));
-    restored.grant = saved.mark;
-    if (kind_in(structure->first) == data_kind::queue) {
-      restored.element = labels_->restored(saved);
-      bytes_ += saved.value.size() + element_overhead;
-    }
+  claim& restored = add_waiter(structure, id, position, saved.key)->second;
+  restored.grant = saved.mark;
+  if (code != state_code::waiter) {
+    (is_holder ? content.holders : content.producers).insert(content.waiters.extract(position));
+  }
+  if (is_reservation || code == state_code::producer) {
+    restored.element = labels_->restored(saved);
+    bytes_ += is_reservation ? saved.value.size() + element_overhead : 0;
+  }
+  if (!details.is_at_end()) {
+    restored.terms = terms_fields::from(details.next());
+    const record progress = details.next();
+    restored.element.attempts = static_cast<std::uint32_t>(progress.count);
+    set_deadline(restored, is_reservation ? time_in(progress.number) : duration());
   }
 }
 
@@ -90,7 +134,7 @@ void claim_table::describe(shard_summary& to) const {
     for (auto each = claims.begin(); each != claims.end() && first.size() < listed_claims_max;
          ++each) {
       const claim& found = claims_.at(each->second);
-      const bool has_token = kind_in(found.structure->first) != data_kind::queue;
+      const bool has_token = !is_queue(found.structure->first);
       first.push_back({each->second.session, has_token ? found.grant : 0, found.party});
     }
     return first;

@@ -14,6 +14,7 @@
 #include "ddata/shard/shard_layout.hpp"
 #include "ddata/shard/shard_log.hpp"
 #include "persistence/stream_host.hpp"
+#include "runtime/services/system_services.hpp"
 
 namespace casty::ddata {
 
@@ -51,20 +52,20 @@ class data_shard final : public detail::entity_base {
       auto starting = start();
       co_await starting;
     }
-    review_sessions();
+    catch_up();
     serve(request);
     continue_work();
     co_return behaviors::same;
   }
 
   task<behavior<shard_inputs>> review() {
-    is_review_due_ = false;
+    reviews_at_ = duration::max();
     if (!is_serving() && current_ != nullptr) {  // the epoch has changed
       auto starting = start();
       co_await starting;
     }
     if (is_serving()) {
-      review_sessions();
+      catch_up();
       end_old_watches();
       continue_work();
     }
@@ -121,6 +122,7 @@ class data_shard final : public detail::entity_base {
     shard_state state;
     shard_log log{state};
     std::uint64_t ticket_epoch = 0;
+    duration time_offset;  // from the clock of the sessions to the time of the shard
     bool has_started = false;
     std::deque<held_reply> held;
     std::map<session_id, open_watch> watches;
@@ -182,7 +184,35 @@ class data_shard final : public detail::entity_base {
       }
       detail::set_recovering(self(), false);
     } while (!is_current());
+    continue_time();
     current_->has_started = true;
+  }
+
+  [[nodiscard]] duration wall_time() const noexcept {
+    return detail::services_of(ctx_.system())->platform.clock->wall_time();
+  }
+
+  // Only the wall clock connects two owners. The time of the shard never goes back, and is not 0.
+  void continue_time() {
+    const shard_time& stored = current_->state.stored_time();
+    const duration gap = current_->state.has_seen_terms() ? wall_time() - stored.wall : duration();
+    current_->time_offset =
+        stored.elapsed + std::max(gap, duration::nanoseconds(1)) - sessions().exact_now();
+  }
+
+  // All waiters of removed members end first, so that none of them gets a grant.
+  void catch_up() {
+    shard_state& state = current_->state;
+    const std::vector<session_id> ended = remove_sessions();
+    state.set_time({sessions().exact_now() + current_->time_offset, wall_time()},
+                   current_->ticket_epoch, current_->log.changes());
+    for (const session_id& id : ended) {
+      state.end_session(id, current_->ticket_epoch, current_->log.changes());
+    }
+    // A new cluster may have found the data of an earlier one.
+    if (state.has_seen_terms() && settings_->shards->required_level() < level_of_terms) {
+      settings_->shards->require_level(level_of_terms);
+    }
   }
 
   // The copy may have claims whose end is lost. A ticket from the epoch of the loss shows that an
@@ -239,14 +269,15 @@ class data_shard final : public detail::entity_base {
                : admitted_epoch();
   }
 
-  // The view of a later member of this node says nothing about the sessions of this owner.
-  void review_sessions() {
+  // Returns the sessions whose grants end now. The view of a later member of this node says nothing
+  // about the sessions of this owner.
+  [[nodiscard]] std::vector<session_id> remove_sessions() {
     std::shared_ptr<const cluster::session_view> newest = sessions().view();
     const bool is_same = newest == current_->members;
     current_->members = std::move(newest);
     const cluster::session_view& members = *current_->members;
     if ((is_same && !current_->has_removed_sessions) || members.self != token_->member) {
-      return;
+      return {};
     }
     std::vector<std::pair<session_id, bool>> changed;  // with whether the session ends
     current_->has_removed_sessions = false;
@@ -259,16 +290,15 @@ class data_shard final : public detail::entity_base {
         }
       }
     }
-    // All waiters end first, so that none of these sessions gets a grant.
+    std::vector<session_id> ended;
     for (const auto& [id, has_ended] : changed) {
       current_->watches.erase(id);
       current_->state.remove_session(id, current_->ticket_epoch, current_->log.changes());
-    }
-    for (const auto& [id, has_ended] : changed) {
       if (has_ended) {
-        current_->state.end_session(id, current_->ticket_epoch, current_->log.changes());
+        ended.push_back(id);
       }
     }
+    return ended;
   }
 
   void serve(data_request& request) {
@@ -351,15 +381,25 @@ class data_shard final : public detail::entity_base {
     });
   }
 
+  // Each request ends the deadlines before it, so a late review only delays waiters.
+  void review_at(duration wanted) {
+    const duration now = sessions().now();
+    if (const duration time = std::max(wanted, now + review_interval); time < reviews_at_) {
+      reviews_at_ = time;
+      ctx_.timers().once("review", review_due{}, time - now);
+    }
+  }
+
   void continue_work() {
     send_notices();
     if (current_->log.can_write() && !std::exchange(is_write_due_, true)) {
       ctx_.self().tell(write_due{});
     }
     const claim_table& claims = current_->state.claims();
-    if ((claims.has_claims() || !current_->watches.empty()) &&
-        !std::exchange(is_review_due_, true)) {
-      ctx_.timers().once("review", review_due{}, review_interval);
+    if (claims.has_claims() || !current_->watches.empty()) {
+      review_at({});
+    } else if (const duration due = current_->state.first_deadline(); due != duration::max()) {
+      review_at(due - current_->time_offset);
     }
     // The tickets must stay below those of the next epoch.
     if (claims.last_ticket() >= (admitted_epoch() << ticket_bits) + tickets_before_new_epoch &&
@@ -377,7 +417,7 @@ class data_shard final : public detail::entity_base {
   std::unique_ptr<incarnation> current_;
   std::uint64_t recoveries_ = 0;
   bool is_write_due_ = false;
-  bool is_review_due_ = false;
+  duration reviews_at_ = duration::max();
 };
 
 }  // namespace

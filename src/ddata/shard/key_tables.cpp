@@ -11,33 +11,63 @@ constexpr std::size_t entry_overhead = 6;
 
 }  // namespace
 
-void key_tables::select(const record& selection) noexcept {
+void key_tables::select(const selection_fields& selection) noexcept {
   selection_ = selection;
   counter_ = nullptr;
   part_ = nullptr;
 }
 
-void key_tables::apply(const record& operation, std::string& replies) {
+void key_tables::apply(const record& operation, const terms_fields& terms, std::string& replies) {
+  deadline_ = terms.has_time() ? now_ + terms.time : duration();
   const auto code = static_cast<op_code>(operation.code);
   if (code == op_code::counter_add || code == op_code::counter_subtract) {
     change_counter(operation, replies);
   } else if (code == op_code::counter_get) {
-    const auto found = counters_.find(selection_.key);
     reply_with(replies, reply_code::done,
-               found == counters_.end() ? 0 : static_cast<std::uint64_t>(found->second));
+               find_counter() ? static_cast<std::uint64_t>(*counter_) : 0);
   } else if (code == op_code::destroy) {
-    destroy(replies);
+    reply_with(replies, reply_code::done, destroy() ? 1 : 0);
   } else if (find_part(replies)) {
     apply_to_part(operation, replies);
   }
 }
 
-void key_tables::change_counter(const record& operation, std::string& replies) {
-  if (counter_ == nullptr) {
-    const auto found = counters_.find(selection_.key);
-    counter_ = found == counters_.end() ? nullptr : &found->second;
+void key_tables::advance_to(duration now) {
+  now_ = now;
+  while (const std::optional<lifetimes::subject> due = lifetimes_.first_due(now)) {
+    select({*due->id});
+    if (due->id == due->key) {
+      destroy();
+    } else {
+      part_ = &parts_.at(*due->id);
+      erase(*due->key);
+    }
   }
-  const std::int64_t former = counter_ == nullptr ? 0 : *counter_;
+  select({});
+}
+
+bool key_tables::find_counter() {
+  if (counter_ == nullptr) {
+    if (const auto found = counters_.find(selection_.id); found != counters_.end()) {
+      counter_id_ = &found->first;
+      counter_ = &found->second;
+    }
+  }
+  return counter_ != nullptr;
+}
+
+void key_tables::expire(std::string_view key, std::string& replies) {
+  const entry* const found = find(key);
+  if (found != nullptr) {
+    lifetimes_.set(*part_id_, found->first, deadline_);
+  } else if (find_counter()) {
+    lifetimes_.set(*counter_id_, *counter_id_, deadline_);
+  }
+  reply_with(replies, reply_code::done, found != nullptr || counter_ != nullptr ? 1 : 0);
+}
+
+void key_tables::change_counter(const record& operation, std::string& replies) {
+  const std::int64_t former = find_counter() ? *counter_ : 0;
   const std::int64_t amount = unzigzag(operation.number);
   const bool adds = operation.code == code_of(op_code::counter_add);
   std::int64_t next = 0;
@@ -49,49 +79,57 @@ void key_tables::change_counter(const record& operation, std::string& replies) {
     return;
   }
   if (counter_ == nullptr) {
-    counter_ = &counters_[std::string(selection_.key)];
-    bytes_ += selection_.key.size() + entry_overhead;
+    auto& [id, value] = *counters_.emplace(selection_.id, 0).first;
+    counter_id_ = &id;
+    counter_ = &value;
+    bytes_ += selection_.id.size() + entry_overhead;
   }
   *counter_ = next;
+  if (deadline_ != duration() && lifetimes_.deadline_of(*counter_id_) == duration()) {
+    lifetimes_.set(*counter_id_, *counter_id_, deadline_);
+  }
   reply_with(replies, reply_code::done, static_cast<std::uint64_t>(next));
 }
 
 // It also removes a part with another definition, which a handle has left after an earlier destroy.
-void key_tables::destroy(std::string& replies) {
+bool key_tables::destroy() {
   bool had_content = false;
-  if (const auto counter = counters_.find(selection_.key); counter != counters_.end()) {
+  if (const auto counter = counters_.find(selection_.id); counter != counters_.end()) {
     had_content = true;
-    bytes_ -= selection_.key.size() + entry_overhead;
+    bytes_ -= selection_.id.size() + entry_overhead;
+    lifetimes_.clear(counter->first);
     counters_.erase(counter);
-  } else if (const auto part = parts_.find(selection_.key); part != parts_.end()) {
+  } else if (const auto part = parts_.find(selection_.id); part != parts_.end()) {
     had_content = !part->second.entries.empty();
     for (const auto& [key, value] : part->second.entries) {
       bytes_ -= key.size() + value.bytes.size() + entry_overhead;
+      lifetimes_.clear(key);
     }
     parts_.erase(part);
   }
   select(selection_);
-  reply_with(replies, reply_code::done, had_content ? 1 : 0);
+  return had_content;
 }
 
 bool key_tables::find_part(std::string& replies) {
   if (part_ != nullptr) {
     return true;
   }
-  const auto found = parts_.find(selection_.key);
+  const auto found = parts_.find(selection_.id);
   if (found == parts_.end()) {
     return true;
   }
   const map_part& part = found->second;
-  if (part.key_schema != selection_.other) {
+  if (part.key_schema != selection_.key_schema) {
     // `structure::adopt_key_schema` parses this text.
     reply_with(replies, errc::schema_mismatch,
-               "its keys are " + part.key_schema + ", not " + std::string(selection_.other));
-  } else if (part.shards != selection_.count) {
+               "its keys are " + part.key_schema + ", not " + std::string(selection_.key_schema));
+  } else if (part.shards != selection_.shards) {
     reply_with(replies, errc::bad_argument,
                "it was defined with shards = " + std::to_string(part.shards) + ", not " +
-                   std::to_string(selection_.count));
+                   std::to_string(selection_.shards));
   } else {
+    part_id_ = &found->first;
     part_ = &found->second;
   }
   return part_ != nullptr;
@@ -99,8 +137,10 @@ bool key_tables::find_part(std::string& replies) {
 
 key_tables::map_part& key_tables::ensure_part() {
   if (part_ == nullptr) {
-    part_ = &parts_[std::string(selection_.key)];
-    *part_ = {selection_.count, std::string(selection_.other)};
+    auto& [id, part] = *parts_.emplace(selection_.id, map_part()).first;
+    part_id_ = &id;
+    part_ = &part;
+    *part_ = {selection_.shards, std::string(selection_.key_schema)};
   }
   return *part_;
 }
@@ -109,8 +149,8 @@ void key_tables::apply_to_part(const record& operation, std::string& replies) {
   const auto done = [&](std::uint64_t number) { reply_with(replies, reply_code::done, number); };
   switch (static_cast<op_code>(operation.code)) {
     case op_code::get:
-      if (const data_value* const value = find(operation.key)) {
-        reply_with_value(*value, replies);
+      if (const entry* const found = find(operation.key)) {
+        reply_with_value(found->second, replies);
       } else {
         reply_with(replies, reply_code::absent);
       }
@@ -119,38 +159,42 @@ void key_tables::apply_to_part(const record& operation, std::string& replies) {
       done(find(operation.key) == nullptr ? 0 : 1);
       break;
     case op_code::size:
-      done(part_ == nullptr ? 0 : part_->entries.size());
+      append(replies, {code_of(reply_code::done), part_ == nullptr ? 0 : part_->entries.size(),
+                       flags_of(part_ != nullptr && part_->is_defined)});
       break;
     case op_code::page:
-      read_page(operation, replies);
+      read_page(page_fields::from(operation), replies);
       break;
     case op_code::define:
       ensure_part().is_defined = true;
       done(0);
       break;
     case op_code::put:
-      put(operation, replies);
+      put(put_fields::from(operation), replies);
       break;
     case op_code::erase:
       done(erase(operation.key) ? 1 : 0);
       break;
     case op_code::compare_and_set:
-      compare_and_set(operation, replies);
+      compare_and_set(comparison_fields::from(operation), replies);
+      break;
+    case op_code::expire:
+      expire(operation.key, replies);
       break;
     default:
       reply_with(replies, errc::bad_argument, "the structure does not have this operation");
   }
 }
 
-const data_value* key_tables::find(std::string_view key) const {
+const key_tables::entry* key_tables::find(std::string_view key) const {
   if (part_ == nullptr) {
     return nullptr;
   }
   const auto found = part_->entries.find(key);
-  return found == part_->entries.end() ? nullptr : &found->second;
+  return found == part_->entries.end() ? nullptr : &*found;
 }
 
-std::pair<data_value*, bool> key_tables::ensure_entry(std::string_view key) {
+std::pair<key_tables::entry*, bool> key_tables::ensure_entry(std::string_view key) {
   entry_table& entries = ensure_part().entries;
   auto place = entries.lower_bound(key);
   const bool is_new = place == entries.end() || place->first != key;
@@ -158,24 +202,25 @@ std::pair<data_value*, bool> key_tables::ensure_entry(std::string_view key) {
     place = entries.emplace_hint(place, key, data_value());
     bytes_ += key.size() + entry_overhead;
   }
-  return {&place->second, is_new};
+  return {&*place, is_new};
 }
 
-void key_tables::assign(data_value& stored, std::string_view value) {
+void key_tables::assign(entry& changed, std::string_view value) {
+  lifetimes_.set(*part_id_, changed.first, deadline_);
+  data_value& stored = changed.second;
   bytes_ += value.size() - stored.bytes.size();
   stored.bytes.assign(value);
   if (stored.bytes.capacity() > (2 * value.size()) + sizeof(std::string)) {
     stored.bytes.shrink_to_fit();
   }
-  stored.label = labels_->add(selection_.value);
+  stored.label = labels_->add(selection_.label);
 }
 
-void key_tables::put(const record& operation, std::string& replies) {
-  const auto [stored, is_new] = ensure_entry(operation.key);
-  if (!is_new && (operation.number & put_flags::keeps_unknown_fields) != 0 &&
-      labels_->of(*stored) != selection_.value) {
-    const wire::type_label former = label_in(labels_->of(*stored));
-    const wire::type_label own = label_in(selection_.value);
+void key_tables::put(const put_fields& wanted, std::string& replies) {
+  const auto [stored, is_new] = ensure_entry(wanted.key);
+  if (!is_new && wanted.keeps_unknown_fields && labels_->of(stored->second) != selection_.label) {
+    const wire::type_label former = label_in(labels_->of(stored->second));
+    const wire::type_label own = label_in(selection_.label);
     if (former.name == own.name &&
         wire::detail::has_more_fields(former.description, own.description)) {
       reply_with(replies, errc::schema_mismatch,
@@ -184,7 +229,7 @@ void key_tables::put(const record& operation, std::string& replies) {
       return;
     }
   }
-  assign(*stored, operation.value);
+  assign(*stored, wanted.value);
   reply_with(replies, reply_code::done, is_new ? 1 : 0);
 }
 
@@ -197,9 +242,10 @@ bool key_tables::erase(std::string_view key) {
     return false;
   }
   bytes_ -= key.size() + found->second.bytes.size() + entry_overhead;
+  lifetimes_.clear(found->first);
   part_->entries.erase(found);
   if (part_->entries.empty() && !part_->is_defined) {
-    parts_.erase(parts_.find(selection_.key));
+    parts_.erase(parts_.find(selection_.id));
     part_ = nullptr;
   }
   return true;
@@ -207,41 +253,40 @@ bool key_tables::erase(std::string_view key) {
 
 void key_tables::reply_with_value(const data_value& value, std::string& replies) const {
   append(replies, {.code = code_of(reply_code::value),
-                   .key = labels_->unless(selection_.value, value),
+                   .key = labels_->unless(selection_.label, value),
                    .value = value.bytes});
 }
 
 // Only the client can compare the bytes of two schemas.
-void key_tables::compare_and_set(const record& operation, std::string& replies) {
-  const data_value* const stored = find(operation.key);
-  bool matches = (stored != nullptr) == ((operation.number & cas_flags::has_expected) != 0);
+void key_tables::compare_and_set(const comparison_fields& wanted, std::string& replies) {
+  const entry* const stored = find(wanted.key);
+  bool matches = (stored != nullptr) == wanted.has_expected;
   if (matches && stored != nullptr) {
-    const record expected = record_reader(operation.other).next();
-    if (labels_->unless(selection_.value, *stored) != expected.key) {
-      reply_with_value(*stored, replies);
+    if (labels_->unless(selection_.label, stored->second) != wanted.expected_label) {
+      reply_with_value(stored->second, replies);
       return;
     }
-    matches = stored->bytes == expected.value;
+    matches = stored->second.bytes == wanted.expected;
   }
-  if (matches && (operation.number & cas_flags::has_desired) != 0) {
-    assign(*ensure_entry(operation.key).first, operation.value);
+  if (matches && wanted.has_desired) {
+    assign(*ensure_entry(wanted.key).first, wanted.desired);
   } else if (matches) {
-    erase(operation.key);
+    erase(wanted.key);
   }
   reply_with(replies, reply_code::done, matches ? 1 : 0);
 }
 
-void key_tables::read_page(const record& operation, std::string& replies) const {
+void key_tables::read_page(const page_fields& wanted, std::string& replies) const {
   static const entry_table no_entries;
   const entry_table& entries = part_ == nullptr ? no_entries : part_->entries;
-  auto next = operation.mark == 0 ? entries.begin() : entries.upper_bound(operation.key);
+  auto next = !wanted.after_key ? entries.begin() : entries.upper_bound(*wanted.after_key);
   std::string page;
   for (std::uint64_t count = 0;
-       next != entries.end() && count < operation.number && page.size() < operation.count;
+       next != entries.end() && count < wanted.entries_max && page.size() < wanted.bytes_max;
        ++next, ++count) {
     append(page, {.key = next->first,
                   .value = next->second.bytes,
-                  .other = labels_->unless(selection_.value, next->second)});
+                  .other = labels_->unless(selection_.label, next->second)});
   }
   append(replies, {.code = code_of(reply_code::value),
                    .number = next == entries.end() ? 0U : 1U,
@@ -250,7 +295,10 @@ void key_tables::read_page(const record& operation, std::string& replies) const 
 
 void key_tables::save(std::string& to) const {
   for (const auto& [id, value] : counters_) {
-    append(to, {.code = code_of(state_code::counter), .number = zigzag(value), .key = id});
+    append(to, {.code = code_of(state_code::counter),
+                .number = zigzag(value),
+                .mark = number_of(lifetimes_.deadline_of(id)),
+                .key = id});
   }
   for (const auto& [id, part] : parts_) {
     append(to, {.code = code_of(state_code::map),
@@ -261,6 +309,7 @@ void key_tables::save(std::string& to) const {
     for (const auto& [key, value] : part.entries) {
       append(to, {.code = code_of(state_code::entry),
                   .number = value.label,
+                  .mark = number_of(lifetimes_.deadline_of(key)),
                   .key = key,
                   .value = value.bytes});
     }
@@ -269,14 +318,16 @@ void key_tables::save(std::string& to) const {
 
 void key_tables::restore(const record& saved) {
   if (saved.code == code_of(state_code::counter)) {
-    counters_.emplace_hint(counters_.end(), saved.key, unzigzag(saved.number));
+    const auto counter = counters_.emplace_hint(counters_.end(), saved.key, unzigzag(saved.number));
+    lifetimes_.set(counter->first, counter->first, time_in(saved.mark));
     bytes_ += saved.key.size() + entry_overhead;
   } else if (saved.code == code_of(state_code::map)) {
     parts_.emplace_hint(parts_.end(), saved.key,
                         map_part{saved.count, std::string(saved.other), saved.number != 0});
   } else if (!parts_.empty()) {
     entry_table& entries = parts_.rbegin()->second.entries;
-    entries.emplace_hint(entries.end(), saved.key, labels_->restored(saved));
+    const auto added = entries.emplace_hint(entries.end(), saved.key, labels_->restored(saved));
+    lifetimes_.set(parts_.rbegin()->first, added->first, time_in(saved.mark));
     bytes_ += saved.key.size() + saved.value.size() + entry_overhead;
   } else {
     throw error(errc::corrupt, "an entry in a checkpoint has no map");

@@ -9,8 +9,9 @@
 #include <string>
 #include <utility>
 
-#include "ddata/format/operations.hpp"
+#include "ddata/format/fields.hpp"
 #include "ddata/format/summary.hpp"
+#include "ddata/shard/lifetimes.hpp"
 #include "ddata/shard/value_labels.hpp"
 
 namespace casty::ddata {
@@ -19,13 +20,18 @@ class key_tables {
  public:
   explicit key_tables(value_labels& labels) noexcept : labels_(&labels) {}
 
-  /// The bytes of the record must stay valid for the following calls of `apply`.
-  void select(const record& selection) noexcept;
+  /// Its bytes must stay valid for the following calls of `apply`.
+  void select(const selection_fields& selection) noexcept;
   /// Appends one reply.
-  void apply(const record& operation, std::string& replies);
+  void apply(const record& operation, const terms_fields& terms, std::string& replies);
+  /// Removes the entries and counters that have expired. It ends the selection.
+  void advance_to(duration now);
+  [[nodiscard]] duration first_deadline() const noexcept { return lifetimes_.first_deadline(); }
 
   /// About the size that `save` adds.
-  [[nodiscard]] std::size_t bytes() const noexcept { return bytes_; }
+  [[nodiscard]] std::size_t bytes() const noexcept {
+    return bytes_ + (lifetimes_.size() * sizeof(duration));
+  }
   void save(std::string& to) const;
   /// Takes the records of `save`, in order.
   ///
@@ -35,6 +41,7 @@ class key_tables {
 
  private:
   using entry_table = std::map<std::string, data_value, std::less<>>;
+  using entry = entry_table::value_type;
   /// The keys of a map or set that are in this shard.
   struct map_part {
     std::uint64_t shards = 0;
@@ -43,32 +50,40 @@ class key_tables {
     entry_table entries = {};
   };
 
+  [[nodiscard]] bool find_counter();
   void change_counter(const record& operation, std::string& replies);
-  void destroy(std::string& replies);
+  void expire(std::string_view key, std::string& replies);
+  /// Returns whether it had content.
+  bool destroy();
   /// False, with a reply, if the part has another definition than the selection.
   [[nodiscard]] bool find_part(std::string& replies);
   map_part& ensure_part();
   void apply_to_part(const record& operation, std::string& replies);
-  [[nodiscard]] const data_value* find(std::string_view key) const;
-  /// Both return whether the size has changed.
+  [[nodiscard]] const entry* find(std::string_view key) const;
   /// The entry, and whether it is new.
-  [[nodiscard]] std::pair<data_value*, bool> ensure_entry(std::string_view key);
-  void assign(data_value& stored, std::string_view value);
-  void put(const record& operation, std::string& replies);
+  [[nodiscard]] std::pair<entry*, bool> ensure_entry(std::string_view key);
+  void assign(entry& changed, std::string_view value);
+  void put(const put_fields& wanted, std::string& replies);
   bool erase(std::string_view key);
   void reply_with_value(const data_value& value, std::string& replies) const;
-  void compare_and_set(const record& operation, std::string& replies);
-  void read_page(const record& operation, std::string& replies) const;
+  void compare_and_set(const comparison_fields& wanted, std::string& replies);
+  void read_page(const page_fields& wanted, std::string& replies) const;
 
   value_labels* labels_;
   std::map<std::string, std::int64_t, std::less<>> counters_;
   std::map<std::string, map_part, std::less<>> parts_;
+  lifetimes lifetimes_;
+  duration now_;
   std::size_t bytes_ = 0;
 
-  record selection_;
+  selection_fields selection_;
+  duration deadline_;  // from the terms of the current operation; 0: none
   // Of the selection; null until an operation has found them.
   std::int64_t* counter_ = nullptr;
   map_part* part_ = nullptr;
+  // Their keys in the tables.
+  const std::string* counter_id_ = nullptr;
+  const std::string* part_id_ = nullptr;
 };
 
 }  // namespace casty::ddata

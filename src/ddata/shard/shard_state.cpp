@@ -1,6 +1,7 @@
 #include "ddata/shard/shard_state.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace casty::ddata {
 
@@ -13,6 +14,7 @@ enum class change_code : std::uint8_t {
   remove_session = 2,
   end_session = 3,
   batch = 4,  // number; count: open_from; mark: notices_seen; value: operations
+  time = 5,   // number: elapsed; count: wall
 };
 
 [[noreturn]] void throw_unknown_code(const char* kind, std::uint8_t code) {
@@ -20,21 +22,28 @@ enum class change_code : std::uint8_t {
                                       " of distributed data is unknown; update casty on this node");
 }
 
-// Returns whether there is a change.
-bool check_operations(std::string_view operations) {
+struct batch_content {
   bool has_changes = false;
+  bool has_terms = false;
+};
+
+batch_content check_operations(std::string_view operations) {
+  batch_content found;
   for (record_reader reader(operations); !reader.is_at_end();) {
     const record operation = reader.next();
     const auto code = static_cast<op_code>(operation.code);
-    if (code != op_code::select && !is_read(code) && !is_change(code)) {
+    if (is_change(code)) {
+      found.has_changes = true;
+    } else if (is_prefix(code)) {
+      found.has_terms = found.has_terms || code == op_code::terms;
+    } else if (!is_read(code)) {
       throw_unknown_code("operation", operation.code);
     }
-    if (code == op_code::compare_and_set && (operation.number & cas_flags::has_expected) != 0) {
-      (void)record_reader(operation.other).next();
+    if (code == op_code::compare_and_set) {
+      (void)comparison_fields::from(operation);
     }
-    has_changes = has_changes || is_change(code);
   }
-  return has_changes;
+  return found;
 }
 
 void append_session(std::string& to, change_code code, const session_id& session) {
@@ -44,27 +53,68 @@ void append_session(std::string& to, change_code code, const session_id& session
 }  // namespace
 
 // All operations after the first deferred one are deferred, too, so that they keep their order.
-void shard_state::run(const batch_view& batch, std::string& replies) {
-  record selection;
+std::string shard_state::run(const batch_view& batch, std::string& replies) {
+  const auto is_too_late = [&](const record& operation) {
+    const end_fields end = end_fields::from(operation);
+    return operation.code == code_of(op_code::end) && end.reason == end_reason::wait_over &&
+           !batch.is_replayed && claims_.is_granted(batch.session, end.claim);
+  };
+  std::string stored;
+  std::string_view rest = batch.operations;  // behind the part in `stored`
+  selection_fields selection;
+  terms_fields next_terms;
   keys_.select(selection);
   for (record_reader reader(batch.operations); !reader.is_at_end();) {
     const record operation = reader.next();
+    const terms_fields terms = std::exchange(next_terms, {});
     if (operation.code == code_of(op_code::select)) {
-      keys_.select(selection = operation);
+      keys_.select(selection = selection_fields::from(operation));
+    } else if (operation.code == code_of(op_code::terms)) {
+      next_terms = terms_fields::from(operation);
     } else if (replies.size() >= reply_bytes_max) {
       reply_with(replies, reply_code::again);
-    } else if (kind_in(selection.key) < data_kind::queue) {
-      keys_.apply(operation, replies);
+    } else if (kind_in(selection.id) < data_kind::queue) {
+      keys_.apply(operation, terms, replies);
+    } else if (is_too_late(operation)) {
+      reply_with(replies, reply_code::done, code_of(claim_state::unknown));
+      const auto offset = static_cast<std::size_t>(reader.last_bytes().data() - rest.data());
+      stored.append(rest.substr(0, offset)).append(end_fields().bytes(op_code::end));
+      rest.remove_prefix(offset + reader.last_bytes().size());
     } else {
-      claims_.apply(batch.session, selection, operation, replies);
+      claims_.apply(batch.session, selection, operation, terms, replies);
     }
+  }
+  if (!stored.empty()) {
+    stored += rest;
+  }
+  return stored;
+}
+
+void shard_state::advance_to(const shard_time& time) {
+  stored_time_ = time;
+  keys_.advance_to(time.elapsed);
+  claims_.advance_to(time.elapsed);
+}
+
+void shard_state::store_time(std::uint64_t epoch, std::string& changes) {
+  if (now_.elapsed > stored_time_.elapsed) {
+    claims_.use_epoch(epoch);
+    advance_to(now_);
+    append(changes, {code_of(change_code::time), number_of(now_.elapsed), number_of(now_.wall)});
+  }
+}
+
+void shard_state::set_time(const shard_time& now, std::uint64_t epoch, std::string& changes) {
+  now_ = now;
+  if (first_deadline() <= now.elapsed) {
+    store_time(epoch, changes);
   }
 }
 
 // After a lost shard, the next number is below `open_from`, and the session continues there.
 bool shard_state::apply(const batch_view& batch, std::uint64_t epoch, std::string& replies,
                         std::string& changes) {
-  const bool has_changes = check_operations(batch.operations);
+  const auto [has_changes, has_terms] = check_operations(batch.operations);
   replies.clear();
   const auto known = sessions_.find(batch.session);
   const bool is_known = known != sessions_.end();
@@ -86,9 +136,12 @@ bool shard_state::apply(const batch_view& batch, std::uint64_t epoch, std::strin
   session_state& session = is_known ? known->second : sessions_[batch.session];
   session.next_batch = batch.number + 1;
   session.replies.erase(session.replies.begin(), session.replies.lower_bound(batch.open_from));
+  if (has_terms || has_seen_terms()) {  // a plain change may serve a waiter that has terms
+    store_time(epoch, changes);
+  }
   claims_.use_epoch(epoch);
   claims_.drop_notices(batch.session, batch.notices_seen);
-  run(batch, replies);
+  const std::string replaced = run(batch, replies);
   session.replies[batch.number] = replies;
   append_session(changes, change_code::session, batch.session);
   append(changes, {code_of(change_code::batch),
@@ -96,7 +149,7 @@ bool shard_state::apply(const batch_view& batch, std::uint64_t epoch, std::strin
                    batch.open_from,
                    batch.notices_seen,
                    {},
-                   batch.operations});
+                   replaced.empty() ? batch.operations : replaced});
   return true;
 }
 
@@ -110,6 +163,9 @@ void shard_state::remove_session(const session_id& session, std::uint64_t epoch,
 
 void shard_state::end_session(const session_id& session, std::uint64_t epoch,
                               std::string& changes) {
+  if (has_seen_terms()) {
+    store_time(epoch, changes);
+  }
   sessions_.erase(session);
   claims_.use_epoch(epoch);
   claims_.end_session(session);
@@ -133,11 +189,15 @@ void shard_state::replay(std::string_view changes, std::uint64_t epoch) {
         end_session({change.number, change.count}, epoch, again);
         break;
       case change_code::batch:
-        if (!apply({session, change.number, change.count, change.mark, change.value}, epoch,
+        if (!apply({session, change.number, change.count, change.mark, change.value, true}, epoch,
                    replies, again) ||
             again.empty()) {
           throw error(errc::corrupt, "a stored batch of distributed data is out of order");
         }
+        break;
+      case change_code::time:
+        claims_.use_epoch(epoch);
+        advance_to({time_in(change.number), time_in(change.count)});
         break;
       default:
         throw_unknown_code("change", change.code);
@@ -155,6 +215,10 @@ shard_summary shard_state::describe() const {
 std::string shard_state::save() const {
   std::string saved;
   saved.reserve(data_bytes() + (data_bytes() / 8));
+  if (has_seen_terms()) {
+    append(saved, {code_of(state_code::time), number_of(stored_time_.elapsed),
+                   number_of(stored_time_.wall)});
+  }
   labels_.save(saved);
   keys_.save(saved);
   claims_.save(saved);
@@ -176,7 +240,10 @@ void shard_state::restore(std::string_view saved) {
       (void)labels_.add(each.key);
     } else if (code >= state_code::counter && code <= state_code::entry) {
       keys_.restore(each);
-    } else if (code >= state_code::numbers && code <= state_code::notice) {
+    } else if (code == state_code::time && reader.last_bytes().data() == saved.data()) {
+      advance_to({time_in(each.number), time_in(each.count)});
+    } else if ((code >= state_code::numbers && code <= state_code::notice) ||
+               code == state_code::delayed || code == state_code::producer) {
       claims_.restore(each);
     } else if (code == state_code::session) {
       sessions_[{each.number, each.count}] = {each.mark, !each.key.empty()};

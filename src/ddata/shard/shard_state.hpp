@@ -3,6 +3,7 @@
 /// same epochs give the same replies, and the same bytes in `save`.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -21,6 +22,13 @@ struct batch_view {
   std::uint64_t open_from = 0;     ///< the client has the replies to all lower numbers
   std::uint64_t notices_seen = 0;  ///< the ticket of the last notice that the client has
   std::string_view operations = {};
+  bool is_replayed = false;
+};
+
+/// The time of a shard is a stored change, so that a replay needs no clock.
+struct shard_time {
+  duration elapsed = {};  ///< deadlines refer to it; 0 until the first operation with terms
+  duration wall = {};     ///< the wall clock of the owner, from which the next owner continues
 };
 
 struct session_state {
@@ -37,6 +45,16 @@ class shard_state {
   shard_state(shard_state&&) = delete;
   shard_state& operator=(shard_state&&) = delete;
   ~shard_state() = default;
+
+  /// Sets the time of the following changes, and ends all deadlines up to it. The time is stored
+  /// only if a deadline ends, or before a change that may set one.
+  void set_time(const shard_time& now, std::uint64_t epoch, std::string& changes);
+  [[nodiscard]] const shard_time& stored_time() const noexcept { return stored_time_; }
+  /// Whether the state has needed `level_of_terms`.
+  [[nodiscard]] bool has_seen_terms() const noexcept { return stored_time_.elapsed != duration(); }
+  [[nodiscard]] duration first_deadline() const noexcept {
+    return std::min(keys_.first_deadline(), claims_.first_deadline());
+  }
 
   /// Applies each batch with changes once and in order. Its reads are stored with it, and a
   /// repetition gets the stored replies. So a read never sees a later change of its batch.
@@ -72,12 +90,17 @@ class shard_state {
   void restore(std::string_view saved);
 
  private:
-  void run(const batch_view& batch, std::string& replies);
+  /// Returns the operations to store, if they differ from the batch. Else the result is empty.
+  std::string run(const batch_view& batch, std::string& replies);
+  void store_time(std::uint64_t epoch, std::string& changes);
+  void advance_to(const shard_time& time);
 
   value_labels labels_;
   key_tables keys_{labels_};
   claim_table claims_{labels_};
   std::map<session_id, session_state> sessions_;
+  shard_time stored_time_;
+  shard_time now_;
 };
 
 }  // namespace casty::ddata

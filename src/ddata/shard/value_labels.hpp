@@ -16,23 +16,31 @@ namespace casty::ddata {
 
 struct data_value {
   std::string bytes = {};
-  std::uint32_t label = 0;  // in `value_labels`
+  std::uint32_t label = 0;     // in `value_labels`
+  std::uint32_t attempts = 0;  // of an element of a queue
 };
 
 /// The codes of the records of a checkpoint. Each comment names the fields.
 enum class state_code : std::uint8_t {
   label = 1,      ///< key
-  counter = 2,    ///< key: id; number: zigzag
+  counter = 2,    ///< key: id; number: zigzag; mark: deadline
   map = 3,        ///< key: id; count: shards; other: schema of the keys; number: 1 if defined here
-  entry = 4,      ///< of the last map. key; value; number: label
+  entry = 4,      ///< of the last map. key; value; number: label; mark: deadline
   numbers = 5,    ///< number: last ticket; count: last position
   contended = 6,  ///< key: id; count: permits or parties
-  element = 7,    ///< of the last `contended`. count: position; value; number: label
-  waiter = 8,     ///< likewise. count: position; key: party; other: a record that names the claim
-  holder = 9,     ///< the same, and mark: ticket, or position of the element; value; number: label
-  notice = 10,    ///< mark: ticket; other: a record that names the claim
-  session = 11,   ///< number: cluster; count: member; mark: next batch; key: "r" if it is removed
-  replies = 12,   ///< of the last session. number: batch; value
+  /// Of the last `contended`. count: position; value; number: label; mark: attempts
+  element = 7,
+  waiter = 8,    ///< likewise. count: position; key: party; other: a record that names the claim
+  holder = 9,    ///< the same, and mark: ticket, or position of the element; value; number: label
+  notice = 10,   ///< mark: ticket; other: likewise; number: 1 + the result of an `enqueue`
+  session = 11,  ///< number: cluster; count: member; mark: next batch; key: "r" if it is removed
+  replies = 12,  ///< of the last session. number: batch; value
+
+  // Only in a shard that has seen `terms`. The `other` of a claim with terms continues with them,
+  // and with a record of its deadline (number) and the attempts of its element (count).
+  time = 13,      ///< number: the time of the shard; count: the wall clock
+  delayed = 14,   ///< like `element`; other: a record whose number is the end of the delay
+  producer = 15,  ///< like `waiter`; value; number: label
 };
 
 /// Numbers the labels in the order of their first use. A program has few types, so none is removed.

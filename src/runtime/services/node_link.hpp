@@ -23,6 +23,9 @@ class node_link {
   /// Called when all actors have stopped, or have not stopped in time.
   virtual void system_terminated() = 0;
 
+  /// Waits for the jobs that the node has reserved, and takes no others. False if the node has no
+  /// distributed data. Otherwise its handlers must finish while it is a member.
+  std::function<bool(duration timeout)> finish_jobs;
   /// Ends the membership of the node while its actors still run. Empty if it has no cluster.
   std::function<void()> leave_cluster;
   /// Set by `leave_cluster`: data in memory ends with this node, although other nodes stay.

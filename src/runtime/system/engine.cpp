@@ -135,13 +135,22 @@ bool engine::terminate(duration deadline) {
   if (!is_killed) {
     hooks->run(*this, drain_timeout);
   }
-  has_run_hooks.store(true, std::memory_order_seq_cst);
   node_link* const link = node.load(std::memory_order_acquire);
+  duration left = deadline;
+  if (!is_killed && link != nullptr && link->finish_jobs) {
+    const duration since = now();
+    const duration half = duration::nanoseconds(deadline.count() / 2);
+    if (link->finish_jobs(half)) {
+      finish_handlers(std::max(since + half - now(), duration()));
+      left = deadline - std::min(now() - since, half);
+    }
+  }
+  has_run_hooks.store(true, std::memory_order_seq_cst);
   if (link != nullptr && link->leave_cluster) {
     link->leave_cluster();
   }
-  const duration until = now() + deadline;
-  finish_handlers(duration::nanoseconds(deadline.count() / 2));
+  const duration until = now() + left;
+  finish_handlers(duration::nanoseconds(left.count() / 2));
   {
     const std::lock_guard lock(dedicated_mutex);
     terminated.store(true, std::memory_order_release);

@@ -28,7 +28,16 @@ struct structure;
 namespace detail {
 
 /// The numbers are stored.
-enum class data_kind : std::uint8_t { counter = 1, map, set, queue, lock, semaphore, barrier };
+enum class data_kind : std::uint8_t {
+  counter = 1,
+  map,
+  set,
+  queue,
+  lock,
+  semaphore,
+  barrier,
+  failed_queue,
+};
 
 /// The functions of the handles.
 enum class data_call : std::uint8_t {
@@ -55,6 +64,11 @@ enum class data_call : std::uint8_t {
   hold,
   try_hold,
   release,
+  expire,
+  extend,
+  fail,
+  fail_first,
+  retry_failed,
   arrive,
 };
 
@@ -75,6 +89,8 @@ struct data_arguments {
   std::int64_t number = 0;
   duration wait = {};  // for other owners, elements or parties
   const page_cursor* cursor = nullptr;
+  duration lifetime = duration::max();
+  duration delay = {};
 };
 
 /// The result of an operation, without its type.
@@ -134,6 +150,8 @@ class data_handle {
 
   /// A new owner of grants. They end with it.
   [[nodiscard]] std::shared_ptr<ddata::grant_owner> new_owner() const;
+  /// The handle of the failed elements of this queue.
+  [[nodiscard]] data_handle failed() const;
 
  private:
   [[nodiscard]] ask_state* begin(data_call function, const data_reply& reply,
@@ -142,11 +160,11 @@ class data_handle {
   std::shared_ptr<const ddata::structure> structure_;
 };
 
-/// Ends the oldest grant of an owner. The result is false if it had none.
+/// Ends or extends the oldest grant of an owner. The result is false if it had none.
 ///
 /// @throws  `casty::error` with already_taken if `owner` is null.
 [[nodiscard]] future<bool> end_grant(const std::shared_ptr<ddata::grant_owner>& owner,
-                                     data_call function);
+                                     data_call function, duration delay = {});
 
 }  // namespace detail
 
