@@ -266,6 +266,7 @@ void raft_core::begin_election(bool is_handed_over) {
   votes_.clear();  // its own vote counts once it is durable
   vote_ = {vote_.term + 1, settings_.self};
   store_vote();
+  end_sent_proposals();  // a refusal in the former term would be ignored
   ask_for_votes(false, is_handed_over);
 }
 

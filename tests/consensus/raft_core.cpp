@@ -62,6 +62,20 @@ TEST_CASE("consensus/raft_core: a leader that resigns is replaced at once") {
   CHECK(world.acting_leader() != first);
 }
 
+TEST_CASE("consensus/raft_core: a command to a leader that resigns ends before its timeout") {
+  raft_world world(1, 3, 3);
+  world.run(settled);
+  const std::uint64_t first = world.acting_leader();
+
+  world.resign(first);
+  const std::uint64_t one = world.propose((first % 3) + 1);
+  const std::uint64_t other = world.propose(((first + 1) % 3) + 1);
+  world.run(duration::milliseconds(100));
+
+  CHECK(world.outcome_of(one).has_value());
+  CHECK(world.outcome_of(other).has_value());
+}
+
 TEST_CASE("consensus/raft_core: without a majority nothing is applied") {
   raft_world world(1, 3, 3);
   world.run(settled);
