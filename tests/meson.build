@@ -241,6 +241,7 @@ unit_tests = {
     'replication/replicated_type.cpp',
     'replication/replicated_type_entities.cpp',
     'replication/replicated_type_recovery.cpp',
+    'replication/replicator.cpp',
     'replication/replicator_faults.cpp',
     'replication/replicator_promise.cpp',
     'replication/set_rules.cpp',

@@ -7,10 +7,6 @@ namespace casty::consensus {
 
 namespace {
 
-std::size_t wanted_voters(std::size_t members) noexcept {
-  return members <= 2 ? 1 : members <= 4 ? 3 : 5;
-}
-
 bool contains(const log_ids& ids, log_id id) noexcept {
   return std::ranges::find(ids, id) != ids.end();
 }

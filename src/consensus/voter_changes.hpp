@@ -2,6 +2,7 @@
 /// Decides which members of a cluster vote: one step at a time.
 #pragma once
 
+#include <cstddef>
 #include <optional>
 #include <set>
 #include <vector>
@@ -15,8 +16,11 @@ struct voter_change {
   log_id added = 0;
 };
 
-/// The next step towards one voter with up to two members, three with up to four, and five beyond.
-/// Members that are leaving do not count.
+[[nodiscard]] constexpr std::size_t wanted_voters(std::size_t members) noexcept {
+  return members <= 2 ? 1 : members <= 4 ? 3 : 5;
+}
+
+/// The next step towards `wanted_voters`. Members that are leaving do not count.
 ///
 /// @param members  As in `members_changed`.
 /// @param ready    Learners that have the whole log, and have replied for a while.

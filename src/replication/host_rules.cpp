@@ -146,7 +146,7 @@ class host_review {
       const auto has_moved = [&host](const store_row& each) {
         return each.member != 0 && has(host.stores, each.id);
       };
-      if (store == nullptr ? gives_up_absent || is_forgotten(view_, host.address)
+      if (store == nullptr ? gives_up_absent || is_forgotten(view_.orders, host.address)
                            : is_drained(*store)) {
         has_retired = has_retired || host.status != host_status::retired;
         set_status(host, host_status::retired);
@@ -261,12 +261,6 @@ const store_row* present_at(const copy_view& view, const std::string& address) n
     return each.member != 0 && each.address == address;
   });
   return found == view.stores.end() ? nullptr : &*found;
-}
-
-bool is_forgotten(const copy_view& view, const std::string& address) noexcept {
-  return std::ranges::any_of(view.orders, [&](const cluster::operator_order& each) {
-    return each.action == cluster::operator_order::verb::forget && each.subject == address;
-  });
 }
 
 bool has_all_sets(const copy_view& view) noexcept {

@@ -38,7 +38,6 @@ struct host_settings {
                                            const std::string& address) noexcept;
 [[nodiscard]] const cluster::store_row* present_at(const copy_view& view,
                                                    const std::string& address) noexcept;
-[[nodiscard]] bool is_forgotten(const copy_view& view, const std::string& address) noexcept;
 [[nodiscard]] bool has_all_sets(const copy_view& view) noexcept;
 
 }  // namespace casty::replication

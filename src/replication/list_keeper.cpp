@@ -68,11 +68,18 @@ void list_keeper::review() {
     context_->inherited_list = {stored_.version, stored_.stores, stored_.added};
     context_->was_doubled = context_->hosts.is_doubled;
     settings_.has_seen_leaving = false;
+    staying_.clear();
+  }
+  // After a stop of all nodes, a stored log still has their former members, which leave.
+  for (const member_id each : std::exchange(staying_, {})) {
+    settings_.has_seen_leaving = settings_.has_seen_leaving || has(view.leaving, each);
   }
   const bool is_whole = has_all_sets(view);
   streams::store_list list = is_whole ? streams::store_list{.version = view.version} : stored_;
   for (const cluster::store_row& each : view.stores) {
-    settings_.has_seen_leaving = settings_.has_seen_leaving || has(view.leaving, each.member);
+    if (!has(view.leaving, each.member)) {
+      staying_.push_back(each.member);
+    }
     if (is_whole) {
       list.stores.push_back(each.id);
     } else if (!has(list.added, each.id)) {

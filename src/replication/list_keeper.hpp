@@ -38,6 +38,7 @@ class list_keeper {
   cluster::copy_directory* directory_;
   cluster::replication_rules rules_;  // as configured
   host_settings settings_;
+  std::vector<member_id> staying_;  // the hosts that did not leave at the last review
   streams::store_list stored_;
   std::uint64_t cluster_id_ = 0;  // which has `stream_context::inherited_list`
   std::uint64_t probes_ = 0;

@@ -151,6 +151,14 @@ bool primary::should_propose(const set_plan& plan) const {
   if (in_sync.empty() && plan.in_sync.size() < context_->copies_min() && !needs_no_copies()) {
     return false;
   }
+  // When all hosts leave, the set stays, so that any two of its files can continue.
+  const auto stays = [this](const cluster::store_row& each) {
+    return each.member != 0 && !has(context_->view->leaving, each.member);
+  };
+  if (context_->is_durable && context_->copies_min() > 1 && plan.in_sync.size() < in_sync.size() &&
+      std::ranges::none_of(context_->view->stores, stays)) {
+    return false;
+  }
   return proposal_.empty() && plan.in_sync != in_sync &&
          (!in_sync.empty() || plan.has_all_targets ||
           context_->tick > began_at_ + ticks_in(first_set_timeout));

@@ -299,7 +299,7 @@ std::optional<promotion_step> promotion::wait_for_stores(const shown_list& list)
     replaced += had_store ? 1 : 0;
     addresses += had_store ? (addresses.empty() ? ", on " : ", ") + host.address : "";
     const bool is_given_up = present_at(*context_->view, host.address) == nullptr &&
-                             is_forgotten(*context_->view, host.address);
+                             is_forgotten(context_->view->orders, host.address);
     replaced += !had_store && is_given_up ? 1 : 0;
     if (!has_answered(host) && (had_store || list.is_doubled) && (!step || step->needs_recover)) {
       step = wait_for_host(host.address, reason);

@@ -62,8 +62,10 @@ set_plan plan_set(const set_facts& facts) {
       std::ranges::all_of(plan.targets, [&](store_id each) { return has(plan.in_sync, each); });
   // Without any target, all nodes leave, and their copies are needed after the restart.
   if (plan.has_all_targets && !plan.targets.empty()) {
+    // Above floor 1, the file of a leaving node stays until its removal: all nodes may follow.
+    const auto& useful = facts.copies_min > 1 ? facts.ranks.expected : facts.ranks.eligible;
     for (const store_id each : facts.current) {
-      const bool stands_in = expects_return && has(facts.ranks.eligible, each);
+      const bool stands_in = expects_return && has(useful, each);
       if (each != facts.self && !has(plan.targets, each) && !stands_in &&
           plan.in_sync.size() > facts.copies_min) {
         std::erase(plan.in_sync, each);

@@ -132,4 +132,81 @@ TEST_CASE("replication/host_rules: a singleton that stores nothing waits for no 
   });
 }
 
+// The drain may leave two hosts, and so floor 1, while one of them is cut off.
+TEST_CASE("replication/host_rules: a drain during a partition loses nothing") {
+  for (unsigned pair = 0; pair < 9; ++pair) {
+    CAPTURE(pair);
+    with_spawned_lists(3, with_outside_log(), [pair](spawned_lists& lists) {
+      const unsigned drained = pair / 3;
+      const unsigned isolated = pair % 3;
+      lists.spawn({0, 1, 2});
+      REQUIRE(lists.append(0, 1).empty());
+
+      lists.c->partition({isolated});
+      REQUIRE(lists.order(drained, "drain"));
+      lists.wait(30);
+      CHECK(lists.append((isolated + 1) % 3, 2) == "");
+      lists.c->heal();
+      lists.wait(60);
+      lists.kill({drained});
+      lists.wait(15);
+
+      CHECK(*lists.read((drained + 1) % 3) == numbers{1, 2});
+      CHECK(lists.seen.lost_shards.empty());
+      CHECK(lists.histories.empty());
+    });
+  }
+}
+
+// The file of node 0 still has node 1 as a host that has left in order.
+TEST_CASE("replication/host_rules: a host that has left, returned and failed keeps the floor") {
+  with_spawned_lists(3, with_outside_log(), [](spawned_lists& lists) {
+    lists.spawn({0, 1, 2});
+    (*lists.c)[1].stop();
+    lists.wait(5);
+    lists.kill({0});
+    lists.wait(15);
+    lists.spawn({1});
+    REQUIRE(lists.append(1, 1).empty());
+    lists.kill({1});
+    lists.wait(15);
+    lists.spawn({0});
+    REQUIRE(lists.append(0, 2).empty());
+
+    (*lists.c)[2].stop();
+    lists.wait(5);
+
+    CHECK_FALSE(lists.append(0, 3).empty());
+    CHECK(lists.shows(0, R"("min_acks":1)"));
+  });
+}
+
+TEST_CASE("replication/host_rules: forget lasts until its host joins again") {
+  with_spawned_lists(3, with_outside_log(), [](spawned_lists& lists) {
+    kill_two_hosts(lists);
+    REQUIRE(lists.order(0, "forget " + address_of(2)));
+    lists.wait(60);
+    CHECK(is_forgotten(view_of((*lists.c)[0])->orders, address_of(2)));
+
+    lists.spawn({1, 2});
+    lists.kill({2});
+    lists.wait(30);
+
+    CHECK(lists.shows(0, R"("min_acks":1)"));
+  });
+}
+
+TEST_CASE("replication/host_rules: forget of a running member ends after 30 s") {
+  with_spawned_lists(3, with_outside_log(), [](spawned_lists& lists) {
+    (*lists.c)[2].system().started();
+    lists.spawn({0, 1});
+    REQUIRE(lists.order(0, "forget " + address_of(2)));
+    CHECK(is_forgotten(view_of((*lists.c)[1])->orders, address_of(2)));
+
+    lists.wait(30);
+
+    CHECK(view_of((*lists.c)[1])->orders.empty());
+  });
+}
+
 }  // namespace

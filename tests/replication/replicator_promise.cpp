@@ -3,6 +3,7 @@
 
 #include "support/copies_losses.hpp"
 #include "support/copies_scenarios.hpp"
+#include "support/copies_stops.hpp"
 #include "support/seed_search.hpp"
 
 namespace {
@@ -37,6 +38,10 @@ TEST_CASE("replication/replicator: an accepted loss is loud, and the shard start
 
 TEST_CASE("replication/replicator: a random mix of faults and operations loses nothing") {
   support::explore(support::copies::run_mix);
+}
+
+TEST_CASE("replication/replicator: any two files continue after all hosts have stopped at once") {
+  support::explore(support::copies::run_joint_stop);
 }
 
 }  // namespace

@@ -118,29 +118,20 @@ inline condition all_reply(promise_run& run, const machines& nodes,
   };
 }
 
-/// After a restart, a node needs some time to vote again.
-inline bool has_all_voters(const promise_run& run) {
-  const machines nodes = run.running();
-  const std::string status = run.status(nodes.front());
-  const std::string voter = R"("votes":true)";
-  unsigned voters = 0;
-  for (auto at = status.find(voter); at != std::string::npos; at = status.find(voter, at + 1)) {
-    ++voters;
-  }
-  return run.drawn.has_outside_log() || voters + 1 >= nodes.size() + (nodes.size() % 2);
-}
-
 /// Waits until all running nodes are ready, all shards serve, and no node names a wait.
 inline void settle(promise_run& run) {
   const machines nodes = run.running();
   const auto is_ready = [&](unsigned each) { return run.is_ready(each); };
   const auto is_quiet = [&](unsigned each) { return run.waits(each).empty(); };
+  const auto all_vote = [&] {
+    return run.drawn.has_outside_log() || has_all_voters(run.status(nodes.front()), nodes.size());
+  };
   await(run, "all nodes are ready", [&] { return std::ranges::all_of(nodes, is_ready); }, 240s);
   await(run, "all shards serve", all_reply(run, nodes));
   run.check("promise 2: no reply lacks an acknowledged event",
             run.accepts_loss || !run.seen.had_outdated_reply);
   run.check("the running nodes are the members, and vote",
-            holds_within(run, 90s, [&] { return is_whole(run.c) && has_all_voters(run); }));
+            holds_within(run, 90s, [&] { return is_whole(run.c) && all_vote(); }));
   run.c.run_for(1s);  // reports travel as gossip
   await(run, "no reason is left", [&] { return std::ranges::all_of(nodes, is_quiet); }, 240s);
 }

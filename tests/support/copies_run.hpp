@@ -57,15 +57,7 @@ class promise_run {
   [[nodiscard]] unsigned any_of(const machines& nodes) const {
     return nodes.at(c.below(nodes.size()));
   }
-  [[nodiscard]] machines running() const {
-    machines nodes;
-    for (unsigned each = 0; each < c.size(); ++each) {
-      if (c[each].is_up()) {
-        nodes.push_back(each);
-      }
-    }
-    return nodes;
-  }
+  [[nodiscard]] machines running() const { return nodes_up(c); }
 
   /// Adds a line to the story, which a failure prints.
   void note(unsigned node, const std::string& text) {

@@ -58,15 +58,7 @@ class checked_run {
   [[nodiscard]] unsigned other_than(unsigned node) const {
     return (node + 1 + static_cast<unsigned>(c.below(c.size() - 1))) % c.size();
   }
-  [[nodiscard]] std::vector<unsigned> running_nodes() const {
-    std::vector<unsigned> nodes;
-    for (unsigned each = 0; each < c.size(); ++each) {
-      if (c[each].is_up()) {
-        nodes.push_back(each);
-      }
-    }
-    return nodes;
-  }
+  [[nodiscard]] std::vector<unsigned> running_nodes() const { return nodes_up(c); }
 
   /// Looks at the condition every 20 ms.
   [[nodiscard]] bool wait_until(const std::function<bool()>& holds, duration timeout) {
@@ -119,12 +111,7 @@ class checked_run {
         return false;
       }
       const std::string status = admin_request(c, running_nodes().front(), "status");
-      const std::string voter = R"("votes":true)";
-      std::size_t voters = 0;
-      for (auto at = status.find(voter); at != std::string::npos; at = status.find(voter, at + 1)) {
-        ++voters;
-      }
-      return voters >= (running < 3 ? 1 : running < 5 ? 3 : 5) && has_all_copies();
+      return has_all_voters(status, running) && has_all_copies();
     };
     for (int waits = 0; waits < 100 && !has_recovered(); ++waits) {
       c.run_for(duration::milliseconds(250));

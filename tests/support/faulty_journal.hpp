@@ -15,7 +15,7 @@
 #include "casty/persistence/journal.hpp"
 
 // For use on a single thread.
-class faulty_journal final : public casty::event_journal {
+class faulty_journal : public casty::event_journal {
  public:
   explicit faulty_journal(casty::journal around) : inner_(std::move(around)) {}
 

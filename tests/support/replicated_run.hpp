@@ -70,15 +70,7 @@ class checked_run {
     }
     return nodes;
   }
-  [[nodiscard]] std::vector<unsigned> running_nodes() const {
-    std::vector<unsigned> nodes;
-    for (unsigned each = 0; each < c.size(); ++each) {
-      if (c[each].is_up()) {
-        nodes.push_back(each);
-      }
-    }
-    return nodes;
-  }
+  [[nodiscard]] std::vector<unsigned> running_nodes() const { return nodes_up(c); }
   /// `c.size()` while the shard has no owner.
   [[nodiscard]] unsigned owner_of(std::uint32_t shard) const {
     const std::shared_ptr<const copy_view> view = newest_view(c);
@@ -148,12 +140,7 @@ class checked_run {
     const std::size_t running = running_nodes().size();
     const auto has_all = [&] {
       const std::string status = admin_request(c, running_nodes().front(), "status");
-      const std::string voter = R"("votes":true)";
-      std::size_t voters = 0;
-      for (auto at = status.find(voter); at != std::string::npos; at = status.find(voter, at + 1)) {
-        ++voters;
-      }
-      return voters >= (running < 3 ? 1 : running < 5 ? 3 : 5);
+      return has_all_voters(status, running);
     };
     c.check("the members vote", poll_until(c, has_all, c.now() + duration::seconds(20)));
     c.run_for(duration::milliseconds(300));

@@ -24,6 +24,16 @@ inline simulation::options three_founders(std::uint64_t seed, unsigned nodes = 3
                    .roles = {"worker"}}};
 }
 
+inline std::vector<unsigned> nodes_up(const simulation::cluster& c) {
+  std::vector<unsigned> nodes;
+  for (unsigned each = 0; each < c.size(); ++each) {
+    if (c[each].is_up()) {
+      nodes.push_back(each);
+    }
+  }
+  return nodes;
+}
+
 /// These nodes have the same members: themselves, up and reachable.
 inline bool is_whole(simulation::cluster& c, const std::vector<unsigned>& nodes) {
   const std::vector<casty::cluster_member> first = c[nodes.front()].system().members();
@@ -37,12 +47,7 @@ inline bool is_whole(simulation::cluster& c, const std::vector<unsigned>& nodes)
 }
 /// The same for all running nodes.
 inline bool is_whole(simulation::cluster& c) {
-  std::vector<unsigned> running;
-  for (unsigned each = 0; each < c.size(); ++each) {
-    if (c[each].is_up()) {
-      running.push_back(each);
-    }
-  }
+  const std::vector<unsigned> running = nodes_up(c);
   return running.empty() || is_whole(c, running);
 }
 

@@ -136,6 +136,7 @@ void admin::state_changed(duration now) {
 void admin::membership_ended() {
   observations_.clear();
   heard_at_.clear();
+  was_ready_ = false;
 }
 
 std::string admin::reply(duration now, std::string_view request) {
@@ -341,9 +342,13 @@ std::vector<admin::obstacle> admin::membership_obstacles(duration now) const {
       found.push_back({"seed_nodes", problem + "."});
     }
     if (std::vector<std::string> missing = core->missing_founders(); !missing.empty()) {
+      std::string advice = "casty cluster form";
+      for (const std::string& each : missing) {
+        advice += " --without " + each;
+      }
       found.push_back({"missing_founders",
                        "No cluster forms before all founders run. Missing: " + listed(missing) +
-                           ". If they are gone for good, use casty cluster form.",
+                           ". If they are gone for good, use " + advice,
                        std::move(missing)});
     }
     if (found.empty()) {
@@ -534,7 +539,8 @@ void admin::take_over(duration now) {
   if (!driver_.take_over()) {
     refuse(
         "this node has left the cluster, so it cannot continue it. Start the node that was stopped "
-        "last. If it is gone, empty the data_dir of all nodes, and use casty cluster form");
+        "last. If it is gone, empty the data_dir of all nodes, and use casty cluster form "
+        "--without HOST:PORT");
   }
 }
 

@@ -128,6 +128,7 @@ class admin {
   std::map<member_id, observation> observations_;
   std::map<std::string, duration> heard_at_;  // by address
   bool has_met_quorum_ = false;
+  mutable bool was_ready_ = false;  // then a change of the voters does not withdraw this member
 };
 
 }  // namespace casty::cluster

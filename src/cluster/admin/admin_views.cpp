@@ -1,8 +1,10 @@
 // The functions of `admin` for an observer.
 #include <algorithm>
 #include <array>
+#include <cstddef>
 
 #include "cluster/admin/admin.hpp"
+#include "consensus/voter_changes.hpp"
 
 namespace casty::cluster {
 
@@ -16,6 +18,19 @@ constexpr std::array<std::string_view, 16> obstacle_reasons{
     "left",         "removed", "seed_nodes",    "missing_founders", "forming",       "no_leader",
     "joining",      "journal", "lost_majority", "missing_quorum",   "missing_hosts", "copies",
     "lease_lapsed", "store",   "slow_store",    "disk_full"};
+
+// The own vote is not enough: two voters of three survive no failure.
+bool lacks_voters(const membership& core) {
+  std::size_t staying = 0;
+  std::size_t voting = 0;
+  for (const auto& [id, each] : core.state()->members()) {
+    if (each.status != member_status::leaving) {
+      ++staying;
+      voting += std::ranges::count(core.log().voters, each.node.log_id) == 0 ? 0U : 1U;
+    }
+  }
+  return voting < consensus::wanted_voters(staying);
+}
 
 }  // namespace
 
@@ -44,6 +59,12 @@ std::optional<observe::finding> admin::unreadiness(duration now,
   if (std::string lacking = copies_.unreadiness(); !lacking.empty()) {
     return observe::finding{"copies", std::move(lacking)};
   }
+  if (!was_ready_ && !driver_.has_store() && lacks_voters(*core)) {
+    return observe::finding{"voters",
+                            "The cluster has too few voters yet. If this lasts, check the disks "
+                            "and links of the members that do not vote."};
+  }
+  was_ready_ = true;
   return std::nullopt;
 }
 

@@ -172,7 +172,8 @@ void copy_admin::recover(std::span<const std::string> words) {
 void copy_admin::forget(const std::string& address) {
   const cluster_state& state = *host_.state();
   const member* const running = state.find_address(address);
-  bool is_awaited = copies_.answers().has_debt(address) || copies_.answers().is_forgotten(address);
+  bool is_awaited =
+      copies_.answers().has_debt(address) || is_forgotten(copies_.answers().orders(), address);
   for (const auto& [name, type] : state.get().copies) {
     if (running != nullptr && store_of(type, running->id) != nullptr) {
       continue;

@@ -8,6 +8,7 @@
 #include "casty/core/error.hpp"
 #include "cluster/driver/raft_engine.hpp"
 #include "cluster/driver/store_engine.hpp"
+#include "cluster/membership/joint_stop.hpp"
 #include "core/check.hpp"
 
 namespace casty::cluster {
@@ -116,7 +117,10 @@ void membership_driver::handle(membership_output& output) {
     engine_->create(*output.start_log);
     excluded_founders_.clear();
   }
-  if (output.has_new_members) {
+  const bool is_due =
+      core_->state() != nullptr && is_joint_stop_due(*core_->state(), core_->records());
+  if (output.has_new_members || (core_->state() != nullptr && is_due != is_joint_stop_due_)) {
+    is_joint_stop_due_ = is_due;
     update_log_members();
   }
   // A state above the limit is not saved, so the log keeps growing, which costs memory. An error
@@ -175,7 +179,8 @@ void membership_driver::update_log_members() {
   engine_->set_timing(core_->state()->get().timing);
   std::vector<consensus::log_member> members;
   for (const auto& [id, each] : core_->state()->members()) {
-    members.push_back({each.node.log_id, each.status == member_status::leaving});
+    members.push_back(
+        {each.node.log_id, is_joint_stop_due_ || each.status == member_status::leaving});
   }
   call_log([&] { engine_->log()->set_members(std::move(members)); });
 }

@@ -146,6 +146,7 @@ class membership_driver final : private log_engine_host {
   bool has_ended_ = false;  // this incarnation
   bool has_joined_ = false;  // this incarnation; the events before are history
   bool is_leaving_ = false;
+  bool is_joint_stop_due_ = false;
   bool has_left_ = false;
   duration wake_at_ = duration::max();
   std::unique_ptr<net::operation> timer_;

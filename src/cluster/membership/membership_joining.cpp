@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cluster/membership/membership.hpp"
+#include "consensus/voter_changes.hpp"
 
 namespace casty::cluster {
 
@@ -21,11 +22,6 @@ constexpr duration forget_interval = duration::seconds(60);
 constexpr std::size_t applicants_max = 1000;
 // The record with the level of a node may be lost, so the first refusals are not reported.
 constexpr unsigned reported_refusal = 3;
-
-// The same numbers as in `next_voter_change`.
-std::size_t first_voters(std::size_t founders) noexcept {
-  return founders < 3 ? 1 : founders < 5 ? 3 : 5;
-}
 
 // Finds the cluster that has the newer incarnation of a common founder: 1 for the first, -1 for the
 // second, 0 if there is no such founder.
@@ -83,7 +79,7 @@ void membership::start_log(std::uint64_t cluster_id, const first_state* first) {
     started.index = state.get().index;
     started.state = std::make_shared<const std::vector<std::byte>>(state.snapshot());
     for (const node_description& each : first->founders) {
-      if (started.voters.size() < first_voters(first->founders.size())) {
+      if (started.voters.size() < consensus::wanted_voters(first->founders.size())) {
         started.voters.push_back(each.log_id);
       }
     }

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "cluster/membership/joint_stop.hpp"
 #include "cluster/membership/membership.hpp"
 
 namespace casty::cluster {
@@ -281,7 +282,7 @@ bool membership::has_handed_off() {
     return each->is_used(*state_) && !each->may_leave(*state_, self_);
   };
   if (own == nullptr || own->status != member_status::leaving ||
-      std::ranges::any_of(settings_.duties, holds_back)) {
+      std::ranges::any_of(settings_.duties, holds_back) || is_joint_stop_due(*state_, gossip_)) {
     handed_off_at_ = 0;
     return false;
   }

@@ -9,6 +9,7 @@
 #include "cluster/state/described_member.hpp"
 #include "consensus/sqlite_storage.hpp"
 #include "net/transport/blocking_thread.hpp"
+#include "runtime/services/system_services.hpp"
 
 namespace casty::cluster {
 
@@ -67,7 +68,8 @@ node_membership::node_membership(actor_system& system, remote::node& node,
       barriers_(system.log(), transport, services_),
       copies_(system.log(), transport, services_, std::move(zone), settings.store, started_after),
       losses_(system.log(), transport, services_, copies_, system.event_stream()),
-      leaving_(system.log(), transport, services_, copies_),
+      leaving_(system.log(), transport, services_, copies_,
+               detail::services_of(system)->is_terminating),
       shards_(system.log(), transport, settings.roles, services_, copies_),
       seeds_(std::move(seeds)),
       admin_({.cluster = std::string(system.name()),

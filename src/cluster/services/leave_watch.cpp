@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "cluster/membership/joint_stop.hpp"
 #include "cluster/services/copy_owners.hpp"
 #include "cluster/services/kept_histories.hpp"
 #include "cluster/state/copy_placement.hpp"
@@ -16,6 +17,9 @@ constexpr duration copies_timeout = duration::seconds(20);
 constexpr duration progress_timeout = duration::seconds(10);
 // After the last transfer, the shards move, and all members learn of that.
 constexpr duration hand_off_time = duration::seconds(4);
+constexpr duration termination_poll_interval = duration::milliseconds(20);
+// It exceeds the 5 s for open asks. The waiting members still need some of their 10 s afterwards.
+constexpr duration announcement_lifetime = duration::seconds(6);
 
 bool owns_last_copy(const cluster_state& state, const std::string& name, member_id self) {
   const replicated_type& type = state.get().copies.at(name);
@@ -65,9 +69,27 @@ void leave_watch::begin(duration since) {
   }
 }
 
+// Hooks run before the cluster learns of a termination, so this polls while another member leaves.
+void leave_watch::announce_termination() {
+  const auto leaves = [](const auto& each) { return each.second.status == member_status::leaving; };
+  if (host_.state() == nullptr || std::ranges::none_of(host_.state()->members(), leaves)) {
+    announcement_timer_.reset();
+  } else if (is_terminating_.load(std::memory_order_acquire)) {
+    announcement_timer_ = transport_.after(
+        announcement_lifetime, [this] { host_.write_record(terminates_key, std::nullopt); });
+    host_.write_record(terminates_key, "1");
+  } else {
+    announcement_timer_ =
+        transport_.after(termination_poll_interval, [this] { announce_termination(); });
+  }
+}
+
 void leave_watch::state_changed(const cluster_state& state, member_id self) {
   const member* const own = state.find(self);
   if (own == nullptr || own->status != member_status::leaving) {
+    if (announcement_timer_ == nullptr) {
+      announce_termination();
+    }
     return;
   }
   needed_by_.clear();

@@ -1,7 +1,9 @@
 /// @file
-/// Keeps a leaving member in its cluster while other nodes need its copies.
+/// Keeps a leaving member in its cluster while other nodes need its copies, and announces a
+/// termination to the members that leave: see joint_stop.hpp.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -21,8 +23,13 @@ namespace casty::cluster {
 /// @thread  The network's.
 class leave_watch final : public cluster_service {
  public:
-  leave_watch(logger log, net::transport& transport, service_host& host, const node_copies& copies)
-      : log_(std::move(log)), transport_(transport), host_(host), copies_(copies) {}
+  leave_watch(logger log, net::transport& transport, service_host& host, const node_copies& copies,
+              const std::atomic<bool>& is_terminating)
+      : log_(std::move(log)),
+        transport_(transport),
+        host_(host),
+        copies_(copies),
+        is_terminating_(is_terminating) {}
 
   /// This member has proposed to leave.
   ///
@@ -37,11 +44,13 @@ class leave_watch final : public cluster_service {
 
  private:
   void review();
+  void announce_termination();
 
   logger log_;
   net::transport& transport_;
   service_host& host_;
   const node_copies& copies_;
+  const std::atomic<bool>& is_terminating_;  // the actor system
   std::optional<duration> since_;
   duration delayed_until_ = {};
   std::uint64_t copied_ = 0;  // see `copy_report`
@@ -50,6 +59,7 @@ class leave_watch final : public cluster_service {
   std::string last_copy_of_;  // likewise
   bool has_logged_wait_ = false;
   std::unique_ptr<net::operation> timer_;
+  std::unique_ptr<net::operation> announcement_timer_;
 };
 
 }  // namespace casty::cluster

@@ -30,11 +30,6 @@ bool has_begun(const cluster_state& state, const std::string& type) {
          std::ranges::none_of(copies->rows, [](const copy_row& row) { return row.version == 0; });
 }
 
-bool is_user_of(const cluster_state& state, const std::string& type, member_id id) {
-  const auto found = state.get().shards.find(type);
-  return found != state.get().shards.end() && std::ranges::binary_search(found->second.users, id);
-}
-
 }  // namespace
 
 void member_answers::started() {
@@ -156,7 +151,7 @@ void member_answers::settle(const cluster_state& state) {
   std::erase_if(own_.debts, [this](const auto& each) {
     const debt& owed = each.second;
     const auto is_owed = [](const auto& type) { return type.second; };
-    return is_forgotten(each.first) ||
+    return is_forgotten(orders(), each.first) ||
            (!owed.owes_files && !owed.owes_memory && std::ranges::none_of(owed.by_type, is_owed));
   });
 }
@@ -208,7 +203,7 @@ std::optional<awaited_node> member_answers::wait_for(const known_member& asked_m
     return wait_if(true, "has not answered yet");
   }
   if (asked_member.level < answering_level) {
-    const bool is_early = is_user_of(*host_.state(), asked.type, seen.id)
+    const bool is_early = uses_type(host_.state()->get().shards, asked.type, seen.id)
                               ? silence < old_opening_time
                               : asked.is_durable && silence < spawn_time;
     return wait_if(agreed == nullptr && is_early, "has not opened its store");
@@ -266,10 +261,10 @@ std::vector<awaited_node> member_answers::awaited(const question& asked) const {
       nodes.push_back({address, "is not a member, and may have data", false});
     }
   }
-  for (const operator_order& order : nodes.empty() ? std::vector<operator_order>() : orders()) {
-    std::erase_if(nodes, [&](const awaited_node& each) {
-      return order.action == operator_order::verb::forget && order.subject == each.address;
-    });
+  if (!nodes.empty()) {
+    const std::vector<operator_order> given = orders();
+    std::erase_if(nodes,
+                  [&](const awaited_node& each) { return is_forgotten(given, each.address); });
   }
   return nodes;
 }
@@ -278,8 +273,9 @@ std::vector<awaited_node> member_answers::awaited(const question& asked) const {
 bool member_answers::may_bring_file(const std::string& type, const std::string& address) const {
   const member* const running = host_.state()->find_address(address);
   const auto known = running == nullptr ? members_.end() : members_.find(running->id);
-  if (known == members_.end() || is_forgotten(address) ||
-      (is_user_of(*host_.state(), type, running->id) && !known->second.stores.contains(type))) {
+  if (known == members_.end() || is_forgotten(orders(), address) ||
+      (uses_type(host_.state()->get().shards, type, running->id) &&
+       !known->second.stores.contains(type))) {
     return false;
   }
   const std::optional<awaited_node> node =
@@ -321,12 +317,6 @@ std::vector<operator_order> member_answers::orders() const {
                          [this](const operator_order& each) { return !has_outlived(each); });
   }
   return found;
-}
-
-bool member_answers::is_forgotten(const std::string& address) const {
-  return std::ranges::any_of(orders(), [&](const operator_order& each) {
-    return each.action == operator_order::verb::forget && each.subject == address;
-  });
 }
 
 }  // namespace casty::cluster

@@ -80,7 +80,6 @@ class member_answers {
   [[nodiscard]] std::vector<member_id> old_members() const;
   /// The orders of all members that still apply.
   [[nodiscard]] std::vector<operator_order> orders() const;
-  [[nodiscard]] bool is_forgotten(const std::string& address) const;
   [[nodiscard]] bool has_debt(const std::string& address) const {
     return own_.debts.contains(address);
   }

@@ -15,11 +15,6 @@ constexpr duration level_arrival_time = duration::seconds(5);
 // While answers depend on the time, or on files that this process opens.
 constexpr duration answers_interval = duration::milliseconds(250);
 
-bool uses_type(const cluster_state& state, const std::string& type, member_id id) {
-  const auto found = state.get().shards.find(type);
-  return found != state.get().shards.end() && std::ranges::binary_search(found->second.users, id);
-}
-
 // All of a view but its shards. The cost does not depend on their number.
 copy_view head_of_view(const cluster_state& state, member_id self, const std::string& name,
                        const std::string& role) {
@@ -39,7 +34,7 @@ copy_view head_of_view(const cluster_state& state, member_id self, const std::st
     std::ranges::sort(with_store);
   }
   for (const auto& [id, each] : agreed.members) {
-    const bool is_user = uses_type(state, name, id);
+    const bool is_user = uses_type(state.get().shards, name, id);
     view.members.push_back(each.node.address);
     if (is_user) {
       view.users[id] = each.node.address;
@@ -59,7 +54,7 @@ copy_view head_of_view(const cluster_state& state, member_id self, const std::st
 std::vector<shard_copies> shards_of_view(const cluster_state& state, member_id self,
                                          const std::string& name) {
   const replicated_type* const copies = find_copies(state.get().copies, name);
-  if (copies == nullptr || copies->stores.empty() || !uses_type(state, name, self)) {
+  if (copies == nullptr || copies->stores.empty() || !uses_type(state.get().shards, name, self)) {
     return {};
   }
   const std::vector<shard_row>& owners = state.get().shards.at(name).rows;
@@ -308,7 +303,7 @@ void node_copies::member_ended(const member_ending& /*ending*/) {
 }
 
 std::string node_copies::obstacle_of(const std::string& type) {
-  if (host_.self() == 0 || !uses_type(*host_.state(), type, host_.self())) {
+  if (host_.self() == 0 || !uses_type(host_.state()->get().shards, type, host_.self())) {
     return {};
   }
   const auto opened = types_.find(type);

@@ -99,6 +99,13 @@ struct operator_order {
   friend bool operator==(const operator_order&, const operator_order&) = default;
 };
 
+[[nodiscard]] inline bool is_forgotten(const std::vector<operator_order>& orders,
+                                       const std::string& address) noexcept {
+  return std::ranges::any_of(orders, [&](const operator_order& each) {
+    return each.action == operator_order::verb::forget && each.subject == address;
+  });
+}
+
 /// A node that may have a store which the cluster lacks.
 struct awaited_node {
   std::string address = {};

@@ -147,6 +147,11 @@ void remove_member(shard_table& table, std::uint64_t index, member_id removed) {
   }
 }
 
+bool uses_type(const shard_table& table, const std::string& type, member_id member) noexcept {
+  const auto found = table.find(type);
+  return found != table.end() && std::ranges::binary_search(found->second.users, member);
+}
+
 bool is_consistent(const shard_table& table) noexcept {
   return count_shards(table) <= shards_max && std::ranges::all_of(table, [](const auto& each) {
            const shard_type& type = each.second;

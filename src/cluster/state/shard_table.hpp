@@ -124,6 +124,8 @@ inline constexpr std::uint64_t epoch_max = (std::uint64_t{1} << 44U) - 1;
 /// The shards of a removed member have no owner.
 void remove_member(shard_table& table, std::uint64_t index, member_id removed);
 
+[[nodiscard]] bool uses_type(const shard_table& table, const std::string& type,
+                             member_id member) noexcept;
 /// Whether a snapshot can be used.
 [[nodiscard]] bool is_consistent(const shard_table& table) noexcept;
 

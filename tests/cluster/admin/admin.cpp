@@ -43,6 +43,7 @@ TEST_CASE("cluster/admin: a cluster forms without founders that an operator excl
     CHECK(contains(admin_request(c, founder, "form " + c[other].address()),
                    "is not a missing founder"));
     CHECK(contains(admin_request(c, founder, "status"), "missing_founders"));
+    CHECK(contains(admin_request(c, founder, "status"), "form --without " + c[missing].address()));
 
     CHECK_FALSE(contains(admin_request(c, founder, "form " + c[missing].address()), "error"));
     wait_until_whole(c, {founder, other});
@@ -210,6 +211,50 @@ TEST_CASE("cluster/admin: a member of a large cluster waits longer before it can
         c.run_for(duration::seconds(10));
         CHECK(contains(admin_request(c, 21, "status"), "lost_majority"));
       });
+}
+
+bool reports_ready(simulation::cluster& c, unsigned node) {
+  return contains(admin_request(c, node, "status"), R"("is_ready":true)");
+}
+
+// Like a StatefulSet: each node starts when the former one is ready.
+void start_in_order(simulation::cluster& c) {
+  for (unsigned each = 1; each < c.size(); ++each) {
+    c[each].kill();
+  }
+  for (unsigned each = 0; each < c.size(); ++each) {
+    if (each != 0) {
+      c[each].start();
+    }
+    for (const duration deadline = c.now() + duration::seconds(10); !reports_ready(c, each);) {
+      c.check("the node becomes ready", c.now() < deadline);
+      c.check("the former one stays ready", each == 0 || reports_ready(c, each - 1));
+      c.run_for(duration::milliseconds(5));
+    }
+  }
+}
+
+TEST_CASE("cluster/admin: ready nodes have enough voters to survive the loss of the first one") {
+  for (const unsigned nodes : {3U, 4U, 6U}) {
+    simulation::options options = support::three_founders(1, nodes);
+    options.node.seed_nodes.resize(1);
+    (void)simulation::explore(
+        3, options, [](simulation::node&) {},
+        [](simulation::cluster& c) {
+          start_in_order(c);
+          CHECK(support::has_all_voters(admin_request(c, 0, "status"), c.size()));
+
+          c[0].cut_power();
+
+          wait_until_whole(c, support::nodes_up(c));
+        });
+  }
+}
+
+TEST_CASE("cluster/admin: with an outside log, nodes become ready without voters") {
+  const simulation::options options{
+      .nodes = 3, .node = {.agreed_log = {.engine = casty::agreed_log_engine::etcd}}};
+  (void)simulation::run(options, [](simulation::node&) {}, start_in_order);
 }
 
 }  // namespace

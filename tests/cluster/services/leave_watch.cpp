@@ -3,6 +3,7 @@
 
 #include <doctest/doctest.h>
 
+#include "runtime/services/system_services.hpp"
 #include "support/spawned_lists.hpp"
 
 namespace {
@@ -41,6 +42,29 @@ TEST_CASE("cluster/services/leave_watch: a file leaves after 20 s, and its shard
     lists.wait(15);
     CHECK(lists.shows(1, "are absent, on " + simulation::address_of(0)));
   });
+}
+
+TEST_CASE("cluster/services/leave_watch: a node waits 6 s for others that only terminate") {
+  for (unsigned first = 0; first < 3; ++first) {
+    with_spawned_lists(3, support::three_founders(1).node, [first](spawned_lists& lists) {
+      const simulation::cluster& c = *lists.c;
+      const auto set_others_terminating = [&](bool are) {
+        for (const unsigned each : {first + 1, first + 2}) {
+          casty::detail::services_of(c[each % 3].system())->is_terminating = are;
+        }
+      };
+      lists.spawn({0, 1, 2});
+      set_others_terminating(true);
+      const duration began_at = c.now();
+
+      c[first].stop();
+
+      set_others_terminating(false);
+      CHECK(c.now() - began_at > duration::seconds(6));
+      CHECK(c.now() - began_at < duration::seconds(9));
+      CHECK(lists.append((first + 1) % 3, 1) == "");
+    });
+  }
 }
 
 }  // namespace

@@ -1,0 +1,30 @@
+/// @file
+/// Detects that all members terminate, although some do not leave yet.
+///
+/// A node leaves only after its hooks and open asks, so nodes that get a signal together leave
+/// seconds apart. The first ones wait, or the last one would have the only vote and the only copy.
+#pragma once
+
+#include "cluster/membership/gossip.hpp"
+#include "cluster/state/cluster_state.hpp"
+
+namespace casty::cluster {
+
+/// The gossip record of a member that is about to leave. `leave_watch` writes and deletes it.
+inline constexpr const char* terminates_key = "casty\nterminates";
+
+/// Whether some members do not leave yet, and all of these are about to.
+[[nodiscard]] inline bool is_joint_stop_due(const cluster_state& state, const gossip& records) {
+  bool is_due = false;
+  for (const auto& [id, each] : state.members()) {
+    if (each.status != member_status::leaving) {
+      if (records.find(id, terminates_key) == nullptr) {
+        return false;
+      }
+      is_due = true;
+    }
+  }
+  return is_due;
+}
+
+}  // namespace casty::cluster
