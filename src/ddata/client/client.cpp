@@ -123,7 +123,9 @@ class client {
       batch->has_replies = true;
       complete_batches(ended.shard);
     } else if (ended.attempt == lane.attempt && !std::exchange(lane.has_failed, true)) {
-      lane.last_failure = ended.replies ? ended.replies->bytes : text_of(ended.replies.error());
+      const std::string reason =
+          ended.replies ? ended.replies->bytes : text_of(ended.replies.error());
+      lane.last_failure = reason.empty() ? lane.last_failure : reason;
       lane.retry_at = now_ + retry_delay;
       wake_at(lane.retry_at);
     }
