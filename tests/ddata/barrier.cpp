@@ -60,4 +60,14 @@ TEST_CASE("ddata/barrier: another number of parties is refused while others wait
   });
 }
 
+TEST_CASE("ddata/barrier: a party that has just dropped its future releases nobody") {
+  with_data([](data_cluster& nodes) {
+    CHECK_FALSE(nodes[0].barrier("b", {.party = "a"}).arrive(2).is_ready_within(250ms));
+
+    auto alone = nodes[0].barrier("b", {.party = "b"}).arrive(2, 1s);
+
+    CHECK(alone.wait().error() == casty::errc::timeout);
+  });
+}
+
 }  // namespace

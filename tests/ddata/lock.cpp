@@ -245,4 +245,18 @@ TEST_CASE("ddata/lock: a shard gets a new epoch before its tokens run out") {
 }
 #endif
 
+TEST_CASE("ddata/lock: an abandoned wait has ended before the next operation of its thread") {
+  with_data([](data_cluster& nodes) {
+    const casty::held_lock other = nodes[1].lock("l").hold().get();
+    const auto lock = nodes[0].lock("l");
+
+    CHECK(lock.acquire().within(250ms).wait().error() == errc::timeout);
+    CHECK_FALSE(lock.acquire().is_ready_within(250ms));
+    auto last = lock.acquire(5s);
+    CHECK(other.release().get());
+
+    CHECK(last.get() > other.token());
+  });
+}
+
 }  // namespace

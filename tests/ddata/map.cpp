@@ -7,6 +7,8 @@
 #include <set>
 #include <string>
 #include <tuple>
+#include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 #include <doctest/doctest.h>
@@ -209,6 +211,49 @@ TEST_CASE(
     CHECK(dropping.compare_and_set(2, {{"Bo"}}, {{"Di"}}).get());
     CHECK(newer.get(1).get() == Profile{"Cy", 7});
     CHECK(newer.get(2).get() == Profile{"Di", 7});
+  });
+}
+
+TEST_CASE("ddata/map: compare_and_set ignores the order in hash tables, and is not overtaken") {
+  with_data([](data_cluster& nodes) {
+    using tables = std::unordered_map<int, std::unordered_set<int>>;
+    const auto map = nodes[0].map<int, tables>("m");
+    const tables stored{{1, {1, 2, 3}}, {2, {4, 5}}};
+    const tables reordered{{2, {5, 4}}, {1, {3, 1, 2}}};
+    const tables other{{1, {4, 5}}, {2, {1, 2, 3}}};
+
+    auto absent = map.compare_and_set(1, stored, other);
+    (void)map.put(1, stored);
+    auto unequal = map.compare_and_set(1, other, std::nullopt);
+    auto equal = map.compare_and_set(1, reordered, other, casty::duration::seconds(1));
+
+    CHECK(bool(map.get(1).get() == other));
+    CHECK_FALSE(absent.get());
+    CHECK_FALSE(unequal.get());
+    CHECK(equal.get());
+    nodes.c.run_for(casty::duration::seconds(1));
+    CHECK(map.size().get() == 0);
+  });
+}
+
+TEST_CASE("ddata/map: only a new entry defines a map, and any handle can destroy it") {
+  with_data([](data_cluster& nodes) {
+    const auto numbers = nodes[0].map<int, int>("m");
+    CHECK_FALSE(numbers.contains(1).get());
+    CHECK_FALSE(numbers.erase(1).get());
+    CHECK_FALSE(numbers.compare_and_set(1, 1, 2).get());
+    CHECK(numbers.size().get() == 0);
+
+    CHECK(nodes[1].map<std::string, int>("m").put("a", 1).get());
+
+    for (int key = 0; key < 10; ++key) {
+      CHECK(numbers.get(key).wait().error() == errc::schema_mismatch);
+    }
+    auto refused = numbers.put(1, 1);
+    auto destroyed = numbers.destroy();
+    CHECK(numbers.put(1, 1).get());
+    CHECK(refused.wait().error() == errc::schema_mismatch);
+    CHECK(destroyed.get());
   });
 }
 

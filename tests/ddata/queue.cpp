@@ -17,13 +17,6 @@ using namespace std::chrono_literals;
 using namespace support;
 using casty::errc;
 
-template <class Element>
-casty::reservation<Element> reserved(
-    casty::future<std::optional<casty::reservation<Element>>> asked) {
-  std::optional<casty::reservation<Element>> element = asked.get();
-  return element ? std::move(*element) : throw std::bad_optional_access();
-}
-
 TEST_CASE("ddata/queue: a reserved element returns to its place, unless it is acknowledged") {
   with_data([](data_cluster& nodes) {
     const auto queue = nodes[0].queue<int>("q");
@@ -61,7 +54,7 @@ TEST_CASE(
     auto second = nodes[1].queue<int>("q").reserve(60s);
 
     CHECK(expiring.get() == std::nullopt);
-    CHECK(nodes.c.now() - start < 1010ms);
+    CHECK(nodes.c.now() - start < 1030ms);  // the shard decides, in one more round trip
     nodes.c.run_for(30s);
     (void)nodes[0].queue<int>("q").enqueue(1);
     (void)nodes[0].queue<int>("q").enqueue(2);
@@ -149,6 +142,46 @@ TEST_CASE("ddata/queue: large elements return once, although they do not fit int
       letters += each.get().value_or("?").front();
     }
     CHECK(letters == "abcdefghijklmnopqrst");
+  });
+}
+
+TEST_CASE("ddata/queue: an element that arrives at the end of a wait keeps its order") {
+  with_data([](data_cluster& nodes) {
+    const auto queue = nodes[1].queue<int>("q");
+    int served = 0;
+    int expired = 0;
+    for (auto delay = 90'000us; delay < 110ms; delay += 500us) {
+      auto waiting = nodes[0].queue<int>("q").dequeue(100ms);
+      nodes.c.run_for(delay);
+      (void)queue.enqueue(1);
+      (void)queue.enqueue(2);
+
+      const std::optional<int> next = queue.dequeue().get();
+      const std::optional<int> waited = waiting.get();
+
+      ++(waited ? served : expired);
+      CHECK(next == (waited ? 2 : 1));
+      CHECK(queue.destroy().get() == !waited);
+    }
+    CHECK(served > 0);
+    CHECK(expired > 0);
+  });
+}
+
+TEST_CASE("ddata/queue: a piped wait ends with its actor, and takes no element") {
+  with_data([](data_cluster& nodes) {
+    const auto queue = nodes[0].queue<int>("q");
+    const auto consumer = nodes.c[0].system().spawn(casty::behaviors::setup<int>([&](auto& ctx) {
+      ctx.pipe_to_self(queue.dequeue(1h), [](const auto& /*element*/) { return 0; });
+      return casty::behaviors::receive<int>([](int /*any*/) { return casty::behaviors::stopped; });
+    }));
+    nodes.c.run_for(1s);
+
+    consumer.tell(0);
+    nodes.c.run_for(1ms);
+    (void)queue.enqueue(1);
+
+    CHECK(queue.dequeue(1s).get() == 1);
   });
 }
 

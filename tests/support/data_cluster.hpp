@@ -4,7 +4,9 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "casty/ddata.hpp"
 #include "casty/simulation.hpp"
@@ -57,6 +59,13 @@ template <class Reply>
 [[nodiscard]] std::string failure_of(casty::future<Reply> pending) {
   const casty::result<Reply> ended = pending.wait();
   return ended ? "" : ended.exception().what();
+}
+
+template <class Element>
+casty::reservation<Element> reserved(
+    casty::future<std::optional<casty::reservation<Element>>> asked) {
+  std::optional<casty::reservation<Element>> element = asked.get();
+  return element ? std::move(*element) : throw std::bad_optional_access();
 }
 
 /// The text of the error that a call throws; empty if it returns.

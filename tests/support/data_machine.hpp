@@ -4,6 +4,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -54,6 +55,10 @@ struct stored_shard {
     ++epoch;
     current = recovered();
   }
+  void set_time(std::uint64_t nanoseconds) const {
+    current->state.set_time({ddata::time_in(nanoseconds), ddata::time_in(nanoseconds + 50)}, epoch,
+                            current->log.changes());
+  }
   void write() {
     std::uint64_t sequence = current->log.confirmed();
     for (casty::stored_value& each : current->log.begin_write()) {
@@ -80,6 +85,7 @@ class random_machine {
     const bool is_large = seed_ % 10 == 0;  // its checkpoints need several writes
     for (unsigned step = 0; step < (is_large ? 150 : 600); ++step) {
       session& sender = sessions_.at(below(sessions_.size()));
+      shard_.set_time(step + 1);
       const std::uint64_t kind = below(20);
       if (kind < 7) {
         add_batch(sender, is_large);
@@ -125,7 +131,10 @@ class random_machine {
     std::string bytes = selection(counter, std::to_string(sender.id.member));
     append(bytes, ddata::record{code_of(op_code::counter_add), ddata::zigzag(1)});
     const auto add = [&](const std::string& selected, const ddata::record& operation) {
-      append(bytes += selected, operation);
+      const bool has_terms = seed_ % 3 != 0 && below(2) == 0;
+      bytes += selected;
+      bytes += has_terms ? ddata::terms_fields{ddata::time_in(below(40)), below(4)}.bytes() : "";
+      append(bytes, operation);
     };
     const std::string key = std::to_string(below(6));
     const std::string value(is_large ? 1'000'000 : below(3000), 'v');
@@ -133,11 +142,22 @@ class random_machine {
     add(selection(map, "m", label),
         {code_of(below(8) == 0 ? op_code::erase : op_code::put), 0, 0, 0, key, value});
     const std::uint64_t claim = ++sender.last_claim;
-    switch (below(7)) {
+    add(selection(counter, "window"),
+        {code_of(below(4) == 0 ? op_code::expire : op_code::counter_add), 2});
+    const std::uint64_t earlier = claim - below(std::min<std::uint64_t>(claim, 8));
+    switch (below(11)) {
       case 0:
-        add(selection(queue, "q", label), {code_of(op_code::enqueue), 0, 0, 0, {}, key});
+      case 4:
+        add(selection(queue, "q", label), {code_of(op_code::enqueue), claim, 0, below(2), {}, key});
+        break;
+      case 5:
+        add(selection(queue, "q"), {code_of(std::array{op_code::extend, op_code::fail_first,
+                                                       op_code::retry_failed, op_code::destroy}
+                                                .at(below(4))),
+                                    earlier});
         break;
       case 1:
+      case 6:
         add(selection(queue, "q", label), {code_of(op_code::take), claim, 0, below(4)});
         break;
       case 2:
@@ -147,8 +167,8 @@ class random_machine {
         add(selection(barrier, "b"), {code_of(op_code::arrive), claim, 3, 1, key});
         break;
       default:
-        add(selection(lock, "l"), {code_of(below(2) == 0 ? op_code::end : op_code::ack),
-                                   claim - below(std::min<std::uint64_t>(claim, 8))});
+        add(selection(lock, "l"),
+            {code_of(below(2) == 0 ? op_code::end : op_code::ack), earlier, 0, below(4)});
     }
     sender.open.push_back({sender.next_number++, std::move(bytes)});
   }

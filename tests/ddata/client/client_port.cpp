@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <future>
 #include <optional>
 #include <thread>
 #include <vector>
@@ -91,6 +92,35 @@ TEST_CASE(
 
   CHECK_FALSE(waiting.wait().has_value());
   CHECK_FALSE(held.is_held());
+}
+
+TEST_CASE("ddata/client/client_port: a holder learns of its loss while its only worker is busy") {
+  casty::cluster_options options{
+      .roles = {"store"}, .required_quorum = 1, .workers = 1, .log = casty::log_level::off};
+  std::promise<void> lost;
+  std::promise<void> begun;
+  std::promise<bool> is_held;
+  casty::clustered_actor_system store(options);
+  options.seed_nodes = {store.address()};
+  options.roles = {};
+  casty::clustered_actor_system node(options);
+  const casty::distributed_options shared{.num_shards = 1, .role = "store"};
+  const auto other = store.distributed(shared).lock("l");
+  const casty::held_lock held = node.distributed(shared).lock("l").hold().get();
+  held.on_lost([&] { lost.set_value(); });
+  const auto job = [&](int /*any*/) {
+    begun.set_value();
+    const bool is_notified = lost.get_future().wait_for(60s) == std::future_status::ready;
+    is_held.set_value(!is_notified || held.is_held());
+    return casty::behaviors::same;
+  };
+  node.spawn(casty::behaviors::receive<int>(job)).tell(0);
+  begun.get_future().wait();
+
+  CHECK(node.terminate(2s));
+
+  CHECK_FALSE(is_held.get_future().get());
+  CHECK(other.acquire().get() > held.token());
 }
 
 }  // namespace

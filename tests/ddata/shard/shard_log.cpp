@@ -112,6 +112,43 @@ void apply_all_operations(stored_shard& shard, std::string& text) {
   shard.current->state.end_session({7, 4}, shard.epoch, shard.current->log.changes());
 }
 
+TEST_CASE("ddata/shard/shard_log: times and terms keep their format") {
+  using enum op_code;
+  using ddata::claim_fields;
+  using ddata::end_fields;
+  const auto with = [](std::uint64_t time, std::uint64_t limit, const std::string& operation) {
+    return ddata::terms_fields{ddata::time_in(time), limit}.bytes() + operation;
+  };
+  const auto job = [&](std::uint64_t claim, std::uint64_t delay) {
+    return with(delay, 4,
+                claim_fields{.claim = claim, .may_wait = true, .element = "j"}.bytes(enqueue));
+  };
+  stored_shard shard;
+  shard.set_time(10);
+  const std::string replies =
+      apply(shard, 1,
+            selection(counter, "c") + with(21, 0, encoded({code_of(counter_add), 2})) +
+                selection(map, "m", "label") + with(22, 0, ddata::put_fields{"k", "v"}.bytes()) +
+                with(23, 0, encoded({.code = code_of(expire), .key = "k"})) +
+                selection(queue, "q", "label") + job(1, 24) + job(2, 0) +
+                with(0, 0, encoded({code_of(fail_first)})) +
+                with(0, 4, encoded({code_of(retry_failed), 1})) + job(3, 0) + job(4, 0) +
+                job(5, 0) + job(6, 25) + with(26, 3, claim_fields{7}.bytes(take)) +
+                with(27, 0, end_fields{7}.bytes(extend)) +
+                end_fields{7, ddata::end_reason::wait_over}.bytes(end) +
+                with(5, 3, claim_fields{8}.bytes(take)) + claim_fields{9}.bytes(take) +
+                with(0, 0, end_fields{9, ddata::end_reason::failed}.bytes(end)));
+  shard.set_time(15);
+  shard.write_all();
+
+  const std::string saved = shard.current->state.save();
+  support::check_golden("ddata/golden/format_1_terms.txt",
+                        "replies\n" + support::hex_dump(ddata::bytes_of(replies)) + "event\n" +
+                            support::hex_dump(shard.events.at(1).bytes) + "checkpoint\n" +
+                            support::hex_dump(ddata::bytes_of(saved)));
+  CHECK(bool(shard.recovered()->state.save() == saved));
+}
+
 // The bytes may only be recorded again if earlier ones still open. Equal bytes do: they are
 // replayed.
 TEST_CASE("ddata/shard/shard_log: events, checkpoints and the places of structures keep format 1") {

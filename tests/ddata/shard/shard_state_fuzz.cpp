@@ -14,11 +14,14 @@ namespace ddata = casty::ddata;
 
 void apply_batches(ddata::shard_state& state, std::string_view input, std::string& changes) {
   std::string replies;
+  std::uint64_t time = 0;
   while (input.size() >= 2) {
     const ddata::session_id session{1, static_cast<unsigned char>(input[0]) % 3U};
     const std::string_view operations = input.substr(2, static_cast<unsigned char>(input[1]));
     const auto known = state.sessions().find(session);
     const std::uint64_t next = known == state.sessions().end() ? 0 : known->second.next_batch;
+    state.set_time({ddata::time_in(time += 1U + (static_cast<unsigned char>(input[0]) / 4U))}, 1,
+                   changes);
     try {
       if (input[0] == 'e') {
         state.end_session(session, 1, changes);

@@ -1,0 +1,122 @@
+// Distributed data while a node terminates, or a shard waits.
+#include "ddata/client/client.hpp"
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <doctest/doctest.h>
+
+#include "support/data_cluster.hpp"
+
+namespace {
+
+using namespace std::chrono_literals;
+using namespace support;
+using casty::errc;
+
+TEST_CASE("ddata/client/client: a node that terminates completes its open operations") {
+  with_data([](data_cluster& nodes) {
+    const auto queue = nodes[1].queue<int>("q");
+    for (int each = 0; each < 500; ++each) {
+      (void)queue.enqueue(each);
+    }
+    unsigned received = 0;
+    errc failure = {};
+    const std::function<void()> consume = [&] {
+      queue.dequeue().then([&](const casty::result<std::optional<int>>& element) {
+        failure = element.error();
+        if (element) {
+          ++received;
+          consume();
+        }
+      });
+    };
+    consume();
+    nodes.c.run_for(100ms);
+    for (int each = 0; each < 20'000; ++each) {
+      (void)nodes[1].counter("c").increment();
+    }
+
+    nodes.c[1].stop();
+
+    CHECK(failure == errc::system_terminated);
+    CHECK(nodes[0].queue<int>("q").size().get() + received == 500);
+    CHECK(nodes[0].counter("c").get().get() == 20'000);
+  });
+}
+
+casty::task<casty::behavior<int>> work_slowly(casty::actor_context<int> ctx,
+                                              casty::distributed_data data) {
+  auto reserving = data.queue<int>("q").reserve();
+  const auto job = co_await reserving;
+  co_await ctx.sleep(2s);
+  auto acking = job.value().ack();
+  (void)co_await acking;
+  co_await ctx.sleep(2s);
+  (void)data.counter("done").increment();
+  co_return casty::behaviors::same;
+}
+
+TEST_CASE("ddata/client/client: handlers finish their jobs before their node leaves") {
+  with_data([](data_cluster& nodes) {
+    (void)nodes[1].queue<int>("q").enqueue(1);
+    const auto work = [&](casty::actor_context<int>& ctx, int /*any*/) {
+      return work_slowly(ctx, nodes[1]);
+    };
+    nodes.c[1].system().spawn(casty::behaviors::receive<int>(work)).tell(0);
+    nodes.c.run_for(200ms);
+
+    nodes.c[1].stop();
+
+    CHECK(nodes[0].counter("done").get().get() == 1);
+    CHECK_FALSE(nodes[0].queue<int>("q").destroy().get());
+  });
+}
+
+TEST_CASE("ddata/client/client: waits end with the termination, and a hung job delays it by 5 s") {
+  with_data([](data_cluster& nodes) {
+    (void)nodes[2].queue<int>("q").enqueue(1);
+    const auto hung = reserved(nodes[2].queue<int>("q").reserve());
+    const casty::held_lock held = nodes[0].lock("l").hold().get();
+    auto consumer = nodes[1].queue<int>("q").reserve(1h);
+    auto waiter = nodes[1].lock("l").hold();
+    nodes.c.run_for(1s);
+    const auto time_to_stop = [&](unsigned node) {
+      const casty::duration start = nodes.c.now();
+      nodes.c[node].stop();
+      return nodes.c.now() - start;
+    };
+
+    CHECK(time_to_stop(1) < 3s);
+    const casty::duration delayed = time_to_stop(2);
+
+    CHECK(delayed >= 5s);
+    CHECK(delayed < 8s);
+    CHECK(consumer.wait().error() == errc::system_terminated);
+    CHECK(waiter.wait().error() == errc::system_terminated);
+    CHECK(nodes[0].queue<int>("q").dequeue(10s).get() == 1);
+  });
+}
+
+TEST_CASE("ddata/client/client: a shard at the limit of the node leaves the others their shares") {
+  with_data([](data_cluster& nodes) {
+    REQUIRE(casty::ddata::home_of("a", 4) != casty::ddata::home_of("users", 4));
+    const auto accepted_by = [&](const char* name) {
+      const auto counter = nodes[0].counter(name);
+      const auto refused = std::make_shared<int>(0);
+      for (int each = 0; each < 70'000; ++each) {
+        counter.increment().then([refused](const auto& /*result*/) { ++*refused; });
+      }
+      return 70'000 - *refused;
+    };
+
+    CHECK(accepted_by("a") == 65'536);
+    CHECK(accepted_by("users") == 65'536 / 4);
+  });
+}
+
+}  // namespace
