@@ -62,6 +62,19 @@ void coordinate(const casty::distributed_data& data) {
 }
 // end of part
 
+// part: lifetimes
+void use_lifetimes(const casty::distributed_data& data) {
+  auto logins = data.map<std::string, std::string>("logins");
+  logins.put("token-7", "alice", 30min).get();
+  // Each request renews the login. The result is false once it has expired.
+  std::cout << logins.expire("token-7", 30min).get() << '\n';  // true
+
+  // A rate limit: 100 requests in the minute that begins with the first one.
+  auto requests = data.counter("requests/alice");
+  std::cout << (requests.increment(1, 1min).get() <= 100) << '\n';  // true
+}
+// end of part
+
 // part: pages
 void print_all(const casty::distributed_map<std::string, int>& scores) {
   for (casty::page_cursor cursor; !cursor.is_at_end();) {
@@ -80,6 +93,7 @@ int main() {
     std::cout << std::boolalpha;
     use_collections(node);
     coordinate(node.distributed());
+    use_lifetimes(node.distributed());
 
     auto kept = node.distributed(casty::in_memory_journal());  // or sqlite_journal("data.db")
     std::cout << kept.counter("hits", {.timeout = 5s}).increment(10).get() << '\n';
@@ -101,6 +115,8 @@ int main() {
 // task-1
 // task-1
 // none
+// true
+// true
 // true
 // true
 // true
