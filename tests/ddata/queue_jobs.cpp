@@ -176,6 +176,22 @@ TEST_CASE("ddata/queue: an element whose load function throws stays, until it is
   });
 }
 
+TEST_CASE("ddata/queue: later operations do not overtake the second step of a dequeue") {
+  with_data([](data_cluster& nodes) {
+    const auto queue = nodes[0].queue<Checked>("q", {.capacity = 1});
+    (void)queue.enqueue({1});
+
+    auto first = queue.dequeue();
+    auto refilled = queue.enqueue({2});
+    auto second = queue.dequeue();
+
+    CHECK_FALSE(queue.destroy().get());
+    CHECK(first.get().value_or(Checked{}).number == 1);
+    CHECK(refilled.get() == 1);
+    CHECK(second.get().value_or(Checked{}).number == 2);
+  });
+}
+
 TEST_CASE("ddata/queue: impossible options are named, and change nothing") {
   with_data([](data_cluster& nodes) {
     const casty::distributed_data& data = nodes[0];

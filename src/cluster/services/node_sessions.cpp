@@ -25,6 +25,11 @@ std::shared_ptr<const session_view> node_sessions::view() {
   return view_;
 }
 
+std::uint64_t node_sessions::grant_period() {
+  const std::lock_guard lock(mutex_);
+  return now() < grants_end() ? grant_period_ : 0;
+}
+
 void node_sessions::publish(session_view next) {
   auto shared = std::make_shared<const session_view>(std::move(next));
   const std::lock_guard lock(mutex_);
@@ -74,10 +79,11 @@ void node_sessions::state_changed(const cluster_state& state, member_id self) {
 void node_sessions::lease_extended(duration until) {
   // Others wait for a whole member lease. A tenth of it is left for the clocks, and for `on_lost`.
   const duration grace = duration::nanoseconds(view_->member_lease.count() / 10 * 9);
-  if (now() >= grants_end()) {
-    ++grant_period_;
+  if (const duration end = until == duration() ? until : until + grace; end != grants_end()) {
+    const std::lock_guard lock(mutex_);  // a period that any thread has seen end does not continue
+    grant_period_ += exact_now() >= grants_end() ? 1U : 0U;
+    grants_end_.store(end.count());
   }
-  grants_end_.store(until == duration() ? 0 : (until + grace).count());
   lease_end_.store(until.count(), std::memory_order_release);
   const std::uint64_t applied = host_.applied_by_all();
   if (applied > (unsettled_.empty() ? settled_index() : unsettled_.back().index) &&

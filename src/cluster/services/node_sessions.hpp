@@ -47,9 +47,7 @@ class node_sessions final : public cluster_service {
   [[nodiscard]] duration exact_now() const { return transport_.boot_time(); }
   /// Numbers the periods in which this node may hold grants; 0 outside of them. A period ends with
   /// the member, or at `grants_end`. It reads the clock, so it needs no other thread to be right.
-  [[nodiscard]] std::uint64_t grant_period() const {
-    return now() < grants_end() ? grant_period_.load() : 0;
-  }
+  [[nodiscard]] std::uint64_t grant_period();
   [[nodiscard]] duration grants_end() const noexcept {
     return duration::nanoseconds(grants_end_.load());
   }
@@ -83,11 +81,11 @@ class node_sessions final : public cluster_service {
   std::atomic<std::uint64_t> incarnation_ = 0;  // the wall clock at `started_at_`
   std::atomic<std::int64_t> lease_end_ = 0;
   std::atomic<std::int64_t> grants_end_ = 0;
-  std::atomic<std::uint64_t> grant_period_ = 0;
   std::atomic<std::uint64_t> settled_index_ = 0;
   std::deque<applied_index> unsettled_;
 
-  std::mutex mutex_;  // for changes of `view_`, and reads on other threads
+  std::mutex mutex_;  // for changes of the next two, and reads on other threads
+  std::uint64_t grant_period_ = 0;
   std::shared_ptr<const session_view> view_ = std::make_shared<const session_view>();
 };
 

@@ -1,7 +1,6 @@
 #include "ddata/client/batch_lanes.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <optional>
 
 namespace casty::ddata {
@@ -29,15 +28,6 @@ bool outlives_future(const operation& late) noexcept {
 }
 
 }  // namespace
-
-void batch_lanes::add_first(std::vector<operation>&& deferred) {
-  if (!deferred.empty()) {
-    mark_changed(deferred.front().shard);
-    std::deque<operation>& unsent = lanes_[deferred.front().shard].unsent;
-    unsent.insert(unsent.begin(), std::move_iterator(deferred.begin()),
-                  std::move_iterator(deferred.end()));
-  }
-}
 
 void batch_lanes::take_changed(std::vector<std::uint32_t>& shards) noexcept {
   shards.swap(changed_);
@@ -76,17 +66,18 @@ open_batch* batch_lanes::begin_batch(std::uint32_t shard, const filter& is_neede
   const structure* selected = nullptr;
   bool has_changes = false;
   for (bool has_ended = false;
-       !has_ended && !lane.unsent.empty() && batch.operations.size() < batch_operations_max &&
+       !lane.unsent.empty() && batch.operations.size() < batch_operations_max &&
        batch.bytes.size() < batch_bytes_max;
        lane.unsent.pop_front()) {
     operation& next = lane.unsent.front();
     if (next.claim != 0 && !is_needed(next)) {
       continue;
     }
-    if (!allows_terms && next.has_terms()) {
+    // Another `take` does not depend on the `ack` of an earlier one.
+    if ((has_ended && next.code != op_code::take) || (!allows_terms && next.has_terms())) {
       break;
     }
-    has_ended = next.ends_batch;
+    has_ended = has_ended || next.ends_batch;
     const structure& target = *next.target;
     if (selected == nullptr) {
       batch.bytes.reserve(

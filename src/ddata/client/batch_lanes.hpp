@@ -63,8 +63,11 @@ class batch_lanes {
     mark_changed(added.shard);
     lanes_[added.shard].unsent.push_back(std::move(added));
   }
-  /// For operations that the shard has not executed.
-  void add_first(std::vector<operation>&& deferred);
+  /// For an operation that the shard has not executed, or the second step of one.
+  void add_first(operation&& added) {
+    mark_changed(added.shard);
+    lanes_[added.shard].unsent.push_front(std::move(added));
+  }
   void mark_changed(std::uint32_t shard) {
     if (!std::exchange(lanes_[shard].is_changed, true)) {
       changed_.push_back(shard);

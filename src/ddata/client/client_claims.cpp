@@ -48,10 +48,19 @@ operation operation_of(const structure_ptr& target, const claim_request& wanted,
   const claim_fields fields{id, wanted.count, may_wait, removes, target->party, element};
   return {.target = target,
           .code = code,
+          .ends_batch = wanted.call == data_call::dequeue && !removes,
           .is_late = true,  // its claim counts instead
           .shard = target->home,
           .bytes = target->prefix_of(terms) + fields.bytes(code),
           .claim = id};
+}
+
+operation end_of(const structure_ptr& target, const end_fields& end, op_code code) {
+  return {.target = target,
+          .code = code,
+          .shard = target->home,
+          .bytes = end.bytes(code),
+          .claim = end.claim};
 }
 
 }  // namespace
@@ -116,7 +125,9 @@ void client_claims::set_leaving(errc failure, duration now) {
   for (auto claim = open_.begin(); claim != open_.end(); ++claim) {
     open_claim& open = claim->second;
     cut_wait(open, now);
-    if (open.cut_by != errc{} && open.state <= step::queued) {
+    // A producer needs the reply of its shard, because the element may fit.
+    const bool needs_reply = open.request.call == data_call::enqueue && open.state < step::queued;
+    if (open.cut_by != errc{} && open.state <= step::queued && !needs_reply) {
       set_state(claim, open.state, open.wait_until);
     }
   }
@@ -126,12 +137,8 @@ bool client_claims::has_early() const noexcept {
   return std::ranges::any_of(open_, [](const auto& each) { return !each.second.is_late; });
 }
 
-void client_claims::send_end(const structure_ptr& target, const end_fields& end, op_code code) {
-  lanes_->add({.target = target,
-               .code = code,
-               .shard = target->home,
-               .bytes = end.bytes(code),
-               .claim = end.claim});
+void client_claims::send_end(const structure_ptr& target, const end_fields& end) {
+  lanes_->add(end_of(target, end, op_code::end));
 }
 
 bool client_claims::is_needed(const operation& unsent) const {
@@ -276,9 +283,9 @@ void client_claims::accept_element(claim_ref claim, const record& reply, duratio
     withdraw(claim);
   } else if (taken.reply.prepare(outcome)) {
     set_state(claim, step::removing, now + taken.target->timeout);
-    send_end(taken.target, {claim->first}, op_code::ack);
+    lanes_->add_first(end_of(taken.target, {claim->first}, op_code::ack));
   } else {
-    send_end(taken.target, {claim->first});
+    lanes_->add_first(end_of(taken.target, {claim->first}, op_code::end));
     close(claim);
   }
 }

@@ -106,7 +106,7 @@ class client_claims {
   void begin(std::uint64_t id, open_claim&& claim, std::string_view element, duration now);
   void cut_wait(open_claim& claim, duration now) const;
   void set_state(claim_ref claim, step next, duration deadline);
-  void send_end(const structure_ptr& target, const end_fields& end, op_code code = op_code::end);
+  void send_end(const structure_ptr& target, const end_fields& end);
   /// Removes a claim from `open_`, and returns it.
   open_claim close(claim_ref claim);
   /// The same, and ends it in its shard.

@@ -67,11 +67,9 @@ void client_port::add_metrics(detail::metric_list& to) {
          {{"data", settings_.type}}, budget_.operations());
 }
 
-bool client_port::charge(operation& added) noexcept {
-  const structure& target = *added.target;
+bool client_port::charge(operation& added, std::uint32_t shard) noexcept {
   open_reply& reply = added.reply;
-  const bool is_confirmed = target.is_confirmed.load(std::memory_order_relaxed);
-  if (!reply.charge(budget_.of(is_confirmed ? added.shard : target.home), added.bytes.size())) {
+  if (!reply.charge(budget_.of(shard), added.bytes.size())) {
     reply.fail(errc::mailbox_full,
                "65,536 operations or 64 MiB are open on this node; wait for some of them");
   }

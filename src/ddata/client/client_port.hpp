@@ -75,7 +75,7 @@ class client_port final : public cluster::data_object, public detail::metric_sou
                                                const detail::data_reply& reply,
                                                duration shown_timeout) const;
   /// Counts an operation until it completes. False, and the future has failed, if it does not fit.
-  [[nodiscard]] bool charge(operation& added) noexcept;
+  [[nodiscard]] bool charge(operation& added, std::uint32_t shard) noexcept;
   [[nodiscard]] std::uint64_t new_owner_id() noexcept { return ++last_owner_id_; }
   [[nodiscard]] std::uint64_t new_claim() noexcept { return ++last_claim_; }
   /// It does not depend on the client, whose worker may be busy.

@@ -242,7 +242,7 @@ ask_state* data_handle::begin(data_call function, const data_reply& reply,
     made.reply.fail(errc::too_large, excess);
   } else if (flaw != nullptr) {
     made.reply.fail(errc::bad_argument, flaw);
-  } else if (target.port->charge(made)) {
+  } else if (target.port->charge(made, made.shard)) {
     target.port->submit(added);
   }
   return ask;

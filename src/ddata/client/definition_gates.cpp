@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <utility>
 
+#include "ddata/client/client_port.hpp"
 #include "ddata/client/gathering.hpp"
 
 namespace casty::ddata {
@@ -21,6 +22,13 @@ bool may_add_entry(const operation& next) {
   return wanted.has_desired && !wanted.has_expected;
 }
 
+// The operation now counts for the home shard, so it does not use up the share of a healthy one.
+void wait_for_home(std::deque<operation>& waiting, operation&& next) {
+  if (next.target->port->charge(next, next.target->home)) {
+    waiting.push_back(std::move(next));
+  }
+}
+
 }  // namespace
 
 // `destroy` needs no check: it is the way to another definition.
@@ -28,12 +36,11 @@ void definition_gates::pass(operation&& next) {
   if (next.target != last_passed_) {
     const structure& target = *next.target;
     if (const auto open = waiting_.find(target.id); open != waiting_.end()) {
-      open->second.push_back(std::move(next));
+      wait_for_home(open->second, std::move(next));
       return;
     }
     const auto known = checked_.find(target.id);
     const bool is_confirmed = known != checked_.end() && known->second == target.definition;
-    target.is_confirmed.store(is_confirmed, std::memory_order_relaxed);
     last_passed_ = is_confirmed ? next.target : nullptr;
     if (!is_confirmed && next.code != op_code::destroy) {
       const op_code check = may_add_entry(next) ? op_code::define : op_code::size;
@@ -43,7 +50,7 @@ void definition_gates::pass(operation&& next) {
                    .is_late = true,
                    .shard = target.home,
                    .bytes = encoded({code_of(check)})});
-      waiting_[target.id].push_back(std::move(next));
+      wait_for_home(waiting_[target.id], std::move(next));
       return;
     }
   }
@@ -67,7 +74,8 @@ void definition_gates::receive(const operation& check, const record& reply) {
   auto waited = waiting_.extract(target.id);
   const bool has_failed = reply.code == code_of(reply_code::failed);
   // An owner of release 0.3 shows a definition only by its entries.
-  const bool exists = check.code == op_code::define || reply.count != 0 || reply.number != 0;
+  const bool exists = check.code == op_code::define || reply.code == code_of(reply_code::value) ||
+                      reply.number != 0;
   if (!has_failed && exists) {
     if (checked_.size() >= checked_definitions_max) {
       checked_.clear();

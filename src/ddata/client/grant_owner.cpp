@@ -75,7 +75,7 @@ detail::ask_state* submit_claim(const structure_ptr& target, const detail::data_
   } else if (!port.settings().allows_claims && (call != data_call::dequeue || wait > duration())) {
     result.fail(errc::bad_argument,
                 "with min_acks = 0, a failover could take the result back; remove that option");
-  } else if (port.charge(added.content)) {
+  } else if (port.charge(added.content, target->home)) {
     port.submit(added);
   }
   return ask;

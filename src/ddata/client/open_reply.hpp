@@ -35,8 +35,11 @@ class open_reply {
   [[nodiscard]] bool is_open() const noexcept { return ask_ != nullptr; }
   /// The future has expired, or was destroyed.
   [[nodiscard]] bool is_abandoned() const noexcept;
-  /// Counts the operation until it completes. False if it does not fit.
+  /// Counts the operation until it completes, or is charged again. False if it does not fit.
   [[nodiscard]] bool charge(operation_budget::share& budget, std::size_t bytes) noexcept {
+    if (amount_ != 0) {
+      budget_->give_back(amount_);
+    }
     budget_ = &budget;
     return (amount_ = budget.take(bytes)) != 0;
   }

@@ -91,7 +91,9 @@ void complete(open_batch& batch, const result_context& context) {
       deferred.push_back(std::move(each));
     }
   }
-  context.lanes.add_first(std::move(deferred));
+  for (; !deferred.empty(); deferred.pop_back()) {
+    context.lanes.add_first(std::move(deferred.back()));
+  }
 }
 
 }  // namespace casty::ddata

@@ -2,7 +2,6 @@
 /// A structure as its handles know it, and the operations that they submit to the client.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -56,8 +55,6 @@ struct structure {
   std::uint64_t capacity;
   duration reserve_for;
   std::uint32_t attempts_max;
-  /// Until the home shard has confirmed the definition, all operations wait for that shard.
-  mutable std::atomic<bool> is_confirmed = false;
 };
 using structure_ptr = std::shared_ptr<const structure>;
 

@@ -32,7 +32,7 @@ enum class op_code : std::uint8_t {
   counter_get = 2,  ///< -> number
   get = 3,          ///< key -> value or absent
   contains = 4,     ///< key -> number
-  size = 5,         ///< -> number; the count is 1 if the shard has a definition of the map or set
+  size = 5,         ///< -> number; as `value` if the shard has the definition of the map or set
   /// `page_fields` -> a value that has a record for each entry (key; value; other: label), with the
   /// number 1 if more entries follow
   page = 6,
@@ -90,7 +90,8 @@ enum class reply_code : std::uint8_t {
   failed = 6,  ///< number: the `errc`; value: the reason
 };
 
-/// After this size, the remaining operations of a batch get the reply `again`.
+/// After this size, the remaining operations of a batch get the reply `again`. So a replay
+/// needs replies of the same sizes in each release.
 inline constexpr std::size_t reply_bytes_max = std::size_t{4} << 20U;
 
 inline void reply_with(std::string& replies, reply_code code, std::uint64_t number = 0) {

@@ -159,8 +159,9 @@ void key_tables::apply_to_part(const record& operation, std::string& replies) {
       done(find(operation.key) == nullptr ? 0 : 1);
       break;
     case op_code::size:
-      append(replies, {code_of(reply_code::done), part_ == nullptr ? 0 : part_->entries.size(),
-                       flags_of(part_ != nullptr && part_->is_defined)});
+      reply_with(replies,
+                 part_ != nullptr && part_->is_defined ? reply_code::value : reply_code::done,
+                 part_ == nullptr ? 0 : part_->entries.size());
       break;
     case op_code::page:
       read_page(page_fields::from(operation), replies);

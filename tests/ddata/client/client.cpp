@@ -49,6 +49,27 @@ TEST_CASE("ddata/client/client: a node that terminates completes its open operat
   });
 }
 
+TEST_CASE("ddata/client/client: a termination does not drop producers behind a slow shard") {
+  with_data(
+      [](data_cluster& nodes) {
+        const auto queue = nodes[1].queue<int>("q", {.capacity = 10});
+        CHECK(queue.enqueue(0).get() == 1);
+        nodes.c[0].set_disk_delay(1500ms);
+        nodes.c[2].set_disk_delay(1500ms);
+        (void)queue.enqueue(1);
+        nodes.c.run_for(10ms);
+        (void)queue.enqueue(2, {.wait = 1min});
+        nodes.c.run_for(10ms);
+
+        nodes.c[1].stop();
+
+        nodes.c[0].set_disk_delay({});
+        nodes.c[2].set_disk_delay({});
+        CHECK(nodes[2].queue<int>("q").size().get() == 3);
+      },
+      [](simulation::node& node) { return node.system().distributed(node.journal("data.db")); });
+}
+
 casty::task<casty::behavior<int>> work_slowly(casty::actor_context<int> ctx,
                                               casty::distributed_data data) {
   auto reserving = data.queue<int>("q").reserve();
