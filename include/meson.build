@@ -137,6 +137,7 @@ if libcrypto.found() and libssl.found()
     'casty/ddata/page.hpp',
     'casty/ddata/queue.hpp',
     'casty/ddata/set.hpp',
+    'casty/ddata/structure_info.hpp',
     'casty/replication/options.hpp',
     'casty/sharding/detail/entity_ask.hpp',
   'casty/sharding/detail/repeated_request.hpp',

@@ -9,6 +9,7 @@
 #include "casty/sharding/sharded.hpp"
 #include "config/resolving.hpp"
 #include "ddata/client/client.hpp"
+#include "ddata/client/surveyor.hpp"
 #include "ddata/format/messages.hpp"
 #include "ddata/shard/data_shard.hpp"
 #include "persistence/admission.hpp"
@@ -79,9 +80,10 @@ std::shared_ptr<ddata::client_port> open_object(clustered_actor_system& node,
           ? sharding::configured_num_shards(node, name, options.num_shards, store)
           : options.num_shards;
   // Clusters with different names may share a database.
-  const auto settings = std::make_shared<const ddata::shard_settings>(ddata::shard_settings{
-      name, num_shards, store, is_replicated, is_in_memory(options),
-      "casty.data/" + (is_replicated ? "" : system->name + '/') + name, &shards});
+  const auto settings = std::make_shared<const ddata::shard_settings>(
+      ddata::shard_settings{name, num_shards, store, is_replicated, is_in_memory(options),
+                            "casty.data/" + (is_replicated ? "" : system->name + '/') + name,
+                            &shards, std::make_shared<ddata::data_metrics>(name, shards)});
   const detail::entity_factory make_shard(
       [settings](const std::string& id, const detail::shard_actors& running) {
         std::uint32_t number = 0;
@@ -104,7 +106,9 @@ std::shared_ptr<ddata::client_port> open_object(clustered_actor_system& node,
                            journal_access::weak(store), replication, options.role},
       shards);
   enlist(system->measures.sources, port);
+  enlist(system->measures.sources, settings->metrics);
   ddata::spawn_client(node, {port, shard_actors, &shards});
+  ddata::spawn_surveyor(node, {port, shard_actors, &shards}, settings->metrics);
   return port;
 }
 

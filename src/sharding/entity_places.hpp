@@ -30,6 +30,10 @@ class entity_places {
   /// @param address  Empty: the shard has no owner.
   void set_owner(std::uint32_t shard, const std::string& address);
   void clear_owners();
+  [[nodiscard]] std::vector<std::string> owners() const {
+    const std::lock_guard lock(mutex_);
+    return owners_;
+  }
   void set_obstacle(const std::string& obstacle);
 
  private:
@@ -42,5 +46,10 @@ class entity_places {
   std::vector<std::string> owners_;
   std::string obstacle_;
 };
+
+/// The address of the owner of each shard, or an empty text. The list is empty if this node does
+/// not use the type.
+[[nodiscard]] std::vector<std::string> owners_of(detail::shard_directory& directory,
+                                                 const std::string& type);
 
 }  // namespace casty::sharding

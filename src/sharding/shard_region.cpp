@@ -305,3 +305,9 @@ void passivate_entity(const actor_handle& entity, const void* protocol) {
 }
 
 }  // namespace casty::detail
+
+std::vector<std::string> casty::sharding::owners_of(detail::shard_directory& directory,
+                                                    const std::string& type) {
+  const auto region = std::static_pointer_cast<detail::shard_region>(directory.find(type));
+  return region == nullptr ? std::vector<std::string>() : region->places().owners();
+}

@@ -23,7 +23,9 @@ std::string text_or(const json::value& from, const char* name, const char* missi
 row structure_row(const json::value& structure) {
   const std::string kind = text_or(structure, "kind");
   const auto number_if = [&](bool has_it, const char* name) {
-    return has_it ? json::serialize(structure.at(name)) : "";
+    // A node of release 0.3 reports no delayed and failed elements.
+    return has_it && structure.as_object().contains(name) ? json::serialize(structure.at(name))
+                                                          : "";
   };
   const bool has_permits = kind == "lock" || kind == "semaphore";
   const bool has_count = kind == "semaphore" || kind == "barrier";
@@ -33,7 +35,9 @@ row structure_row(const json::value& structure) {
           number_if(!has_permits && kind != "barrier", "size"),
           number_if(has_count, "count"),
           number_if(has_holders, "holder_count"),
-          number_if(has_holders || kind == "barrier", "waiter_count")};
+          number_if(has_holders || kind == "barrier", "waiter_count"),
+          number_if(kind == "queue", "delayed"),
+          number_if(kind == "queue", "failed")};
 }
 
 void add_claims(std::vector<row>& rows, const json::value& structure, const std::string& role,
@@ -52,7 +56,8 @@ void add_claims(std::vector<row>& rows, const json::value& structure, const std:
 }
 
 std::string object_text(const json::value& object) {
-  std::vector<row> structures{{"KIND", "NAME", "SIZE", "PERMITS/PARTIES", "HOLDERS", "WAITERS"}};
+  std::vector<row> structures{
+      {"KIND", "NAME", "SIZE", "PERMITS/PARTIES", "HOLDERS", "WAITERS", "DELAYED", "FAILED"}};
   std::vector<row> claims{{"KIND", "NAME", "STATE", "NODE", "TOKEN", "PARTY"}};
   for (const json::value& each : object.at("structures").as_array()) {
     structures.push_back(structure_row(each));

@@ -104,3 +104,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Operations on the distributed data {{ $labels.data }} approach their limit of 65,536."
+
+      - alert: CastyQueueIsOld
+        expr: >-
+          casty_data_queue_age_seconds > 600
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "An element of the queue {{ $labels.name }} has waited for over 10 minutes. See casty cluster data."

@@ -10,13 +10,14 @@
 #include <utility>
 
 #include "casty/cluster/system.hpp"
-#include "casty/ddata/barrier.hpp"  // IWYU pragma: export
-#include "casty/ddata/counter.hpp"  // IWYU pragma: export
-#include "casty/ddata/lock.hpp"     // IWYU pragma: export
-#include "casty/ddata/map.hpp"      // IWYU pragma: export
-#include "casty/ddata/options.hpp"  // IWYU pragma: export
-#include "casty/ddata/queue.hpp"    // IWYU pragma: export
-#include "casty/ddata/set.hpp"      // IWYU pragma: export
+#include "casty/ddata/barrier.hpp"         // IWYU pragma: export
+#include "casty/ddata/counter.hpp"         // IWYU pragma: export
+#include "casty/ddata/lock.hpp"            // IWYU pragma: export
+#include "casty/ddata/map.hpp"             // IWYU pragma: export
+#include "casty/ddata/options.hpp"         // IWYU pragma: export
+#include "casty/ddata/queue.hpp"           // IWYU pragma: export
+#include "casty/ddata/set.hpp"             // IWYU pragma: export
+#include "casty/ddata/structure_info.hpp"  // IWYU pragma: export
 
 namespace casty {
 
@@ -82,6 +83,15 @@ class distributed_data {
                                             const structure_options& options = {}) const {
     return distributed_barrier({port_, {detail::data_kind::barrier, name, &options}});
   }
+
+  /// Lists the structures in use, ordered by kind and name. Pass `next` of each page until it is at
+  /// the end. A structure that exists all that time appears once; the pages are not a snapshot.
+  ///
+  /// Fails with timeout if a shard does not reply in 15 s, and with unavailable if its owner runs
+  /// casty 0.3.
+  ///
+  /// @cost  A request to each shard.
+  [[nodiscard]] future<data_page<structure_info>> structures(const page_cursor& cursor = {}) const;
 
   friend bool operator==(const distributed_data&, const distributed_data&) = default;
 

@@ -1,5 +1,5 @@
 /// @file
-/// Pages, in which a program reads all entries of a map or set.
+/// Pages, in which a program reads all entries of a map or set, or lists the structures.
 ///
 /// Includes cereal.
 #pragma once
@@ -16,6 +16,7 @@ namespace casty {
 
 namespace ddata {
 class gathering;
+class listing;
 }  // namespace ddata
 
 /// The place at which a page begins. A default-constructed cursor is before the first entry.
@@ -26,6 +27,7 @@ class page_cursor {
 
  private:
   friend ddata::gathering;
+  friend ddata::listing;
 
   std::uint32_t part_ = 0;
   std::optional<std::string> last_key_;

@@ -9,7 +9,6 @@
 #include "ddata/client/client_claims.hpp"
 #include "ddata/client/definition_gates.hpp"
 #include "ddata/client/operation_result.hpp"
-#include "ddata/client/survey.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/system/own_actors.hpp"
@@ -46,15 +45,10 @@ struct watch_replied {
   std::uint64_t session;  // see `client::sessions_`
   result<data_replies> notices;
 };
-struct survey_replied {
-  std::uint32_t shard;
-  std::shared_ptr<std::pair<survey, client_port::survey_handler>> whole;
-  result<data_replies> summary;
-};
 struct client_tick {};
 struct claims_due {};
 struct client_inputs : protocol<client_wakeup, batch_replied, probe_replied, watch_replied,
-                                survey_replied, client_tick, claims_due> {};
+                                client_tick, claims_due> {};
 
 class client {
  public:
@@ -66,8 +60,7 @@ class client {
         gates_(lanes_),
         claims_(lanes_, ctx.system().log()) {
     for (std::uint32_t shard = 0; shard < lanes_.size(); ++shard) {
-      entities_.push_back(detail::entity_access::in_shard<data_protocol>(
-          (*settings_.shard_actors)[shard], '_' + std::to_string(shard)));
+      entities_.push_back(settings_.entity_of(shard));
     }
   }
   client(const client&) = delete;
@@ -82,15 +75,12 @@ class client {
   }
 
   void receive(client_wakeup /*wakeup*/) {
-    phase_ = settings_.port->take(submitted_, surveys_);
+    phase_ = settings_.port->take(submitted_);
     review();
     for (submission& each : submitted_) {
       accept(each);
     }
     submitted_.clear();
-    for (client_port::survey_handler& each : std::exchange(surveys_, {})) {
-      begin_survey(std::move(each));
-    }
     send_changes();
     review_phase();
     wake_at(next_tick());
@@ -160,15 +150,6 @@ class client {
     }
     lanes_.mark_changed(ended.shard);
     send_later();
-  }
-
-  void receive(const survey_replied& ended) {
-    auto& [merged, done] = *ended.whole;
-    const bool has_summary = ended.summary && ended.summary->refusal == 0;
-    merged.add(ended.shard, has_summary ? ended.summary->bytes : std::string_view());
-    if (merged.is_complete()) {
-      done(merged.json(*settings_.shards->sessions().view()));
-    }
   }
 
   void receive(client_tick /*tick*/) {
@@ -430,16 +411,6 @@ class client {
     }
   }
 
-  void begin_survey(client_port::survey_handler done) {
-    const auto whole = std::make_shared<std::pair<survey, client_port::survey_handler>>(
-        survey(settings_.port->settings().type, lanes_.size()), std::move(done));
-    for (std::uint32_t shard = 0; shard < lanes_.size(); ++shard) {
-      ctx_.pipe_to_self(ask(shard, request_kind::survey), [=](result<data_replies> summary) {
-        return survey_replied{shard, whole, std::move(summary)};
-      });
-    }
-  }
-
   actor_context<client_inputs> ctx_;
   detail::system_services* system_;
   client_settings settings_;
@@ -465,11 +436,15 @@ class client {
 
   // They keep their capacity.
   std::vector<submission> submitted_;
-  std::vector<client_port::survey_handler> surveys_;
   std::vector<std::uint32_t> changed_;
 };
 
 }  // namespace
+
+entity_ref<data_protocol> client_settings::entity_of(std::uint32_t shard) const {
+  return detail::entity_access::in_shard<data_protocol>((*shard_actors)[shard],
+                                                        '_' + std::to_string(shard));
+}
 
 void spawn_client(actor_system& system, client_settings settings) {
   const std::shared_ptr<client_port> port = settings.port;
@@ -489,8 +464,7 @@ void spawn_client(actor_system& system, client_settings settings) {
                                              receiver(static_cast<claims_due*>(nullptr)),
                                              receiver(static_cast<batch_replied*>(nullptr)),
                                              receiver(static_cast<probe_replied*>(nullptr)),
-                                             receiver(static_cast<watch_replied*>(nullptr)),
-                                             receiver(static_cast<survey_replied*>(nullptr)));
+                                             receiver(static_cast<watch_replied*>(nullptr)));
   };
   port->connect(detail::ref_access::make<client_inputs>(detail::spawn_own(
       detail::services_of(system), behaviors::setup<client_inputs>(std::move(start)),

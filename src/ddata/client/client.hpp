@@ -9,10 +9,13 @@
 #include "casty/sharding/entity_ref.hpp"
 #include "cluster/services/node_shards.hpp"
 #include "ddata/client/client_port.hpp"
+#include "ddata/format/messages.hpp"
 
 namespace casty::ddata {
 
 struct client_settings {
+  [[nodiscard]] entity_ref<data_protocol> entity_of(std::uint32_t shard) const;
+
   std::shared_ptr<client_port> port;
   detail::shard_actors shard_actors;
   cluster::node_shards* shards;

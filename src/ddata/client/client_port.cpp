@@ -99,11 +99,11 @@ void client_port::submit(submission& added) {
   }
 }
 
-void client_port::describe(survey_handler done) {
+void client_port::request_survey(survey_request request) {
   std::unique_lock lock(mutex_);
-  if (!is_closed_) {
-    surveys_.push_back(std::move(done));
-    notify(lock);
+  if (!is_closed_ && surveyor_) {
+    lock.unlock();
+    surveyor_->tell(std::move(request));
   }
 }
 
@@ -120,12 +120,10 @@ void client_port::wake() {
   notify(lock);
 }
 
-cluster::data_phase client_port::take(std::vector<submission>& submitted,
-                                      std::vector<survey_handler>& surveys) {
+cluster::data_phase client_port::take(std::vector<submission>& submitted) {
   const std::lock_guard lock(mutex_);
   is_notified_ = false;
   submitted.swap(submitted_);
-  surveys.swap(surveys_);
   return phase_;
 }
 
@@ -135,7 +133,6 @@ void client_port::close() {
   const std::lock_guard lock(mutex_);
   is_closed_ = true;
   submitted.swap(submitted_);
-  surveys_.clear();
 }
 
 }  // namespace casty::ddata

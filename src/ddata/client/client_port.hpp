@@ -38,8 +38,16 @@ struct grant_basis {
 [[nodiscard]] std::uint64_t last_loss(const cluster::copy_view* copies,
                                       std::uint32_t shard) noexcept;
 
-/// The port has operations or surveys, or a lane may send again.
+/// The port has operations, or a lane may send again.
 struct client_wakeup {};
+
+class listing;
+
+/// Work for the surveyor. One of the members is set.
+struct survey_request {
+  std::function<void(std::string)> described = {};
+  std::shared_ptr<listing> page = {};
+};
 
 struct port_settings {
   std::string type;
@@ -67,8 +75,9 @@ class client_port final : public cluster::data_object, public detail::metric_sou
       : settings_(std::move(settings)), budget_(settings_.num_shards), shards_(&shards) {}
 
   [[nodiscard]] const port_settings& settings() const noexcept { return settings_; }
-  /// Comes before all other calls.
+  /// Both come before all other calls.
   void connect(const actor_ref<client_wakeup>& client) { client_ = client; }
+  void connect_surveyor(const actor_ref<survey_request>& actor) { surveyor_ = actor; }
 
   /// A future without a deadline: the client ends it in time.
   [[nodiscard]] detail::ask_state* open_future(const structure& target, data_call function,
@@ -83,7 +92,8 @@ class client_port final : public cluster::data_object, public detail::metric_sou
 
   /// A refused operation stays with the caller, and fails when it is destroyed.
   void submit(submission& added);
-  void describe(survey_handler done) override;
+  void request_survey(survey_request request);
+  void describe(survey_handler done) override { request_survey({std::move(done)}); }
   void begin_phase(cluster::data_phase next) override;
   [[nodiscard]] bool has_ended_phase() const override {
     return ended_phase_.load() >= phase_.load();
@@ -92,10 +102,9 @@ class client_port final : public cluster::data_object, public detail::metric_sou
 
   // For the client.
   void wake();
-  /// Exchanges the lists with empty ones. All operations from before the returned phase are taken
+  /// Exchanges the list with an empty one. All operations from before the returned phase are taken
   /// then.
-  [[nodiscard]] cluster::data_phase take(std::vector<submission>& submitted,
-                                         std::vector<survey_handler>& surveys);
+  [[nodiscard]] cluster::data_phase take(std::vector<submission>& submitted);
   void end_phase(cluster::data_phase ended) noexcept { ended_phase_ = ended; }
   void close();
 
@@ -104,6 +113,7 @@ class client_port final : public cluster::data_object, public detail::metric_sou
 
   const port_settings settings_;
   std::optional<actor_ref<client_wakeup>> client_;
+  std::optional<actor_ref<survey_request>> surveyor_;
   operation_budget budget_;
   mutable std::array<std::atomic<std::uint64_t>, code_of(data_call::arrive) + 1> calls_ = {};
   std::atomic<std::uint64_t> last_owner_id_ = 0;
@@ -114,7 +124,6 @@ class client_port final : public cluster::data_object, public detail::metric_sou
   std::mutex mutex_;
   cluster::node_shards* shards_;  // valid until `close`
   std::vector<submission> submitted_;
-  std::vector<survey_handler> surveys_;
   bool is_notified_ = false;
   bool is_closed_ = false;
 };

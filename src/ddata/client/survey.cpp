@@ -1,6 +1,7 @@
 #include "ddata/client/survey.hpp"
 
 #include <algorithm>
+#include <vector>
 
 #include "cluster/state/shard_ranges.hpp"
 #include "ddata/client/structure.hpp"
@@ -32,26 +33,54 @@ std::string claims_json(const std::vector<claim_summary>& claims,
 
 }  // namespace
 
-void survey::add(std::uint32_t shard, std::string_view bytes) {
+// Release 0.3 refuses the list, and has no delayed or failed elements.
+void survey::add(std::uint32_t shard, request_kind kind, const data_replies& replies) {
   --missing_;
-  shard_summary summary;
   try {
-    summary = wire::decode<shard_summary>(bytes_of(bytes));
+    if (kind == request_kind::survey) {
+      add_summary(wire::decode<shard_summary>(replies.refusal == 0 ? bytes_of(replies.bytes)
+                                                                   : byte_view()));
+    } else if (replies.refusal == 0) {
+      add_queues(wire::decode<shard_list>(bytes_of(replies.bytes)));
+    }
   } catch (const error&) {
-    silent_.insert(std::ranges::upper_bound(silent_, shard), shard);
+    silent_.insert(shard);
   }
-  std::map<data_kind, std::string> last_ids;
+}
+
+void survey::add_summary(shard_summary summary) {
+  std::map<std::uint8_t, std::string> last_ids;
   for (structure_summary& each : summary.structures) {
-    last_ids[kind_in(each.id)] = each.id;
-    const auto [known, is_new] = structures_.try_emplace(each.id, each);
-    known->second.size += is_new ? 0 : each.size;
+    if (kind_in(each.id) != data_kind::failed_queue) {
+      last_ids[code_of(kind_in(each.id))] = each.id;
+      structure_summary& known = structures_[each.id];
+      each.size += known.size;
+      known = std::move(each);
+    }
   }
-  for (const std::uint8_t each : summary.cut_kinds) {
-    const std::string& last = last_ids[static_cast<data_kind>(each)];
-    std::string& known =
-        last_complete_.try_emplace(static_cast<data_kind>(each), last).first->second;
-    known = std::min(known, last);
+  for (const std::uint8_t kind : summary.cut_kinds) {
+    if (last_ids.contains(kind)) {
+      cut_after(last_ids[kind]);
+    }
   }
+}
+
+void survey::add_queues(const shard_list& list) {
+  for (const listed_structure& each : list.structures) {
+    if (kind_in(each.id) != data_kind::queue) {
+      return;
+    }
+    structures_.try_emplace(each.id);  // it may have only failed elements
+    queues_[each.id] = each;
+  }
+  if (list.has_more && !list.structures.empty()) {
+    cut_after(list.structures.back().id);
+  }
+}
+
+void survey::cut_after(const std::string& id) {
+  std::string& known = last_complete_.try_emplace(kind_in(id), id).first->second;
+  known = std::min(known, id);
 }
 
 std::string survey::json(const cluster::session_view& members) const {
@@ -61,12 +90,15 @@ std::string survey::json(const cluster::session_view& members) const {
     if (id.empty() || (cut != last_complete_.end() && id > cut->second)) {
       continue;
     }
+    const listed_structure queue = queues_.contains(id) ? queues_.at(id) : listed_structure();
     described.push_back(json_object({{"kind", json_string(name_of(kind_in(id)))},
                                      {"name", json_string(id.substr(1))},
                                      {"size", std::to_string(each.size)},
                                      {"count", std::to_string(each.count)},
                                      {"holder_count", std::to_string(each.holder_count)},
                                      {"waiter_count", std::to_string(each.waiter_count)},
+                                     {"delayed", std::to_string(queue.delayed)},
+                                     {"failed", std::to_string(queue.failed)},
                                      {"holders", claims_json(each.holders, members)},
                                      {"waiters", claims_json(each.waiters, members)}}));
   }
@@ -78,7 +110,8 @@ std::string survey::json(const cluster::session_view& members) const {
   return json_object({{"name", json_string(type_)},
                       {"structures", json_array(described)},
                       {"kinds_with_more", json_array(cut_kinds)},
-                      {"silent_shards", json_string(cluster::ranges_text(silent_))}});
+                      {"silent_shards", json_string(cluster::ranges_text(
+                                            std::vector(silent_.begin(), silent_.end())))}});
 }
 
 }  // namespace casty::ddata

@@ -15,6 +15,9 @@ enum class request_kind : std::uint8_t {
   batch,   ///< the reply has a record for each operation
   watch,   ///< the reply has notices above `notices_seen`, or none after some time
   survey,  ///< the reply is an encoded `shard_summary`
+  /// `operations` and `number` are a `list_range`; the reply is an encoded `shard_list`. Release
+  /// 0.3 refuses it with unknown_type.
+  list,
 };
 
 struct data_replies {

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -32,9 +33,36 @@ struct structure_summary {
 inline constexpr std::size_t listed_structures_max = 100;
 inline constexpr std::size_t listed_claims_max = 16;
 
+/// Release 0.3 decodes it, so it cannot get further fields.
 struct shard_summary {
   std::vector<structure_summary> structures = {};
   std::vector<std::uint8_t> cut_kinds = {};  // the shard has more structures of these kinds
+};
+
+/// See `structure_info` for the fields. Failed elements count for their queue.
+struct listed_structure {
+  std::string id = {};
+  std::int64_t size = 0;
+  std::uint64_t holders = 0;
+  std::uint64_t waiters = 0;
+  std::uint64_t producers = 0;
+  std::uint64_t delayed = 0;
+  std::uint64_t failed = 0;
+  std::uint64_t age_ns = 0;
+};
+
+/// Selects the first structures whose ids are greater than `after_id`.
+struct list_range {
+  std::string_view after_id = {};
+  std::uint64_t rows_max = UINT64_MAX;
+};
+
+/// In the reply of a shard, and in a page.
+inline constexpr std::uint32_t list_rows_max = 1000;
+
+struct shard_list {
+  std::vector<listed_structure> structures = {};  // ordered by id
+  bool has_more = false;
 };
 
 /// Adds the first structures of each kind in a table that is ordered by their ids.

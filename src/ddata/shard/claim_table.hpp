@@ -14,9 +14,11 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "ddata/format/fields.hpp"
 #include "ddata/format/summary.hpp"
+#include "ddata/shard/position_times.hpp"
 #include "ddata/shard/value_labels.hpp"
 
 namespace casty::ddata {
@@ -60,6 +62,10 @@ class claim_table {
   /// @throws  `casty::error` with corrupt.
   void restore(const record& saved);
   void describe(shard_summary& to) const;
+  /// Appends until `to` has `rows_max` rows.
+  void list(std::vector<listed_structure>& to, const list_range& range, const position_times& times,
+            duration now) const;
+  [[nodiscard]] std::uint64_t last_position() const noexcept { return last_position_; }
 
  private:
   // The bytes that a checkpoint needs besides the value.

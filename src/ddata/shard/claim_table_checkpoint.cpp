@@ -149,4 +149,41 @@ void claim_table::describe(shard_summary& to) const {
   });
 }
 
+// The failed queues are the last structures. They merge with their queues, which need not exist.
+void claim_table::list(std::vector<listed_structure>& to, const list_range& range,
+                       const position_times& times, duration now) const {
+  const data_kind first_kind = kind_in(range.after_id);
+  if (first_kind >= data_kind::failed_queue) {
+    return;
+  }
+  const auto end = structures_.lower_bound(std::string{static_cast<char>(data_kind::failed_queue)});
+  auto next = structures_.upper_bound(range.after_id);
+  auto failed = first_kind < data_kind::queue ? end
+                : first_kind == data_kind::queue
+                    ? structures_.upper_bound(failed_id_of(range.after_id))
+                    : structures_.end();
+  while ((next != end || failed != structures_.end()) && to.size() < range.rows_max) {
+    listed_structure& row = to.emplace_back();
+    if (failed != structures_.end()) {
+      row.id = static_cast<char>(data_kind::queue) + failed->first.substr(1);
+    }
+    if (row.id.empty() || (next != end && next->first < row.id)) {
+      row.id = next->first;
+    } else {
+      row.failed = (failed++)->second.load();
+    }
+    if (next != end && next->first == row.id) {
+      const contended& content = (next++)->second;
+      row.size = std::ssize(content.elements);
+      row.holders = content.holders.size();
+      row.waiters = content.waiters.size();
+      row.producers = content.producers.size();
+      row.delayed = content.delayed.size();
+      if (!content.elements.empty()) {
+        row.age_ns = number_of(times.age_of(content.elements.begin()->first, now));
+      }
+    }
+  }
+}
+
 }  // namespace casty::ddata

@@ -11,6 +11,7 @@
 #include "casty/persistence/event_sourcing.hpp"
 #include "casty/sharding/detail/shard_token.hpp"
 #include "ddata/format/messages.hpp"
+#include "ddata/shard/data_metrics.hpp"
 #include "ddata/shard/shard_layout.hpp"
 #include "ddata/shard/shard_log.hpp"
 #include "persistence/stream_host.hpp"
@@ -45,10 +46,13 @@ class data_shard final : public detail::entity_base {
         number_(number),
         running_shards_(running_shards),
         entity_(settings_->entity_prefix + '/' + std::to_string(number)),
-        token_(static_cast<const detail::shard_token*>(detail::fencing_token_of(self()).get())) {}
+        token_(
+            std::static_pointer_cast<const detail::shard_token>(detail::fencing_token_of(self()))) {
+  }
 
   task<behavior<shard_inputs>> handle(data_request request) {
-    if (!is_serving()) {
+    has_had_batch_ = has_had_batch_ || request.kind == request_kind::batch;
+    if (!is_serving() || (has_had_batch_ && current_->lacks_layout)) {
       auto starting = start();
       co_await starting;
     }
@@ -123,7 +127,8 @@ class data_shard final : public detail::entity_base {
     shard_log log{state};
     std::uint64_t ticket_epoch = 0;
     duration time_offset;  // from the clock of the sessions to the time of the shard
-    bool has_started = false;
+    std::unique_ptr<metered_shard> meter;  // null until the shard has started
+    bool lacks_layout = false;
     std::deque<held_reply> held;
     std::map<session_id, open_watch> watches;
     std::uint64_t notified_ticket = 0;
@@ -153,7 +158,7 @@ class data_shard final : public detail::entity_base {
     return settings_->shards->sessions();
   }
   [[nodiscard]] bool is_serving() const noexcept {
-    return current_ != nullptr && current_->has_started && is_current();
+    return current_ != nullptr && current_->meter != nullptr && is_current();
   }
 
   task<void> start() {
@@ -171,8 +176,9 @@ class data_shard final : public detail::entity_base {
       }
       current_->log.end_replay(current_->ticket_epoch, gaps_since != 0);
       if (!settings_->is_replicated) {
-        auto checking = check_layout(self(), *settings_, running_shards_);
-        co_await checking;
+        auto checking = check_layout(self(), *settings_, running_shards_, has_had_batch_);
+        const bool has_layout = co_await checking;
+        current_->lacks_layout = !has_layout;
       }
       while (has_unsettled_loss()) {
         auto sleeping = ctx_.sleep(review_interval);
@@ -185,7 +191,8 @@ class data_shard final : public detail::entity_base {
       detail::set_recovering(self(), false);
     } while (!is_current());
     continue_time();
-    current_->has_started = true;
+    current_->meter = std::make_unique<metered_shard>(*settings_->metrics, number_,
+                                                      current_->state.claims(), token_);
   }
 
   [[nodiscard]] duration wall_time() const noexcept {
@@ -203,12 +210,15 @@ class data_shard final : public detail::entity_base {
   // All waiters of removed members end first, so that none of them gets a grant.
   void catch_up() {
     shard_state& state = current_->state;
-    const std::vector<session_id> ended = remove_sessions();
-    state.set_time({sessions().exact_now() + current_->time_offset, wall_time()},
-                   current_->ticket_epoch, current_->log.changes());
-    for (const session_id& id : ended) {
-      state.end_session(id, current_->ticket_epoch, current_->log.changes());
-    }
+    now_ = sessions().exact_now();
+    current_->meter->change(now_, [&] {
+      const std::vector<session_id> ended = remove_sessions();
+      state.set_time({now_ + current_->time_offset, wall_time()}, current_->ticket_epoch,
+                     current_->log.changes());
+      for (const session_id& id : ended) {
+        state.end_session(id, current_->ticket_epoch, current_->log.changes());
+      }
+    });
     // A new cluster may have found the data of an earlier one.
     if (state.has_seen_terms() && settings_->shards->required_level() < level_of_terms) {
       settings_->shards->require_level(level_of_terms);
@@ -308,6 +318,11 @@ class data_shard final : public detail::entity_base {
       wire::byte_buffer summary;
       wire::encode(summary, current_->state.describe());
       reply_when_confirmed(std::move(request.reply_to), std::string(text_of(summary.view())));
+    } else if (request.kind == request_kind::list) {
+      wire::byte_buffer list;
+      wire::encode(list, current_->state.list({request.operations, request.number},
+                                              current_->meter->times(), now_));
+      reply_when_confirmed(std::move(request.reply_to), std::string(text_of(list.view())));
     } else if (session.cluster_id != members.cluster_id ||
                !members.members.contains(session.member)) {
       request.reply_to.tell({code_of(errc::unavailable), "this node is not a member any more"});
@@ -325,7 +340,12 @@ class data_shard final : public detail::entity_base {
                            request.operations};
     std::string replies;
     try {
-      if (!current_->state.apply(batch, current_->ticket_epoch, replies, current_->log.changes())) {
+      bool is_in_order = false;
+      current_->meter->change(now_, [&] {
+        is_in_order =
+            current_->state.apply(batch, current_->ticket_epoch, replies, current_->log.changes());
+      });
+      if (!is_in_order) {
         request.reply_to.tell({code_of(errc::unavailable), "an earlier batch has not arrived"});
         return;
       }
@@ -413,10 +433,12 @@ class data_shard final : public detail::entity_base {
   std::uint32_t number_;
   std::uint32_t running_shards_;
   std::string entity_;
-  const detail::shard_token* token_;
+  std::shared_ptr<const detail::shard_token> token_;
   std::unique_ptr<incarnation> current_;
   std::uint64_t recoveries_ = 0;
   bool is_write_due_ = false;
+  bool has_had_batch_ = false;  // until then, the shard does not fix `num_shards` in the journal
+  duration now_;                // of the last `catch_up`
   duration reviews_at_ = duration::max();
 };
 

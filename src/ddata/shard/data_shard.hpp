@@ -16,6 +16,8 @@
 
 namespace casty::ddata {
 
+class data_metrics;
+
 /// The same for all data shards of an object on this node.
 struct shard_settings {
   std::string type;
@@ -25,6 +27,7 @@ struct shard_settings {
   bool is_in_memory;
   std::string entity_prefix;  // of the names in the journal
   cluster::node_shards* shards;
+  std::shared_ptr<data_metrics> metrics;
 };
 
 /// The behavior takes the messages of `data_protocol`.

@@ -342,4 +342,15 @@ void key_tables::describe(shard_summary& to) const {
   });
 }
 
+void key_tables::list(std::vector<listed_structure>& to, const list_range& range) const {
+  for (auto each = counters_.upper_bound(range.after_id);
+       each != counters_.end() && to.size() < range.rows_max; ++each) {
+    to.push_back({each->first, each->second});
+  }
+  for (auto each = parts_.upper_bound(range.after_id);
+       each != parts_.end() && to.size() < range.rows_max; ++each) {
+    to.push_back({each->first, std::ssize(each->second.entries)});
+  }
+}
+
 }  // namespace casty::ddata

@@ -8,6 +8,7 @@
 #include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "ddata/format/fields.hpp"
 #include "ddata/format/summary.hpp"
@@ -38,6 +39,8 @@ class key_tables {
   /// @throws  `casty::error` with corrupt.
   void restore(const record& saved);
   void describe(shard_summary& to) const;
+  /// Appends until `to` has `rows_max` rows.
+  void list(std::vector<listed_structure>& to, const list_range& range) const;
 
  private:
   using entry_table = std::map<std::string, data_value, std::less<>>;

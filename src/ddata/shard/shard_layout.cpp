@@ -9,8 +9,8 @@
 
 namespace casty::ddata {
 
-task<void> check_layout(detail::cell* self, const shard_settings& settings,
-                        std::uint32_t running_shards) {
+task<bool> check_layout(detail::cell* self, const shard_settings& settings,
+                        std::uint32_t running_shards, bool may_store) {
   const std::string& entity = settings.entity_prefix;
   const detail::journal_use use{entity, 0, "checking the number of shards"};
   for (;;) {
@@ -29,7 +29,10 @@ task<void> check_layout(detail::cell* self, const shard_settings& settings,
                                             std::to_string(stored) + " shards, but num_shards is " +
                                             std::to_string(wanted));
       }
-      co_return;
+      co_return true;
+    }
+    if (!may_store) {
+      co_return false;
     }
     auto storing = detail::ask_journal<journal_status>(self, [&](reply_to<journal_status> done) {
       const stored_type type({"casty.data_layout", 1, "casty.data_layout/1*"});
@@ -42,7 +45,7 @@ task<void> check_layout(detail::cell* self, const shard_settings& settings,
     result<journal_status> status = co_await storing;
     if (!status || status->failure != errc::conflict) {  // a conflict: another shard was faster
       (void)detail::settled_reply(std::move(status), use);
-      co_return;
+      co_return true;
     }
   }
 }

@@ -12,8 +12,9 @@ namespace casty::ddata {
 ///
 /// @param running_shards  Differs from `settings` if the configuration has replaced 100, the
 ///                        default of sharding. So the event for 100 has both numbers.
-/// @throws  `casty::error` with bad_argument if they differ, or with the error of the journal.
-[[nodiscard]] task<void> check_layout(detail::cell* self, const shard_settings& settings,
-                                      std::uint32_t running_shards);
+/// @returns  Whether the journal has the number now.
+/// @throws   `casty::error` with bad_argument if they differ, or with the error of the journal.
+[[nodiscard]] task<bool> check_layout(detail::cell* self, const shard_settings& settings,
+                                      std::uint32_t running_shards, bool may_store);
 
 }  // namespace casty::ddata

@@ -212,6 +212,18 @@ shard_summary shard_state::describe() const {
   return summary;
 }
 
+shard_list shard_state::list(list_range range, const position_times& times, duration now) const {
+  range.rows_max = std::min<std::uint64_t>(range.rows_max, list_rows_max) + 1;
+  shard_list found;
+  keys_.list(found.structures, range);
+  claims_.list(found.structures, range, times, now);
+  found.has_more = found.structures.size() == range.rows_max;
+  if (found.has_more) {
+    found.structures.pop_back();
+  }
+  return found;
+}
+
 std::string shard_state::save() const {
   std::string saved;
   saved.reserve(data_bytes() + (data_bytes() / 8));

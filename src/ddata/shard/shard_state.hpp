@@ -82,6 +82,7 @@ class shard_state {
   /// About the size of the keys and values.
   [[nodiscard]] std::size_t data_bytes() const noexcept { return keys_.bytes() + claims_.bytes(); }
   [[nodiscard]] shard_summary describe() const;
+  [[nodiscard]] shard_list list(list_range range, const position_times& times, duration now) const;
 
   [[nodiscard]] std::string save() const;
   /// For a new object.

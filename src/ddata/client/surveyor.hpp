@@ -1,0 +1,20 @@
+/// @file
+/// The surveyor: the actor that asks all data shards for their structures, for operators and for
+/// `distributed_data::structures`.
+///
+/// It also starts the shards of its node that have had no request, so that they have metrics and
+/// remove their expired entries.
+#pragma once
+
+#include <memory>
+
+#include "ddata/client/client.hpp"
+#include "ddata/shard/data_metrics.hpp"
+
+namespace casty::ddata {
+
+/// Spawns the surveyor, and connects the port with it.
+void spawn_surveyor(actor_system& system, const client_settings& settings,
+                    const std::shared_ptr<data_metrics>& metrics);
+
+}  // namespace casty::ddata
