@@ -224,8 +224,8 @@ class client {
   void review() {
     now_ = system_->now();
     cluster::node_sessions& sessions = settings_.shards->sessions();
-    const std::uint64_t period =
-        sessions.grant_period();  // first, so that it is not of a later member
+    // First, so that it is not of a later member.
+    const std::uint64_t period = sessions.grant_period();
     const std::shared_ptr<const cluster::session_view> view = sessions.view();
     if (session_.member != 0 && session_ != session_id{view->cluster_id, view->self}) {
       end_session(errc::unavailable, "this node is not a member of its cluster any more");
