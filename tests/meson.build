@@ -277,6 +277,7 @@ unit_tests = {
     'ddata/client/listing.cpp',
     'ddata/counter.cpp',
     'ddata/distributed.cpp',
+    'ddata/distributed_linearizable.cpp',
     'ddata/lock.cpp',
     'ddata/map.cpp',
     'ddata/queue.cpp',

@@ -131,7 +131,6 @@ struct history {
   unsigned open_arrivals = 0;  // without a known result
   unsigned passed_arrivals = 0;
   unsigned lost_grants = 0;
-  unsigned expired_waits = 0;
   bool may_lose_data = false;
 };
 

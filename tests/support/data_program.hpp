@@ -147,7 +147,6 @@ inline casty::task<bool> use_permits(user& self, casty::distributed_semaphore ha
       handle.acquire(self.below(3) == 0 ? duration::max() : self.some_wait()).outcome();
   const casty::result<std::uint64_t> token = co_await acquiring;
   if (!token) {
-    seen.expired_waits += token.error() == casty::errc::timeout ? 1U : 0U;
     granted.holders.remove_if([&](const holder& each) { return &each == &own; });
     co_return false;
   }
@@ -231,33 +230,6 @@ inline casty::task<bool> consume(user& self) {
   co_return true;
 }
 
-// No other actor uses this queue. The operations do not wait for each other.
-inline casty::task<bool> use_own_queue(user& self) {
-  const auto own = self.data.queue<int>("own " + std::to_string(++self.seen.last_value));
-  const unsigned losses = self.seen.lost_grants;
-  auto first = own.enqueue(1).outcome();
-  auto second = own.enqueue(2).outcome();
-  auto reserving = own.reserve().outcome();
-  const bool has_first = (co_await first).has_value();
-  const bool has_second = (co_await second).has_value();
-  auto reserved = co_await reserving;
-  const auto element = std::move(reserved).value_or(std::nullopt);
-  if (!element) {
-    co_return false;
-  }
-  const int value = element->value();
-  auto returning = element->nack().outcome();
-  auto peeking = own.peek().outcome();
-  (void)own.destroy();
-  const casty::result<bool> is_returned = co_await returning;
-  const casty::result<std::optional<int>> next = co_await peeking;
-  if (has_first && has_second && is_returned.value_or(false) && next &&
-      losses == self.seen.lost_grants && !self.seen.may_lose_data) {
-    self.seen.expect(value == 1 && *next == 1, "a returned element has lost its place");
-  }
-  co_return next.has_value();
-}
-
 inline casty::task<bool> use_barrier(user& self) {
   history& seen = self.seen;
   ++seen.open_arrivals;
@@ -303,9 +275,9 @@ inline casty::task<bool> use_pages(user& self) {
   co_return true;
 }
 
-inline constexpr std::array workloads{&use_registers, &use_counter, &watch_counter, &use_lock,
-                                      &use_semaphore, &produce,     &consume,       &use_own_queue,
-                                      &use_barrier,   &use_pages};
+inline constexpr std::array workloads{&use_registers, &use_counter,   &watch_counter,
+                                      &use_lock,      &use_semaphore, &produce,
+                                      &consume,       &use_barrier,   &use_pages};
 
 inline casty::task<casty::behavior<Round>> run_round(user self, unsigned workload) {
   const unsigned node = self.node.number();

@@ -7,6 +7,7 @@
 #include <functional>
 #include <initializer_list>
 #include <memory>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -76,17 +77,18 @@ class checked_run {
 
   /// The node that owns the shard of a counter, queue, lock or barrier.
   [[nodiscard]] unsigned owner_of(const std::string& name) {
-    const std::string shard =
-        std::to_string(casty::ddata::home_of(name, seen.program.options.num_shards));
+    const std::uint32_t shard = casty::ddata::home_of(name, seen.program.options.num_shards);
     const std::string status = admin_request(c, running_nodes().front(), "status");
     for (unsigned node = 0; node < c.size(); ++node) {
       const std::size_t owner =
           status.find(R"("address":")" + c[node].address(), status.find(R"("hosts":)"));
       const std::size_t begin = status.find(R"("shard_numbers":")", owner) + 17;
-      const std::string numbers =
-          owner == std::string::npos ? "" : status.substr(begin, status.find('"', begin) - begin);
-      if (numbers.find(shard) != std::string::npos || (numbers == "0-2" && shard == "1")) {
-        return node;
+      std::istringstream ranges(
+          owner == std::string::npos ? "" : status.substr(begin, status.find('"', begin) - begin));
+      for (std::string range; std::getline(ranges, range, ',');) {
+        if (std::stoul(range) <= shard && shard <= std::stoul(range.substr(range.find('-') + 1))) {
+          return node;
+        }
       }
     }
     return any_node();

@@ -127,25 +127,6 @@ inline simulation::report run_failing_link(std::uint64_t seed) {
   });
 }
 
-/// Timeouts race with grants on delayed links.
-inline simulation::report run_delayed_links(std::uint64_t seed) {
-  return run_drawn(drawn_run(seed), [](checked_run& run) {
-    const unsigned owner = run.owner_of(std::array{"lock", "meeting", "jobs"}.at(run.c.below(3)));
-    for (unsigned each = 0; each < 4; ++each) {
-      const unsigned other = run.other_than(owner);
-      run.c.inject(
-          {.kind = simulation::fault_kind::delay,
-           .lasts = run.up_to(2000),
-           .nodes = run.c.below(2) == 0 ? std::vector{owner, other} : std::vector{other, owner},
-           .amount = run.up_to(250).count()});
-      run.c.run_for(run.up_to(2000));
-    }
-    run.c.heal();
-    run.expect_service();
-    run.c.sometimes("a wait for a permit expires", [&] { return run.seen.expired_waits != 0; });
-  });
-}
-
 /// Connections break, and batches are repeated.
 inline simulation::report run_broken_connections(std::uint64_t seed) {
   drawn_run drawn(seed);

@@ -10,6 +10,8 @@ TICKET = "  last_ticket_ = std::max(last_ticket_ + 1, epoch_ << ticket_bits);"
 UNKNOWN_END = "    reply_with(asked.replies, reply_code::done, code_of(claim_state::unknown));"
 CONFIRMED = "    reply_when_confirmed(std::move(request.reply_to), std::move(replies));"
 REPEATED = "  if (batch.number < next) {"
+DUE = "  if (first_deadline() <= now.elapsed) {"
+WAIT_OVER = "  if (late.state == step::queued ||"
 
 BUGS = {
     "tokens begin again after a failover": [
@@ -60,7 +62,7 @@ BUGS = {
         ("emplace(holder.grant,", "emplace(BUG ? ++last_position_ : holder.grant,"),
     ],
     "on_lost is called after the end of the session": [
-        ("period = sessions.grant_period();", "period = BUG ? 1 : sessions.grant_period();"),
+        (" sessions.grant_period();", " BUG ? 1 : sessions.grant_period();"),
         ("shards_->sessions().grant_period()", "(BUG ? 1 : shards_->sessions().grant_period())"),
     ],
     "a lost shard grants locks at once": [
@@ -96,6 +98,53 @@ BUGS = {
             "last_ticket() >= lost_in << ticket_bits",
             "last_ticket() >= lost_in << ticket_bits && !BUG",
         ),
+    ],
+    "a read hides an expired entry without a write": [
+        (DUE, "if (BUG) keys_.advance_to(now.elapsed);\n" + DUE),
+    ],
+    "the client decides the end of a wait": [
+        (
+            WAIT_OVER,
+            "if (BUG && late.state == step::queued && takes_element(call))"
+            " { withdraw(claim).reply.give({}); return; }\n" + WAIT_OVER,
+        ),
+    ],
+    "a new owner forgets the elapsed time": [
+        ("stored.elapsed + std::max(gap,", "(BUG ? duration() : stored.elapsed) + std::max(gap,"),
+    ],
+    "a new owner forgets the time since the last change": [
+        ("wall_time() - stored.wall", "(BUG ? duration() : wall_time() - stored.wall)"),
+    ],
+    "an owner follows the jumps of its wall clock": [
+        ("  void catch_up() {", "  void catch_up() { if (BUG) continue_time();"),
+    ],
+    "a checkpoint omits the lifetimes": [
+        ("number_of(lifetimes_.deadline_of(", "BUG ? 0 : number_of(lifetimes_.deadline_of("),
+    ],
+    "a checkpoint omits the deadlines of reservations": [
+        ("number_of(saved.deadline)", "BUG ? 0 : number_of(saved.deadline)"),
+    ],
+    "a checkpoint omits the attempts": [
+        ("position, element.attempts,", "position, BUG ? 0 : element.attempts,"),
+    ],
+    "capacity ignores reservations": [
+        ("content.load() < capacity", "content.load() - BUG * content.holders.size() < capacity"),
+    ],
+    "an unused grant counts as an attempt": [
+        ("is_unused = reason ==", "is_unused = !BUG && reason =="),
+    ],
+    "an abandoned wait continues": [
+        ("submit_end(target_, action::abandon", "if (!BUG) submit_end(target_, action::abandon"),
+    ],
+    "dequeue deletes an element that its type refuses": [
+        ("may_wait, removes,", "may_wait, BUG ? wanted.call == data_call::dequeue : removes,"),
+    ],
+    "compare_and_set compares the bytes of hash tables": [
+        ("= bytes.expects_tables();", "= !BUG && bytes.expects_tables();"),
+    ],
+    "a node stops with open operations": [
+        ("  if (std::exchange(leaving_,", "  if (BUG || std::exchange(leaving_,"),
+        ("if (phase_ != ended_phase_ &&", "if (BUG || phase_ != ended_phase_ &&"),
     ],
 }
 

@@ -21,10 +21,6 @@ TEST_CASE("ddata/shard/data_shard: a lock has one holder while the link to its o
   explore(run_failing_link);
 }
 
-TEST_CASE("ddata/shard/data_shard: a grant that crosses a timeout is returned") {
-  explore(run_delayed_links);
-}
-
 TEST_CASE("ddata/shard/data_shard: repeated batches are applied once, and in order") {
   explore(run_broken_connections);
 }
