@@ -56,7 +56,7 @@ inline simulation::report run_joint_stop(std::uint64_t seed) {
   drawn_settings drawn(seed);
   drawn.hosts = 3;
   drawn.program.is_durable = true;
-  const duration spread = duration::milliseconds(drawn.one_of({3, 10, 300, 5000}));
+  const duration spread = duration::milliseconds(drawn.one_of({3, 10, 300, 5000, 15'000}));
   return run_scenario(drawn, [spread](promise_run& run) {
     stop_all(run, spread);
     continue_with_two_files(run);

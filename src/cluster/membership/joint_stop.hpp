@@ -1,7 +1,7 @@
 /// @file
 /// Detects that all members terminate, although some do not leave yet.
 ///
-/// A node leaves only after its hooks and open asks, so nodes that get a signal together leave
+/// A node leaves only after its hooks, jobs and asks, so nodes that get a signal together leave
 /// seconds apart. The first ones wait, or the last one would have the only vote and the only copy.
 #pragma once
 
@@ -14,17 +14,24 @@ namespace casty::cluster {
 inline constexpr const char* terminates_key = "casty\nterminates";
 
 /// Whether some members do not leave yet, and all of these are about to.
-[[nodiscard]] inline bool is_joint_stop_due(const cluster_state& state, const gossip& records) {
+template <class Predicate>
+[[nodiscard]] bool is_joint_stop_due_if(const cluster_state& state,
+                                        const Predicate& has_announced) {
   bool is_due = false;
   for (const auto& [id, each] : state.members()) {
     if (each.status != member_status::leaving) {
-      if (records.find(id, terminates_key) == nullptr) {
+      if (!has_announced(id)) {
         return false;
       }
       is_due = true;
     }
   }
   return is_due;
+}
+
+[[nodiscard]] inline bool is_joint_stop_due(const cluster_state& state, const gossip& records) {
+  return is_joint_stop_due_if(
+      state, [&](member_id id) { return records.find(id, terminates_key) != nullptr; });
 }
 
 }  // namespace casty::cluster

@@ -9,7 +9,7 @@
 #include "cluster/state/described_member.hpp"
 #include "consensus/sqlite_storage.hpp"
 #include "net/transport/blocking_thread.hpp"
-#include "runtime/services/system_services.hpp"
+#include "runtime/system/engine.hpp"
 
 namespace casty::cluster {
 
@@ -25,6 +25,11 @@ membership_driver_settings with_duties(membership_driver_settings settings,
                                        const shard_strategies& strategies) {
   settings.duties = {std::make_shared<shard_allocator>(&strategies)};
   return settings;
+}
+
+duration finishing_time_of(actor_system& system) noexcept {
+  const auto& engine = static_cast<const detail::engine&>(*detail::services_of(system));
+  return engine.drain_timeout + duration::nanoseconds(engine.shutdown_deadline.count() / 2);
 }
 
 }  // namespace
@@ -69,7 +74,7 @@ node_membership::node_membership(actor_system& system, remote::node& node,
       copies_(system.log(), transport, services_, std::move(zone), settings.store, started_after),
       losses_(system.log(), transport, services_, copies_, system.event_stream()),
       leaving_(system.log(), transport, services_, copies_,
-               detail::services_of(system)->is_terminating),
+               detail::services_of(system)->is_terminating, finishing_time_of(system)),
       shards_(system.log(), transport, settings.roles, services_, copies_),
       seeds_(std::move(seeds)),
       admin_({.cluster = std::string(system.name()),

@@ -18,8 +18,8 @@ constexpr duration progress_timeout = duration::seconds(10);
 // After the last transfer, the shards move, and all members learn of that.
 constexpr duration hand_off_time = duration::seconds(4);
 constexpr duration termination_poll_interval = duration::milliseconds(20);
-// It exceeds the 5 s for open asks. The waiting members still need some of their 10 s afterwards.
-constexpr duration announcement_lifetime = duration::seconds(6);
+// Between its jobs and its leave, a node has 5 s for open asks.
+constexpr duration last_asks_time = duration::seconds(6);
 
 bool owns_last_copy(const cluster_state& state, const std::string& name, member_id self) {
   const replicated_type& type = state.get().copies.at(name);
@@ -75,8 +75,9 @@ void leave_watch::announce_termination() {
   if (host_.state() == nullptr || std::ranges::none_of(host_.state()->members(), leaves)) {
     announcement_timer_.reset();
   } else if (is_terminating_.load(std::memory_order_acquire)) {
-    announcement_timer_ = transport_.after(
-        announcement_lifetime, [this] { host_.write_record(terminates_key, std::nullopt); });
+    announcement_timer_ = transport_.after(finishing_time_ + last_asks_time, [this] {
+      host_.write_record(terminates_key, std::nullopt);
+    });
     host_.write_record(terminates_key, "1");
   } else {
     announcement_timer_ =
@@ -105,20 +106,46 @@ void leave_watch::state_changed(const cluster_state& state, member_id self) {
   begin(transport_.now());
 }
 
+void leave_watch::record_changed(member_id writer, const std::string& key,
+                                 const std::string* value) {
+  if (key == terminates_key && value != nullptr) {
+    announced_.insert(writer);
+  } else if (key == terminates_key) {
+    announced_.erase(writer);
+  }
+}
+
+bool leave_watch::awaits_joint_stop() const {
+  return host_.state() != nullptr && is_joint_stop_due_if(*host_.state(), [this](member_id id) {
+           return announced_.contains(id);
+         });
+}
+
 void leave_watch::review() {
   timer_ = transport_.after(leave_review_interval, [this] { review(); });
   const duration now = transport_.now();
   if (std::exchange(copied_, copies_.copied()) != copies_.copied()) {
     advanced_at_ = now;
   }
-  if (needed_by_.empty() || !since_) {
+  if (!since_) {
     return;
   }
-  if (now - *since_ >= progress_timeout && !std::exchange(has_logged_wait_, true)) {
-    log_.warning("this node leaves when other nodes have taken its copies", {{"type", needed_by_}});
+  const bool is_long = now - *since_ >= progress_timeout;
+  duration limit = now;
+  if (awaits_joint_stop()) {
+    if (is_long && !std::exchange(has_logged_joint_stop_, true)) {
+      log_.warning("this node leaves when the other terminating nodes have finished their work");
+    }
+    limit = *since_ + finishing_time_ + last_asks_time + hand_off_time;
   }
-  const duration limit = std::max(*since_ + copies_timeout,
-                                  last_copy_of_.empty() ? now : advanced_at_ + progress_timeout);
+  if (!needed_by_.empty()) {
+    if (is_long && !std::exchange(has_logged_wait_, true)) {
+      log_.warning("this node leaves when other nodes have taken its copies",
+                   {{"type", needed_by_}});
+    }
+    limit = std::max({limit, *since_ + copies_timeout,
+                      last_copy_of_.empty() ? now : advanced_at_ + progress_timeout});
+  }
   if (limit > now) {
     delayed_until_ = now + hand_off_time + leave_review_interval;
     host_.delay_leaving(std::min(limit - now, hand_off_time));

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -23,13 +24,15 @@ namespace casty::cluster {
 /// @thread  The network's.
 class leave_watch final : public cluster_service {
  public:
+  /// @param finishing_time  The limit for the hooks and the jobs of a node that terminates.
   leave_watch(logger log, net::transport& transport, service_host& host, const node_copies& copies,
-              const std::atomic<bool>& is_terminating)
+              const std::atomic<bool>& is_terminating, duration finishing_time)
       : log_(std::move(log)),
         transport_(transport),
         host_(host),
         copies_(copies),
-        is_terminating_(is_terminating) {}
+        is_terminating_(is_terminating),
+        finishing_time_(finishing_time) {}
 
   /// This member has proposed to leave.
   ///
@@ -40,17 +43,21 @@ class leave_watch final : public cluster_service {
   [[nodiscard]] bool has_lost_copies() const noexcept { return !last_copy_of_.empty(); }
 
   void state_changed(const cluster_state& state, member_id self) override;
+  void record_changed(member_id writer, const std::string& key, const std::string* value) override;
   void member_ended(const member_ending& ending) override;
 
  private:
   void review();
   void announce_termination();
+  [[nodiscard]] bool awaits_joint_stop() const;
 
   logger log_;
   net::transport& transport_;
   service_host& host_;
   const node_copies& copies_;
   const std::atomic<bool>& is_terminating_;  // the actor system
+  duration finishing_time_;
+  std::set<member_id> announced_;  // they terminate, too
   std::optional<duration> since_;
   duration delayed_until_ = {};
   std::uint64_t copied_ = 0;  // see `copy_report`
@@ -58,6 +65,7 @@ class leave_watch final : public cluster_service {
   std::string needed_by_;     // a type
   std::string last_copy_of_;  // likewise
   bool has_logged_wait_ = false;
+  bool has_logged_joint_stop_ = false;
   std::unique_ptr<net::operation> timer_;
   std::unique_ptr<net::operation> announcement_timer_;
 };
