@@ -141,6 +141,23 @@ TEST_CASE(
   });
 }
 
+TEST_CASE("ddata/queue: a reservation outlasts a pause of the majority, unlike a lock") {
+  with_data([](data_cluster& nodes) {
+    (void)nodes[2].queue<int>("q").enqueue(1);
+    const auto job = reserved(nodes[2].queue<int>("q").reserve());
+    const casty::held_lock held = nodes[2].lock("l").hold().get();
+
+    nodes.c[0].pause();
+    nodes.c[1].pause();
+    nodes.c.run_for(8s);
+    nodes.c[0].resume();
+    nodes.c[1].resume();
+
+    CHECK(job.ack().get());
+    CHECK_FALSE(held.is_held());
+  });
+}
+
 TEST_CASE("ddata/queue: a grant to an abandoned wait uses no attempt") {
   with_data([](data_cluster& nodes) {
     const auto queue = nodes[0].queue<int>("q", {.attempts_max = 1});

@@ -11,7 +11,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -55,7 +54,7 @@ class client_claims {
   /// node stays.
   void set_leaving(errc failure, duration now);
 
-  /// Grants end with their `node_sessions::grant_period`. In period 0, new ones are refused.
+  /// Permits end with their `node_sessions::grant_period`. In period 0, new grants are refused.
   void set_period(std::uint64_t period);
   /// A new `last_loss` of a shard ends its grants, and fails its waiters.
   void set_loss(std::uint32_t shard, std::uint64_t loss);
@@ -125,7 +124,7 @@ class client_claims {
   void end_owner(std::uint64_t id);
   /// Publishes the token of an owner, and forgets an owner without claims.
   void update(owner_ref owner);
-  void lose_grants(std::optional<std::uint32_t> shard);
+  void lose_grants(const std::function<bool(const structure&)>& is_lost);
 
   static constexpr std::string_view lost_text = "its shard has lost all in-sync copies";
 

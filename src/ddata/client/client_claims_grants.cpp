@@ -87,17 +87,18 @@ bool client_claims::has_jobs() const noexcept {
                              [](const auto& each) { return is_queue(each.second.target->id); });
 }
 
+// A reservation needs no lease: only its shard ends it, and `ack` tells whether it has.
 void client_claims::set_period(std::uint64_t period) {
   if (std::exchange(period_, period) != period) {
-    lose_grants(std::nullopt);
+    lose_grants([](const structure& target) { return !is_queue(target.id); });
   }
 }
 
-void client_claims::lose_grants(std::optional<std::uint32_t> shard) {
+void client_claims::lose_grants(const std::function<bool(const structure&)>& is_lost) {
   for (auto each = owners_.begin(); each != owners_.end();) {
     const auto owner = each++;
     owner_claims& claims = owner->second;
-    if (claims.grants.empty() || claims.target->home != shard.value_or(claims.target->home)) {
+    if (claims.grants.empty() || !is_lost(*claims.target)) {
       continue;
     }
     try {
@@ -123,7 +124,7 @@ void client_claims::set_loss(std::uint32_t shard, std::uint64_t loss) {
     return;
   }
   shards_[shard].loss = loss;
-  lose_grants(shard);
+  lose_grants([shard](const structure& target) { return target.home == shard; });
   for (auto each = open_.begin(); each != open_.end();) {
     const auto claim = each++;
     if (claim->second.target->home != shard) {
@@ -138,7 +139,7 @@ void client_claims::set_loss(std::uint32_t shard, std::uint64_t loss) {
 }
 
 void client_claims::lose_all(errc failure, std::string_view reason) {
-  lose_grants(std::nullopt);
+  lose_grants([](const structure& /*target*/) { return true; });
   while (!open_.empty()) {
     close(open_.begin()).reply.fail(failure, reason);
   }
