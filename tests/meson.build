@@ -913,6 +913,24 @@ if not sanitized
     priority: 1,  # it mostly waits
     timeout: 900,
   )
+  test(
+    'job_processes',
+    python,
+    args: [
+      files('ddata/job_processes.py'),
+      casty_tool,
+      executable(
+        'queue_node',
+        'ddata/queue_node.cpp',
+        cpp_args: casty_warnings,
+        dependencies: casty_ddata_dep,
+        override_options: unoptimized,
+      ),
+    ],
+    suite: 'processes',
+    is_parallel: false,
+    timeout: 900,
+  )
 endif
 
 # Real processes on network namespaces.
