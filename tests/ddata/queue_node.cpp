@@ -3,6 +3,8 @@
 //
 // It appends a line "EVENT JOB ATTEMPT" to the file EVIDENCE before and after each step. The end of
 // its input stops the producer. After the word "audit", it then empties the queue of failed jobs.
+#include "casty/ddata/queue.hpp"
+
 #include <atomic>
 #include <chrono>
 #include <cstdint>
