@@ -340,8 +340,8 @@ void node_membership::level_missing(const missing_level& missing) {
   }
   if (missing.is_admission) {
     system_.log().warning(
-        "a node is not admitted, because its release of casty cannot read the state of a cluster "
-        "with replicated types; update the node",
+        "a node is not admitted, because the cluster uses a feature of a later release of casty, "
+        "such as replicated types or lifetimes in distributed data; update the node",
         {{"address", addresses}, {"level", std::uint64_t{missing.needed}}});
     return;
   }
