@@ -234,8 +234,7 @@ class client {
     if (has_left_) {
       end_session(errc::unavailable, "this node has left its cluster");
     }
-    const duration lease = sessions.lease_end() - sessions.now();
-    if (session_.member == 0 && view->self != 0 && lease > duration()) {
+    if (session_.member == 0 && view->self != 0 && sessions.lease_end() > sessions.now()) {
       session_ = {view->cluster_id, view->self};
     }
     lease_left_ = sessions.grants_end() - sessions.now();

@@ -25,25 +25,27 @@ char* write_varint(char* to, std::uint64_t number) noexcept {
 
 }  // namespace
 
+// Loops over the fields cost more instructions: see `bench/instructions/count --data`.
 void append(std::string& to, const record& added) {
   std::array<char, 2 + (4 * varint_bytes_max)> head;
-  const std::array numbers{added.number, added.count, added.mark};
-  const std::array texts{added.key, added.value, added.other};
-  char* next = head.data() + 2;
-  unsigned mask = 0;
-  for (unsigned at = 0; at < 3; ++at) {
-    mask |= (numbers[at] == 0 ? 0U : 1U << at) | (texts[at].empty() ? 0U : 8U << at);
-    next = numbers[at] == 0 ? next : write_varint(next, numbers[at]);
-  }
   head[0] = static_cast<char>(added.code);
-  head[1] = static_cast<char>(mask);
-  for (const std::string_view text : texts) {
+  head[1] = static_cast<char>((added.number == 0 ? 0U : 1U) | (added.count == 0 ? 0U : 2U) |
+                              (added.mark == 0 ? 0U : 4U) | (added.key.empty() ? 0U : 8U) |
+                              (added.value.empty() ? 0U : 16U) | (added.other.empty() ? 0U : 32U));
+  char* next = head.data() + 2;
+  next = added.number == 0 ? next : write_varint(next, added.number);
+  next = added.count == 0 ? next : write_varint(next, added.count);
+  next = added.mark == 0 ? next : write_varint(next, added.mark);
+  const auto add_text = [&](std::string_view text) {
     if (!text.empty()) {
       next = write_varint(next, text.size());
       to.append(head.data(), static_cast<std::size_t>(next - head.data())).append(text);
       next = head.data();
     }
-  }
+  };
+  add_text(added.key);
+  add_text(added.value);
+  add_text(added.other);
   if (next != head.data()) {
     to.append(head.data(), static_cast<std::size_t>(next - head.data()));
   }
@@ -59,7 +61,12 @@ std::string encoded(const record& single) {
   return bytes;
 }
 
-std::uint64_t record_reader::read_number() {
+inline std::uint64_t record_reader::read_number() {
+  if (!left_.empty() && static_cast<unsigned char>(left_.front()) < 0x80) [[likely]] {
+    const auto small = static_cast<unsigned char>(left_.front());
+    left_.remove_prefix(1);
+    return small;
+  }
   std::uint64_t number = 0;
   for (std::size_t at = 0; at < left_.size() && at < varint_bytes_max; ++at) {
     const auto byte = static_cast<unsigned char>(left_[at]);
@@ -72,7 +79,7 @@ std::uint64_t record_reader::read_number() {
   throw_bad_record();
 }
 
-std::string_view record_reader::read_text() {
+inline std::string_view record_reader::read_text() {
   const std::uint64_t size = read_number();
   if (size > left_.size()) {
     throw_bad_record();
