@@ -1,5 +1,5 @@
 /// @file
-/// The commands of mixed_node.cpp for distributed data. They use only the API of release 49a5c924.
+/// The commands of mixed_node.cpp for distributed data. They compile with release 49a5c924.
 /// Stored data contains the names and types of these structures, so they never change.
 #pragma once
 
@@ -36,11 +36,15 @@ class data_commands {
            : verb == "occupy"     ? occupy()
            : verb == "coordinate" ? coordinate()
            : verb == "checkpoint" ? checkpoint()
+           : verb == "race"       ? race()
+           : verb == "raced"      ? raced()
+           : verb == "terms"      ? terms(map_, queue_, counter_, casty::structure_options{})
                                   : "unknown_verb";
   }
 
  private:
   static constexpr casty::duration timeout = casty::duration::seconds(100);
+  static constexpr int races = 12;  // enough names for each node to own some
 
   /// Counts a note, and adds it to each collection. Returns its number, and a fencing token.
   std::string add(const std::string& note) {
@@ -118,6 +122,65 @@ class data_commands {
     map_.put("filler", {0, std::string(400'000, 'x')}).get();
     map_.erase("filler").get();
     return "done";
+  }
+
+  /// Lets waits expire just as their grants arrive. Leaves the queues empty, and the locks free.
+  std::string race() {
+    for (int round = 0; round < 3 * races; ++round) {
+      const std::string name = "race-" + std::to_string(round % races);
+      const auto wait = casty::duration::milliseconds(1 + (round / races));
+      const auto queue = data_.queue<int>(name, {.timeout = timeout});
+      auto taking = queue.dequeue(wait);
+      queue.enqueue(round).get();
+      const std::optional<int> taken = taking.get();
+      if ((taken ? taken : queue.dequeue(timeout).get()) != round) {
+        return "wrong_element";
+      }
+      const auto holder = data_.lock(name, {.timeout = timeout});
+      const auto waiter = data_.lock(name, {.timeout = timeout});
+      holder.acquire(timeout).get();
+      auto acquiring = waiter.acquire(wait);
+      holder.release().get();
+      const bool is_granted = acquiring.wait().has_value();
+      if (holder.try_acquire().get() == is_granted ||
+          !(is_granted ? waiter : holder).release().get()) {
+        return "wrong_holder";
+      }
+    }
+    return raced();
+  }
+
+  std::string raced() {
+    for (int each = 0; each < races; ++each) {
+      const std::string name = "race-" + std::to_string(each);
+      if (data_.queue<int>(name, {.timeout = timeout}).destroy().get() ||
+          !data_.lock(name, {.timeout = timeout}).try_hold().get().value().release().get()) {
+        return "left_in_" + name;
+      }
+    }
+    return "done";
+  }
+
+  /// Uses lifetimes and options of queues, if the release has them. A `|` ends each result.
+  template <class Options>
+  std::string terms(const auto& map, const auto& queue, const auto& counter, Options options) {
+    std::string results;
+    if constexpr (requires { options.capacity; }) {
+      const auto note = [&](auto future) {
+        const auto result = future.wait();
+        results += std::string(result ? "done" : result.exception().what()) + '|';
+      };
+      options.capacity = options.attempts_max = 1'000'000;
+      const auto limited = data_.queue<std::string>("queue", options);
+      note(map.put("terms", Deposited{}, timeout));
+      note(counter.increment(1, timeout));
+      note(queue.enqueue("terms", {.delay = timeout}));
+      note(queue.fail_first());
+      note(limited.enqueue("terms"));
+      note(limited.enqueue("terms", {.wait = timeout}));
+      note(limited.reserve(timeout));
+    }
+    return results;
   }
 
   casty::distributed_data data_;
