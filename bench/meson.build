@@ -221,7 +221,14 @@ if libcrypto.found() and libssl.found()
     cpp_args: casty_warnings,
     dependencies: casty_cluster_dep,
   )
+  bench_data_instructions = executable(
+    'bench_data_instructions',
+    'instructions/data_scenarios.cpp',
+    cpp_args: casty_warnings,
+    dependencies: casty_ddata_dep,
+  )
   if get_option('tests').allowed()
+    test('data instructions', bench_data_instructions, args: ['pipelined', '1000'], suite: 'bench')
     foreach scenario : ['tell', 'ask']
       test(
         'remote instructions ' + scenario,

@@ -2,7 +2,8 @@
 //
 //   open          opens the data; the other commands need it
 //   status        the leader, the owners of shards, and the fewest in-sync copies of a shard
-//   load PLAN     runs a `load_plan`, whose prefix is the operation: increment, put, get or lock
+//   load PLAN     runs a `load_plan`, whose prefix is the operation: increment, put, get or lock;
+//                 or expiringN, which puts keys with that prefix for 1 s
 //   read PREFIX   the value of the counter, or the size of the map
 #include <cstddef>
 #include <cstdint>
@@ -48,6 +49,11 @@ class data_load {
         break;
       case 'p':
         map_.put(bench::key_name("put", key), 12'345'678).then(ended);
+        break;
+      case 'e':
+        map_.put(bench::key_name(meter_.plan().prefix, key), 12'345'678,
+                 casty::duration::seconds(1))
+            .then(ended);
         break;
       case 'g':
         map_.get(bench::key_name("put", key)).then([this, slot](const auto& reply) {

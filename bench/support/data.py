@@ -33,6 +33,16 @@ class CastyData(Casty):
     def stored(self, load: Load) -> int:
         return int(self.client.ask("read", load.prefix)["count"])
 
+    def resident_bytes(self) -> int:
+        """The sum of all hosts."""
+        return sum(host.resident_bytes() for host in self.hosts.values())
+
+    def file_bytes(self) -> int:
+        """The files of the host that has the largest ones."""
+        folder = self.servers.folder
+        return max(sum(part.stat().st_size for part in folder.glob(f"{file.name}*"))
+                   for file in folder.glob("*.db"))
+
 
 def time_of(store: Store, load: Load) -> float:
     """The time per operation. The client itself checks casty's reads and tokens."""
@@ -68,13 +78,12 @@ def sizes(options: argparse.Namespace, servers: Servers, _names: list[str]) -> d
     entries, increments = (1000, 10_000) if options.tiny else (10**6, 10**7)
     store = CastyData(servers, NodeOptions(options.build, options.workers, True, shards=SHARDS))
     store.run_and_check(Load("increment", keys=1, in_flight=512, count=increments))
-    file_bytes = max(sum(part.stat().st_size for part in servers.folder.glob(f"{file.name}*"))
-                     for file in servers.folder.glob("*.db"))
+    file_bytes = store.file_bytes()
 
-    before = sum(host.resident_bytes() for host in store.hosts.values())
+    before = store.resident_bytes()
     filling = Load("put", keys=entries, in_flight=4096, count=entries)
     store.run(filling)
-    memory = sum(host.resident_bytes() for host in store.hosts.values()) - before
+    memory = store.resident_bytes() - before
 
     servers.wait_until("copies of all shards on all hosts", store.is_settled)
     victim = next(address for address in store.hosts if address != store.status()["leader"])
@@ -88,6 +97,22 @@ def sizes(options: argparse.Namespace, servers: Servers, _names: list[str]) -> d
     now = time.monotonic_ns()
     return {"data/file": file_bytes, "data/entry": memory / entries,
             "data/failover": now - killed_at, "data/recovery": now - removed_at}
+
+
+def expiry(options: argparse.Namespace, servers: Servers, _names: list[str]) -> dict[str, float]:
+    """The most memory and files in each half of ten million entries that expire after 1 s."""
+    entries = 100 if options.tiny else 250_000
+    store = CastyData(servers, NodeOptions(options.build, options.workers, True, shards=SHARDS))
+    found = {}
+    for half in (1, 2):
+        samples = []
+        for part in range(20):
+            store.run(Load(f"expiring{half}{part:02}", keys=entries, in_flight=4096, count=entries))
+            samples.append((store.resident_bytes(), store.file_bytes()))
+        found[f"data/expiry/memory_{half}"] = max(memory for memory, _ in samples)
+        found[f"data/expiry/file_{half}"] = max(file for _, file in samples)
+    servers.wait_until("the end of all entries", lambda: store.stored(LOADS["put"]) == 0)
+    return found
 
 
 def steps(options: argparse.Namespace, redis: tuple[str, str] | None,
@@ -109,6 +134,7 @@ def steps(options: argparse.Namespace, redis: tuple[str, str] | None,
         yield Step("etcd", [f"data/sqlite/{load}" for load in OF_ETCD],
                    partial(rates, options, start))
     yield Step("casty", ["data/sizes"], partial(sizes, options))
+    yield Step("casty", ["data/expiry"], partial(expiry, options))
 
 
 def take(options: argparse.Namespace) -> tuple[list[Figure], dict[str, Any], list[str]]:

@@ -270,6 +270,10 @@ def data():
     yield Goal(LARGE_DATA, "map of a million: failover", "data/failover", 10, scale=1e-9, unit="s")
     yield Goal(LARGE_DATA, "map of a million: of that, after the removal", "data/recovery",
                scale=1e-6, unit="ms")
+    for what, name in (("memory", "memory"), ("files of a node", "file")):
+        for half, which in enumerate(("first", "second"), 1):
+            yield Goal(LARGE_DATA, f"expiring entries: {what}, {which} 5 million",
+                       f"data/expiry/{name}_{half}", scale=1e-6, unit="MB")
 
 
 def catch_up():

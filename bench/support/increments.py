@@ -24,7 +24,7 @@ LOADS = {
 }
 KILLS = {"kill_owner": False, "kill_leading_owner": True}  # whether the owner is the leader
 WAITAOF_SINCE = (7, 2)
-BYTES = {"data/file", "data/entry"}  # the other figures are times
+BYTES = ("data/file", "data/entry", "data/expiry/")  # the other figures are times
 
 
 @dataclasses.dataclass(frozen=True)
@@ -142,7 +142,8 @@ def run_steps(options: argparse.Namespace, suite: str, plan: Callable[..., Itera
             except RuntimeError as problem:
                 say(f"bench/run: {step.store}: {problem}")
                 failed.append(step.store)
-    figures = [Figure(suite=suite, name=name, unit="B" if name in BYTES else "ns", values=measured)
+    figures = [Figure(suite=suite, name=name, unit="B" if name.startswith(BYTES) else "ns",
+                      values=measured)
                for name, measured in values["casty"].items()]
     others = {store: dict[str, Any](values[store], version=found[1]) if found else None
               for store, found in rivals.items()}
