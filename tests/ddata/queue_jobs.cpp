@@ -3,33 +3,13 @@
 
 #include <chrono>
 #include <optional>
-#include <stdexcept>
 #include <string>
 #include <utility>
 
 #include <doctest/doctest.h>
 
 #include "support/data_cluster.hpp"
-
-namespace support {
-
-struct Checked {
-  int number = 0;
-
-  template <class Archive>
-  void save(Archive& archive) const {
-    archive(number);
-  }
-  template <class Archive>
-  void load(Archive& archive) {
-    archive(number);
-    if (number < 0) {
-      throw std::runtime_error("the number is negative");
-    }
-  }
-};
-
-}  // namespace support
+#include "support/data_versions.hpp"
 
 namespace {
 

@@ -2,6 +2,7 @@
 /// Two schemas of one type, for values of distributed data.
 #pragma once
 
+#include <stdexcept>
 #include <string>
 #include <string_view>
 
@@ -17,6 +18,23 @@ struct Profile {
   int level = 7;
 
   friend bool operator==(const Profile&, const Profile&) = default;
+};
+
+/// A negative number cannot be decoded.
+struct Checked {
+  int number = 0;
+
+  template <class Archive>
+  void save(Archive& archive) const {
+    archive(number);
+  }
+  template <class Archive>
+  void load(Archive& archive) {
+    archive(number);
+    if (number < 0) {
+      throw std::runtime_error("the number is negative");
+    }
+  }
 };
 
 }  // namespace support
