@@ -90,6 +90,21 @@ if get_option('tests').allowed()
   test('getting_started_test', getting_started_test, suite: 'example')
 endif
 
+# tests/install/tutorial.py builds and runs these. The targets give the linter its commands.
+if libcrypto.found() and libssl.found()
+  foreach program : ['getting_started/day.cpp', 'getting_started/museum_test.cpp',
+                     'getting_started/stored.cpp', 'getting_started/node.cpp']
+    executable(
+      program.underscorify(),
+      program,
+      cpp_args: casty_warnings,
+      dependencies: casty_cluster_dep,
+      override_options: unoptimized,
+      build_by_default: false,
+    )
+  endforeach
+endif
+
 # Their tests need a server, and are in tests/.
 postgres_examples = {}
 if libpq.found()

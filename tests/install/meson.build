@@ -3,8 +3,13 @@ if libcrypto.found() and libssl.found()
   installed_targets += [cluster_lib, ddata_lib, casty_tool]
 endif
 
-# casty as others use it. All ways but the first are slow: they compile the libraries again.
-foreach way, suite : {'installed': 'install', 'static': 'slow', 'subproject': 'slow', 'wrap': 'wrap'}
+# casty as others use it. `static`, `subproject` and `wrap` compile the libraries again.
+ways = {'installed': 'install', 'static': 'slow', 'subproject': 'slow', 'wrap': 'wrap'}
+# The commands of the tutorial link shared libraries, and need a network namespace.
+if shared and libcrypto.found() and libssl.found()
+  ways += {'tutorial': 'processes'}
+endif
+foreach way, suite : ways
   test(
     way,
     python,
@@ -19,6 +24,7 @@ foreach way, suite : {'installed': 'install', 'static': 'slow', 'subproject': 's
     ],
     depends: installed_targets,
     suite: suite,
+    is_parallel: way != 'tutorial',
     timeout: 1800,
   )
 endforeach

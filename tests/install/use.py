@@ -12,6 +12,7 @@ installed:  installed to a staging folder, found through pkg-config, which finds
             and through find_package of CMake, if CMake is installed. Checks the names that programs
             load the libraries by.
             Also checks that pkg-config and the loader search casty's folders in the default prefix.
+tutorial:   installed in the same way, and used by tutorial.py. Needs root.
 
 WORK_FOLDER is kept, so that a second run has nothing to compile.
 """
@@ -82,7 +83,8 @@ def as_static(meson, source_root, build_root, work, environment):
     return environment
 
 
-def as_installed(meson, build_root, work, environment):
+def install(meson, build_root, work, environment):
+    """Installs to a staging folder, and returns the environment in which programs find casty."""
     prefix = work / "prefix"
     run([meson, "install", "-C", build_root, "--no-rebuild", "--only-changed", "--destdir", prefix])
     files = list(prefix.rglob("casty-core.pc"))
@@ -95,16 +97,21 @@ def as_installed(meson, build_root, work, environment):
         check_default_paths(home, files[0].parent.relative_to(prefix))
         lines = [f"prefix={prefix}{home}" if line.startswith("prefix=") else line for line in lines]
         files[0].write_text("\n".join(lines) + "\n")
-    environment = {
+    return {
         **environment,
         # Unlike PKG_CONFIG_PATH, it replaces the default folders.
         "PKG_CONFIG_LIBDIR": str(files[0].parent),
         "LD_LIBRARY_PATH": str(files[0].parent.parent),
+        "PATH": os.pathsep.join([*map(str, prefix.rglob("bin")), os.environ["PATH"]]),
     }
+
+
+def as_installed(meson, build_root, work, environment):
+    environment = install(meson, build_root, work, environment)
     build(meson, work, environment)
     check_sonames(work / "build/node", run(["pkg-config", "--modversion", "casty-core"], **environment))
     if shutil.which("cmake") is not None:
-        build_by_cmake(files[0].parent.parent, work, environment)
+        build_by_cmake(pathlib.Path(environment["LD_LIBRARY_PATH"]), work, environment)
     return environment
 
 
@@ -166,6 +173,10 @@ def main():
     way, meson, source_root, build_root, work, *compiler = sys.argv[1:]
     source_root, work = pathlib.Path(source_root), pathlib.Path(work)
     environment = {"CXX": shlex.join(compiler)}
+    if way == "tutorial":
+        command = ["unshare", "--net", sys.executable, source_root / "tests/install/tutorial.py"]
+        print(run(command, **install(meson, build_root, work, environment)), end="")
+        return
     lay_out(source_root, work)
     if way in ("subproject", "wrap"):
         environment = as_subproject(meson, source_root, work, environment, way == "wrap")
