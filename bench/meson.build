@@ -214,6 +214,14 @@ if get_option('tests').allowed()
     test('instructions ' + scenario, bench_instructions, args: [scenario, '1000'], suite: 'bench')
   endforeach
 endif
+bench_file_instructions = executable(
+  'bench_file_instructions',
+  'instructions/file_scenarios.cpp',
+  cpp_args: casty_warnings,
+  include_directories: [include_directories('../tests'), private],
+  dependencies: casty_core_dep,
+)
+test('file instructions', bench_file_instructions, args: ['both', '2', '200', '5000'], suite: 'bench')
 if libcrypto.found() and libssl.found()
   bench_remote_instructions = executable(
     'bench_remote_instructions',

@@ -56,6 +56,7 @@ core_sources = postgres_sources + [
   'persistence/memory_journal.cpp',
   'persistence/opening_files.cpp',
   'persistence/projection.cpp',
+  'persistence/sqlite/chunk_cache.cpp',
   'persistence/sqlite/database.cpp',
   'persistence/sqlite/file_backup.cpp',
   'persistence/sqlite/file_check.cpp',

@@ -348,6 +348,8 @@ unit_tests = {
     'persistence/grouped_journal.cpp',
     'persistence/memory_journal.cpp',
     'persistence/opening_files.cpp',
+    'persistence/checksum.cpp',
+    'persistence/sqlite/chunk_cache.cpp',
     'persistence/sqlite/file_backup.cpp',
     'persistence/sqlite/file_check.cpp',
     'persistence/sqlite/file_journal.cpp',

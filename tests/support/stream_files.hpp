@@ -19,7 +19,8 @@ inline constexpr casty::sqlite::stream_limits tiny_limits{.inbox_weight = 12'000
                                                           .stream_weight = 6'000,
                                                           .chunk_bytes = 200,
                                                           .places_per_run = 3,
-                                                          .step_bytes = 4'000};
+                                                          .step_bytes = 4'000,
+                                                          .cache_bytes = 8'000};
 
 struct stream_files {
   /// Without syncs, which only cost time unless the power fails.

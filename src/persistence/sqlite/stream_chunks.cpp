@@ -23,34 +23,23 @@ std::size_t stored_size(const std::vector<record_chunk::entry>& entries) noexcep
   return bytes;
 }
 
-}  // namespace
-
-record_chunk record_chunk::decode(std::uint64_t last, byte_view content) {
-  record_chunk chunk{.last = last, .content = {content.begin(), content.end()}};
-  wire::byte_reader head(content);
-  std::uint64_t index = chunk.previous = head.read_varint();
-  if (index >= last) {
-    head.throw_bad("a chunk that ends before it begins");
+const record_chunk::entry& entry_at(const record_chunk& chunk, std::uint64_t index) {
+  const auto found =
+      std::ranges::lower_bound(chunk.entries, index, {}, &record_chunk::entry::index);
+  if (found == chunk.entries.end() || found->index != index) {
+    throw_damaged(stream_table::chunks, "lost a record");
   }
-  for (byte_view rest = byte_view(chunk.content).subspan(head.position()); !rest.empty();) {
-    wire::byte_reader from(rest);
-    const std::uint64_t distance = from.read_varint();
-    const std::size_t size = from.read_count();
-    if (distance == 0 || distance > last - index) {
-      from.throw_bad("a record outside of its chunk");
-    }
-    index += distance;
-    chunk.entries.push_back({index, rest.subspan(from.position(), size)});
-    rest = rest.subspan(from.position() + size);
-  }
-  return chunk;
+  return *found;
 }
 
+}  // namespace
+
 stream_chunks::stream_chunks(database& file, streams::record_encoder& encoder,
-                             streams::record_decoder& decoder, std::size_t chunk_bytes)
+                             streams::record_decoder& decoder, const stream_limits& limits)
     : encoder_(encoder),
       decoder_(decoder),
-      chunk_bytes_(chunk_bytes),
+      chunk_bytes_(limits.chunk_bytes),
+      cache_(limits.cache_bytes),
       find_(file.prepare("SELECT content, checksum, last FROM stream_chunks "
                          "WHERE stream = ? AND last >= ? ORDER BY last")),
       sizes_(file.prepare("SELECT length(content), last FROM stream_chunks "
@@ -93,7 +82,7 @@ void stream_chunks::append(std::int64_t stream, std::uint64_t previous, std::uin
 
 void stream_chunks::truncate(std::int64_t stream, std::uint64_t end) {
   record_chunk tail = end == 0 ? record_chunk() : chunk_at(stream, end);
-  delete_.bind(stream, detail::stored_bound(end), detail::stored_bound(UINT64_MAX)).step();
+  delete_rows(stream, end, UINT64_MAX);
   if (end != 0) {
     std::erase_if(tail.entries, [end](const auto& each) { return each.index > end; });
     write(stream, tail.previous, end, tail.entries);
@@ -131,7 +120,7 @@ void stream_chunks::write_merged(std::int64_t stream, record_chunk& chunk) {
   }
   const record_chunk later = take_if_small(stream, chunk.last + 1, spare_bytes());
   if (later.last != 0) {
-    delete_.bind(stream, detail::stored_bound(chunk.last), detail::stored_bound(chunk.last)).step();
+    delete_rows(stream, chunk.last, chunk.last);
     chunk.last = later.last;
     chunk.entries.insert(chunk.entries.end(), later.entries.begin(), later.entries.end());
   }
@@ -146,7 +135,7 @@ bool stream_chunks::delete_some(std::int64_t stream, std::size_t bytes) {
     found += static_cast<std::size_t>(row.number(0)) + row_bytes;
     last = row.number(1);
   }
-  delete_.bind(stream, std::int64_t{0}, last).step();
+  delete_rows(stream, 0, static_cast<std::uint64_t>(last));
   return found != 0;
 }
 
@@ -163,17 +152,17 @@ void stream_chunks::scan(std::int64_t stream, std::uint64_t previous, std::uint6
   }
 }
 
-streams::record_ptr stream_chunks::record_at(std::int64_t stream, std::uint64_t index,
-                                             record_chunk& recent) {
-  if (index <= recent.previous || index > recent.last) {
-    recent = chunk_at(stream, index);
+streams::record_ptr stream_chunks::record_at(std::int64_t stream, std::uint64_t index) {
+  if (const record_chunk* const cached = cache_.find(stream, index)) {
+    return decode(entry_at(*cached, index));
   }
-  const auto found =
-      std::ranges::lower_bound(recent.entries, index, {}, &record_chunk::entry::index);
-  if (found == recent.entries.end() || found->index != index) {
-    throw_damaged(stream_table::chunks, "lost a record");
+  record_chunk chunk = chunk_at(stream, index);
+  streams::record_ptr record = decode(entry_at(chunk, index));
+  if (chunk.entries.size() > 1) {  // a large record would only displace chunks that are shared
+    chunk.entries.shrink_to_fit();
+    cache_.add(stream, std::move(chunk));
   }
-  return decode(*found);
+  return record;
 }
 
 record_chunk stream_chunks::chunk_at(std::int64_t stream, std::uint64_t index) {
@@ -199,12 +188,18 @@ record_chunk stream_chunks::take_if_small(std::int64_t stream, std::uint64_t ind
     return {};
   }
   record_chunk chunk = chunk_at(stream, index);
-  delete_.bind(stream, detail::stored_bound(chunk.last), detail::stored_bound(chunk.last)).step();
+  delete_rows(stream, chunk.last, chunk.last);
   return chunk;
+}
+
+void stream_chunks::delete_rows(std::int64_t stream, std::uint64_t from, std::uint64_t to) {
+  cache_.remove(stream, from, to);
+  delete_.bind(stream, detail::stored_bound(from), detail::stored_bound(to)).step();
 }
 
 void stream_chunks::write(std::int64_t stream, std::uint64_t previous, std::uint64_t last,
                           std::span<const record_chunk::entry> entries) {
+  cache_.remove(stream, last, last);
   wire::byte_buffer content;
   content.append_varint(previous);
   for (const record_chunk::entry& each : entries) {

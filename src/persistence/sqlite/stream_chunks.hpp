@@ -8,35 +8,22 @@
 #include <span>
 #include <vector>
 
+#include "persistence/sqlite/chunk_cache.hpp"
 #include "persistence/sqlite/database.hpp"
+#include "persistence/sqlite/stream_limits.hpp"
 #include "persistence/streams/record_codec.hpp"
 
 namespace casty::sqlite {
 
-/// The records of a stream with an index above `previous`, and up to `last`.
-struct record_chunk {
-  struct entry {
-    std::uint64_t index;
-    byte_view bytes;  // in the `content` of this chunk or another one
-  };
-
-  std::uint64_t previous = 0;
-  std::uint64_t last = 0;
-  std::vector<entry> entries = {};
-  std::vector<std::byte> content = {};
-
-  /// @throws  `casty::error` with corrupt.
-  [[nodiscard]] static record_chunk decode(std::uint64_t last, byte_view content);
-};
-
 /// A row is a chunk: several small records, or one large record. The chunks of a stream cover all
 /// its indexes, also those of compacted records. So a missing row does not look like compaction.
+/// Discard the object if a transaction with its changes fails, because it caches rows.
 ///
 /// @thread  One at a time.
 class stream_chunks {
  public:
   stream_chunks(database& file, streams::record_encoder& encoder, streams::record_decoder& decoder,
-                std::size_t chunk_bytes);
+                const stream_limits& limits);
 
   /// Extends a stream from `previous` to `end`.
   void append(std::int64_t stream, std::uint64_t previous, std::uint64_t end,
@@ -52,9 +39,8 @@ class stream_chunks {
   /// remove records that it has received.
   void scan(std::int64_t stream, std::uint64_t previous, std::uint64_t end,
             const std::function<bool(streams::record_ptr)>& take);
-  /// @param recent  The chunk of the previous call for this stream, or an empty one.
-  [[nodiscard]] streams::record_ptr record_at(std::int64_t stream, std::uint64_t index,
-                                              record_chunk& recent);
+  /// Only this function reads from the cache.
+  [[nodiscard]] streams::record_ptr record_at(std::int64_t stream, std::uint64_t index);
 
  private:
   [[nodiscard]] record_chunk chunk_at(std::int64_t stream, std::uint64_t index);
@@ -63,6 +49,8 @@ class stream_chunks {
   [[nodiscard]] record_chunk take_if_small(std::int64_t stream, std::uint64_t index,
                                            std::size_t bytes);
   void write_merged(std::int64_t stream, record_chunk& chunk);
+  // Only these two change the table, and they remove the same rows from the cache.
+  void delete_rows(std::int64_t stream, std::uint64_t from, std::uint64_t to);
   void write(std::int64_t stream, std::uint64_t previous, std::uint64_t last,
              std::span<const record_chunk::entry> entries);
   [[nodiscard]] streams::record_ptr decode(const record_chunk::entry& entry);
@@ -70,6 +58,7 @@ class stream_chunks {
   streams::record_encoder& encoder_;
   streams::record_decoder& decoder_;
   std::size_t chunk_bytes_;
+  chunk_cache cache_;
   statement find_;
   statement sizes_;
   statement put_;

@@ -152,9 +152,8 @@ event_page stream_entities::load(std::int64_t stream, std::string_view name, std
   const named_row entity = find(stream, name);
   previous = std::max(previous, entity.row.deletion.sequence);
   streams::entity_page_builder page(previous, count_max, entity.row.last);
-  record_chunk recent;
   scan_places(entity, previous, [&](const record_place& place) {
-    return page.add(*record_of(entity, place, streams::record_kind::events, recent));
+    return page.add(*record_of(entity, place, streams::record_kind::events));
   });
   return page.finish();
 }
@@ -164,9 +163,8 @@ snapshot_result stream_entities::load_snapshot(std::int64_t stream, std::string_
   if (entity.row.snapshots.empty()) {
     return {};
   }
-  record_chunk recent;
   const streams::record_ptr newest =
-      record_of(entity, entity.row.snapshots.back(), streams::record_kind::snapshot, recent);
+      record_of(entity, entity.row.snapshots.back(), streams::record_kind::snapshot);
   return {.newest = stored_snapshot{newest->number, newest->values.front()}};
 }
 
@@ -275,8 +273,8 @@ event_run stream_entities::run_after(const named_row& entity, std::uint64_t prev
 }
 
 streams::record_ptr stream_entities::record_of(const named_row& entity, const record_place& place,
-                                               streams::record_kind kind, record_chunk& recent) {
-  streams::record_ptr record = chunks_.record_at(entity.stream, place.index, recent);
+                                               streams::record_kind kind) {
+  streams::record_ptr record = chunks_.record_at(entity.stream, place.index);
   const std::uint64_t sequence =
       kind == streams::record_kind::events ? streams::last_sequence(*record) : record->number;
   if (record->kind != kind || record->entity != entity.name || sequence != place.sequence) {

@@ -65,7 +65,7 @@ class stream_entities {
                    const std::function<bool(const record_place&)>& take);
   [[nodiscard]] event_run run_after(const named_row& entity, std::uint64_t previous);
   [[nodiscard]] streams::record_ptr record_of(const named_row& entity, const record_place& place,
-                                              streams::record_kind kind, record_chunk& recent);
+                                              streams::record_kind kind);
 
   database& file_;
   stream_chunks& chunks_;

@@ -26,6 +26,8 @@ struct stream_limits {
   std::int64_t checked_at_once_bytes = std::int64_t{4} << 20U;
   /// The check in the background leaves the disk to the start of the program for this time.
   std::chrono::milliseconds check_delay = std::chrono::seconds(1);
+  /// The memory for the parsed chunks from which entities have loaded.
+  std::size_t cache_bytes = std::size_t{16} << 20U;
 };
 
 }  // namespace casty::sqlite

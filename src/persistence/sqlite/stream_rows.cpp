@@ -1,5 +1,6 @@
 #include "persistence/sqlite/stream_rows.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <utility>
@@ -256,6 +257,29 @@ std::vector<inbox_entry> decode_inbox_row(byte_view content, streams::record_dec
     }
   }
   return entries;
+}
+
+record_chunk record_chunk::decode(std::uint64_t last, byte_view content) {
+  record_chunk chunk{.last = last, .content = {content.begin(), content.end()}};
+  wire::byte_reader head(content);
+  std::uint64_t index = chunk.previous = head.read_varint();
+  if (index >= last) {
+    head.throw_bad("a chunk that ends before it begins");
+  }
+  constexpr std::uint64_t usual_entries_max = 128;
+  chunk.entries.reserve(std::min(last - index, usual_entries_max));
+  for (byte_view rest = byte_view(chunk.content).subspan(head.position()); !rest.empty();) {
+    wire::byte_reader from(rest);
+    const std::uint64_t distance = from.read_varint();
+    const std::size_t size = from.read_count();
+    if (distance == 0 || distance > last - index) {
+      from.throw_bad("a record outside of its chunk");
+    }
+    index += distance;
+    chunk.entries.push_back({index, rest.subspan(from.position(), size)});
+    rest = rest.subspan(from.position() + size);
+  }
+  return chunk;
 }
 
 void encode(wire::byte_buffer& to, const event_run& run) {

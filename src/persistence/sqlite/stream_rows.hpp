@@ -5,6 +5,7 @@
 /// Each `decode` function throws `casty::error` with corrupt for bytes that `encode` cannot write.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <span>
 #include <string>
@@ -100,6 +101,22 @@ void encode_inbox_entry(wire::byte_buffer& to, streams::record_encoder& encoder,
                         std::span<const streams::record_ptr> records);
 [[nodiscard]] std::vector<inbox_entry> decode_inbox_row(byte_view content,
                                                         streams::record_decoder& decoder);
+
+/// The records of a stream with an index above `previous`, and up to `last`.
+struct record_chunk {
+  struct entry {
+    std::uint64_t index;
+    byte_view bytes;  // in the `content` of this chunk or another one
+  };
+
+  std::uint64_t previous = 0;
+  std::uint64_t last = 0;
+  std::vector<entry> entries = {};
+  std::vector<std::byte> content = {};
+
+  /// @throws  `casty::error` with corrupt.
+  [[nodiscard]] static record_chunk decode(std::uint64_t last, byte_view content);
+};
 
 struct record_place {
   std::uint64_t sequence = 0;  // of a record with events: of the last one

@@ -43,7 +43,7 @@ stream_tables::stream_tables(database& file, const stream_limits& limits)
     : limits_(limits),
       catalog_(file),
       inbox_(file, catalog_),
-      chunks_(file, encoder_, decoder_, limits.chunk_bytes),
+      chunks_(file, encoder_, decoder_, limits),
       entities_(file, chunks_, limits.places_per_run) {
   for (auto& [id, row] : catalog_.read()) {
     restore(id, std::move(row));

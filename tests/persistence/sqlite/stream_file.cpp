@@ -277,4 +277,25 @@ TEST_CASE_FIXTURE(stream_files,
   }
 }
 
+TEST_CASE_FIXTURE(stream_files,
+                  "persistence/sqlite/stream_file: a load does not return what was rolled back") {
+  namespace sqlite = casty::sqlite;
+  (void)described();
+  sqlite::database file(path, nullptr);
+  sqlite::stream_file opened(file, {});
+  opened.check_log();
+  opened.open();
+  const sqlite::copy_request<casty::detail::load_request> load{"accounts", 0, {"alice", 0, 10}};
+  for (const std::uint64_t count : {2U, 3U}) {
+    const streams::stream_change change = events_after(0, 0, count, count);
+    file.execute("BEGIN");
+    REQUIRE(!opened.run(sqlite::write_store{"accounts", {{change}}}).failed());
+
+    CHECK(text_of(opened.run(load).events.at(0)) == text_of(change.records[0]->values[0]));
+
+    file.execute("ROLLBACK");
+    opened.roll_back();
+  }
+}
+
 }  // namespace

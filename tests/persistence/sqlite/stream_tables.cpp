@@ -159,4 +159,41 @@ TEST_CASE("persistence/sqlite/stream_tables: the rows of an erased copy are dele
   CHECK(opened.load("alice").events.size() == 2);
 }
 
+TEST_CASE_FIXTURE(open_tables, "persistence/sqlite/stream_tables: entities share a checked chunk") {
+  write(confirmed_append(0, 0, {one_event(1, "alice", 1), one_event(2, "bob", 1)}));
+  (void)tables->chunks_of(copy(0));
+  file.execute("UPDATE stream_chunks SET checksum = ~checksum");
+  CHECK_THROWS_AS((void)load("alice"), casty::error);
+  CHECK_THROWS_AS((void)load("bob"), casty::error);
+  file.execute("UPDATE stream_chunks SET checksum = ~checksum");
+  REQUIRE(load("alice").events.size() == 1);
+
+  file.execute("DELETE FROM stream_chunks");
+
+  CHECK(load("bob").events.size() == 1);
+}
+
+TEST_CASE_FIXTURE(open_tables,
+                  "persistence/sqlite/stream_tables: a truncated record leaves the cache") {
+  streams::stream_change change = events_after(0, 0, 3);
+  change.confirmed.index = 1;
+  write(change);
+  REQUIRE(load("alice").events.size() == 1);
+
+  write({.kind = streams::change_kind::truncate, .end = 1, .confirmed = {1, 1}});
+  write(events_after(0, 1, 1, 100));
+
+  CHECK(load("alice").events.at(1).bytes.size() >= 100);
+}
+
+TEST_CASE_FIXTURE(open_tables,
+                  "persistence/sqlite/stream_tables: a deleted record leaves the cache") {
+  write(events_after(0, 0, 200));
+  REQUIRE(load("alice").events.size() == 200);
+
+  write(confirmed_append(0, 200, {deletion(201, "alice", 1)}));
+
+  CHECK_THROWS_AS((void)tables->chunks_of(copy(0)).record_at(copy(0).stream, 1), casty::error);
+}
+
 }  // namespace
