@@ -62,6 +62,7 @@ core_sources = postgres_sources + [
   'persistence/sqlite/file_check.cpp',
   'persistence/sqlite/file_journal.cpp',
   'persistence/sqlite/file_lock.cpp',
+  'persistence/sqlite/index_lag.cpp',
   'persistence/sqlite/store.cpp',
   'persistence/sqlite/stream_catalog.cpp',
   'persistence/sqlite/stream_chunks.cpp',

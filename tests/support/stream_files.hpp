@@ -20,7 +20,8 @@ inline constexpr casty::sqlite::stream_limits tiny_limits{.inbox_weight = 12'000
                                                           .chunk_bytes = 200,
                                                           .places_per_run = 3,
                                                           .step_bytes = 4'000,
-                                                          .cache_bytes = 8'000};
+                                                          .cache_bytes = 8'000,
+                                                          .lag_weight = 5'000};
 
 struct stream_files {
   /// Without syncs, which only cost time unless the power fails.
@@ -60,6 +61,18 @@ struct stream_files {
   std::vector<streams::record_ptr> records;
   for (std::uint64_t index = previous + 1; index <= previous + count; ++index) {
     records.push_back(one_event(index, "alice", index, bytes));
+  }
+  return confirmed_append(shard, previous, std::move(records));
+}
+
+/// Appends and confirms `count` events of the entities "0", "1" and so on, which write in turn.
+[[nodiscard]] inline streams::stream_change events_in_turn(std::uint32_t shard,
+                                                           std::uint64_t previous,
+                                                           std::uint64_t count,
+                                                           std::uint64_t entities = 100) {
+  std::vector<streams::record_ptr> records;
+  for (std::uint64_t at = previous; at < previous + count; ++at) {
+    records.push_back(one_event(at + 1, std::to_string(at % entities), at / entities + 1));
   }
   return confirmed_append(shard, previous, std::move(records));
 }

@@ -161,7 +161,11 @@ struct store_model {
 /// Makes the changes that a replicator could make, also those of a copy that catches up.
 class random_changes {
  public:
-  explicit random_changes(std::uint64_t seed) : random_(seed) {}
+  /// From this seed on, snapshots and deletions are rare, so that the index of a store may lag.
+  static constexpr std::uint64_t mostly_events = 1'000'000;
+
+  explicit random_changes(std::uint64_t seed)
+      : random_(seed), compacts_rarely_(seed >= mostly_events) {}
 
   [[nodiscard]] std::uint64_t below(std::uint64_t limit) { return random_() % limit; }
   [[nodiscard]] std::string entity() {
@@ -246,7 +250,7 @@ class random_changes {
       }
     }
     last += stored;
-    const std::uint64_t kind = below(20);
+    const std::uint64_t kind = below(compacts_rarely_ && below(20) != 0 ? 12 : 20);
     if (kind == 0) {
       return share({.kind = epoch, .index = made.index, .number = (1ULL << 63U) + made.index});
     }
@@ -264,6 +268,7 @@ class random_changes {
   }
 
   std::mt19937_64 random_;
+  bool compacts_rarely_;
 };
 
 }  // namespace support

@@ -35,15 +35,14 @@ class stream_chunks {
   /// Deletes rows of an erased stream with about so many bytes. False if it had none.
   bool delete_some(std::int64_t stream, std::size_t bytes);
 
-  /// Passes the records above `previous` and up to `end` to `take`, until it returns false. It may
-  /// remove records that it has received.
+  /// Passes the records above `previous` and up to `end` to `take`, until it returns false.
   void scan(std::int64_t stream, std::uint64_t previous, std::uint64_t end,
             const std::function<bool(streams::record_ptr)>& take);
   /// Only this function reads from the cache.
   [[nodiscard]] streams::record_ptr record_at(std::int64_t stream, std::uint64_t index);
+  [[nodiscard]] record_chunk chunk_at(std::int64_t stream, std::uint64_t index);
 
  private:
-  [[nodiscard]] record_chunk chunk_at(std::int64_t stream, std::uint64_t index);
   // Deletes and returns the chunk with this index, if it exists and is not larger than `bytes`.
   // Otherwise `last` of the result is 0.
   [[nodiscard]] record_chunk take_if_small(std::int64_t stream, std::uint64_t index,

@@ -1,7 +1,7 @@
 #include "persistence/sqlite/stream_entities.hpp"
 
 #include <algorithm>
-#include <tuple>
+#include <map>
 #include <utility>
 
 #include "persistence/admission.hpp"
@@ -40,21 +40,19 @@ stream_entities::stream_entities(database& file, stream_chunks& chunks, std::siz
 
 void stream_entities::begin_stream(std::int64_t stream) { write({stream, "", {}}); }
 
-void stream_entities::add(std::int64_t stream, std::span<const streams::record_ptr> records) {
-  std::vector<const streams::stream_record*> by_entity;
-  by_entity.reserve(records.size());
-  for (const streams::record_ptr& record : records) {
-    if (record->kind != streams::record_kind::epoch) {
-      by_entity.push_back(record.get());
+void stream_entities::add(std::int64_t stream, std::span<const record_head> records) {
+  // The records of each entity form a list, in the order of the stream.
+  std::map<std::string_view, std::size_t> firsts;
+  std::vector<std::size_t> next(records.size());
+  for (std::size_t at = records.size(); at-- != 0;) {
+    if (records[at].kind != streams::record_kind::epoch) {
+      next[at] = std::exchange(firsts.try_emplace(records[at].entity, SIZE_MAX).first->second, at);
     }
   }
-  std::ranges::sort(by_entity, {}, [](const streams::stream_record* record) {
-    return std::tie(record->entity, record->index);
-  });
-  for (auto next = by_entity.begin(); next != by_entity.end();) {
-    named_row entity = find_or_link(stream, (*next)->entity);
-    for (; next != by_entity.end() && (*next)->entity == entity.name; ++next) {
-      const streams::stream_record& record = **next;
+  for (const auto& [name, first] : firsts) {
+    named_row entity = find_or_link(stream, name);
+    for (std::size_t at = first; at != SIZE_MAX; at = next[at]) {
+      const record_head& record = records[at];
       if (record.kind == streams::record_kind::events) {
         add_events(entity, record);
       } else if (record.kind == streams::record_kind::snapshot) {
@@ -68,11 +66,11 @@ void stream_entities::add(std::int64_t stream, std::span<const streams::record_p
   chunks_.remove(stream, replaced_);
 }
 
-void stream_entities::add_events(named_row& entity, const streams::stream_record& events) {
-  if (streams::last_sequence(events) <= entity.row.last) {
+void stream_entities::add_events(named_row& entity, const record_head& events) {
+  if (events.number <= entity.row.last) {
     return;  // a primary never repeats numbers, and runs depend on their order
   }
-  entity.row.last = streams::last_sequence(events);
+  entity.row.last = events.number;
   event_run& run = entity.row.newest;
   run.places.push_back({entity.row.last, events.index});
   if (run.places.size() >= places_per_run_) {
@@ -88,7 +86,7 @@ void stream_entities::add_events(named_row& entity, const streams::stream_record
   }
 }
 
-void stream_entities::add_snapshot(entity_row& entity, const streams::stream_record& snapshot) {
+void stream_entities::add_snapshot(entity_row& entity, const record_head& snapshot) {
   std::vector<record_place>& snapshots = entity.snapshots;
   const auto place =
       std::ranges::lower_bound(snapshots, snapshot.number, {}, &record_place::sequence);
@@ -106,7 +104,7 @@ void stream_entities::add_snapshot(entity_row& entity, const streams::stream_rec
 }
 
 // A run that still has events keeps the places of its deleted ones.
-void stream_entities::add_deletion(named_row& entity, const streams::stream_record& deletion) {
+void stream_entities::add_deletion(named_row& entity, const record_head& deletion) {
   entity_row& row = entity.row;
   if (deletion.number < row.deletion.sequence) {
     replaced_.push_back(deletion.index);
@@ -275,9 +273,8 @@ event_run stream_entities::run_after(const named_row& entity, std::uint64_t prev
 streams::record_ptr stream_entities::record_of(const named_row& entity, const record_place& place,
                                                streams::record_kind kind) {
   streams::record_ptr record = chunks_.record_at(entity.stream, place.index);
-  const std::uint64_t sequence =
-      kind == streams::record_kind::events ? streams::last_sequence(*record) : record->number;
-  if (record->kind != kind || record->entity != entity.name || sequence != place.sequence) {
+  const record_head head = record_head::of(*record);
+  if (head.kind != kind || head.entity != entity.name || head.number != place.sequence) {
     throw_damaged(stream_table::chunks, "an outdated row");
   }
   return record;

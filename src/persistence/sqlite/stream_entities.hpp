@@ -29,7 +29,7 @@ class stream_entities {
   void begin_stream(std::int64_t stream);
   /// Makes the next records of a stream visible, and removes the records that they replace. They
   /// are in its chunks.
-  void add(std::int64_t stream, std::span<const streams::record_ptr> records);
+  void add(std::int64_t stream, std::span<const record_head> records);
   /// Deletes about so many bytes of an erased stream. False if it had no rows.
   bool delete_some(std::int64_t stream, std::size_t bytes);
 
@@ -57,9 +57,9 @@ class stream_entities {
   [[nodiscard]] named_row find_or_link(std::int64_t stream, std::string_view name);
   void write(const named_row& entity);
 
-  void add_events(named_row& entity, const streams::stream_record& events);
-  void add_snapshot(entity_row& entity, const streams::stream_record& snapshot);
-  void add_deletion(named_row& entity, const streams::stream_record& deletion);
+  void add_events(named_row& entity, const record_head& events);
+  void add_snapshot(entity_row& entity, const record_head& snapshot);
+  void add_deletion(named_row& entity, const record_head& deletion);
   // Passes the places with events above `previous` to `take`, until it returns false.
   void scan_places(const named_row& entity, std::uint64_t previous,
                    const std::function<bool(const record_place&)>& take);

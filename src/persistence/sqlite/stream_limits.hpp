@@ -28,6 +28,10 @@ struct stream_limits {
   std::chrono::milliseconds check_delay = std::chrono::seconds(1);
   /// The memory for the parsed chunks from which entities have loaded.
   std::size_t cache_bytes = std::size_t{16} << 20U;
+  /// Events in chunks are due for the index at this weight for each of their entities,
+  std::size_t lag_weight_per_entity = 32 * weight_min;
+  /// or at this weight for their stream.
+  std::size_t lag_weight = 2048 * weight_min;
 };
 
 }  // namespace casty::sqlite

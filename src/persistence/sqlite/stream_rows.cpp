@@ -282,6 +282,28 @@ record_chunk record_chunk::decode(std::uint64_t last, byte_view content) {
   return chunk;
 }
 
+record_head record_head::of(const streams::stream_record& record) noexcept {
+  const std::size_t events = record.kind == streams::record_kind::events ? record.values.size() : 0;
+  return {record.kind, record.keep, record.index, record.number + events, record.entity};
+}
+
+record_head record_head::decode(byte_view record) {
+  wire::byte_reader from(record);
+  record_head head;
+  head.kind = static_cast<streams::record_kind>(
+      take_up_to(from, static_cast<std::uint64_t>(streams::record_kind::deletion)));
+  head.index = from.read_varint();
+  head.number = from.read_varint();
+  head.keep = take_small(from);
+  const std::size_t size = from.read_count();
+  head.entity = name_of_bytes(record.subspan(from.position(), size));
+  from.skip(size);
+  if (head.kind == streams::record_kind::events) {
+    head.number += from.read_count();
+  }
+  return head;
+}
+
 void encode(wire::byte_buffer& to, const event_run& run) {
   to.append_varint(run.previous);
   to.append_varint(run.places.size());

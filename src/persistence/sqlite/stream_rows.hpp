@@ -118,6 +118,19 @@ struct record_chunk {
   [[nodiscard]] static record_chunk decode(std::uint64_t last, byte_view content);
 };
 
+/// The part of a record that the rows of entities need. It refers to the record, or to its bytes.
+struct record_head {
+  streams::record_kind kind = {};
+  std::uint32_t keep = 0;
+  std::uint64_t index = 0;
+  std::uint64_t number = 0;  // as in the record; but with events, the last sequence number
+  std::string_view entity = {};
+
+  [[nodiscard]] static record_head of(const streams::stream_record& record) noexcept;
+  /// Does not read the values, and so does not allocate.
+  [[nodiscard]] static record_head decode(byte_view record);
+};
+
 struct record_place {
   std::uint64_t sequence = 0;  // of a record with events: of the last one
   std::uint64_t index = 0;

@@ -109,7 +109,9 @@ open_copy& stream_tables::add_copy(open_store& store, std::int64_t stream, copy_
   open_copy& copy = copies_[stream];
   copy.stream = stream;
   copy.chunks_end = copy.written_end = row.state.end;
-  copy.unindexed_weight = row.indexed < row.state.end ? limits_.stream_weight : 0;
+  if (row.indexed < row.state.end) {
+    copy.lag.add_unknown();
+  }
   copy.stored = std::move(row);
   store.copies[copy.stored.shard] = &copy;
   return copy;
@@ -208,7 +210,7 @@ void stream_tables::erase_stream(std::int64_t stream) {
 // The stream leaves the inbox, which keeps its rows only for copies.
 void stream_tables::set_aside(open_store& store, const streams::stream_change& change) {
   open_copy& copy = find_or_add_copy(store, change.shard);
-  move(copy);
+  move(copy, indexing::now);
   const std::int64_t stream = copy.stream;
   catalog_.replace(stream, history_row{change.history, copy.stored});
   store.histories[{change.shard, change.history}] = {stream, copy.stored};
@@ -257,7 +259,7 @@ void stream_tables::truncate(open_copy& copy, const streams::stream_change& chan
     chunks_.truncate(copy.stream, change.end);
     copy.chunks_end = change.end;
   }
-  move(copy);
+  move(copy, indexing::when_due);
 }
 
 void stream_tables::mark_written(open_copy& copy, std::int64_t row) {
@@ -272,7 +274,7 @@ void stream_tables::mark_written(open_copy& copy, std::int64_t row) {
 
 stream_chunks& stream_tables::chunks_of(open_copy& copy) {
   if (copy.chunks_end < copy.stored.state.end) {
-    move(copy);
+    move(copy, indexing::now);
   }
   (void)entities_of(copy);  // compacts
   return chunks_;
@@ -280,7 +282,7 @@ stream_chunks& stream_tables::chunks_of(open_copy& copy) {
 
 stream_entities& stream_tables::entities_of(open_copy& copy) {
   if (copy.stored.indexed < streams::visible_end(copy.stored.state)) {
-    move(copy);
+    move(copy, indexing::now);
   }
   return entities_;
 }
@@ -290,29 +292,21 @@ stream_entities& stream_tables::entities_of(open_copy& copy, std::string_view en
     return record->entity == entity;
   };
   const std::size_t visible = records_up_to(copy.inbox, streams::visible_end(copy.stored.state));
-  bool is_missing = std::ranges::any_of(std::span(copy.inbox).first(visible), is_of_entity);
-  if (!is_missing) {
-    // These records have moved before their confirmation, which is in the inbox.
-    chunks_.scan(copy.stream, copy.stored.indexed, visible_chunks_end(copy),
-                 [&](const streams::record_ptr& record) {
-                   is_missing = is_of_entity(record);
-                   return !is_missing;
-                 });
-  }
+  const bool is_missing =
+      std::ranges::any_of(std::span(copy.inbox).first(visible), is_of_entity) ||
+      (copy.stored.indexed < visible_chunks_end(copy) && copy.lag.may_have(entity));
   return is_missing ? entities_of(copy) : entities_;
 }
 
-void stream_tables::move(open_copy& copy) {
+void stream_tables::move(open_copy& copy, indexing mode) {
   has_changes_ = true;
-  const std::uint64_t visible_end = streams::visible_end(copy.stored.state);
-  index_chunks(copy, visible_chunks_end(copy));
   chunks_.append(copy.stream, copy.chunks_end, copy.stored.state.end, copy.inbox);
-  const std::size_t visible = records_up_to(copy.inbox, visible_end);
-  entities_.add(copy.stream, std::span(copy.inbox).first(visible));
-
-  copy.unindexed_weight = (visible_end < copy.chunks_end ? copy.unindexed_weight : 0) +
-                          inbox_weight(std::span(copy.inbox).subspan(visible));
-  copy.stored.indexed = visible_end;
+  copy.lag.add(copy.inbox);
+  // Under an even load, all streams become due together. They take turns.
+  if (mode == indexing::now || copy.lag.is_urgent(limits_) ||
+      (copy.lag.is_due(limits_) && late_weight_ < limits_.stream_weight)) {
+    index_visible(copy);
+  }
   copy.stored.next_inbox_row = inbox_.next_row();
   catalog_.replace(copy.stream, copy.stored);
   copy.chunks_end = copy.written_end = copy.stored.state.end;
@@ -322,21 +316,42 @@ void stream_tables::move(open_copy& copy) {
   copy.is_changed = false;
 }
 
-// In batches, because one confirmation may cover any number of records.
-void stream_tables::index_chunks(const open_copy& copy, std::uint64_t end) {
-  std::vector<streams::record_ptr> batch;
-  std::size_t weight = 0;
-  chunks_.scan(copy.stream, copy.stored.indexed, end, [&](streams::record_ptr record) {
-    weight += inbox_weight(*record);
-    batch.push_back(std::move(record));
-    if (weight >= limits_.inbox_weight) {
+// A part of `move`: the records of the inbox are already in chunks, behind `chunks_end`.
+void stream_tables::index_visible(open_copy& copy) {
+  std::vector<record_head> batch;
+  std::deque<record_chunk> chunks;  // the batch refers to their bytes
+  std::size_t batch_weight = 0;
+  const std::uint64_t end = visible_chunks_end(copy);
+  for (std::uint64_t previous = copy.stored.indexed; previous < end;) {
+    const record_chunk& chunk = chunks.emplace_back(chunks_.chunk_at(copy.stream, previous + 1));
+    for (const record_chunk::entry& each : chunk.entries) {
+      if (each.index > previous && each.index <= end) {
+        batch.push_back(record_head::decode(each.bytes));
+        const std::size_t weight = std::max(each.bytes.size(), stream_limits::weight_min);
+        batch_weight += weight;
+        late_weight_ += weight;
+        copy.lag.subtract(weight);
+      }
+    }
+    previous = chunk.last;
+    // One confirmation may cover any number of records.
+    if (batch_weight >= limits_.inbox_weight) {
       entities_.add(copy.stream, batch);
       batch.clear();
-      weight = 0;
+      chunks.clear();
+      batch_weight = 0;
     }
-    return true;
-  });
+  }
+  copy.stored.indexed = streams::visible_end(copy.stored.state);
+  const std::size_t visible = records_up_to(copy.inbox, copy.stored.indexed);
+  for (const streams::record_ptr& record : std::span(copy.inbox).first(visible)) {
+    batch.push_back(record_head::of(*record));
+  }
   entities_.add(copy.stream, batch);
+  if (end == copy.chunks_end) {
+    copy.lag = {};
+    copy.lag.add(std::span(copy.inbox).subspan(visible));
+  }
 }
 
 void stream_tables::finish_transaction() {
@@ -344,6 +359,7 @@ void stream_tables::finish_transaction() {
     move_oldest(move_large_changes());
     write_inbox_row();
     catalog_.write_head();
+    late_weight_ = 0;
   }
 }
 
@@ -357,10 +373,11 @@ std::size_t stream_tables::move_large_changes() {
     }
     open_copy& copy = found->second;
     const std::size_t weight = inbox_weight(unwritten_records(copy));
-    const bool lacks_index = copy.stored.indexed < visible_chunks_end(copy);
-    if (copy.inbox_weight + (lacks_index ? copy.unindexed_weight : 0) >= limits_.stream_weight ||
+    const bool lacks_index =
+        copy.stored.indexed < visible_chunks_end(copy) && copy.lag.is_urgent(limits_);
+    if (copy.inbox_weight + (lacks_index ? copy.lag.weight() : 0) >= limits_.stream_weight ||
         row_weight + weight > limits_.inbox_weight) {
-      move(copy);
+      move(copy, indexing::when_due);
     } else {
       row_weight += weight;
     }
@@ -369,19 +386,21 @@ std::size_t stream_tables::move_large_changes() {
 }
 
 // A row stays until all its streams have moved. To move them in one commit would stall the writer,
-// so a commit moves only twice as much as it adds, unless the inbox reaches its hard limit.
+// so a commit moves or indexes only twice as much as it adds, unless the inbox is at its hard
+// limit.
 void stream_tables::move_oldest(std::size_t new_weight) {
   std::size_t moved = 0;
   for (open_copy* copy = trim_inbox(); copy != nullptr; copy = trim_inbox()) {
-    const std::size_t limit = limits_.inbox_weight * (moved < 2 * new_weight ? 1 : 2);
+    const std::size_t work = moved + late_weight_;
+    const std::size_t limit = limits_.inbox_weight * (work < 2 * new_weight ? 1 : 2);
     // An idle stream would keep all later rows, although busy streams have left them.
-    const bool is_idle = copy->inbox_weight <= stream_limits::weight_min && moved < new_weight &&
+    const bool is_idle = copy->inbox_weight <= stream_limits::weight_min && work < new_weight &&
                          inbox_.weight() > limits_.inbox_weight / 4;
     if (inbox_.weight() + new_weight <= limit && !is_idle) {
       return;
     }
     moved += std::max(copy->inbox_weight, stream_limits::weight_min);
-    move(*copy);
+    move(*copy, indexing::when_due);
   }
 }
 

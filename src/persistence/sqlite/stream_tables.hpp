@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "persistence/sqlite/index_lag.hpp"
 #include "persistence/sqlite/stream_catalog.hpp"
 #include "persistence/sqlite/stream_chunks.hpp"
 #include "persistence/sqlite/stream_entities.hpp"
@@ -32,7 +33,7 @@ class stream_tables {
     std::int64_t stream = 0;
     copy_row stored = {};  // but its `state` includes the inbox
     std::uint64_t chunks_end = 0;
-    std::size_t unindexed_weight = 0;  // at least that of the chunks behind `stored.indexed`
+    index_lag lag = {};  // covers the chunks behind `stored.indexed`
 
     std::vector<streams::record_ptr> inbox = {};  // the records behind `chunks_end`
     std::size_t inbox_weight = 0;
@@ -88,6 +89,7 @@ class stream_tables {
   void after_commit() noexcept { has_changes_ = false; }
 
  private:
+  enum class indexing : std::uint8_t { now, when_due };
   struct oldest_entry {
     std::int64_t row;
     std::int64_t stream;
@@ -109,8 +111,8 @@ class stream_tables {
   void truncate(open_copy& copy, const streams::stream_change& change);
   void mark_written(open_copy& copy, std::int64_t row);
 
-  void move(open_copy& copy);
-  void index_chunks(const open_copy& copy, std::uint64_t end);
+  void move(open_copy& copy, indexing mode);
+  void index_visible(open_copy& copy);
   [[nodiscard]] std::size_t move_large_changes();
   void move_oldest(std::size_t new_weight);
   // The copy that has the oldest entry in the inbox, or null. Deletes the rows before that entry.
@@ -129,6 +131,7 @@ class stream_tables {
   std::vector<std::int64_t> erased_;                       // streams
   std::deque<oldest_entry> oldest_;    // by row; also of copies that have moved since
   std::vector<std::int64_t> changed_;  // streams; also those that have moved since
+  std::size_t late_weight_ = 0;  // of the records that this transaction has indexed from chunks
   bool has_changes_ = false;
 };
 

@@ -24,6 +24,17 @@ TEST_CASE("persistence/sqlite/file_journal: the store passes the conformance sui
   }
 }
 
+TEST_CASE("persistence/sqlite/file_journal: the store conforms while its index lags") {
+  for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+    stream_files file;
+    casty::sqlite::stream_limits limits = tiny_limits;
+    limits.stream_weight = 1'000 * (seed % 3);
+    limits.lag_weight = 2'000 * seed;
+    check_conformance(random_changes::mostly_events + seed, 150, 30,
+                      [&] { return file.open(limits); });
+  }
+}
+
 TEST_CASE("persistence/sqlite/file_journal: the store conforms if it is reopened after each step") {
   stream_files file;
   unsigned openings = 0;

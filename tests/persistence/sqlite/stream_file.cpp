@@ -78,6 +78,36 @@ TEST_CASE("persistence/sqlite/stream_file: a crash keeps all acknowledged writes
   }
 }
 
+TEST_CASE(
+    "persistence/sqlite/stream_file: a crash or a full disk keeps events that wait for the index") {
+  casty::actor_system system({.workers = 1});
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    CAPTURE(seed);
+    faulty_disk disk(seed);
+    interrupted_run run;
+    {
+      const stream_client client(system, disk.open());
+      REQUIRE(client.describe().id == 7);
+      if (seed % 4 == 0) {
+        disk.fill_up_at(11 * seed);
+      } else {
+        disk.lose_power_at(11 * seed);
+      }
+      for (std::uint64_t end = 0; end < 20'000 && run.failure == errc{}; end += 400) {
+        run.acknowledged = run.attempted;
+        const streams::stream_change change = events_in_turn(0, end, 400, 30);
+        run.attempted.apply(change);
+        run.failure = client.write(change).failure;
+      }
+      REQUIRE(run.failure != errc{});
+    }
+
+    disk.repair();
+
+    check_outcome({system, disk.open()}, run);
+  }
+}
+
 TEST_CASE("persistence/sqlite/stream_file: a store continues without a write that did not fit") {
   casty::actor_system system({.workers = 1});
   for (std::uint64_t seed = 1; seed <= 30; ++seed) {

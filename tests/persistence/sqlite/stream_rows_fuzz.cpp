@@ -15,13 +15,15 @@ namespace streams = casty::streams;
 
 // An accepted record is written and read again without a change.
 void read_record(casty::byte_view bytes) {
+  const auto head = sqlite::record_head::decode(bytes);
   casty::wire::byte_reader input(bytes);
   const streams::record_ptr record = streams::record_decoder().read(input);
   casty::wire::byte_buffer written;
   streams::record_encoder().append(written, *record);
   casty::wire::byte_reader again(written.view());
   const streams::record_ptr copy = streams::record_decoder().read(again);
-  if (again.left() != 0 || copy->index != record->index || bytes_of(*copy) != bytes_of(*record)) {
+  if (again.left() != 0 || copy->index != record->index || bytes_of(*copy) != bytes_of(*record) ||
+      head.entity != record->entity || head.number != sqlite::record_head::of(*record).number) {
     std::abort();
   }
 }

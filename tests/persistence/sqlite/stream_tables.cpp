@@ -196,4 +196,104 @@ TEST_CASE_FIXTURE(open_tables,
   CHECK_THROWS_AS((void)tables->chunks_of(copy(0)).record_at(copy(0).stream, 1), casty::error);
 }
 
+struct lagging_tables : open_tables {
+  lagging_tables() {
+    write(events_in_turn(0, 0, 400));
+    commit();
+    REQUIRE(copy(0).chunks_end == 400);
+    REQUIRE(copy(0).stored.indexed == 0);
+  }
+  void reopen() { tables = std::make_unique<stream_tables>(file, casty::sqlite::stream_limits()); }
+};
+
+TEST_CASE_FIXTURE(lagging_tables,
+                  "persistence/sqlite/stream_tables: a load indexes only for its own entity") {
+  CHECK(load("carol").last == 0);
+  CHECK(!tables->has_changes());
+  CHECK(load("7").events.size() == 4);
+}
+
+TEST_CASE_FIXTURE(lagging_tables,
+                  "persistence/sqlite/stream_tables: the opening and a small commit do not index") {
+  reopen();
+  write(events_in_turn(0, 400, 1));
+  commit();
+
+  CHECK(copy(0).stored.indexed == 0);
+  CHECK(load("7").events.size() == 4);
+}
+
+TEST_CASE_FIXTURE(lagging_tables,
+                  "persistence/sqlite/stream_tables: a lost chunk is found before it is indexed") {
+  file.execute("DELETE FROM stream_chunks WHERE rowid = 2");
+
+  CHECK_THROWS_WITH_AS((void)load("7"), doctest::Contains("lost a row"), casty::error);
+}
+
+TEST_CASE(
+    "persistence/sqlite/stream_tables: the first move after its confirmation applies a deletion") {
+  for (const bool reopens : {false, true}) {
+    lagging_tables opened;
+    streams::stream_change change = events_in_turn(0, 400, 400);
+    change.records.push_back(deletion(++change.end, "7", 8));
+    opened.write(change);
+    opened.commit();
+    if (reopens) {
+      opened.reopen();
+    }
+
+    opened.write(events_in_turn(0, 801, 400));
+    opened.commit();
+
+    CHECK(opened.copy(0).stored.indexed == 1201);
+  }
+}
+
+TEST_CASE(
+    "persistence/sqlite/stream_tables: streams are indexed in turn, and their lag is bounded") {
+  for (const std::uint32_t shards : {4U, 12U}) {
+    open_tables opened;
+    for (std::uint64_t end = 400; end <= 4800; end += 400) {
+      for (std::uint32_t shard = 0; shard < shards; ++shard) {
+        opened.write(events_in_turn(shard, end - 400, 400));
+      }
+
+      opened.commit();
+
+      unsigned indexed = 0;
+      for (std::uint32_t shard = 0; shard < shards; ++shard) {
+        indexed += opened.copy(shard).stored.indexed == end ? 1U : 0U;
+        CHECK(end - opened.copy(shard).stored.indexed < 4096);
+      }
+      CHECK((indexed <= 1 || shards == 12));  // so many reach the limit before their turn
+    }
+  }
+}
+
+TEST_CASE_FIXTURE(
+    open_tables,
+    "persistence/sqlite/stream_tables: events of very few or many entities do not wait") {
+  write(events_in_turn(0, 0, 400, 2));
+  write(events_in_turn(1, 0, 400, 400));
+
+  commit();
+
+  CHECK(copy(0).stored.indexed == 400);
+  CHECK(copy(1).stored.indexed == 400);
+}
+
+TEST_CASE_FIXTURE(
+    open_tables,
+    "persistence/sqlite/stream_tables: late confirmations do not move a stream each time") {
+  for (std::uint64_t end = 0; end < 420; end = copy(0).stored.state.end) {
+    streams::stream_change change = events_after(0, end, end == 0 ? 400 : 1);
+    change.confirmed.index = end == 0 ? 0 : end - 3;
+
+    write(change);
+    commit();
+  }
+
+  CHECK(copy(0).chunks_end == 401);
+}
+
 }  // namespace
