@@ -43,6 +43,11 @@ class follower {
   [[nodiscard]] bool is_lagging() const noexcept { return lag_ticks_ > lag_ticks_max(); }
   /// The copy has not acknowledged anything for `lag_max`, although it should have.
   [[nodiscard]] bool is_silent() const noexcept { return silent_ticks_ > lag_ticks_max(); }
+  /// The copy was sent this confirmation, and owes no reply.
+  [[nodiscard]] bool is_idle(stream_position confirmed) const {
+    return sent_confirmed_ == confirmed && acknowledged_ == sent_ && lag_ticks_ == 0 &&
+           !is_in_lane();
+  }
   /// The caller begins a round then.
   [[nodiscard]] bool needs_round() const noexcept { return step_ == step::interrupted; }
 

@@ -171,7 +171,7 @@ streams::record_ptr local_copy::begin_epoch(std::uint64_t epoch) {
 }
 
 void local_copy::store(std::vector<streams::record_ptr> records, std::uint64_t end) {
-  if (end == state_.end && stored_confirmed_ == state_.confirmed) {
+  if (end == state_.end && has_stored_confirmation()) {
     return;
   }
   for (const streams::record_ptr& each : records) {

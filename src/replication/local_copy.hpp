@@ -54,6 +54,9 @@ class local_copy {
   /// Returns the first record of the epoch, which the caller passes to `store`.
   [[nodiscard]] streams::record_ptr begin_epoch(std::uint64_t epoch);
   void confirm(stream_position position) noexcept { state_.confirmed = position; }
+  [[nodiscard]] bool has_stored_confirmation() const noexcept {
+    return stored_confirmed_ == state_.confirmed;
+  }
   /// Appends the records up to `end`, and writes the confirmed position.
   void store(std::vector<streams::record_ptr> records, std::uint64_t end);
 

@@ -322,19 +322,34 @@ void primary::flush() {
   sends_confirmation_ = false;
 }
 
+bool primary::is_steady() const {
+  const auto keeps_up = [this](const auto& each) {
+    const auto& [store, copy] = each;
+    return is_required(store) && copy.is_streaming() && !copy.is_lagging() &&
+           !context_->is_slow(copy.member());
+  };
+  return is_ready_ && is_established() && ranks_version_ == context_->choice.version() &&
+         std::ranges::all_of(followers_, keeps_up);
+}
+
+bool primary::is_idle() const {
+  const auto has_all = [this](const auto& each) {
+    return each.second.is_idle(own_->state().confirmed);
+  };
+  return writes_.empty() && own_->has_stored_confirmation() &&
+         std::ranges::all_of(followers_, has_all) && was_steady_ && is_steady();
+}
+
 void primary::tick() {
-  bool is_steady = is_ready_ && is_established() && ranks_version_ == context_->choice.version();
   for (auto& [store, copy] : followers_) {
     copy.tick(durable_);
-    is_steady = is_steady && is_required(store) && copy.is_streaming() && !copy.is_lagging() &&
-                !context_->is_slow(copy.member());
   }
   writes_.tick([this] {
     const std::string known = obstacle();
     return known.empty() ? "a store is slow" : known;
   });
   // A copy that has recovered between two ticks changes the plan, too.
-  if (!std::exchange(was_steady_, is_steady) || !is_steady) {
+  if (!std::exchange(was_steady_, is_steady()) || !was_steady_) {
     review();
   }
   stores_confirmation_ = true;

@@ -56,6 +56,8 @@ class primary {
   /// Puts the new records into the outbox, for this node's store and for the other copies.
   void flush();
   void tick();
+  /// All copies are in sync, and have all records and their confirmation.
+  [[nodiscard]] bool is_idle() const;
   [[nodiscard]] cluster::shard_report report() const;
 
  private:
@@ -68,6 +70,8 @@ class primary {
   [[nodiscard]] bool is_required(store_id store) const;
   void update_required();
   void update_followers(const std::vector<store_id>& targets);
+  /// All copies are in sync and keep up.
+  [[nodiscard]] bool is_steady() const;
   void store_tail();
   void confirm();
   void update_readiness();
@@ -95,7 +99,7 @@ class primary {
 
   bool is_ready_ = false;
   bool is_stopped_ = false;
-  bool was_steady_ = false;  // at the last tick, all copies were in sync and kept up
+  bool was_steady_ = false;  // at the last tick
   bool stores_confirmation_ = false;
   bool sends_confirmation_ = false;
 };

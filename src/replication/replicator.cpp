@@ -53,7 +53,8 @@ replicator::replicator(const replicator_context& ctx, replicator_settings settin
       list_(context_, settings_.shards->copies(), settings_.options),
       reader_(context_),
       reporter_(context_, settings_.shards->copies()),
-      is_scheduled_(settings_.ready->size()) {
+      scheduled_(settings_.ready->size()),
+      active_(settings_.ready->size()) {
   for (std::uint32_t shard = 0; shard < settings_.ready->size(); ++shard) {
     streams_.emplace_back(context_, shard);
   }
@@ -315,21 +316,41 @@ void replicator::tick() {
   if (context_.tick % ticks_in(early_timeout) == 0) {
     early_.clear();
   }
+  const std::uint64_t choice_version = context_.choice.version();
   if (context_.tick % ticks_in(wait_reporter::interval) == 0) {
     context_.choice.update(*context_.view, context_.tick);
     report();
   }
-  for (shard_stream& each : streams_) {
-    each.tick();
+  update_active(context_.choice.version() != choice_version);
+  for (const std::uint32_t shard : active_.shards()) {  // a stream schedules only itself
+    streams_[shard].tick();
+    ++stream_ticks_;
   }
   reader_.tick();
   flush();
 }
 
+// These changes come with time, and concern streams that have had no event.
+void replicator::update_active(bool has_new_choice) {
+  const auto is_slow = [this](const auto& peer) {
+    return peer.second.replies.is_slow(context_.tick);
+  };
+  if (has_new_choice || context_.steps_back || std::ranges::any_of(context_.peers, is_slow) ||
+      context_.tick % shard_stream::idle_ticks == 0) {
+    for (std::uint32_t shard = 0; shard < streams_.size(); ++shard) {
+      active_.insert(shard);
+    }
+  } else {
+    active_.erase_if([this](std::uint32_t shard) { return streams_[shard].is_idle(); });
+  }
+  active_.sort();
+}
+
 void replicator::report() {
   cluster::copy_report current{.store_problem = store_problem_, .copied = context_.copied};
-  for (const shard_stream& each : streams_) {
-    if (std::optional<cluster::shard_report> of_shard = each.report()) {
+  active_.sort();
+  for (const std::uint32_t shard : active_.shards()) {
+    if (std::optional<cluster::shard_report> of_shard = streams_[shard].report()) {
       current.shards.push_back(std::move(*of_shard));
     }
   }
@@ -356,10 +377,8 @@ void replicator::raise_epochs(std::uint64_t floor) {
 }
 
 void replicator::schedule(std::uint32_t shard) {
-  if (!is_scheduled_[shard]) {
-    is_scheduled_[shard] = true;
-    scheduled_.push_back(shard);
-  }
+  scheduled_.insert(shard);
+  active_.insert(shard);
 }
 
 void replicator::flush_later() {
@@ -373,9 +392,9 @@ void replicator::flush_later() {
       schedule(shard);
     }
   }
-  const bool has_work = is_writing_
-                            ? !context_.out.notes.empty()
-                            : !scheduled_.empty() || !reads_.empty() || !context_.out.empty();
+  const bool has_work =
+      is_writing_ ? !context_.out.notes.empty()
+                  : !scheduled_.shards().empty() || !reads_.empty() || !context_.out.empty();
   if (has_work && !is_flush_due_) {
     is_flush_due_ = true;
     ctx_.self().tell(flush_due{});
@@ -391,12 +410,7 @@ void replicator::flush() {
   }
   // A read that begins during this flush needs the write of the next one.
   const std::vector<std::function<void()>> reads = std::exchange(reads_, {});
-  // NOLINTNEXTLINE(modernize-loop-convert): a stream may schedule itself again
-  for (std::size_t at = 0; at < scheduled_.size(); ++at) {
-    is_scheduled_[scheduled_[at]] = false;
-    streams_[scheduled_[at]].flush();
-  }
-  scheduled_.clear();
+  scheduled_.drain([this](std::uint32_t shard) { streams_[shard].flush(); });
   if (context_.has_new_histories) {
     review_histories();
   }

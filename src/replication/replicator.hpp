@@ -19,6 +19,7 @@
 #include "replication/peer_links.hpp"
 #include "replication/replicated_type.hpp"
 #include "replication/replicator_messages.hpp"
+#include "replication/shard_set.hpp"
 #include "replication/shard_stream.hpp"
 #include "replication/store_link.hpp"
 #include "replication/wait_reporter.hpp"
@@ -58,6 +59,8 @@ class replicator final : stream_host {
   }
   [[nodiscard]] peer_links& peers() noexcept { return peers_; }
   void peer_lost(const actor_ref<peer_traffic>& peer);
+  /// The number of ticks that all streams together have had.
+  [[nodiscard]] std::uint64_t stream_ticks() const noexcept { return stream_ticks_; }
 
   // From entities and projections. Defined in replicator_reads.cpp.
 
@@ -96,6 +99,8 @@ class replicator final : stream_host {
   void review_histories();
   void watch_store();
   void tick();
+  /// Selects the streams that get this tick.
+  void update_active(bool has_new_choice);
   void report();
 
   /// Call it at the end of each handler.
@@ -135,8 +140,9 @@ class replicator final : stream_host {
 
   bool is_flush_due_ = false;
   bool is_writing_ = false;
-  std::vector<std::uint32_t> scheduled_;
-  std::vector<bool> is_scheduled_;
+  shard_set scheduled_;
+  shard_set active_;  // has all streams that are not idle
+  std::uint64_t stream_ticks_ = 0;
   std::vector<std::function<void()>> reads_;
   std::map<std::pair<std::uint32_t, std::uint64_t>, std::function<void()>> refusals_;  // of reads
   std::deque<shard_stream> streams_;  // last: its destructors use the other fields

@@ -11,7 +11,6 @@ namespace casty::replication {
 namespace {
 
 constexpr duration request_interval = duration::seconds(1);
-constexpr std::uint64_t offer_ticks = ticks_in(duration::seconds(5));
 
 bool is_from_owner(const note_body& body) noexcept {
   return std::holds_alternative<append_records>(body) ||
@@ -222,10 +221,15 @@ void shard_stream::tick() {
     primary_->tick();
   } else if (epoch_ != 0) {
     promote();
-  } else if (context_->is_open() && context_->tick % offer_ticks == 0) {
+  } else if (context_->is_open() && context_->tick % idle_ticks == 0) {
     copy_.offer();
   }
   continue_release();
+}
+
+bool shard_stream::is_idle() const {
+  return !release_ && early_admits_.empty() &&
+         (epoch_ == 0 || (primary_ != nullptr && primary_->is_idle() && !report()));
 }
 
 std::optional<cluster::shard_report> shard_stream::report() const {

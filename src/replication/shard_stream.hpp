@@ -17,6 +17,10 @@ namespace casty::replication {
 
 class shard_stream {
  public:
+  /// An idle stream needs only the multiples of this tick: it offers an unused copy then, or
+  /// forgets idle entities.
+  static constexpr std::uint64_t idle_ticks = ticks_in(duration::seconds(5));
+
   shard_stream(stream_context& context, std::uint32_t shard) noexcept
       : context_(&context), shard_(shard), copy_(context, shard) {}
   shard_stream(const shard_stream&) = delete;
@@ -46,6 +50,9 @@ class shard_stream {
   void peer_lost(member_id member);
   void flush();
   void tick();
+  /// The stream has no open timeout, and nothing to send or report. An event that ends this state
+  /// must schedule the stream.
+  [[nodiscard]] bool is_idle() const;
   /// Empty if there is nothing to report.
   [[nodiscard]] std::optional<cluster::shard_report> report() const;
 

@@ -93,7 +93,7 @@ class stream_host {
   /// The primary has ended, so its entities need not wait for the store.
   virtual void refuse_reads(std::uint32_t shard) = 0;
   virtual void raise_epochs(std::uint64_t floor) = 0;
-  /// The stream gets a call of `flush` before the outbox is emptied.
+  /// The stream gets a call of `flush` before the outbox is emptied, and ticks until it is idle.
   virtual void schedule(std::uint32_t shard) = 0;
 
  protected:

@@ -61,6 +61,58 @@ TEST_CASE("replication/replicator: a note waits for its store, but not for anoth
   }
 }
 
+// Of all nodes together. The protocol of the peers is the first part of the replicator's.
+std::uint64_t stream_ticks(simulation::cluster& c) {
+  namespace replication = casty::replication;
+  using casty::detail::ref_access;
+  const std::string path = "/user/" + replication::replicator_name(type_name);
+  std::uint64_t ticks = 0;
+  for (unsigned each = 0; each < c.size(); ++each) {
+    const auto peer =
+        c[each].system().lookup<replication::peer_traffic>(path, c[each].address()).get();
+    ref_access::make<replication::replicator_messages>(ref_access::get(peer))
+        .tell(replication::call_of(
+            [&ticks](const replication::replicator& self) { ticks += self.stream_ticks(); }));
+  }
+  c.run_for(duration::milliseconds(20));
+  return ticks;
+}
+
+TEST_CASE("replication/replicator: idle shards get one tick in 5 s, also after a write") {
+  with_spawned_lists(3, support::three_founders(1).node, [](spawned_lists& lists) {
+    constexpr std::uint32_t shards = 20;
+    lists.seen.program.num_shards = shards;
+    lists.spawn({0, 1, 2});
+    lists.wait(10);
+    REQUIRE(lists.append(0, 1).empty());
+    lists.wait(1);
+    const std::uint64_t before = stream_ticks(*lists.c);
+
+    lists.wait(10);
+
+    const std::uint64_t ticks = stream_ticks(*lists.c) - before;
+    CHECK(ticks >= 2 * 3 * shards);
+    CHECK(ticks <= 3 * 3 * shards);
+  });
+}
+
+TEST_CASE("replication/replicator: all copies store the last confirmation before a shard idles") {
+  with_spawned_lists(3, support::three_founders(1).node, [](spawned_lists& lists) {
+    lists.spawn({0, 1, 2});
+    for (std::uint64_t value = 1; value <= 3; ++value) {
+      REQUIRE(lists.append(0, value).empty());
+
+      lists.wait(1);
+
+      for (unsigned node = 0; node < 3; ++node) {
+        const copy_state& copy = store_of(*lists.c, lists.seen, node)->copy(0).state();
+        CHECK(copy.end > value);
+        CHECK(copy.confirmed.index == copy.end);
+      }
+    }
+  });
+}
+
 // Its check in the background has found damage, which the next read of a snapshot reports.
 class damaged_store final : public casty::streams::stream_store {
  public:
