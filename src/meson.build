@@ -76,6 +76,7 @@ core_sources = postgres_sources + [
   'persistence/streams/change_rules.cpp',
   'persistence/streams/kept_streams.cpp',
   'persistence/streams/memory_streams.cpp',
+  'persistence/streams/packed_record.cpp',
   'persistence/streams/page_builders.cpp',
   'persistence/streams/record_codec.cpp',
   'persistence/streams/stream_copy.cpp',

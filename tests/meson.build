@@ -362,6 +362,7 @@ unit_tests = {
     'persistence/sqlite_journal_crash.cpp',
     'persistence/sqlite_journal_golden.cpp',
     'persistence/streams/memory_streams.cpp',
+    'persistence/streams/stream_copy.cpp',
   ],
   'persistence': [
     'persistence/detail/entity_base_versions.cpp',

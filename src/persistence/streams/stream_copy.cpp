@@ -1,6 +1,7 @@
 #include "persistence/streams/stream_copy.hpp"
 
 #include <algorithm>
+#include <memory>
 #include <span>
 #include <utility>
 
@@ -22,20 +23,18 @@ void release_spare_capacity(std::vector<Element>& elements) {
 
 }  // namespace
 
-std::vector<record_ptr> stream_copy::records() const {
-  std::vector<record_ptr> records;
-  records.reserve(slots_.size() - empty_slots_);
-  for (const slot& each : slots_) {
-    if (each.record != nullptr) {
-      records.push_back(each.record);
-    }
-  }
-  return records;
+std::size_t stream_copy::slots_up_to(std::uint64_t index) const noexcept {
+  return static_cast<std::size_t>(
+      std::ranges::upper_bound(slots_, index, {}, &packed_record::index) - slots_.begin());
 }
 
-std::size_t stream_copy::slots_up_to(std::uint64_t index) const noexcept {
-  return static_cast<std::size_t>(std::ranges::upper_bound(slots_, index, {}, &slot::index) -
-                                  slots_.begin());
+const stream_record& stream_copy::record_at(std::size_t slot, stream_record& buffer) const {
+  const packed_record::head head = slots_[slot].unpack(types_, buffer);
+  if (head.is_large) {
+    return *large_records_.at(slots_[slot].index());
+  }
+  buffer.entity = entities_[head.entity].name;
+  return buffer;
 }
 
 void stream_copy::apply(const stream_change& change) {
@@ -45,70 +44,88 @@ void stream_copy::apply(const stream_change& change) {
   }
   apply_to_state(state_, change);
   if (change.kind == change_kind::truncate) {
-    slots_.resize(slots_up_to(state_.end));
+    slots_.erase(slots_.begin() + static_cast<std::ptrdiff_t>(slots_up_to(state_.end)),
+                 slots_.end());
+    large_records_.erase(large_records_.upper_bound(state_.end), large_records_.end());
   } else {
     for (const record_ptr& record : change.records) {
-      slots_.push_back({record->index, record});
+      append(record);
     }
   }
-  while (visible_slots_ < slots_.size() && slots_[visible_slots_].index <= state_.confirmed.index) {
-    make_visible(*slots_[visible_slots_++].record);
+  while (visible_slots_ < slots_.size() &&
+         slots_[visible_slots_].index() <= state_.confirmed.index) {
+    make_visible(visible_slots_++);
   }
   if (empty_slots_ > slots_.size() / 2) {
     drop_empty_slots();
   }
 }
 
-// Compaction may free the record itself.
-void stream_copy::make_visible(const stream_record& record) {
-  if (record.kind == record_kind::epoch) {
-    return;
+void stream_copy::append(const record_ptr& record) {
+  auto known = entity_numbers_.find(record->entity);
+  if (known == entity_numbers_.end()) {
+    entities_.push_back({.name = record->entity});
+    known = entity_numbers_.emplace(record->entity, entities_.size() - 1).first;
   }
-  auto& [name, entity] = *entities_.try_emplace(record.entity).first;
+  if (packed_record::is_large(*record)) {
+    large_records_.emplace(record->index, record);
+  }
+  // The slots are most of a copy's memory, so they grow by a quarter and do not double.
+  if (slots_.size() == slots_.capacity()) {
+    slots_.reserve(slots_.size() + (slots_.size() / 4) + 4);
+  }
+  slots_.emplace_back(*record, known->second, types_);
+}
+
+void stream_copy::make_visible(std::size_t slot) {
+  const packed_record::head record = slots_[slot].read_head();
+  entity_index& entity = entities_[record.entity];
   const bool was_listed = entity.last != 0;
   if (record.kind == record_kind::events) {
-    entity.events.push_back(&record);
-    entity.last = std::max(entity.last, last_sequence(record));
+    entity.events.push_back(slot);
+    entity.last = std::max(entity.last, record.last_sequence());
   } else if (record.kind == record_kind::snapshot) {
-    add_snapshot(entity, record);
-  } else {
-    add_deletion(entity, record);
+    add_snapshot(slot, record);
+  } else if (record.kind == record_kind::deletion) {
+    add_deletion(slot, record);
   }
-  if (!was_listed && entity.last != 0 && !name.starts_with(detail::claims_prefix)) {
-    newly_listed_.push_back(name);
+  if (!was_listed && entity.last != 0 && !entity.name.starts_with(detail::claims_prefix)) {
+    newly_listed_.push_back(record.entity);
   }
 }
 
-void stream_copy::add_snapshot(entity_index& entity, const stream_record& snapshot) {
-  std::vector<const stream_record*>& snapshots = entity.snapshots;
-  const auto place =
-      std::ranges::lower_bound(snapshots, snapshot.number, {}, &stream_record::number);
-  if (place != snapshots.end() && (*place)->number == snapshot.number) {
-    remove(*std::exchange(*place, &snapshot));
+void stream_copy::add_snapshot(std::size_t slot, const packed_record::head& snapshot) {
+  std::vector<std::size_t>& snapshots = entities_[snapshot.entity].snapshots;
+  const auto number_of = [this](std::size_t each) { return slots_[each].read_head().number; };
+  const auto place = std::ranges::lower_bound(snapshots, snapshot.number, {}, number_of);
+  if (place != snapshots.end() && number_of(*place) == snapshot.number) {
+    remove(std::exchange(*place, slot));
   } else {
-    snapshots.insert(place, &snapshot);
+    snapshots.insert(place, slot);
   }
   if (snapshots.size() > snapshot.keep) {
     const auto first_kept = snapshots.end() - static_cast<std::ptrdiff_t>(snapshot.keep);
-    std::for_each(snapshots.begin(), first_kept,
-                  [this](const stream_record* each) { remove(*each); });
+    std::for_each(snapshots.begin(), first_kept, [this](std::size_t each) { remove(each); });
     snapshots.erase(snapshots.begin(), first_kept);
   }
 }
 
-void stream_copy::add_deletion(entity_index& entity, const stream_record& deletion) {
-  if (deletion.number < entity.deleted()) {
-    remove(deletion);
+void stream_copy::add_deletion(std::size_t slot, const packed_record::head& deletion) {
+  entity_index& entity = entities_[deletion.entity];
+  if (deletion.number < entity.deleted) {
+    remove(slot);
     return;
   }
-  if (const stream_record* const earlier = std::exchange(entity.deletion, &deletion)) {
-    remove(*earlier);
+  if (entity.deletion) {
+    remove(*entity.deletion);
   }
+  entity.deletion = slot;
+  entity.deleted = deletion.number;
   entity.last = std::max(entity.last, deletion.number);
-  std::vector<const stream_record*>& events = entity.events;
+  std::vector<std::size_t>& events = entity.events;
   while (entity.removed_events < events.size() &&
-         last_sequence(*events[entity.removed_events]) <= deletion.number) {
-    remove(*events[entity.removed_events++]);
+         slots_[events[entity.removed_events]].read_head().last_sequence() <= deletion.number) {
+    remove(events[entity.removed_events++]);
   }
   if (entity.removed_events > events.size() / 2) {
     events.erase(events.begin(),
@@ -118,21 +135,39 @@ void stream_copy::add_deletion(entity_index& entity, const stream_record& deleti
   }
 }
 
-void stream_copy::remove(const stream_record& record) noexcept {
-  slots_[slots_up_to(record.index) - 1].record = nullptr;
+void stream_copy::remove(std::size_t slot) noexcept {
+  large_records_.erase(slots_[slot].index());
+  slots_[slot].clear();
   ++empty_slots_;
 }
 
 void stream_copy::drop_empty_slots() {
-  std::erase_if(slots_, [](const slot& each) { return each.record == nullptr; });
+  std::vector<std::size_t> new_slots(visible_slots_);
+  for (std::size_t slot = 1; slot < visible_slots_; ++slot) {
+    new_slots[slot] = new_slots[slot - 1] + (slots_[slot - 1].empty() ? 0 : 1);
+  }
+  const auto renumber = [&new_slots](std::size_t& slot) { slot = new_slots[slot]; };
+  for (entity_index& each : entities_) {
+    std::ranges::for_each(std::span(each.events).subspan(each.removed_events), renumber);
+    std::ranges::for_each(each.snapshots, renumber);
+    if (each.deletion) {
+      renumber(*each.deletion);
+    }
+  }
+  std::erase_if(slots_, [](const packed_record& each) { return each.empty(); });
   visible_slots_ -= std::exchange(empty_slots_, 0);
   release_spare_capacity(slots_);
 }
 
 stream_page stream_copy::read(std::uint64_t previous, std::size_t bytes_max) const {
   record_page_builder page(state_.end, bytes_max);
-  for (const slot& each : std::span(slots_).subspan(slots_up_to(previous))) {
-    if (each.record != nullptr && !page.add(each.record)) {
+  for (std::size_t slot = slots_up_to(previous); slot < slots_.size(); ++slot) {
+    if (slots_[slot].empty()) {
+      continue;
+    }
+    const auto buffer = std::make_shared<stream_record>();
+    const stream_record& record = record_at(slot, *buffer);
+    if (!page.add(&record == buffer.get() ? record_ptr(buffer) : large_records_.at(record.index))) {
       break;
     }
   }
@@ -141,35 +176,37 @@ stream_page stream_copy::read(std::uint64_t previous, std::size_t bytes_max) con
 
 event_page stream_copy::load(std::string_view entity, std::uint64_t previous,
                              std::size_t count_max) const {
-  const auto found = entities_.find(entity);
-  if (found == entities_.end()) {
+  const auto found = entity_numbers_.find(entity);
+  if (found == entity_numbers_.end()) {
     return {};
   }
-  const entity_index& index = found->second;
-  previous = std::max(previous, index.deleted());
+  const entity_index& index = entities_[found->second];
+  previous = std::max(previous, index.deleted);
   const auto kept = std::span(index.events).subspan(index.removed_events);
   entity_page_builder page(previous, count_max, index.last);
-  auto next = std::partition_point(kept.begin(), kept.end(), [previous](const stream_record* each) {
-    return last_sequence(*each) <= previous;
+  auto next = std::partition_point(kept.begin(), kept.end(), [&](std::size_t each) {
+    return slots_[each].read_head().last_sequence() <= previous;
   });
-  while (next != kept.end() && page.add(**next)) {
+  stream_record buffer;
+  while (next != kept.end() && page.add(record_at(*next, buffer))) {
     ++next;
   }
   return page.finish();
 }
 
 snapshot_result stream_copy::load_snapshot(std::string_view entity) const {
-  const auto found = entities_.find(entity);
-  if (found == entities_.end() || found->second.snapshots.empty()) {
+  const auto found = entity_numbers_.find(entity);
+  if (found == entity_numbers_.end() || entities_[found->second].snapshots.empty()) {
     return {};
   }
-  const stream_record& newest = *found->second.snapshots.back();
+  stream_record buffer;
+  const stream_record& newest = record_at(entities_[found->second].snapshots.back(), buffer);
   return {.newest = stored_snapshot{newest.number, newest.values.front()}};
 }
 
 entity_page stream_copy::entities(std::string_view previous, std::size_t count_max) const {
-  for (std::string& name : std::exchange(newly_listed_, {})) {
-    listed_.insert(std::move(name));
+  for (const std::size_t each : std::exchange(newly_listed_, {})) {
+    listed_.insert(entities_[each].name);
   }
   entity_page page;
   for (auto each = listed_.upper_bound(previous);
@@ -181,10 +218,14 @@ entity_page stream_copy::entities(std::string_view previous, std::size_t count_m
 
 event_stream_page stream_copy::events(std::uint64_t previous, std::size_t count_max) const {
   event_page_builder page(previous, count_max);
-  for (std::size_t at = slots_up_to(previous); at < visible_slots_; ++at) {
-    const stream_record* const record = slots_[at].record.get();
-    if (record != nullptr && record->kind == record_kind::events &&
-        !page.add(*record, entities_.at(record->entity).deleted())) {
+  stream_record buffer;
+  for (std::size_t slot = slots_up_to(previous); slot < visible_slots_; ++slot) {
+    if (slots_[slot].empty()) {
+      continue;
+    }
+    const packed_record::head head = slots_[slot].read_head();
+    if (head.kind == record_kind::events &&
+        !page.add(record_at(slot, buffer), entities_[head.entity].deleted)) {
       break;
     }
   }

@@ -5,6 +5,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -12,18 +14,18 @@
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
+#include "persistence/streams/packed_record.hpp"
 #include "persistence/streams/stream_store.hpp"
 
 namespace casty::streams {
 
-/// Its functions are those of `stream_store`, for one shard. Copies share their records.
+/// Its functions are those of `stream_store`, for one shard.
 ///
+/// @cost    32 to 46 bytes for a record with one empty event.
 /// @thread  One at a time.
 class stream_copy {
  public:
   [[nodiscard]] const copy_state& state() const noexcept { return state_; }
-  /// All records that compaction has left, visible or not, in ascending order.
-  [[nodiscard]] std::vector<record_ptr> records() const;
 
   /// Makes a change that `check_changes` has accepted.
   void apply(const stream_change& change);
@@ -36,22 +38,15 @@ class stream_copy {
   [[nodiscard]] event_stream_page events(std::uint64_t previous, std::size_t count_max) const;
 
  private:
-  struct slot {
-    std::uint64_t index;
-    record_ptr record;  // null after compaction
-  };
-
-  // The visible records of an entity. `slots_` owns them.
+  // The visible records of an entity, as positions in `slots_`.
   struct entity_index {
-    std::vector<const stream_record*> events;
-    std::size_t removed_events = 0;               // the first ones of `events`, which are freed
-    std::vector<const stream_record*> snapshots;  // by sequence number
-    const stream_record* deletion = nullptr;
+    std::string name = {};
+    std::vector<std::size_t> events = {};
+    std::size_t removed_events = 0;           // the first ones of `events`, which are not valid
+    std::vector<std::size_t> snapshots = {};  // by sequence number
+    std::optional<std::size_t> deletion = {};
+    std::uint64_t deleted = 0;  // the number of the deletion
     std::uint64_t last = 0;
-
-    [[nodiscard]] std::uint64_t deleted() const noexcept {
-      return deletion == nullptr ? 0 : deletion->number;
-    }
   };
 
   struct name_hash {
@@ -62,20 +57,26 @@ class stream_copy {
   };
 
   [[nodiscard]] std::size_t slots_up_to(std::uint64_t index) const noexcept;
-  void make_visible(const stream_record& record);
-  void add_snapshot(entity_index& entity, const stream_record& snapshot);
-  void add_deletion(entity_index& entity, const stream_record& deletion);
-  void remove(const stream_record& record) noexcept;
+  /// Returns a large record itself, or else `buffer`.
+  [[nodiscard]] const stream_record& record_at(std::size_t slot, stream_record& buffer) const;
+  void append(const record_ptr& record);
+  void make_visible(std::size_t slot);
+  void add_snapshot(std::size_t slot, const packed_record::head& snapshot);
+  void add_deletion(std::size_t slot, const packed_record::head& deletion);
+  void remove(std::size_t slot) noexcept;
   void drop_empty_slots();
 
   copy_state state_;
-  std::vector<slot> slots_;        // by index
+  std::vector<packed_record> slots_;  // by index; empty after compaction
   std::size_t visible_slots_ = 0;  // the first ones
   std::size_t empty_slots_ = 0;    // all of them are visible
-  boost::unordered_flat_map<std::string, entity_index, name_hash, std::equal_to<>> entities_;
+  std::map<std::uint64_t, record_ptr> large_records_;  // by index
+  std::vector<stored_type> types_;
+  std::vector<entity_index> entities_;
+  boost::unordered_flat_map<std::string, std::size_t, name_hash, std::equal_to<>> entity_numbers_;
   // The names for `entities`, which moves new ones into the set. Few copies need their order.
   mutable std::set<std::string, std::less<>> listed_;
-  mutable std::vector<std::string> newly_listed_;
+  mutable std::vector<std::size_t> newly_listed_;
 };
 
 }  // namespace casty::streams

@@ -44,12 +44,12 @@ TEST_CASE_FIXTURE(in_memory, "persistence/streams/memory_streams: each user gets
   CHECK(casty::detail::streams_in_memory(journal).medium() == streams::store_medium::memory);
 }
 
-TEST_CASE_FIXTURE(in_memory, "persistence/streams/memory_streams: compaction frees the records") {
+TEST_CASE_FIXTURE(in_memory, "persistence/streams/memory_streams: compaction frees large records") {
   const stream_client client(system, journal);
   REQUIRE(client.describe().id == 7);
   std::vector<std::weak_ptr<const streams::stream_record>> written;
   for (std::uint64_t index = 1; index <= 3; ++index) {
-    const auto record = one_event(index, "alice", index);
+    const auto record = one_event(index, "alice", index, 5000);
     written.push_back(record);
     REQUIRE(!client.write(confirmed_append(0, index - 1, {record})).failed());
   }
