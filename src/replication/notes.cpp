@@ -1,6 +1,5 @@
 #include "replication/notes.hpp"
 
-#include <algorithm>
 #include <cstddef>
 #include <memory>
 #include <span>
@@ -13,6 +12,7 @@ namespace casty::replication {
 namespace {
 
 constexpr std::size_t kept_bytes_max = std::size_t{2} << 20U;  // of a buffer, between messages
+constexpr std::size_t kept_notes_max = 1024;
 
 // Each note lists its fields once, for both `field_writer` and `field_reader`.
 template <class Fields, class Body>
@@ -81,7 +81,8 @@ class field_writer {
 
 class field_reader {
  public:
-  explicit field_reader(wire::byte_reader& from) noexcept : from_(&from) {}
+  field_reader(wire::byte_reader& from, streams::record_decoder& records) noexcept
+      : from_(&from), records_(&records) {}
 
   template <class... Values>
   void operator()(Values&... values) {
@@ -97,7 +98,7 @@ class field_reader {
       from_->throw_bad("a copy whose epochs are not in order");
     }
   }
-  void read(streams::record_ptr& record) { record = records_.read(*from_); }
+  void read(streams::record_ptr& record) { record = records_->read(*from_); }
   // A projection retries after `unavailable`, and fails after all other errors.
   void read(journal_status& status) {
     const std::uint64_t code = from_->read_varint();
@@ -113,7 +114,7 @@ class field_reader {
   }
   void read(std::vector<positioned_event>& events) {
     for (std::size_t left = from_->read_count(); left != 0; --left) {
-      const streams::record_ptr record = records_.read(*from_);
+      const streams::record_ptr record = records_->read(*from_);
       if (record->kind != streams::record_kind::events) {
         from_->throw_bad("a record that is not an event");
       }
@@ -128,7 +129,7 @@ class field_reader {
   }
 
   wire::byte_reader* from_;
-  streams::record_decoder records_;
+  streams::record_decoder* records_;
 };
 
 template <std::size_t... Kinds>
@@ -158,8 +159,7 @@ void note_writer::append(const note& added) {
 }
 
 std::string note_writer::take() {
-  std::string taken(bytes_.size(), '\0');
-  std::ranges::copy(bytes_.view(), std::as_writable_bytes(std::span(taken)).begin());
+  std::string taken(reinterpret_cast<const char*>(bytes_.view().data()), bytes_.size());
   if (taken.size() > kept_bytes_max) {
     bytes_ = {};
   }
@@ -168,12 +168,16 @@ std::string note_writer::take() {
   return taken;
 }
 
-std::vector<note> read_notes(std::string_view bytes) {
+std::vector<note>& note_reader::read(std::string_view bytes) {
+  notes_.clear();
+  if (notes_.capacity() > kept_notes_max) {
+    notes_.shrink_to_fit();
+  }
+  records_.clear();
   wire::byte_reader from(std::as_bytes(std::span(bytes)));
-  field_reader fields(from);
-  std::vector<note> notes;
+  field_reader fields(from, records_);
   while (from.left() != 0) {
-    note& next = notes.emplace_back();
+    note& next = notes_.emplace_back();
     std::uint64_t kind = 0;
     std::uint64_t shard = 0;
     fields(kind, shard, next.epoch, next.round);
@@ -188,7 +192,11 @@ std::vector<note> read_notes(std::string_view bytes) {
       from.throw_bad("records that are not in order");
     }
   }
-  return notes;
+  return notes_;
+}
+
+std::vector<note> read_notes(std::string_view bytes) {
+  return std::move(note_reader().read(bytes));
 }
 
 }  // namespace casty::replication

@@ -110,6 +110,18 @@ class note_writer {
   streams::record_encoder records_;
 };
 
+/// Reads one message after the other, and reuses its memory.
+class note_reader {
+ public:
+  /// @returns  The notes, which stay valid until the next call.
+  /// @throws   `casty::error` with corrupt.
+  [[nodiscard]] std::vector<note>& read(std::string_view bytes);
+
+ private:
+  std::vector<note> notes_;
+  streams::record_decoder records_;
+};
+
 /// @throws  `casty::error` with corrupt.
 [[nodiscard]] std::vector<note> read_notes(std::string_view bytes);
 

@@ -18,10 +18,14 @@ constexpr std::size_t waiting_messages_max = 64;
 
 void peer_links::send(const std::vector<outbox::addressed_note>& notes) {
   for (const auto& [member, content] : notes) {
-    if (!context_->view->users.contains(member)) {
-      continue;
+    auto known = links_.find(member);
+    if (known == links_.end()) {
+      if (!context_->view->users.contains(member)) {
+        continue;
+      }
+      known = links_.try_emplace(member).first;
     }
-    link& to = links_[member];
+    link& to = known->second;
     to.notes.append(content);
     // The reply to a piece must not wait for the next one.
     if (to.notes.size() >= message_bytes || std::holds_alternative<page_piece>(content.body)) {

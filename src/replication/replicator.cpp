@@ -1,6 +1,8 @@
 #include "replication/replicator.hpp"
 
 #include <algorithm>
+#include <iterator>
+#include <span>
 #include <variant>
 
 #include "casty/persistence/detail/journal_client.hpp"
@@ -199,7 +201,7 @@ void replicator::review() {
     each.review();
   }
   for (incoming_note& each : std::exchange(early_, {})) {
-    receive(std::move(each));
+    receive(each.member, each.store, std::move(each.content));
   }
 }
 
@@ -243,9 +245,13 @@ void replicator::receive(const peer_message& message) {
 
 // NOLINTNEXTLINE(misc-no-recursion): a page contains no pieces
 void replicator::receive(member_id member, store_id store, const std::string& bytes, bool is_page) {
-  std::vector<note> notes;
+  std::vector<note> page;  // `notes_` still has the message with its last piece
+  std::span<note> notes;
   try {
-    notes = read_notes(bytes);
+    if (is_page) {
+      page = read_notes(bytes);
+    }
+    notes = is_page ? page : notes_.read(bytes);
   } catch (const error& unreadable) {
     context_.log.warning("a message of another replicator cannot be read",
                          {{"type", context_.type}, {"reason", unreadable.what()}});
@@ -261,22 +267,21 @@ void replicator::receive(member_id member, store_id store, const std::string& by
       send_pieces();
     } else if (each.shard < streams_.size() &&
                context_.out.when_written.notes.size() < unwritten_notes_max) {
-      receive({member, store, std::move(each)});
+      receive(member, store, std::move(each));
     }
   }
 }
 
 // A copy takes no note of a store that its view lacks. So its store list has that store first.
-void replicator::receive(incoming_note&& incoming) {
-  note& content = incoming.content;
+void replicator::receive(member_id member, store_id store, note&& content) {
   if (auto* const reply = std::get_if<events_reply>(&content.body)) {
     reader_.receive(content.round, std::move(reply->page));
   } else if (std::holds_alternative<events_request>(content.body)) {
-    serve_events(incoming.member, content);
-  } else if (context_.is_open() && context_.member_of(incoming.store) == incoming.member) {
-    streams_[content.shard].receive(incoming.member, incoming.store, std::move(content));
+    serve_events(member, content);
+  } else if (context_.is_open() && context_.member_of(store) == member) {
+    streams_[content.shard].receive(member, store, std::move(content));
   } else if (context_.store != 0 && early_.size() < early_notes_max) {
-    early_.push_back(std::move(incoming));
+    early_.push_back({member, store, std::move(content)});
   }
 }
 
@@ -439,21 +444,29 @@ void replicator::write() {
   if (!context_.out.has_write()) {
     return;
   }
-  auto then = [this, sequel = std::exchange(context_.out.when_written, {}),
-               list = context_.out.write.list,
-               began_at = context_.tick](const journal_status& status) mutable {
+  const auto then = [this, began_at = context_.tick](const journal_status& status) {
     is_writing_ = false;
     context_.write_ticks = context_.tick - began_at;
-    if (!status.failed() && list) {
-      list_.written(*list);
+    if (!status.failed() && written_list_) {
+      list_.written(*written_list_);
     }
     if (!status.failed()) {
-      written(sequel);
+      written(sequel_);
     }
+    sequel_.notes.clear();
+    sequel_.marks.clear();
+    sequel_.proposals.clear();
   };
   is_writing_ = true;
-  store_->write(std::exchange(context_.out.write, {}),
-                store_.expect<journal_status>(std::move(then)));
+  std::swap(sequel_, context_.out.when_written);
+  written_list_ = context_.out.write.list;
+  // The outbox keeps its capacity, so a write allocates once.
+  std::vector<streams::stream_change>& changes = context_.out.write.changes;
+  streams::store_write batch{
+      {std::move_iterator(changes.begin()), std::move_iterator(changes.end())},
+      std::exchange(context_.out.write.list, std::nullopt)};
+  changes.clear();
+  store_->write(std::move(batch), store_.expect<journal_status>(then));
 }
 
 void replicator::written(outbox::sequel& sequel) {
@@ -477,6 +490,9 @@ void replicator::written(outbox::sequel& sequel) {
 
 // Only the reads of projections go from a node to itself.
 void replicator::send(std::vector<outbox::addressed_note>& notes) {
+  if (notes.empty()) {
+    return;
+  }
   const member_id self = context_.view->self;
   const auto is_own = [self](const outbox::addressed_note& each) { return each.to == self; };
   std::vector<outbox::addressed_note> own;
@@ -489,7 +505,7 @@ void replicator::send(std::vector<outbox::addressed_note>& notes) {
   peers_.send(notes);
   notes.clear();
   for (outbox::addressed_note& each : own) {
-    receive({self, 0, std::move(each.content)});
+    receive(self, 0, std::move(each.content));
   }
 }
 

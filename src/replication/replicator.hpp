@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -95,7 +96,7 @@ class replicator final : stream_host {
   void review();
   void receive(const peer_message& message);
   void receive(member_id member, store_id store, const std::string& bytes, bool is_page);
-  void receive(incoming_note&& incoming);
+  void receive(member_id member, store_id store, note&& content);
   void review_histories();
   void watch_store();
   void tick();
@@ -125,6 +126,7 @@ class replicator final : stream_host {
   stream_context context_;
   store_link store_;
   peer_links peers_;
+  note_reader notes_;
   list_keeper list_;
   event_reader reader_;
   wait_reporter reporter_;
@@ -140,6 +142,8 @@ class replicator final : stream_host {
 
   bool is_flush_due_ = false;
   bool is_writing_ = false;
+  outbox::sequel sequel_;  // of that write; it takes turns with the outbox's, so both keep memory
+  std::optional<streams::store_list> written_list_;
   shard_set scheduled_;
   shard_set active_;  // has all streams that are not idle
   std::uint64_t stream_ticks_ = 0;

@@ -3,10 +3,10 @@
 /// without a read of the store.
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <iterator>
 #include <utility>
 #include <vector>
 
@@ -46,8 +46,11 @@ class stream_tail {
     }
   }
   [[nodiscard]] std::vector<streams::record_ptr> records_above(std::uint64_t index) const {
-    const auto is_below = [index](const streams::record_ptr& each) { return each->index <= index; };
-    return {std::ranges::partition_point(records_, is_below), records_.end()};
+    auto first = records_.end();  // usually only the last record is new
+    while (first != records_.begin() && (*std::prev(first))->index > index) {
+      --first;
+    }
+    return {first, records_.end()};
   }
 
  private:

@@ -65,6 +65,20 @@ TEST_CASE("replication/notes: each kind of note arrives as it was sent") {
   CHECK(std::get<events_reply>(notes[10].body).page.events.at(0).sequence == 2);
 }
 
+TEST_CASE("replication/notes: a reader takes no note or type from an earlier message") {
+  const std::vector<casty::wire::type_label> labels{
+      {"a", 1, "x"}, {"a", 1, "x"}, {"a", 2, "x"}, {"a", 2, "y"}, {"b", 2, "y"}};
+  note_reader reader;
+  for (const casty::wire::type_label& each : labels) {
+    const auto record = std::make_shared<const stream_record>(
+        stream_record{.index = 1, .values = {{casty::stored_type(each), {}}}});
+    const std::string bytes = bytes_of({{0, 1, 1, append_records{0, 1, {}, {record}}}});
+
+    CHECK(bytes_of(reader.read(bytes)) == bytes);
+    CHECK_THROWS_AS((void)reader.read(bytes + '\xff'), casty::error);
+  }
+}
+
 TEST_CASE("replication/notes: records that overlap, or pass the end of their note, are refused") {
   for (const append_records& wrong : {append_records{9, 14, {}, {events_at(10)}},
                                       append_records{8, 14, {}, {events_at(10), events_at(11)}},

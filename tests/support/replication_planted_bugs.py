@@ -15,8 +15,8 @@ BUGS = {
     "a replica does not check the epoch": [
         ("  return received.epoch >= std::max(", "  return BUG || received.epoch >= std::max("),
         (
-            "context_.member_of(incoming.store) == incoming.member) {",
-            "(BUG || context_.member_of(incoming.store) == incoming.member)) {",
+            "context_.member_of(store) == member) {",
+            "(BUG || context_.member_of(store) == member)) {",
         ),
     ],
     "set_in_sync ignores the version": [

@@ -1,6 +1,7 @@
 #include "persistence/streams/change_rules.hpp"
 
 #include <algorithm>
+#include <bitset>
 #include <map>
 #include <optional>
 #include <string>
@@ -99,9 +100,14 @@ journal_status check_history_change(const stream_change& change, copy_bounds& co
 
 journal_status check_changes(const store_write& write, std::uint32_t num_shards,
                              const state_finder& state_of) {
-  // Ascending shards are the usual case, and need no table.
-  const bool may_repeat = std::ranges::adjacent_find(write.changes, std::greater_equal(),
-                                                     &stream_change::shard) != write.changes.end();
+  // Most shards have one change, and need no entry in the table. Shards may share a bit.
+  constexpr std::size_t filter_bits = 1024;
+  std::bitset<filter_bits> is_changed;
+  std::bitset<filter_bits> may_repeat;
+  for (const stream_change& change : write.changes) {
+    const std::size_t bit = change.shard % filter_bits;
+    (is_changed[bit] ? may_repeat : is_changed)[bit] = true;
+  }
   std::map<std::uint32_t, copy_bounds> changed;
   std::map<std::pair<std::uint32_t, std::uint64_t>, std::optional<copy_bounds>> histories;
   for (const stream_change& change : write.changes) {
@@ -110,16 +116,16 @@ journal_status check_changes(const store_write& write, std::uint32_t num_shards,
                             "does not exist: num_shards is " + std::to_string(num_shards));
     }
     copy_bounds stored = bounds_of(state_of(change.shard, 0)).value_or(copy_bounds());
-    copy_bounds& bounds =
-        may_repeat ? changed.try_emplace(change.shard, stored).first->second : stored;
-    journal_status status;
-    if (change.kind < change_kind::set_aside) {
-      status = check_change(change, bounds);
-    } else {
-      const auto history = histories.try_emplace({change.shard, change.history},
-                                                 bounds_of(state_of(change.shard, change.history)));
-      status = check_history_change(change, bounds, history.first->second);
-    }
+    copy_bounds& bounds = may_repeat[change.shard % filter_bits]
+                              ? changed.try_emplace(change.shard, stored).first->second
+                              : stored;
+    const auto history = [&]() -> std::optional<copy_bounds>& {
+      const auto kept = bounds_of(state_of(change.shard, change.history));
+      return histories.try_emplace({change.shard, change.history}, kept).first->second;
+    };
+    journal_status status = change.kind < change_kind::set_aside
+                                ? check_change(change, bounds)
+                                : check_history_change(change, bounds, history());
     if (status.failed()) {
       return status;
     }

@@ -28,7 +28,7 @@ store_description kept_streams::describe(store_id new_id, std::uint32_t num_shar
   description.id = id_;
   description.list = list_;
   for (const auto& [shard, kept] : copies_) {
-    description.copies.emplace_hint(description.copies.end(), shard, kept.state());
+    description.copies.emplace(shard, kept.state());
   }
   for (const auto& [key, kept] : histories_) {
     description.histories[key.first][key.second] = kept.state();

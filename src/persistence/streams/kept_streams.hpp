@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <unordered_map>
 #include <utility>
 
 #include "persistence/streams/stream_copy.hpp"
@@ -26,7 +27,7 @@ class kept_streams {
   [[nodiscard]] store_id id() const noexcept { return id_; }
   [[nodiscard]] const store_list& list() const noexcept { return list_; }
   /// By shard. Empty copies may be missing.
-  [[nodiscard]] const std::map<std::uint32_t, stream_copy>& copies() const noexcept {
+  [[nodiscard]] const std::unordered_map<std::uint32_t, stream_copy>& copies() const noexcept {
     return copies_;
   }
   /// An empty copy if the store has none of this shard.
@@ -47,7 +48,7 @@ class kept_streams {
   store_id id_ = 0;
   std::uint32_t num_shards_ = 0;
   store_list list_;
-  std::map<std::uint32_t, stream_copy> copies_;
+  std::unordered_map<std::uint32_t, stream_copy> copies_;
   history_table histories_;
 };
 

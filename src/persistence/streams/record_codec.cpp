@@ -18,10 +18,9 @@ void append_text(wire::byte_buffer& to, std::string_view text) {
 }
 
 template <class Bytes>
-Bytes read_sized(wire::byte_reader& from) {
-  Bytes bytes(from.read_count(), {});
+void read_sized(wire::byte_reader& from, Bytes& bytes) {
+  bytes.resize(from.read_count());
   from.read(bytes.data(), bytes.size());
-  return bytes;
 }
 
 std::uint32_t read_small_number(wire::byte_reader& from) {
@@ -86,15 +85,22 @@ record_ptr record_decoder::read(wire::byte_reader& from) {
   record->index = from.read_varint();
   record->number = from.read_varint();
   record->keep = read_small_number(from);
-  record->entity = read_sized<std::string>(from);
+  read_sized(from, record->entity);
   for (std::size_t left = from.read_count(); left != 0; --left) {
-    const stored_type type = read_type(from);
-    record->values.push_back({type, read_sized<std::vector<std::byte>>(from)});
+    record->values.push_back({read_type(from), {}});
+    read_sized(from, record->values.back().bytes);
   }
   if (!is_possible(*record)) {
     from.throw_bad("a record whose numbers do not fit its kind");
   }
   return record;
+}
+
+void record_decoder::clear() noexcept {
+  if (!types_.empty()) {
+    types_.swap(former_types_);
+    types_.clear();
+  }
 }
 
 stored_type record_decoder::read_type(wire::byte_reader& from) {
@@ -103,10 +109,14 @@ stored_type record_decoder::read_type(wire::byte_reader& from) {
     from.throw_bad("a record with an unknown type");
   }
   if (number == types_.size()) {
-    const auto name = read_sized<std::string>(from);
+    read_sized(from, name_);
     const std::uint32_t version = read_small_number(from);
-    const auto description = read_sized<std::string>(from);
-    types_.emplace_back(wire::type_label{name, version, description});
+    read_sized(from, description_);
+    const wire::type_label* const former =
+        number < former_types_.size() ? &former_types_[number].label() : nullptr;
+    const bool is_same = former != nullptr && former->name == name_ && former->version == version &&
+                         former->description == description_;
+    types_.push_back(is_same ? former_types_[number] : stored_type({name_, version, description_}));
   }
   return types_[number];
 }

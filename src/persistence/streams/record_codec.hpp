@@ -3,6 +3,7 @@
 /// of each type once, where the type first occurs.
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "casty/wire/bytes.hpp"
@@ -34,11 +35,17 @@ class record_decoder {
   /// @throws  `casty::error` with corrupt.
   [[nodiscard]] record_ptr read(wire::byte_reader& from);
   void add_type(const stored_type& type) { types_.push_back(type); }
+  /// Begins another sequence.
+  void clear() noexcept;
 
  private:
   [[nodiscard]] stored_type read_type(wire::byte_reader& from);
 
   std::vector<stored_type> types_;
+  // Of the last sequence that had types. The table of all labels would cost a hash and a lock.
+  std::vector<stored_type> former_types_;
+  std::string name_;  // these two keep their memory for the next label
+  std::string description_;
 };
 
 }  // namespace casty::streams
