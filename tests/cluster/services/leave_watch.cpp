@@ -44,7 +44,7 @@ TEST_CASE("cluster/services/leave_watch: a file leaves after 20 s, and its shard
   });
 }
 
-TEST_CASE("cluster/services/leave_watch: a node waits 6 s for others that only terminate") {
+TEST_CASE("cluster/services/leave_watch: a node waits 16 s for others that only terminate") {
   for (unsigned first = 0; first < 3; ++first) {
     with_spawned_lists(3, support::three_founders(1).node, [first](spawned_lists& lists) {
       const simulation::cluster& c = *lists.c;
@@ -60,8 +60,8 @@ TEST_CASE("cluster/services/leave_watch: a node waits 6 s for others that only t
       c[first].stop();
 
       set_others_terminating(false);
-      CHECK(c.now() - began_at > duration::seconds(6));
-      CHECK(c.now() - began_at < duration::seconds(9));
+      CHECK(c.now() - began_at > duration::seconds(16));
+      CHECK(c.now() - began_at < duration::seconds(19));
       CHECK(lists.append((first + 1) % 3, 1) == "");
     });
   }
