@@ -2,6 +2,7 @@
 #include <atomic>
 #include <chrono>
 #include <semaphore>
+#include <thread>
 #include <vector>
 
 #include <doctest/doctest.h>
@@ -200,6 +201,52 @@ TEST_CASE("runtime/turns: a long turn delays other actors once, also those witho
 
   system.stop(busy);
   work.permits.release();
+}
+
+// Time passes only when a handler adds to it.
+struct handler_clock final : casty::clock {
+  [[nodiscard]] casty::duration now() const noexcept override {
+    return began + casty::duration::milliseconds(passed_ms);
+  }
+
+  // Ahead of the threads' clock, so that their waits do not end.
+  casty::duration began = std::chrono::steady_clock::now().time_since_epoch() + 1h;
+  std::atomic<int> passed_ms{0};
+};
+
+// Sends 12 messages of this length to a parent, one at a time. Returns after how many of them its
+// child has run on the same thread.
+int messages_beside_child(int length_ms) {
+  handler_clock clock;
+  std::atomic<std::thread::id> parent_thread;
+  std::atomic<int> beside{0};
+  interrupted_threads threads(2);
+  casty::actor_system system({.name = "turns"}, {&clock, &threads, &threads.threads});
+  const auto parent = system.spawn(behaviors::setup<Work>([&](casty::actor_context<Work>& ctx) {
+    const auto child = ctx.spawn(behaviors::receive<Work>([&](Work) {
+      beside += std::this_thread::get_id() == parent_thread.load() ? 1 : 0;
+      return behaviors::same;
+    }));
+    return behaviors::receive<Work>([&, child](Work) {
+      threads.parked.wait(0);  // the other worker has requested work
+      parent_thread = std::this_thread::get_id();
+      child.tell(Work{});
+      clock.passed_ms += length_ms;
+      threads.loops->interrupt_turns();
+      return behaviors::same;
+    });
+  }));
+  for (int each = 0; each < 12; ++each) {
+    parent.tell(Work{});
+    REQUIRE(system.drain());
+  }
+  return beside;
+}
+
+TEST_CASE("runtime/turns: actors leave a worker with a periodic long message") {
+  CHECK(messages_beside_child(300) == 1);
+  CHECK(messages_beside_child(10) == 4);
+  CHECK(messages_beside_child(5) == 12);
 }
 
 TEST_CASE("runtime/turns: actors do not start behind a long message") {

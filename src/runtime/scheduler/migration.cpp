@@ -59,6 +59,24 @@ constexpr std::int64_t short_round_ns = 50'000;
 constexpr unsigned checked_actors_max = 8192;
 constexpr unsigned rounds_without = 64;
 
+// The last long rounds of a worker, as far as the same actor has ended them. A round is also long
+// if its thread did not run, but that rarely hits the same actor for long.
+class long_round_series {
+ public:
+  // True if the actor will probably have another long message.
+  [[nodiscard]] bool add(const cell* actor, std::int64_t round_ns) noexcept {
+    const bool is_repeated = std::exchange(actor_, actor) == actor;
+    total_ns_ = round_ns + (is_repeated ? total_ns_ : 0);
+    return is_repeated && total_ns_ >= 10 * unfair_round_ns;
+  }
+
+ private:
+  const cell* actor_ = nullptr;  // to be compared only
+  std::int64_t total_ns_ = 0;
+};
+
+constinit thread_local long_round_series own_long_rounds;
+
 [[nodiscard]] bool has_group_strategy(const rare_data& rare) noexcept {
   for (const interceptor* each = rare.interceptors; each != nullptr; each = each->outer) {
     if (const supervision* strategy = strategy_of(*each);
@@ -135,7 +153,9 @@ void worker::balance_load(std::int64_t spent, unsigned turns) noexcept {
     turns_a_round_ = std::min(turns_a_round_ * 2, turns_a_round_max);
   }
   heavy_rounds_ = spent < worthwhile_turn_ns * turns ? 0 : heavy_rounds_ + 1;
-  const bool is_unfair = spent > unfair_round_ns && is_runnable(last_interrupted_);
+  const bool is_unfair =
+      spent > unfair_round_ns && last_interrupted_ != nullptr &&
+      (own_long_rounds.add(last_interrupted_, spent) || is_runnable(last_interrupted_));
   store(has_long_turns_, is_unfair);
   if ((heavy_rounds_ < worthwhile_rounds && !is_unfair) || use != worker_use::actors ||
       shutting_down || migration_target_ != nullptr ||
@@ -299,7 +319,8 @@ void worker::detach_idle_actors(worker_inbox& to) noexcept {
     }
   }
   for (cell* const actor : std::span(leaving).first(count)) {
-    if ((actor->flags & scheduled) == 0 && may_leave(actor) &&
+    const bool had_long_turn = migrates_at_once_ && actor == last_interrupted_;
+    if (!had_long_turn && (actor->flags & scheduled) == 0 && may_leave(actor) &&
         (!promise_work(to) || !detach_actor(actor, to))) {
       return;
     }

@@ -114,6 +114,7 @@ void worker::run() noexcept {
     const bool has_expired = expire();
     has_used_memory_ = has_expired || has_used_memory_;
     balance_load(spent, turns);
+    last_interrupted_ = nullptr;
     poll_io();
     if (has_peers) {
       placing.review();
