@@ -19,6 +19,8 @@ constexpr std::size_t kept_bytes_max = 1U << 20;
 // With so many messages or bytes, acknowledgements are sent at once. Otherwise they are delayed.
 constexpr std::uint64_t owed_messages_max = 1024;
 constexpr std::size_t owed_bytes_max = 256U << 10;
+// After an acknowledgement has shared a write, the next one waits so many times as long for one.
+constexpr std::int64_t delays_for_write = 4;
 // Best-effort messages that wait for the stream. Later ones would arrive too late to be useful.
 constexpr std::size_t best_effort_bytes_max = 1U << 20;
 // The time for the first bytes of a peer. They follow its connection request immediately.
@@ -345,25 +347,39 @@ void connection::take_resumed(std::uint64_t received) {
   channel_->connected(remote);
 }
 
-// Several messages are acknowledged together. One acknowledgement for each would cost a write here,
-// and a wake-up of the peer.
+// An acknowledgement travels with messages if it can. Alone, it costs a write here, and a
+// wake-up of the peer.
 void connection::write_more() {
-  if (acks_ != nullptr && (acks_->owes(owed_messages_max) || owed_bytes_ >= owed_bytes_max)) {
-    acknowledge();
-  } else if (acks_ != nullptr && acks_->owes(1) && acknowledging_ == nullptr) {
-    acknowledging_ =
-        endpoint_.used_transport().after(endpoint_.options().acknowledge_delay, [this] {
-          acknowledge();
-          flush();
-        });
-  }
+  const std::size_t earlier_bytes = out_.size();
   if (channel_ != nullptr) {
     channel_->take(out_, write_bytes);
   }
+  if (acks_ == nullptr || !acks_->owes(1)) {
+    return;
+  }
+  const duration delay = endpoint_.options().acknowledge_delay;
+  if (out_.size() != earlier_bytes) {
+    expects_write_until_ = last_received_ + duration::nanoseconds(delay.count() * delays_for_write);
+    acknowledge();
+  } else if (acks_->owes(owed_messages_max) || owed_bytes_ >= owed_bytes_max) {
+    acknowledge();
+  } else if (acknowledging_ == nullptr) {
+    transport& network = endpoint_.used_transport();
+    acknowledging_ = network.after(std::max(delay, expects_write_until_ - network.now()),
+                                   [this] { end_acknowledge_delay(); });
+  }
+}
+
+// The timer stays set over many acknowledgements, which is cheaper than a timer for each.
+void connection::end_acknowledge_delay() {
+  acknowledging_.reset();
+  if (endpoint_.used_transport().now() >= expects_write_until_) {
+    acknowledge();
+  }
+  flush();
 }
 
 void connection::acknowledge() {
-  acknowledging_.reset();
   owed_bytes_ = 0;
   acks_->acknowledge(out_);
 }

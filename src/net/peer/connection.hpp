@@ -82,6 +82,7 @@ class connection final : private stream_events {
   void take_session(std::uint64_t session);
   void take_resumed(std::uint64_t received);
   void write_more();
+  void end_acknowledge_delay();
   void acknowledge();
 
   endpoint& endpoint_;
@@ -112,6 +113,7 @@ class connection final : private stream_events {
   ack_tracker* acks_ = nullptr;                        // null while the peer sends nothing
   std::size_t owed_bytes_ = 0;                         // received, but not acknowledged yet
   std::unique_ptr<operation> acknowledging_;
+  duration expects_write_until_ = {};  // that an acknowledgement can share
 };
 
 }  // namespace casty::net

@@ -13,6 +13,7 @@
 #include "simulation/transport.hpp"
 #include "support/net_node.hpp"
 #include "support/odd_peer.hpp"
+#include "support/passing_transport.hpp"
 
 namespace {
 
@@ -164,6 +165,67 @@ TEST_CASE(
     delay_max = std::max(delay_max, simulation.now() - start);
   }
   CHECK(delay_max < duration::milliseconds(100));
+}
+
+// Counts the open streams of a node, and their writes.
+struct counting_network final : support::passing_network {
+  using passing_network::passing_network;
+
+  struct counted_stream final : support::passing_stream {
+    counted_stream(std::unique_ptr<casty::net::stream> below, counting_network& owner)
+        : passing_stream(std::move(below)), network(owner) {
+      ++network.streams;
+    }
+    ~counted_stream() override { --network.streams; }
+    void write(casty::byte_view bytes) override {
+      ++network.writes;
+      passing_stream::write(bytes);
+    }
+    counting_network& network;
+  };
+  std::unique_ptr<casty::net::stream> over(std::unique_ptr<casty::net::stream> below) override {
+    return std::make_unique<counted_stream>(std::move(below), *this);
+  }
+
+  int streams = 0;
+  int writes = 0;
+};
+
+struct talking_pair {
+  explicit talking_pair(std::uint64_t seed) : simulation(seed) { a.at.listen("a:1"); }
+
+  // Both nodes send a message at each interval.
+  void talk(int messages, duration interval) {
+    for (int each = 0; each < messages; ++each) {
+      sent.push_back(std::to_string(sent.size()));
+      REQUIRE(a.send("b:1", sent.back()));
+      REQUIRE(b.peer.send("a:1", sent.back()));
+      simulation.run_for(interval);
+    }
+  }
+
+  world simulation;
+  fabric network{simulation};
+  simulated_transport below{network, "a:1"};
+  counting_network counted{below};
+  net_node a{counted, "a:1"};
+  node b{network, "b:1"};
+  texts sent;
+};
+
+TEST_CASE("net/peer/channel: acknowledgements need no write while both nodes send") {
+  talking_pair nodes(1);
+  REQUIRE(nodes.a.send("b:1", "first"));
+  nodes.simulation.run_for(duration::milliseconds(100));
+  nodes.talk(50, duration::milliseconds(2));
+  nodes.counted.writes = 0;
+
+  nodes.talk(100, duration::milliseconds(8));
+
+  CHECK(nodes.counted.writes == 100);
+  nodes.simulation.run_for(duration::milliseconds(25));
+  CHECK(nodes.a.at.is_idle());
+  CHECK(nodes.b.peer.at.is_idle());
 }
 
 std::string frames_of(const std::vector<std::pair<frame_kind, std::uint64_t>>& frames) {
