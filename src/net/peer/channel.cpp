@@ -83,6 +83,28 @@ void channel::shut() {
   }
 }
 
+// If each direction has its own connection, no acknowledgement can travel with a reply, also none
+// of TCP. Only one of both nodes moves. For its peer, a move equals a resumption after a break.
+// The other lanes stay, because they would lose best-effort messages.
+void channel::offer(connection& call) {
+  if (is_shut_) {
+    return;
+  }
+  if (connection_ != nullptr) {
+    const std::optional<authenticated_peer>& called_peer = connection_->peer();
+    const std::optional<authenticated_peer>& caller = call.peer();
+    if (lane_ != lane::user || endpoint_.credentials().self.address <= address_ ||
+        !call.is_busy() || !called_peer || !caller || called_peer->peer != caller->peer) {
+      return;
+    }
+    connection_->shut();  // first, so that the endpoint does not report a break
+    endpoint_.end(*connection_, {});
+    unacknowledged_.disconnected();
+    is_moving_ = true;
+  }
+  attach(call);
+}
+
 void channel::attach(connection& call) {
   end_attempt();
   calling_.reset();
@@ -171,7 +193,7 @@ void channel::connected(const authenticated_peer& remote) {
     throw error(errc::corrupt, "the peer claims to have received messages that were never sent");
   }
   wait_ = {};
-  if (!is_shut_) {
+  if (!std::exchange(is_moving_, false) && !is_shut_) {
     endpoint_.events().connected(address_, lane_);
   }
   // The peer may have received all messages, although their acknowledgement was lost.
@@ -214,6 +236,7 @@ void channel::on_peer_restarted(std::uint64_t run) {
 
 void channel::broken(std::string_view reason) {
   connection_ = nullptr;
+  is_moving_ = false;
   unacknowledged_.disconnected();
   failed(reason);
 }

@@ -47,12 +47,9 @@ class channel final {
   /// Ends the channel, which then reports no more events.
   void shut();
 
-  /// True while the channel waits for a connection, or for the result of an attempt.
-  [[nodiscard]] bool has_no_connection() const noexcept {
-    return !is_shut_ && connection_ == nullptr;
-  }
-  /// The peer has opened this connection.
-  void attach(connection& call);
+  /// The peer has opened this connection. The channel takes it if it has none, or in place of a
+  /// second connection between both nodes.
+  void offer(connection& call);
   /// The peer has restarted. Messages to its earlier incarnation are lost, and later ones are for
   /// the new incarnation.
   void on_peer_restarted(std::uint64_t run);
@@ -68,6 +65,7 @@ class channel final {
   void call_after(duration delay);
 
  private:
+  void attach(connection& call);
   // False if the attempt must wait for others.
   [[nodiscard]] bool begin_attempt();
   void end_attempt();
@@ -92,6 +90,7 @@ class channel final {
   duration wait_ = {};
   std::uint16_t version_ = 0;
   bool has_refused_ = false;  // a message, because the buffer was full
+  bool is_moving_ = false;    // to the peer's connection, which causes no events
   bool is_shut_ = false;
 };
 

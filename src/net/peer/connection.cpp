@@ -56,6 +56,11 @@ bool connection::is_silent() const {
          endpoint_.used_transport().now() - last_asked_ >= first_bytes_timeout;
 }
 
+bool connection::is_busy() const noexcept {
+  constexpr std::uint64_t messages_min = 64;
+  return owed_bytes_ != 0 && acks_->received() >= messages_min;
+}
+
 std::string connection::peer_address() const {
   const std::optional<authenticated_peer>& remote = called_ ? called_->peer() : peer_;
   return remote ? remote->peer.address : std::string();
@@ -373,6 +378,9 @@ void connection::write_more() {
 // The timer stays set over many acknowledgements, which is cheaper than a timer for each.
 void connection::end_acknowledge_delay() {
   acknowledging_.reset();
+  if (is_free() && is_busy()) {
+    endpoint_.on_inbound_connection(*this);
+  }
   if (endpoint_.used_transport().now() >= expects_write_until_) {
     acknowledge();
   }

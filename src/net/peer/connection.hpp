@@ -43,6 +43,8 @@ class connection final : private stream_events {
   [[nodiscard]] bool is_inbound() const noexcept { return is_inbound_; }
   /// The peer is authenticated, and no channel sends over this connection.
   [[nodiscard]] bool is_free() const noexcept { return is_known_ && channel_ == nullptr; }
+  /// The peer has sent many messages, and the last one has just arrived on this connection.
+  [[nodiscard]] bool is_busy() const noexcept;
   /// Empty until the peer is authenticated.
   [[nodiscard]] const std::optional<authenticated_peer>& peer() const noexcept { return peer_; }
   /// Empty until the peer has proven its identity, which precedes the end of the handshake.

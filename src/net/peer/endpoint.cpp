@@ -221,9 +221,8 @@ connection* endpoint::idle_inbound(const std::string& address, lane lane) const 
 void endpoint::on_inbound_connection(connection& call) {
   const authenticated_peer& remote = *call.peer();
   const auto found = channels_.find({remote.peer.address, remote.lane});
-  if (found != channels_.end() && found->second->has_no_connection() &&
-      idle_inbound(remote.peer.address, remote.lane) == &call) {
-    found->second->attach(call);
+  if (found != channels_.end() && idle_inbound(remote.peer.address, remote.lane) == &call) {
+    found->second->offer(call);
   }
 }
 

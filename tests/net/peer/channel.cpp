@@ -296,4 +296,42 @@ TEST_CASE(
   CHECK(net_node::has(a.peer.events, "the handshake has timed out"));
 }
 
+TEST_CASE("net/peer/channel: nodes that have called each other keep one connection, silently") {
+  int doubled = 0;
+  for (std::uint64_t seed = 1; seed <= 50; ++seed) {
+    CAPTURE(seed);
+    talking_pair nodes(seed);
+    nodes.talk(30, duration::milliseconds(1));
+    doubled += nodes.counted.streams == 2 ? 1 : 0;
+
+    nodes.talk(100, duration::milliseconds(1));
+    nodes.simulation.run_for(duration::seconds(10));
+
+    CHECK(nodes.counted.streams == 1);
+    CHECK(nodes.a.got["b:1"] == nodes.sent);
+    CHECK(nodes.b.peer.got["a:1"] == nodes.sent);
+    CHECK(nodes.a.events == texts{"with b:1"});
+    CHECK(nodes.b.peer.events == texts{"with a:1"});
+    CHECK(nodes.a.refusals.empty());
+  }
+  CHECK(doubled > 25);
+}
+
+TEST_CASE("net/peer/channel: a reset during the move to one connection loses no message") {
+  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+    CAPTURE(seed);
+    talking_pair nodes(seed);
+    nodes.talk(60 + static_cast<int>(seed % 20), duration::milliseconds(1));
+
+    nodes.network.reset_all();
+    nodes.talk(20, duration::milliseconds(10));
+    nodes.simulation.run_for(duration::seconds(1));
+
+    CHECK(nodes.a.got["b:1"] == nodes.sent);
+    CHECK(nodes.b.peer.got["a:1"] == nodes.sent);
+    CHECK(nodes.a.events.back() == "with b:1");
+    CHECK(nodes.b.peer.events.back() == "with a:1");
+  }
+}
+
 }  // namespace
