@@ -35,6 +35,8 @@ constexpr duration turn_max = duration::milliseconds(1);
 // The longest pause between two interruptions, while all workers are busy with messages that take
 // long.
 constexpr duration interruptions_max = duration::milliseconds(8);
+// The same, while all workers keep parking. After a turn of 5 ms, actors would leave their worker.
+constexpr duration parking_interruptions_max = duration::milliseconds(4);
 
 }  // namespace
 
@@ -45,6 +47,7 @@ __attribute__((tls_model("initial-exec"))) constinit thread_local boot_time_read
 struct worker_thread {
   std::atomic<bool> is_in_io_driver{false};
   std::atomic<std::uint32_t> is_woken{0};
+  std::atomic<std::int64_t> awake_since_ns{0};  // INT64_MAX while it is parked
   std::thread thread;
 };
 
@@ -77,6 +80,7 @@ void default_platform::run(unsigned worker) {
     threads_[worker]->thread = std::thread([this, worker] {
       begin_work();
       loops_->run(worker);
+      threads_[worker]->awake_since_ns.store(INT64_MAX, std::memory_order_relaxed);
       awake_.fetch_sub(1, std::memory_order_relaxed);
       running_.fetch_sub(1, std::memory_order_acq_rel);
       notify(word_of(running_));
@@ -85,6 +89,7 @@ void default_platform::run(unsigned worker) {
     running_.fetch_sub(1, std::memory_order_acq_rel);
     throw;
   }
+  started_.store(worker + 1, std::memory_order_release);
 }
 
 void default_platform::start(worker_loop& loops) {
@@ -100,14 +105,29 @@ void default_platform::interrupt_turns() noexcept {
   while (has_ended_.load(std::memory_order_acquire) == 0) {
     is_resting_.store(1, std::memory_order_seq_cst);
     if (awake_.load(std::memory_order_seq_cst) == 0) {
+      const duration began = now();
       wait(word_of(is_resting_), 1, duration::max());
+      if (now() - began > parking_interruptions_max) {
+        pause = turn_max;  // rare work causes one interruption, however long the pause is
+      }
     }
     is_resting_.store(0, std::memory_order_relaxed);
     if (!wait(word_of(has_ended_), 0, now() + pause)) {
       const bool has_effect = loops_->interrupt_turns();
-      pause = has_effect ? turn_max : std::min(pause + pause, interruptions_max);
+      if (have_all_parked_since(now() - turn_max)) {
+        pause = parking_interruptions_max;
+      } else {
+        pause = has_effect ? turn_max : std::min(pause + pause, interruptions_max);
+      }
     }
   }
+}
+
+bool default_platform::have_all_parked_since(duration time) const noexcept {
+  return std::all_of(threads_.begin(), threads_.begin() + started_.load(std::memory_order_acquire),
+                     [time](const auto& each) {
+                       return each->awake_since_ns.load(std::memory_order_relaxed) > time.count();
+                     });
 }
 
 void default_platform::begin_work() noexcept {
@@ -218,9 +238,11 @@ bool default_platform::wait_for_io(worker_thread& thread, duration until) noexce
 void default_platform::park(unsigned worker, duration until) noexcept {
   awake_.fetch_sub(1, std::memory_order_relaxed);
   worker_thread& thread = *threads_[worker];
+  thread.awake_since_ns.store(INT64_MAX, std::memory_order_relaxed);
   if (worker != 0 || !wait_for_io(thread, until)) {
     wait(word_of(thread.is_woken), 0, until);
   }
+  thread.awake_since_ns.store(now().count(), std::memory_order_relaxed);
   thread.is_woken.exchange(0, std::memory_order_seq_cst);
   begin_work();
 }

@@ -38,6 +38,7 @@ struct default_platform final : clock, scheduler, random {
  private:
   void run(unsigned worker);
   void interrupt_turns() noexcept;
+  [[nodiscard]] bool have_all_parked_since(duration time) const noexcept;
   void begin_work() noexcept;
   [[nodiscard]] bool wait_for_io(worker_thread& thread, duration until) noexcept;
 
@@ -47,11 +48,12 @@ struct default_platform final : clock, scheduler, random {
   const unsigned shared_;
   worker_loop* loops_ = nullptr;
   std::atomic<std::uint32_t> running_{0};
+  std::atomic<std::uint32_t> started_{0};  // so many of `threads_` do not change any more
   std::atomic<io_driver*> io_driver_{nullptr};
   std::atomic<std::uint32_t> io_driver_in_use_{0};  // threads that may be using it
   std::atomic<std::uint64_t> seed_;
 
-  // Interrupts turns every millisecond while a worker is not parked. Invariant: this thread sets
+  // Interrupts turns every 1 to 8 ms while a worker is not parked. Invariant: this thread sets
   // `is_resting_`, then reads `awake_`. A worker increments `awake_`, then reads `is_resting_`.
   // Both are sequentially consistent, so at least one of them sees the other.
   std::thread interrupter_;
