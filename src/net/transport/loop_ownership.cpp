@@ -1,5 +1,6 @@
 #include "net/transport/loop_ownership.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -11,6 +12,8 @@ namespace {
 constexpr std::chrono::microseconds poll_interval{2000};
 // The same, if the owner has just given the loop to a guest that wanted it, and may be gone by now.
 constexpr std::chrono::microseconds poll_interval_short{200};
+// The interval doubles while guests keep coming, because each check may take a core from them.
+constexpr std::chrono::microseconds poll_interval_long{8000};
 
 }  // namespace
 
@@ -56,12 +59,16 @@ bool loop_ownership::take_as_owner() {
   std::unique_lock lock(mutex_);
   std::chrono::microseconds interval = is_wanted() ? poll_interval_short : poll_interval;
   for (std::uint32_t seen = visits_.load(std::memory_order_relaxed);;) {
-    changed_.wait_for(lock, std::exchange(interval, poll_interval), [this] { return has_ended_; });
+    const std::chrono::microseconds pause = std::exchange(interval, poll_interval);
+    changed_.wait_for(lock, pause, [this] { return has_ended_; });
     if (has_ended_) {
       return false;
     }
     const std::uint32_t visits = visits_.load(std::memory_order_relaxed);
     if (visits != seen) {
+      if (visits - seen > 1) {  // a single visit may be the one that has woken the owner
+        interval = std::clamp(2 * pause, poll_interval, poll_interval_long);
+      }
       seen = visits;
       continue;
     }

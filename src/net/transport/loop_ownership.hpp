@@ -2,7 +2,7 @@
 /// Decides which thread runs the event loop, because only one may run it at a time: the loop's own
 /// thread (the owner), or other threads that use the loop often enough (guests).
 ///
-/// A guest takes the loop without a lock if it is free. The owner checks every two milliseconds
+/// A guest takes the loop without a lock if it is free. The owner checks every 2 to 8 ms
 /// whether guests still come, and sleeps while a guest waits in the loop. If no guest has come, the
 /// owner runs the loop itself. A guest that wants the loop then sets a flag, and the owner gives
 /// the loop up. The guest sleeps meanwhile.
