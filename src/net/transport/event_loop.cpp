@@ -112,8 +112,14 @@ void event_loop::run_some(duration until, CalledOff is_called_off) {
   is_waiting_.store(true, std::memory_order_seq_cst);
   if (has_more || has_calls_.load(std::memory_order_seq_cst) || is_called_off()) {
     run_ready();
-  } else if (!spin_for_event()) {
-    context_.run_one();
+  } else {
+    if (!spin_for_event()) {
+      context_.run_one();
+    }
+    if (batched_waits_ != 0) {
+      --batched_waits_;
+      run_ready();
+    }
   }
   is_waiting_.store(false, std::memory_order_relaxed);
   run_calls();

@@ -41,6 +41,10 @@ class event_loop final : public io_driver {
     before_poll_.push_back(std::move(task));
   }
 
+  /// The next waits also handle the other ready events, so that actors get the messages of all
+  /// peers together. This costs a system call, which would delay a single message.
+  void expect_batches() noexcept { batched_waits_ = 16; }
+
   /// Runs the loop until `stop`. Meanwhile other threads may run it in place of this one, through
   /// `io_driver`.
   void run();
@@ -77,6 +81,7 @@ class event_loop final : public io_driver {
   boost::asio::steady_timer timer_{context_};
   duration wakes_at_ = duration::max();
   duration polled_at_ = {};
+  unsigned batched_waits_ = 0;
   unsigned spin_backoff_ = 0;
   unsigned waits_until_spin_ = 0;
   std::vector<std::function<void()>> running_;

@@ -28,6 +28,11 @@ constexpr std::size_t read_bytes_max = 64U << 10;
 constexpr std::size_t read_bytes_min = 512;
 // The time to handle the bytes of one read. Other streams wait meanwhile.
 constexpr std::chrono::microseconds handling_time_max{20};
+// The same for a peer without a lasting backlog. A batch that is read in parts causes a write for
+// each part.
+constexpr std::chrono::microseconds batch_time_max{500};
+// A read of this size probably has several messages.
+constexpr std::size_t batch_bytes_min = 400;
 // A stream with a backlog pauses after each slice in which other peers were active. It keeps two
 // thirds of the time; tests/remote/node_attacks.cpp measures the effect on the others.
 constexpr std::chrono::milliseconds backlog_slice{2};
@@ -77,6 +82,7 @@ class tcp_state final : public deferred_task, public std::enable_shared_from_thi
 
   std::vector<std::byte> buffer_ = std::vector<std::byte>(read_bytes_min);  // grows when it is full
   std::size_t read_bytes_ = read_bytes_max;  // the limit of the next read
+  steady::duration full_reads_time_ = {};    // to handle the reads since the last short one
   next_read next_read_{*this};
   std::optional<backlog> backlog_;
   asio::steady_timer pause_;
@@ -118,7 +124,11 @@ bool tcp_state::deliver(std::size_t count) {
   events->received(byte_view(buffer_).first(count));
   const steady::time_point end = steady::now();
   const bool is_full = count == std::min(buffer_.size(), read_bytes_);
+  full_reads_time_ = is_full ? full_reads_time_ + (end - begin) : steady::duration();
   resize_reads(count, end - begin);
+  if (is_authenticated && !is_full && count >= batch_bytes_min) {
+    group.loop.expect_batches();
+  }
   if (must_pause(is_full, end)) {
     pause_.expires_at(end + backlog_pause);
     pause_.async_wait([self = shared_from_this()](const error_code&) { self->read(); });
@@ -131,9 +141,11 @@ bool tcp_state::deliver(std::size_t count) {
 
 // A peer that sends many small messages gets small buffers, so that it does not delay other peers.
 void tcp_state::resize_reads(std::size_t count, steady::duration spent) {
-  if (spent > handling_time_max) {
+  const std::chrono::microseconds limit =
+      is_authenticated && full_reads_time_ <= batch_time_max ? batch_time_max : handling_time_max;
+  if (spent > limit) {
     read_bytes_ = std::max(read_bytes_ / 2, read_bytes_min);
-  } else if (spent < handling_time_max / 2) {
+  } else if (spent < limit / 2) {
     read_bytes_ = std::min(read_bytes_ * 2, read_bytes_max);
   }
   if (count == buffer_.size()) {

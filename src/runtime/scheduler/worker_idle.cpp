@@ -16,6 +16,9 @@ namespace {
 constexpr std::int64_t memory_is_kept_ns_max = 60'000'000'000;
 // The shortest time between two polls for I/O by a busy worker.
 constexpr std::int64_t poll_io_every_ns = 20'000;
+// The time until the first poll after a wait. A poll also writes, so it would split the results of
+// the messages that have ended the wait, and wake each peer several times.
+constexpr std::int64_t first_poll_after_ns = 500'000;
 // The shortest time between two wake-ups for timers: all timers of one tick share a wake-up.
 constexpr std::int64_t tick_ns = std::int64_t{1} << 20;
 
@@ -100,7 +103,7 @@ void worker::poll_io() noexcept {
   if (number != 0 || now < poll_io_at_) {
     return;
   }
-  std::int64_t pause = poll_io_every_ns;
+  std::int64_t pause = poll_io_at_ == 0 ? first_poll_after_ns : poll_io_every_ns;
   if (poll_io_at_ != 0 && system.platform.scheduler->has_io_driver()) {
     set_in_io_callback(true);
     system.platform.scheduler->poll();

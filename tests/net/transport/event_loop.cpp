@@ -137,4 +137,21 @@ TEST_CASE("net/transport/event_loop: a guest that waits for a busy owner can be 
   may_end.set_value();
 }
 
+TEST_CASE("net/transport/event_loop: a wait handles all ready events only if it expects batches") {
+  for (const bool expects_batches : {false, true}) {
+    event_loop loop;
+    int handled = 0;
+    for (int each = 0; each < 3; ++each) {
+      boost::asio::post(loop.context(), [&handled] { ++handled; });
+    }
+    if (expects_batches) {
+      loop.expect_batches();
+    }
+
+    loop.run_for({});
+
+    CHECK(handled == (expects_batches ? 3 : 1));
+  }
+}
+
 }  // namespace
