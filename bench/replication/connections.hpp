@@ -15,6 +15,7 @@
 
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -53,7 +54,7 @@ class connections {
   ///
   /// @param parse  (std::size_t connection, std::string_view input) -> number of consumed bytes
   template <class Parse>
-  bool exchange(std::chrono::milliseconds timeout, Parse parse) {
+  bool exchange(std::chrono::nanoseconds timeout, Parse parse) {
     for (link& each : links_) {
       while (!each.output.empty()) {
         const ssize_t sent =
@@ -61,8 +62,14 @@ class connections {
         each.output.erase(0, static_cast<std::size_t>(checked(sent, "send")));
       }
     }
+    const auto whole = std::chrono::floor<std::chrono::milliseconds>(timeout);
+    if (whole.count() == 0) {  // too short for `epoll_wait`
+      pollfd input{.fd = epoll_, .events = POLLIN, .revents = 0};
+      const timespec span{.tv_sec = 0, .tv_nsec = timeout.count()};
+      checked(::ppoll(&input, 1, &span, nullptr), "ppoll");
+    }
     const int ready = ::epoll_wait(epoll_, events_.data(), static_cast<int>(events_.size()),
-                                   static_cast<int>(timeout.count()));
+                                   static_cast<int>(whole.count()));
     for (std::size_t at = 0; at < static_cast<std::size_t>(checked(ready, "epoll_wait")); ++at) {
       const std::size_t number = events_[at].data.u64;
       link& source = links_[number];

@@ -11,10 +11,12 @@
 #include <cstdint>
 #include <future>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <sstream>
 #include <stdexcept>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -83,8 +85,33 @@ class counter_node {
       targets.push_back(counter_at(plan.prefix, number));
     }
     bench::running_load load{std::move(targets), bench::load_meter(plan)};
-    (void)node_.ask<bench::BeginLoad>(loader_, &load).within(casty::duration::max()).get();
+    if (plan.rate == 0) {
+      (void)node_.ask<bench::BeginLoad>(loader_, &load).within(casty::duration::max()).get();
+    } else {
+      run_at_rate(load);
+    }
     return load.meter.report();
+  }
+
+  // This thread sends, because the timers of actors have a resolution of a millisecond.
+  void run_at_rate(bench::running_load& load) {
+    std::mutex mutex;
+    bench::load_meter& meter = load.meter;
+    for (std::unique_lock lock(mutex); meter.needs_more() || meter.has_open_writes(); lock.lock()) {
+      if (const auto slot = meter.due_slot()) {
+        const std::size_t key = meter.begin_write(*slot);
+        lock.unlock();
+        node_.ask<bench::Increment>(load.counters[key], std::string(meter.plan().bytes, 'x'))
+            .then([&, used = *slot](const casty::result<std::uint64_t>& reply) {
+              const std::scoped_lock ending(mutex);
+              meter.end_write(used, reply.has_value());
+            });
+      } else {
+        const auto pause = meter.pause();
+        lock.unlock();
+        std::this_thread::sleep_for(pause);
+      }
+    }
   }
 
   std::string read(const std::string& prefix, std::size_t keys) {

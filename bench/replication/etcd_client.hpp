@@ -44,7 +44,7 @@ class etcd_client {
 
   /// @param ended  (std::size_t slot, bool is_acknowledged) -> void
   template <class Ended>
-  bool exchange(std::chrono::milliseconds timeout, Ended ended) {
+  bool exchange(std::chrono::nanoseconds timeout, Ended ended) {
     return connection_.exchange(timeout, [&](std::size_t /*connection*/, std::string_view input) {
       std::string_view rest = input;
       while (rest.size() >= head_bytes && rest.size() >= head_bytes + number(rest, 3)) {

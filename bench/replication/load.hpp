@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <istream>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <utility>
@@ -25,7 +26,7 @@ inline constexpr std::chrono::seconds silence_max{60};
   return prefix + ':' + std::to_string(number);
 }
 
-/// A closed loop: each reply causes the next write, to the next key.
+/// Writes to the keys in turn. Without a rate, each reply causes the next write.
 struct load_plan {
   std::string prefix;
   std::size_t keys = 0;
@@ -34,16 +35,19 @@ struct load_plan {
   std::uint64_t count = 0;   ///< or after this number of writes
   std::size_t bytes = 0;     ///< of padding in each event; only for casty
   std::size_t pipeline = 1;  ///< writes that share a `WAIT`; only for Redis
+  std::uint64_t first_key = 0;
+  std::uint64_t rate = 0;  ///< writes a second; not for distributed data
 };
 
-/// Reads "PREFIX KEYS IN_FLIGHT SECONDS COUNT BYTES PIPELINE".
+/// Reads "PREFIX KEYS IN_FLIGHT SECONDS COUNT BYTES PIPELINE FIRST_KEY RATE".
 [[nodiscard]] inline load_plan read_plan(std::istream& words) {
   load_plan plan;
   words >> plan.prefix >> plan.keys >> plan.in_flight >> plan.seconds >> plan.count >> plan.bytes >>
-      plan.pipeline;
+      plan.pipeline >> plan.first_key >> plan.rate;
   if (!words || plan.keys == 0 || plan.in_flight == 0 || plan.count == 0 || plan.seconds <= 0 ||
       plan.pipeline == 0) {
-    throw std::runtime_error("a load needs PREFIX KEYS IN_FLIGHT SECONDS COUNT BYTES PIPELINE");
+    throw std::runtime_error(
+        "a load needs PREFIX KEYS IN_FLIGHT SECONDS COUNT BYTES PIPELINE FIRST_KEY RATE");
   }
   return plan;
 }
@@ -61,10 +65,23 @@ class load_meter {
     return sent_ != latencies_.size() + failed_;
   }
 
-  /// Returns the number of the key to write.
+  /// For a load with a rate: the slot of the next write, if the write is due and the slot is free.
+  [[nodiscard]] std::optional<std::size_t> due_slot() const noexcept {
+    const std::size_t slot = sent_ % plan_.in_flight;
+    const bool is_free = sent_at_[slot] == steady_clock::time_point();
+    return is_free && needs_more() && due_at(sent_) <= steady_clock::now() ? std::optional(slot)
+                                                                           : std::nullopt;
+  }
+  /// The time until the next call of `due_slot`.
+  [[nodiscard]] std::chrono::nanoseconds pause() const noexcept {
+    return std::max<std::chrono::nanoseconds>(due_at(sent_) - steady_clock::now(),
+                                              std::chrono::microseconds(50));
+  }
+
+  /// Returns the number of the key to write. The time of a late write includes its delay.
   [[nodiscard]] std::size_t begin_write(std::size_t slot) noexcept {
-    sent_at_[slot] = last_reply_at_;
-    return sent_++ % plan_.keys;
+    sent_at_[slot] = plan_.rate == 0 ? last_reply_at_ : due_at(sent_);
+    return (plan_.first_key + sent_++) % plan_.keys;
   }
   void end_write(std::size_t slot, bool is_acknowledged) {
     last_reply_at_ = steady_clock::now();
@@ -73,6 +90,7 @@ class load_meter {
     } else {
       ++failed_;
     }
+    sent_at_[slot] = {};
   }
 
   /// The figures as JSON. Times are in ns.
@@ -80,11 +98,14 @@ class load_meter {
     std::ranges::sort(latencies_);
     return "{\"acknowledged\":" + std::to_string(latencies_.size()) +
            ",\"failed\":" + std::to_string(failed_) +
-           ",\"elapsed\":" + std::to_string(elapsed().count()) + ",\"p99\":" + percentile(99) +
-           ",\"longest\":" + percentile(100) + "}";
+           ",\"elapsed\":" + std::to_string(elapsed().count()) + ",\"p50\":" + percentile(50) +
+           ",\"p99\":" + percentile(99) + ",\"longest\":" + percentile(100) + "}";
   }
 
  private:
+  [[nodiscard]] steady_clock::time_point due_at(std::uint64_t write) const noexcept {
+    return began_at_ + std::chrono::nanoseconds(write * 1'000'000'000 / plan_.rate);
+  }
   [[nodiscard]] std::chrono::nanoseconds elapsed() const noexcept {
     return last_reply_at_ - began_at_;
   }

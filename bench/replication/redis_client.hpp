@@ -48,7 +48,7 @@ class redis_client {
 
   /// @param ended  (std::size_t slot, bool is_acknowledged) -> void
   template <class Ended>
-  bool exchange(std::chrono::milliseconds timeout, Ended ended) {
+  bool exchange(std::chrono::nanoseconds timeout, Ended ended) {
     for (const std::size_t each : without_wait_) {
       connections_.write(each, waits_);
     }

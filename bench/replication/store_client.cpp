@@ -27,8 +27,20 @@ std::string run_load(Client& client, const bench::load_plan& plan) {
   };
   const auto ended = [&](std::size_t slot, bool is_acknowledged) {
     meter.end_write(slot, is_acknowledged);
-    fill(slot);
+    if (plan.rate == 0) {
+      fill(slot);
+    }
   };
+  for (auto input_at = bench::steady_clock::now(); plan.rate != 0 && meter.needs_more();) {
+    while (const auto slot = meter.due_slot()) {
+      fill(*slot);
+    }
+    if (client.exchange(meter.pause(), ended)) {
+      input_at = bench::steady_clock::now();
+    } else if (bench::steady_clock::now() - input_at > bench::silence_max) {
+      throw std::runtime_error("the server does not reply");
+    }
+  }
   for (std::size_t slot = 0; slot < plan.in_flight; ++slot) {
     fill(slot);
   }

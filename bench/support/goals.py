@@ -235,13 +235,18 @@ def replication():
         ("memory: 1 in flight", "memory/single", {"redis": 1}),
         ("memory: 10,000 entities, 64 in flight", "memory/many", {"redis": 2}),
         ("memory: one entity, 64 in flight", "memory/busy", {"redis": 3}),
+        ("memory: 10,000 entities, 1,024 in flight", "memory/crowd", {"redis": 2}),
         ("SQLite: 1 in flight", "sqlite/single", {"redis": 1, "etcd": 2}),
         ("SQLite: 10,000 entities, 64 in flight", "sqlite/many", {"redis": 2, "etcd": 4}),
         ("SQLite: one entity, 64 in flight", "sqlite/busy", {"redis": 2, "etcd": 6}),
+        ("SQLite: 10,000 entities, 1,024 in flight", "sqlite/crowd", {"redis": 2}),
         ("PostgreSQL, one copy: 10,000 entities, 64 in flight", "postgres/many", {"etcd": 2}),
     ):
         yield Goal(REPLICATED, what, bench, unit="/s", rates=rates, is_rate=True)
         yield Goal(REPLIES, what, f"{bench}/p99", **milliseconds)
+    for medium in ("memory", "SQLite"):
+        yield Goal(REPLIES, f"{medium}: 10,000 entities, 2,000 commands a second",
+                   f"{medium.lower()}/paced/p99", rates={"redis": 1}, **milliseconds)
     for what, bench in (
         ("memory: the owner is killed", "memory/kill_owner"),
         ("memory: the owner is killed, and was the leader", "memory/kill_leading_owner"),

@@ -77,7 +77,8 @@ class Verdicts(unittest.TestCase):
     def test_each_replicated_figure_has_a_goal(self):
         names = {f"{medium}/{name}" for medium in increments.MEDIA
                  for name in (*increments.LOADS, *increments.KILLS)} | {"postgres/many"}
-        self.assertEqual(names, {goal.bench for goal in goals.replication() if goal.rates})
+        self.assertEqual(names, {goal.bench.removesuffix("/p99")
+                                 for goal in goals.replication() if goal.rates})
 
     def test_each_goal_stands_once_in_its_table(self):
         known = [(goal.table, goal.what)

@@ -1,16 +1,19 @@
 """Measures a replicated increment in casty, Redis and etcd. See bench/replication/README.md."""
 
 import argparse
+import contextlib
 import dataclasses
 import functools
 import os
 import re
+import resource
 import shutil
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from support.alternation import Values, alternate
 from support.failures import Figure
 from support.postgres import postgres_programs, postgres_server
 from support.servers import Servers, servers_in
@@ -21,10 +24,16 @@ LOADS = {
     "single": Load("single", keys=1, in_flight=1),
     "many": Load("many", keys=10_000, in_flight=64),
     "busy": Load("busy", keys=1, in_flight=64),
+    "crowd": Load("many", keys=10_000, in_flight=1024),
+    "paced": Load("many", keys=10_000, in_flight=64, rate=2000),
 }
 KILLS = {"kill_owner": False, "kill_leading_owner": True}  # whether the owner is the leader
 WAITAOF_SINCE = (7, 2)
-BYTES = ("data/file", "data/entry", "data/expiry/")  # the other figures are times
+UNITS = {  # by a pattern of the name; the other figures are times
+    "^data/(file|entry|expiry/)|/disk_bytes$": "B",
+    "/(segments|switches|system_calls|syncs|stolen)$": "",
+}
+Rivals = dict[str, tuple[str, str] | None]  # see `installed`
 
 
 @dataclasses.dataclass(frozen=True)
@@ -54,29 +63,32 @@ def installed(program: str) -> tuple[str, str] | None:
     return os.path.abspath(path), version[0]
 
 
-def rates(options: argparse.Namespace, start: Callable[[Servers], Store], servers: Servers,
-          names: list[str]) -> dict[str, float]:
-    """The time per write, and the 99th percentile of the time of a reply."""
-    store = start(servers)
-    found = {}
-    for name in names:
-        load = LOADS[name.rpartition("/")[2]]
-        if options.tiny:
-            load = dataclasses.replace(load, keys=min(load.keys, 100))
-        # The warm-up creates each key, and starts its entity.
-        store.run(dataclasses.replace(load, count=load.keys))
-        store.run(dataclasses.replace(load, seconds=options.seconds / 10))
-        figures = store.run_and_check(dataclasses.replace(load, seconds=options.seconds))
-        found[name] = figures["elapsed"] / figures["acknowledged"]
-        found[f"{name}/p99"] = figures["p99"]
-    return found
-
-
-def postgres_rates(options: argparse.Namespace, node: NodeOptions, servers: Servers,
-                   names: list[str]) -> dict[str, float]:
-    with postgres_server(options.build, options.scratch) as conninfo:
-        start = functools.partial(Casty, options=dataclasses.replace(node, conninfo=conninfo))
-        return rates(options, start, servers, names)
+def rates(options: argparse.Namespace, rivals: Rivals, medium: str) -> Values:
+    """The loads on all stores that are compared with this medium of casty."""
+    loads = {f"{medium}/{name}": load for name, load in LOADS.items()
+             if re.search(options.filter or "", f"{medium}/{name}")
+             and (medium in MEDIA or name == "many")}
+    if not loads:
+        return {}
+    partial, redis, etcd = functools.partial, rivals["redis"], rivals["etcd"]
+    is_on_disk = MEDIA.get(medium, True)
+    with (contextlib.nullcontext("") if medium in MEDIA
+          else postgres_server(options.build, options.scratch)) as conninfo:
+        node = NodeOptions(options.build, options.workers, is_on_disk, conninfo=conninfo)
+        starts: dict[str, Callable[[Servers], Store]] = {"casty": partial(Casty, options=node)}
+        if medium in MEDIA:
+            for folder in options.libraries:
+                other = dataclasses.replace(node, libraries=folder.resolve())
+                starts[f"casty in {folder}"] = partial(Casty, options=other)
+            if redis and is_on_disk and tuple(map(int, redis[1].split("."))) < WAITAOF_SINCE:
+                say(f"Redis {redis[1]}: not measured on disk, WAITAOF needs 7.2")
+            elif redis:
+                starts["redis"] = partial(Redis, program=redis[0], build=options.build,
+                                          is_on_disk=is_on_disk)
+        if etcd and is_on_disk:
+            starts["etcd"] = partial(Etcd, program=etcd[0], build=options.build)
+        say(f"{', '.join(starts)}: {', '.join(loads)}")
+        return alternate(options, starts, loads)
 
 
 def casty_failover(node: NodeOptions, servers: Servers, names: list[str]) -> dict[str, float]:
@@ -90,45 +102,51 @@ def etcd_failover(start: Callable[[Servers], Etcd], servers: Servers,
     return dict.fromkeys(names, start(servers).kill_leader())
 
 
-def steps(options: argparse.Namespace, redis: tuple[str, str] | None,
-          etcd: tuple[str, str] | None) -> Iterator[Step]:
-    """The measurements of one repetition. Those that are compared follow each other."""
+def failovers(options: argparse.Namespace, etcd: tuple[str, str] | None) -> Iterator[Step]:
     partial = functools.partial
     nodes = {medium: NodeOptions(options.build, options.workers, is_on_disk)
              for medium, is_on_disk in MEDIA.items()}
-    for medium, is_on_disk in MEDIA.items():
-        names = [f"{medium}/{load}" for load in LOADS]
-        yield Step("casty", names, partial(rates, options, partial(Casty, options=nodes[medium])))
-        if redis and is_on_disk and tuple(map(int, redis[1].split("."))) < WAITAOF_SINCE:
-            say(f"Redis {redis[1]}: not measured on disk, WAITAOF needs 7.2")
-        elif redis:
-            start = partial(Redis, program=redis[0], build=options.build, is_on_disk=is_on_disk)
-            yield Step("redis", names, partial(rates, options, start))
-    shared = ["postgres/many"] if postgres_programs(options.build) else []
-    yield Step("casty", shared, partial(postgres_rates, options, nodes["sqlite"]))
     kills = {f"{medium}/{kill}": nodes[medium] for medium in MEDIA for kill in KILLS}
     if etcd:
         start_etcd = partial(Etcd, program=etcd[0], build=options.build)
-        names = [f"sqlite/{load}" for load in LOADS] + shared
-        yield Step("etcd", names, partial(rates, options, start_etcd))
         yield Step("etcd", list(kills), partial(etcd_failover, start_etcd))
     for name, node in kills.items():
         yield Step("casty", [name], partial(casty_failover, node))
 
 
-def take(options: argparse.Namespace) -> tuple[list[Figure], dict[str, Any], list[str]]:
-    """Returns casty's figures, {store: {name: values}} or None for the others, and the failures."""
-    return run_steps(options, "replication", steps)
+def take(options: argparse.Namespace) -> tuple[list[Figure], dict[str, Any], list[str], Values]:
+    """Returns the same as `run_steps`, and the values of all stores."""
+    # Redis needs a connection for each write in flight.
+    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+    rivals = rivals_of(options)
+    values, failed = repeat_steps(options, list(failovers(options, rivals["etcd"])))
+    for medium in [*MEDIA, *(["postgres"] if postgres_programs(options.build) else [])]:
+        try:
+            for store, measured in rates(options, rivals, medium).items():
+                values.setdefault(store, {}).update(measured)
+        except RuntimeError as problem:
+            say(f"bench/run: {medium}: {problem}")
+            failed.append(medium)
+    return *results("replication", values, rivals), failed, values
 
 
 def run_steps(options: argparse.Namespace, suite: str, plan: Callable[..., Iterator[Step]]
               ) -> tuple[list[Figure], dict[str, Any], list[str]]:
-    programs = {"redis": options.redis, "etcd": options.etcd}
-    rivals = {store: None if options.no_rivals else installed(program)
-              for store, program in programs.items()}
-    values: dict[str, dict[str, list[float]]] = {"casty": {}, "redis": {}, "etcd": {}}
+    """Returns casty's figures, {store: {name: values}} or None for the others, and the failures."""
+    rivals = rivals_of(options)
+    values, failed = repeat_steps(options, list(plan(options, rivals["redis"], rivals["etcd"])))
+    return *results(suite, values, rivals), failed
+
+
+def rivals_of(options: argparse.Namespace) -> Rivals:
+    return {store: None if options.no_rivals else installed(program)
+            for store, program in (("redis", options.redis), ("etcd", options.etcd))}
+
+
+def repeat_steps(options: argparse.Namespace, planned: list[Step]) -> tuple[Values, list[str]]:
+    values: Values = {"casty": {}, "redis": {}, "etcd": {}}
     failed = []
-    planned = list(plan(options, rivals["redis"], rivals["etcd"]))
     for repetition in range(1, options.repeat + 1):
         for step in planned:
             names = [name for name in step.names if re.search(options.filter or "", name)]
@@ -142,9 +160,13 @@ def run_steps(options: argparse.Namespace, suite: str, plan: Callable[..., Itera
             except RuntimeError as problem:
                 say(f"bench/run: {step.store}: {problem}")
                 failed.append(step.store)
-    figures = [Figure(suite=suite, name=name, unit="B" if name.startswith(BYTES) else "ns",
-                      values=measured)
+    return values, failed
+
+
+def results(suite: str, values: Values, rivals: Rivals) -> tuple[list[Figure], dict[str, Any]]:
+    figures = [Figure(suite=suite, name=name, values=measured,
+                      unit=next((UNITS[each] for each in UNITS if re.search(each, name)), "ns"))
                for name, measured in values["casty"].items()]
     others = {store: dict[str, Any](values[store], version=found[1]) if found else None
               for store, found in rivals.items()}
-    return figures, others, failed
+    return figures, others

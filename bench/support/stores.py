@@ -26,6 +26,8 @@ class Load:
     count: int = UNLIMITED
     padding: int = 0
     pipeline: int = 1
+    first_key: int = 0
+    rate: int = 0
 
 
 class Store(abc.ABC):
@@ -70,6 +72,7 @@ class NodeOptions:
     shards: int = 100
     min_acks: int | None = 1
     conninfo: str = ""  # of a journal in PostgreSQL, which replaces the replicas
+    libraries: pathlib.Path | None = None  # in place of those of the build
 
 
 class Casty(Store):
@@ -83,6 +86,9 @@ class Casty(Store):
         self.hosts = {address: self.start("host", address) for address in self.seeds}
         for each in self.hosts.values():
             each.ask("ping")
+            mapped = pathlib.Path(f"/proc/{each.popen.pid}/maps").read_text()
+            if options.libraries and f"{options.libraries}/libcasty-cluster" not in mapped:
+                raise RuntimeError(f"{options.libraries} lacks the libraries of this version")
         self.client = self.start("client", *free_addresses(1))
         for each in (*self.hosts.values(), self.client):
             each.ask("open")
@@ -91,8 +97,9 @@ class Casty(Store):
     def start(self, role: str, address: str) -> Process:
         options, name = self.options, f"{role}-{port_of(address)}"
         journal = f"{name}.db" if options.is_on_disk and role == "host" else "memory"
+        launcher = ["env", f"LD_LIBRARY_PATH={options.libraries}"] if options.libraries else []
         return self.servers.start(
-            name, options.build.resolve() / self.PROGRAM, role, address,
+            name, *launcher, options.build.resolve() / self.PROGRAM, role, address,
             f"postgres:{options.conninfo}" if options.conninfo else journal, options.profile,
             options.shards, "-" if options.min_acks is None else options.min_acks,
             options.workers if role == "host" else 1, *self.seeds)
