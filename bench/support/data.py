@@ -103,7 +103,7 @@ def expiry(options: argparse.Namespace, servers: Servers, _names: list[str]) -> 
     """The most memory and files in each half of ten million entries that expire after 1 s."""
     entries = 100 if options.tiny else 250_000
     store = CastyData(servers, NodeOptions(options.build, options.workers, True, shards=SHARDS))
-    found = {}
+    found: dict[str, float] = {}
     for half in (1, 2):
         samples = []
         for part in range(20):

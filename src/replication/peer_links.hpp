@@ -42,7 +42,7 @@ class peer_links {
 
   replicator_context ctx_;
   const stream_context* context_;
-  std::uint64_t cluster_id_ = 0;  // of the links
+  std::uint64_t cluster_id_ = 0;     // of the links
   std::map<member_id, link> links_;  // only to users of the type
   std::uint64_t last_lookup_ = 0;
 };

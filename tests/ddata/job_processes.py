@@ -124,7 +124,7 @@ class Jobs(CliTest):
 
     def check_evidence(self, faults):
         events = events_in(self.files)
-        jobs = collections.defaultdict(set, {name: set(dict(each)) for name, each in events.items()})
+        jobs = collections.defaultdict(set, {key: set(dict(each)) for key, each in events.items()})
         acked, failed = jobs["acked"], jobs["failed"]
         last_attempts = set(dict(sorted(events["reserved"])).items())
         # An enqueue without a result counts once a consumer has seen its job.

@@ -27,13 +27,13 @@
 
 using namespace std::chrono_literals;
 
-enum class Poison : std::uint8_t { throws = 1, hangs = 2, is_undecodable = 3 };
+enum class poison_kind : std::uint8_t { throws = 1, hangs = 2, is_undecodable = 3 };
 
 struct Job {
   std::uint64_t number = 0;
   static inline std::atomic<bool> is_audited = false;  // all jobs can be decoded
 
-  [[nodiscard]] bool has(Poison poison) const {
+  [[nodiscard]] bool has(poison_kind poison) const {
     return number % 1000 == static_cast<std::uint64_t>(poison);
   }
 
@@ -44,7 +44,7 @@ struct Job {
   template <class Archive>
   void load(Archive& archive) {
     archive(number);
-    if (has(Poison::is_undecodable) && !is_audited) {
+    if (has(poison_kind::is_undecodable) && !is_audited) {
       throw std::runtime_error("undecodable job " + std::to_string(number));
     }
   }
@@ -131,10 +131,10 @@ class program {
     const std::uint64_t number = job.value().number;
     note("reserved", number, job.attempt());
     try {
-      if (job.value().has(Poison::throws)) {
+      if (job.value().has(poison_kind::throws)) {
         throw std::runtime_error("poison");
       }
-      if (job.value().has(Poison::hangs) && stops_within(reserve_for + 500ms)) {
+      if (job.value().has(poison_kind::hangs) && stops_within(reserve_for + 500ms)) {
         return;
       }
     } catch (const std::runtime_error&) {

@@ -21,7 +21,7 @@ const record_chunk* chunk_cache::find(std::int64_t stream, std::uint64_t index) 
   return covers ? &found->second : nullptr;
 }
 
-void chunk_cache::add(std::int64_t stream, record_chunk chunk) {
+void chunk_cache::add(std::int64_t stream, record_chunk&& chunk) {
   const key added{stream, chunk.last};
   const std::size_t bytes = cached_bytes(chunk);
   if (chunks_.try_emplace(added, std::move(chunk)).second) {

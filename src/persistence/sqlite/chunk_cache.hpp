@@ -22,7 +22,7 @@ class chunk_cache {
 
   /// The chunk that covers this index, or null. It is valid until the next change.
   [[nodiscard]] const record_chunk* find(std::int64_t stream, std::uint64_t index) const;
-  void add(std::int64_t stream, record_chunk chunk);
+  void add(std::int64_t stream, record_chunk&& chunk);
   /// Removes the chunks whose `last` is in this closed range.
   void remove(std::int64_t stream, std::uint64_t from, std::uint64_t to);
 

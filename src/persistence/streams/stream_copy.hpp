@@ -67,9 +67,9 @@ class stream_copy {
   void drop_empty_slots();
 
   copy_state state_;
-  std::vector<packed_record> slots_;  // by index; empty after compaction
-  std::size_t visible_slots_ = 0;  // the first ones
-  std::size_t empty_slots_ = 0;    // all of them are visible
+  std::vector<packed_record> slots_;                   // by index; empty after compaction
+  std::size_t visible_slots_ = 0;                      // the first ones
+  std::size_t empty_slots_ = 0;                        // all of them are visible
   std::map<std::uint64_t, record_ptr> large_records_;  // by index
   std::vector<stored_type> types_;
   std::vector<entity_index> entities_;
