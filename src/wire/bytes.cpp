@@ -42,7 +42,26 @@ void byte_buffer::grow(std::size_t count) {
 
 std::uint64_t byte_reader::read_long_varint() {
   std::uint64_t number = 0;
-  for (unsigned shift = 0; shift < 64; shift += 7) {
+  unsigned shift = 0;
+  // Up to eight bytes at once. The loop handles the rest, and all errors.
+  if (std::endian::native == std::endian::little && left() >= sizeof(number)) {
+    std::uint64_t word = 0;
+    std::memcpy(&word, next_, sizeof(word));
+    const std::uint64_t ends = ~word & 0x8080808080808080U;
+    word &= ends ^ (ends - 1);
+    word = (word & 0x007F007F007F007FU) | ((word & 0x7F007F007F007F00U) >> 1U);
+    word = (word & 0x00003FFF00003FFFU) | ((word & 0x3FFF00003FFF0000U) >> 2U);
+    word = (word & 0x000000000FFFFFFFU) | ((word & 0x0FFFFFFF00000000U) >> 4U);
+    if (ends == 0) {
+      next_ += sizeof(word);
+      number = word;
+      shift = 56;
+    } else if (const int last = std::countr_zero(ends) / 8; next_[last] != 0) {
+      next_ += last + 1;
+      return word;
+    }
+  }
+  for (; shift < 64; shift += 7) {
     need(1);
     const unsigned char byte = *next_++;
     const std::uint64_t bits = byte & 0x7FU;

@@ -21,7 +21,7 @@ static_assert(!wire::portable_number<long double>);
 static_assert(!wire::portable_number<wchar_t>);
 
 TEST_CASE("wire/bytes: a varint round-trips, in as few bytes as possible") {
-  rc::check([](std::uint64_t number, std::uint8_t shift) {
+  CHECK(rc::check([](std::uint64_t number, std::uint8_t shift) {
     number >>= shift % 64;
     wire::byte_buffer buffer;
     buffer.append_varint(number);
@@ -33,7 +33,26 @@ TEST_CASE("wire/bytes: a varint round-trips, in as few bytes as possible") {
     wire::byte_reader reader(buffer.view());
     RC_ASSERT(reader.read_varint() == number);
     RC_ASSERT(reader.left() == 0U);
-  });
+  }));
+}
+
+TEST_CASE("wire/bytes: the bytes behind a varint change neither its value nor its errors") {
+  for (unsigned shift = 0; shift < 64; ++shift) {
+    for (const std::uint64_t behind : {std::uint64_t{0}, UINT64_MAX}) {
+      const std::uint64_t number = 0xD3A59C7E1B4F6287U >> shift;
+      wire::byte_buffer buffer;
+      buffer.append_varint(number);
+      const std::size_t size = buffer.size();
+      buffer.append_number(behind);
+
+      wire::byte_reader reader(buffer.view());
+      CHECK(reader.read_varint() == number);
+      CHECK(reader.position() == size);
+
+      buffer.overwrite_number(size - 1, std::uint16_t{0x80});  // longer than necessary
+      CHECK_THROWS_AS((void)wire::byte_reader(buffer.view()).read_varint(), casty::error);
+    }
+  }
 }
 
 TEST_CASE("wire/bytes: the largest varint has ten bytes, and a larger number is refused") {

@@ -219,12 +219,12 @@ TEST_CASE("wire/codec: elements with equal keys keep their order") {
 }
 
 TEST_CASE("wire/codec: random values round-trip") {
-  rc::check([](const std::vector<std::string>& texts, const std::map<int, double>& numbers,
-               const std::vector<std::uint64_t>& longs) {
+  CHECK(rc::check([](const std::vector<std::string>& texts, const std::map<int, double>& numbers,
+                     const std::vector<std::uint64_t>& longs) {
     RC_ASSERT(round_trip(texts) == texts);
     RC_ASSERT(round_trip(numbers) == numbers);
     RC_ASSERT(round_trip(longs) == longs);
-  });
+  }));
 }
 
 TEST_CASE("wire/codec: truncated values and extra bytes are refused") {
