@@ -73,6 +73,32 @@ void remote_ping_pong(benchmark::State& state) {
 }
 BENCHMARK(remote_ping_pong)->Apply(bench::nanoseconds)->ArgName("workers")->Arg(1)->Arg(2);
 
+struct Again {};
+struct Busy : casty::protocol<Again> {};
+
+// The child always has a message, and starts on the worker of the wall.
+casty::behavior<Player> wall_beside_busy_actor() {
+  return behaviors::setup<Player>([](casty::actor_context<Player>& ctx) {
+    const auto busy =
+        ctx.spawn(behaviors::receive<Busy>([](casty::actor_context<Busy>& own, Again) {
+          own.self().tell(Again{});
+          return behaviors::same;
+        }));
+    busy.tell(Again{});
+    return wall();
+  });
+}
+
+void reply_beside_busy_actor(benchmark::State& state) {
+  bench::two_nodes nodes(state, &wall_beside_busy_actor);
+  bench::lap match;
+  const auto player = nodes.local.spawn(server(match, nodes.other<Player>()));
+  bench::measure(state, 1, 5'000, [&](std::int64_t hits) {
+    return nodes.local.ask<Serve>(player, hits).within(bench::timeout_max).get();
+  });
+}
+BENCHMARK(reply_beside_busy_actor)->Apply(bench::nanoseconds)->ArgName("workers")->Arg(1)->Arg(2);
+
 // Two programs with one thread each.
 struct bare {
   explicit bare(asio::ip::tcp::socket made) : socket(std::move(made)) {

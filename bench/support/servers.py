@@ -25,7 +25,8 @@ class Process:
     def __init__(self, command: list[object], log: pathlib.Path) -> None:
         self.log = log
         # Variables of the caller could configure a server, or name a proxy.
-        environment = {"XDG_RUNTIME_DIR": str(log.parent)}
+        environment = {"XDG_RUNTIME_DIR": str(log.parent),
+                       "CASTY_BENCH_TLS": os.environ.get("CASTY_BENCH_TLS", "")}
         with log.open("w") as errors:
             self.popen = subprocess.Popen(
                 [str(word) for word in command], cwd=log.parent, env=environment, text=True,
