@@ -232,6 +232,7 @@ unit_tests = {
     'cluster/services/leave_watch.cpp',
     'cluster/services/member_answers.cpp',
     'replication/chosen_options.cpp',
+    'replication/commit_linger.cpp',
     'replication/history.cpp',
     'replication/host_rules.cpp',
     'replication/notes.cpp',

@@ -279,6 +279,10 @@ void replicator::receive(member_id member, store_id store, note&& content) {
   } else if (std::holds_alternative<events_request>(content.body)) {
     serve_events(member, content);
   } else if (context_.is_open() && context_.member_of(store) == member) {
+    if (const auto* const append = std::get_if<append_records>(&content.body);
+        append != nullptr && !append->records.empty()) {
+      linger_.add(member);
+    }
     streams_[content.shard].receive(member, store, std::move(content));
   } else if (context_.store != 0 && early_.size() < early_notes_max) {
     early_.push_back({member, store, std::move(content)});
@@ -397,13 +401,28 @@ void replicator::flush_later() {
       schedule(shard);
     }
   }
-  const bool has_work =
-      is_writing_ ? !context_.out.notes.empty()
-                  : !scheduled_.shards().empty() || !reads_.empty() || !context_.out.empty();
-  if (has_work && !is_flush_due_) {
+  if (is_flush_due_) {
+    return;
+  }
+  if (!context_.out.notes.empty() ||
+      (!is_writing_ && (!scheduled_.shards().empty() || !reads_.empty() ||
+                        (!context_.out.empty() && !lingers())))) {
     is_flush_due_ = true;
     ctx_.self().tell(flush_due{});
   }
+}
+
+// Pages and lookups are read after the write, so they end the wait.
+bool replicator::lingers() {
+  if (!context_.is_durable || !linger_.waits() || !context_.out.pages.empty() ||
+      !context_.out.lookups.empty()) {
+    return false;
+  }
+  if (!std::exchange(has_linger_timer_, true)) {
+    ctx_.timers().once("linger", call_of([](replicator& self) { self.linger_.expire(); }),
+                       commit_linger::timeout);
+  }
+  return true;
 }
 
 void replicator::flush() {
@@ -424,6 +443,12 @@ void replicator::flush() {
   }
   send_pieces();
   send(context_.out.notes);  // first, so that the writes of the peers overlap with this node's
+  if (!context_.out.when_written.marks.empty()) {
+    linger_.add(context_.view->self);
+  }
+  if (reads.empty() && lingers()) {
+    return;
+  }
   write();
   read_for_primaries();
   for (const std::function<void()>& read : reads) {
@@ -458,6 +483,10 @@ void replicator::write() {
     sequel_.proposals.clear();
   };
   is_writing_ = true;
+  linger_.begin_commit(context_.out.write.changes.size());
+  if (std::exchange(has_linger_timer_, false)) {
+    ctx_.timers().cancel("linger");
+  }
   std::swap(sequel_, context_.out.when_written);
   written_list_ = context_.out.write.list;
   // The outbox keeps its capacity, so a write allocates once.

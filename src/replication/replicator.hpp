@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "cluster/services/node_shards.hpp"
+#include "replication/commit_linger.hpp"
 #include "replication/event_reader.hpp"
 #include "replication/list_keeper.hpp"
 #include "replication/peer_links.hpp"
@@ -107,6 +108,8 @@ class replicator final : stream_host {
   /// Call it at the end of each handler.
   void flush_later();
   void flush();
+  /// Whether the next write waits for further records. Starts the timer that ends the wait.
+  [[nodiscard]] bool lingers();
   void send_pieces();
   void write();
   void written(outbox::sequel& sequel);
@@ -142,6 +145,8 @@ class replicator final : stream_host {
 
   bool is_flush_due_ = false;
   bool is_writing_ = false;
+  commit_linger linger_;
+  bool has_linger_timer_ = false;
   outbox::sequel sequel_;  // of that write; it takes turns with the outbox's, so both keep memory
   std::optional<streams::store_list> written_list_;
   shard_set scheduled_;
