@@ -80,6 +80,7 @@ core_sources = postgres_sources + [
   'persistence/streams/page_builders.cpp',
   'persistence/streams/record_codec.cpp',
   'persistence/streams/stream_copy.cpp',
+  'persistence/streams/stream_record.cpp',
   'persistence/write_ahead_log.cpp',
   'runtime/actor/child_cursor.cpp',
   'runtime/actor/context.cpp',

@@ -83,14 +83,14 @@ class workload {
         compacts_(compacts) {}
 
   [[nodiscard]] streams::store_write next(std::int64_t events) {
-    std::vector<std::vector<streams::record_ptr>> by_shard(ends_.size());
+    std::vector<streams::record_list> by_shard(ends_.size());
     const std::vector<std::uint64_t> previous = ends_;
     for (std::int64_t each = 0; each < events; ++each) {
       const std::size_t entity = random_() % sequences_.size();
       const std::size_t shard = entity % ends_.size();
       const std::string name = "account-" + std::to_string(entity);
       const std::uint64_t sequence = ++sequences_[entity];
-      std::vector<streams::record_ptr>& records = by_shard[shard];
+      streams::record_list& records = by_shard[shard];
       records.push_back(support::one_event(++ends_[shard], name, sequence, bytes_));
       if (compacts_ && sequence % 100 == 0) {
         records.push_back(support::share({streams::record_kind::snapshot, ++ends_[shard], sequence,

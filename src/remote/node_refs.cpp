@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/block_allocator.hpp"
 #include "remote/node.hpp"
 #include "remote/opcodes.hpp"
 #include "runtime/messaging/ask.hpp"
@@ -201,8 +202,9 @@ std::shared_ptr<wire::reply_route> node::inbound::read_reply_to(wire::byte_reade
   if (asker != sender_->identity) {
     from.throw_bad("a reply_to of another node than the sender");
   }
-  auto route = std::make_shared<remote_reply_route>(node_, node_.channel_to(asker.address),
-                                                    asker.incarnation, number);
+  auto route = std::allocate_shared<remote_reply_route>(
+      detail::block_allocator<remote_reply_route>(), node_, node_.channel_to(asker.address),
+      asker.incarnation, number);
   if (plan_ != nullptr) [[unlikely]] {
     route->set_plan(*plan_);
   }

@@ -4,11 +4,14 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
+
+#include "core/block_allocator.hpp"
 
 namespace casty::remote {
 
@@ -98,7 +101,9 @@ class pending_table {
     }
   }
 
-  std::map<std::uint64_t, Entry> entries_;
+  std::map<std::uint64_t, Entry, std::less<>,
+           detail::block_allocator<std::pair<const std::uint64_t, Entry>>>
+      entries_;
   std::map<std::string, std::size_t> counts_;  // of the entries, by node
 };
 

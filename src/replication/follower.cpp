@@ -151,7 +151,7 @@ void follower::send(const stream_tail& tail, stream_position confirmed, bool wit
   }
 }
 
-void follower::send_records(std::vector<streams::record_ptr> records, std::uint64_t end,
+void follower::send_records(streams::record_list records, std::uint64_t end,
                             stream_position confirmed) {
   append_records append{std::exchange(sent_, end), end, confirmed, std::move(records)};
   sent_confirmed_ = confirmed;

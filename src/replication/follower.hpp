@@ -82,8 +82,7 @@ class follower {
   void note_pace();
   void request_page();
   void return_pages(std::size_t count) noexcept;
-  void send_records(std::vector<streams::record_ptr> records, std::uint64_t end,
-                    stream_position confirmed);
+  void send_records(streams::record_list records, std::uint64_t end, stream_position confirmed);
 
   stream_context* context_;
   shard_epoch stream_;

@@ -170,7 +170,7 @@ streams::record_ptr local_copy::begin_epoch(std::uint64_t epoch) {
       streams::stream_record{.kind = record_kind::epoch, .index = state_.end + 1, .number = epoch});
 }
 
-void local_copy::store(std::vector<streams::record_ptr> records, std::uint64_t end) {
+void local_copy::store(streams::record_list records, std::uint64_t end) {
   if (end == state_.end && has_stored_confirmation()) {
     return;
   }

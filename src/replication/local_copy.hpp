@@ -58,7 +58,7 @@ class local_copy {
     return stored_confirmed_ == state_.confirmed;
   }
   /// Appends the records up to `end`, and writes the confirmed position.
-  void store(std::vector<streams::record_ptr> records, std::uint64_t end);
+  void store(streams::record_list records, std::uint64_t end);
 
  private:
   void begin(member_id owner, const copy_state& primary);

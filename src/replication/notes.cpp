@@ -67,8 +67,8 @@ class field_writer {
                             .entity = placed.entity,
                             .values = {placed.event}});
   }
-  template <class Value>
-  void write(const std::vector<Value>& values) {
+  template <class Value, class Allocator>
+  void write(const std::vector<Value, Allocator>& values) {
     to_->append_varint(values.size());
     for (const Value& each : values) {
       write(each);
@@ -121,8 +121,8 @@ class field_reader {
       events.push_back({record->index, record->entity, record->number + 1, record->values.front()});
     }
   }
-  template <class Value>
-  void read(std::vector<Value>& values) {
+  template <class Value, class Allocator>
+  void read(std::vector<Value, Allocator>& values) {
     for (std::size_t left = from_->read_count(); left != 0; --left) {
       read(values.emplace_back());
     }

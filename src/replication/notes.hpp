@@ -30,7 +30,7 @@ struct append_records {
   std::uint64_t previous = 0;
   std::uint64_t end = 0;
   stream_position confirmed = {};
-  std::vector<streams::record_ptr> records = {};
+  streams::record_list records = {};
 };
 struct erase_copy {
   copy_state primary = {};

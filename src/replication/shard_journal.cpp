@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "casty/persistence/detail/spare_records.hpp"
 #include "persistence/numbers.hpp"
 #include "replication/replicator.hpp"
 
@@ -91,8 +92,10 @@ class journal_of_shard final : public event_journal {
                                       std::to_string(streams::record_bytes_max)});
       return;
     }
-    replicator_.tell(write_request{
-        {shard_, epoch}, std::make_shared<stream_record>(std::move(record)), std::move(done)});
+    std::shared_ptr<stream_record> shared = streams::reused_record();
+    detail::recycle_records(shared->values);  // for the next command
+    *shared = std::move(record);
+    replicator_.tell(write_request{{shard_, epoch}, std::move(shared), std::move(done)});
   }
 
   replicator_ref replicator_;

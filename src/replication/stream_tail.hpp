@@ -45,7 +45,7 @@ class stream_tail {
       bytes_ -= streams::bytes_of(*records_.front());
     }
   }
-  [[nodiscard]] std::vector<streams::record_ptr> records_above(std::uint64_t index) const {
+  [[nodiscard]] streams::record_list records_above(std::uint64_t index) const {
     auto first = records_.end();  // usually only the last record is new
     while (first != records_.begin() && (*std::prev(first))->index > index) {
       --first;

@@ -112,8 +112,9 @@ class stream_client {
 }
 
 /// Appends records behind `previous`, and confirms all of them.
-[[nodiscard]] inline streams::stream_change confirmed_append(
-    std::uint32_t shard, std::uint64_t previous, std::vector<streams::record_ptr> records) {
+[[nodiscard]] inline streams::stream_change confirmed_append(std::uint32_t shard,
+                                                             std::uint64_t previous,
+                                                             streams::record_list records) {
   const std::uint64_t end = records.back()->index;
   return {streams::change_kind::append, shard, previous, end, std::move(records), {1, end}};
 }

@@ -30,7 +30,7 @@ inline void check_description(const stream_client& client, const store_model& mo
 
 inline void check_read(const stream_client& client, std::uint32_t shard, const copy_model& copy,
                        std::uint64_t previous, std::size_t bytes_max) {
-  std::vector<streams::record_ptr> expected;
+  streams::record_list expected;
   std::size_t bytes = 0;
   bool is_last = true;
   for (const auto& record : copy_view(copy).records) {

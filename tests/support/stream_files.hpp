@@ -58,7 +58,7 @@ struct stream_files {
                                                          std::uint64_t previous,
                                                          std::uint64_t count = 1,
                                                          std::size_t bytes = 8) {
-  std::vector<streams::record_ptr> records;
+  streams::record_list records;
   for (std::uint64_t index = previous + 1; index <= previous + count; ++index) {
     records.push_back(one_event(index, "alice", index, bytes));
   }
@@ -70,7 +70,7 @@ struct stream_files {
                                                            std::uint64_t previous,
                                                            std::uint64_t count,
                                                            std::uint64_t entities = 100) {
-  std::vector<streams::record_ptr> records;
+  streams::record_list records;
   for (std::uint64_t at = previous; at < previous + count; ++at) {
     records.push_back(one_event(at + 1, std::to_string(at % entities), at / entities + 1));
   }

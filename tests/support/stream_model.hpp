@@ -22,7 +22,7 @@ namespace support {
          std::to_string(std::hash<std::string>()(bytes) % 100'000) + " ";
 }
 
-[[nodiscard]] inline std::string text_of(const std::vector<streams::record_ptr>& records) {
+[[nodiscard]] inline std::string text_of(const streams::record_list& records) {
   std::string text;
   for (const streams::record_ptr& record : records) {
     text += std::to_string(record->index) + ": kind " +
@@ -37,7 +37,7 @@ namespace support {
 }
 
 struct copy_model {
-  std::vector<streams::record_ptr> history;  // without compaction
+  streams::record_list history;  // without compaction
   std::uint64_t end = 0;
   streams::stream_position confirmed;
 
@@ -86,7 +86,7 @@ struct copy_view {
   }
 
   std::map<std::string, entity> entities;
-  std::vector<streams::record_ptr> records;
+  streams::record_list records;
   std::vector<casty::positioned_event> events;
 
  private:
@@ -224,7 +224,7 @@ class random_changes {
       made.kind = streams::change_kind::truncate;
       made.end = copy.visible_end() + below(copy.end - copy.visible_end() + 1);
     } else {
-      std::vector<streams::record_ptr> history = copy.history;
+      streams::record_list history = copy.history;
       for (std::uint64_t left = below(6); left != 0; --left) {
         made.end += below(12) == 0 ? below(5) : 0;
         made.records.push_back(record(history, made.end));
@@ -238,7 +238,7 @@ class random_changes {
     return made;
   }
 
-  [[nodiscard]] streams::record_ptr record(const std::vector<streams::record_ptr>& history,
+  [[nodiscard]] streams::record_ptr record(const streams::record_list& history,
                                            std::uint64_t previous) {
     using enum streams::record_kind;
     streams::stream_record made{.index = previous + 1, .entity = entity()};

@@ -99,7 +99,8 @@ const journal& entity_base::store() const noexcept {
 }
 
 journal_writer entity_base::writer() const {
-  return {token_->group, token_->epoch.load(std::memory_order_relaxed), token_->may_move};
+  return {stream_ != nullptr ? std::string() : token_->group,  // a stream has only one group
+          token_->epoch.load(std::memory_order_relaxed), token_->may_move};
 }
 
 // The epoch of a running entity is raised if another cluster may have written to its journal.

@@ -26,7 +26,7 @@ std::span<const streams::record_ptr> unwritten_records(const open_copy& copy) {
   return std::span(copy.inbox).subspan(copy.written_records);
 }
 
-std::size_t records_up_to(const std::vector<streams::record_ptr>& records, std::uint64_t index) {
+std::size_t records_up_to(const streams::record_list& records, std::uint64_t index) {
   const auto later = std::ranges::partition_point(
       records, [index](const streams::record_ptr& each) { return each->index <= index; });
   return static_cast<std::size_t>(later - records.begin());
@@ -310,7 +310,7 @@ void stream_tables::move(open_copy& copy, indexing mode) {
   copy.stored.next_inbox_row = inbox_.next_row();
   catalog_.replace(copy.stream, copy.stored);
   copy.chunks_end = copy.written_end = copy.stored.state.end;
-  copy.inbox = std::vector<streams::record_ptr>();
+  copy.inbox = streams::record_list();
   copy.inbox_weight = copy.written_records = 0;
   copy.oldest_row = 0;
   copy.is_changed = false;

@@ -35,7 +35,7 @@ class stream_tables {
     std::uint64_t chunks_end = 0;
     index_lag lag = {};  // covers the chunks behind `stored.indexed`
 
-    std::vector<streams::record_ptr> inbox = {};  // the records behind `chunks_end`
+    streams::record_list inbox = {};  // the records behind `chunks_end`
     std::size_t inbox_weight = 0;
     std::int64_t oldest_row = 0;  // in the table of the inbox; 0: none
 

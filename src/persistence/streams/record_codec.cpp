@@ -76,7 +76,7 @@ void record_encoder::append_type(wire::byte_buffer& to, const stored_type& type)
 }
 
 record_ptr record_decoder::read(wire::byte_reader& from) {
-  auto record = std::make_shared<stream_record>();
+  auto record = reused_record();
   const std::uint64_t kind = from.read_varint();
   if (kind > static_cast<std::uint64_t>(record_kind::deletion)) {
     from.throw_bad("an unknown kind of record");
@@ -86,9 +86,18 @@ record_ptr record_decoder::read(wire::byte_reader& from) {
   record->number = from.read_varint();
   record->keep = read_small_number(from);
   read_sized(from, record->entity);
-  for (std::size_t left = from.read_count(); left != 0; --left) {
-    record->values.push_back({read_type(from), {}});
-    read_sized(from, record->values.back().bytes);
+  std::vector<stored_value>& values = record->values;
+  const std::size_t count = from.read_count();
+  while (values.size() > count) {
+    values.pop_back();
+  }
+  for (std::size_t at = 0; at < count; ++at) {
+    const stored_type type = read_type(from);
+    if (at == values.size()) {
+      values.push_back({type, {}});
+    }
+    values[at].type = type;
+    read_sized(from, values[at].bytes);
   }
   if (!is_possible(*record)) {
     from.throw_bad("a record whose numbers do not fit its kind");

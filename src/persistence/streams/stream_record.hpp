@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "casty/persistence/journal.hpp"
+#include "core/block_allocator.hpp"
 
 namespace casty::streams {
 
@@ -45,6 +46,13 @@ struct stream_record {
 };
 /// Stores, messages and the primary share a record.
 using record_ptr = std::shared_ptr<const stream_record>;
+using record_list = std::vector<record_ptr, detail::block_allocator<record_ptr>>;
+
+/// Returns a record that may have the content, and so the memory, of a small one that has ended.
+/// The caller sets all fields.
+///
+/// @thread  Any.
+[[nodiscard]] std::shared_ptr<stream_record> reused_record();
 
 /// The limit of `bytes_of` for one record.
 inline constexpr std::size_t record_bytes_max = std::size_t{8} << 20U;

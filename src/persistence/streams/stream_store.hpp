@@ -33,7 +33,7 @@ struct stream_change {
   std::uint64_t end = 0;
   /// In ascending order. There are gaps where the primary has compacted its stream. An append
   /// without records, with `previous` equal to `end`, only sets `confirmed`.
-  std::vector<record_ptr> records = {};
+  record_list records = {};
   /// Of the copy after the change. It never falls below a record that the copy has confirmed.
   stream_position confirmed = {};
   std::uint64_t history = 0;  // the last three kinds use only this field, and `shard`
@@ -54,7 +54,7 @@ struct store_description {
 
 struct stream_page {
   journal_status status = {};
-  std::vector<record_ptr> records = {};
+  record_list records = {};
   /// The page has all records up to this index that the copy still has.
   std::uint64_t end = 0;
   bool is_last = false;  // `end` is the end of the copy

@@ -21,7 +21,7 @@ struct file_to_check : stream_files {
     const casty::journal opened = journal(tiny_limits);
     const stream_client client(system, opened);
     REQUIRE(client.describe().id == 7);
-    std::vector<streams::record_ptr> records;
+    streams::record_list records;
     for (std::uint64_t at = 1; at <= 2500; ++at) {
       const std::string name = std::string("'\0\xff", 3) + std::to_string(at);
       opened->persist(name, 0, {casty::stored_value::of(1)}, casty::ignored);

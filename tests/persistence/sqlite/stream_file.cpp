@@ -190,7 +190,7 @@ struct filled_file : stream_files {
     {
       const stream_client client = described(tiny_limits);
       for (std::uint32_t shard = 0; shard < 2; ++shard) {
-        std::vector<streams::record_ptr> records;
+        streams::record_list records;
         for (std::uint64_t at = 0; at < 21; ++at) {
           const char* const entity = at % 3 == 0 ? "alice" : at % 3 == 1 ? "bob" : "carol";
           records.push_back(one_event(at + 1, entity, at / 3 + 1, 40));

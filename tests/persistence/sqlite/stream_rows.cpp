@@ -27,7 +27,7 @@ std::vector<streams::store_write> golden_writes() {
   const auto value = [&type](std::uint64_t number) {
     return casty::stored_value{type, {static_cast<std::byte>(number)}};
   };
-  std::vector<streams::record_ptr> records = {share({epoch, 1, 812})};
+  streams::record_list records = {share({epoch, 1, 812})};
   for (std::uint64_t at = 0; at < 10; ++at) {
     records.push_back(share({events,
                              3 + 2 * at,

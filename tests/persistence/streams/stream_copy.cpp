@@ -17,7 +17,7 @@ namespace {
 using namespace support;
 
 TEST_CASE("persistence/streams/stream_copy: records of each size stay intact, also in a copy") {
-  std::vector<streams::record_ptr> records;
+  streams::record_list records;
   for (std::uint64_t index = 1; index < 4200; index += index < 200 || index > 4000 ? 1 : 100) {
     records.push_back(one_event(index, "", index, index - 1));
   }
