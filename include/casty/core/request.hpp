@@ -182,9 +182,15 @@ template <class Message, class Protocol>
 inline constexpr bool asks_no_request = accepts<Protocol, Message> && !can_ask<Message, Protocol>;
 template <class Make>
 inline constexpr bool takes_reply = std::is_invocable_v<Make&, any_reply>;
-// clang explains this in fewer lines than a constraint.
+// clang explains these in fewer lines than constraints.
 template <class Make>
 using if_takes_reply = std::enable_if_t<takes_reply<Make>, int>;
+template <class Message, class Protocol>
+using if_can_ask = std::enable_if_t<can_ask<Message, Protocol>, int>;
+template <class Message, class Protocol>
+using if_no_request = std::enable_if_t<asks_no_request<Message, Protocol>, int>;
+template <class Message, class Protocol>
+using if_foreign = std::enable_if_t<!accepts<Protocol, Message>, int>;
 
 // The reply type of a refused ask. It converts to any type, so that the user gets one error about
 // the ask, and not another one about the use of the reply.

@@ -225,8 +225,8 @@ class actor_context {
   /// `ref` is an `actor_ref` or an `entity_ref`.
   ///
   /// @returns  The pending reply, to be awaited or piped.
-  template <class Message, template <class> class Ref, class Other, class... Fields>
-    requires detail::can_ask<Message, Other>
+  template <class Message, template <class> class Ref, class Other, class... Fields,
+            detail::if_can_ask<Message, Other> = 0>
   auto ask(const Ref<Other>& ref, Fields&&... fields) {
     return detail::ask_with_fields<pending, Message>(actor_, ref, std::forward<Fields>(fields)...);
   }
@@ -247,11 +247,10 @@ class actor_context {
     return ref.template ask_with_lambda_from<pending>(actor_, make);
   }
   template <class MessageNeedsExactlyOneReplyTo, template <class> class Ref, class Other,
-            class... Fields>
-    requires detail::asks_no_request<MessageNeedsExactlyOneReplyTo, Other>
+            class... Fields, detail::if_no_request<MessageNeedsExactlyOneReplyTo, Other> = 0>
   pending<detail::no_reply_type> ask(const Ref<Other>& ref, Fields&&...) = delete;
-  template <class RequestNotInProtocol, template <class> class Ref, class Other, class... Fields>
-    requires(!accepts<Other, RequestNotInProtocol>)
+  template <class RequestNotInProtocol, template <class> class Ref, class Other, class... Fields,
+            detail::if_foreign<RequestNotInProtocol, Other> = 0>
   detail::refused<pending, RequestNotInProtocol> ask(const Ref<Other>& ref, Fields&&...) = delete;
 
   /// Starts an operation that ends with a callback, and returns its result like the reply to an

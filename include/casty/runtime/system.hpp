@@ -104,8 +104,8 @@ class actor_system {
   /// Sends a request to `ref`, and returns the pending reply. The request is a `Message`,
   /// constructed from `fields` and from a `reply_to`, which is inserted at its position.
   /// `ref` is an `actor_ref` or an `entity_ref`.
-  template <class Message, template <class> class Ref, class Protocol, class... Fields>
-    requires detail::can_ask<Message, Protocol>
+  template <class Message, template <class> class Ref, class Protocol, class... Fields,
+            detail::if_can_ask<Message, Protocol> = 0>
   auto ask(const Ref<Protocol>& ref, Fields&&... fields) {
     return detail::ask_with_fields<future, Message>(services_, ref,
                                                     std::forward<Fields>(fields)...);
@@ -127,11 +127,10 @@ class actor_system {
     return ref.template ask_with_lambda_from<future>(services_, make);
   }
   template <class MessageNeedsExactlyOneReplyTo, template <class> class Ref, class Protocol,
-            class... Fields>
-    requires detail::asks_no_request<MessageNeedsExactlyOneReplyTo, Protocol>
+            class... Fields, detail::if_no_request<MessageNeedsExactlyOneReplyTo, Protocol> = 0>
   future<detail::no_reply_type> ask(const Ref<Protocol>& ref, Fields&&...) = delete;
-  template <class RequestNotInProtocol, template <class> class Ref, class Protocol, class... Fields>
-    requires(!accepts<Protocol, RequestNotInProtocol>)
+  template <class RequestNotInProtocol, template <class> class Ref, class Protocol, class... Fields,
+            detail::if_foreign<RequestNotInProtocol, Protocol> = 0>
   detail::refused<future, RequestNotInProtocol> ask(const Ref<Protocol>& ref, Fields&&...) = delete;
 
   /// Sends `message` to `to` after `delay`. Replaces an earlier `schedule` or `tick` with the same
