@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "casty/core/detail/block.hpp"
 #include "casty/core/reply_to.hpp"
 #include "casty/wire/bytes.hpp"
 #include "casty/wire/detail/spelling.hpp"
@@ -23,6 +24,12 @@ struct protocol_descriptor;
 /// A local ask that waits for a serialized reply. Destroying it fails the ask.
 class pending_reply {
  public:
+  static void* operator new(std::size_t bytes) {
+    return casty::detail::allocate_block(static_cast<std::uint32_t>(bytes));
+  }
+  static void operator delete(void* block, std::size_t bytes) noexcept {
+    casty::detail::free_block(block, static_cast<std::uint32_t>(bytes));
+  }
   virtual ~pending_reply() = default;
   /// @throws  `casty::error` with corrupt.
   virtual void take(byte_view bytes, ref_resolver& refs) = 0;
