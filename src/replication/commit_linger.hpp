@@ -22,8 +22,15 @@ class commit_linger {
  public:
   static constexpr duration timeout = duration::milliseconds(1);
 
-  /// The next commit has records of this member.
-  void add(cluster::member_id source) noexcept { sources_ |= std::uint64_t{1} << (source % 64); }
+  /// The next commit has further changes with records of this member.
+  void add(cluster::member_id source, std::size_t changes) noexcept {
+    if (changes != 0) {
+      const std::size_t place = source % changes_.size();
+      changes_[place] += changes;
+      sources_ |= std::uint64_t{1} << place;
+      busy_ |= changes_[place] >= changes_min / 2 ? std::uint64_t{1} << place : 0;
+    }
+  }
   /// The next commit waits no longer.
   void expire() noexcept { has_expired_ = true; }
 
@@ -34,7 +41,9 @@ class commit_linger {
   }
 
   void begin_commit(std::size_t changes) noexcept {
-    earlier_[1] = std::exchange(earlier_[0], std::exchange(sources_, 0));
+    earlier_[1] = std::exchange(earlier_[0], std::exchange(busy_, 0));
+    sources_ = 0;
+    changes_ = {};
     load_ += std::min(changes, 4 * changes_min) - (load_ / window);
     has_expired_ = false;
   }
@@ -45,8 +54,11 @@ class commit_linger {
   static constexpr std::size_t window = 16;  // commits
   static constexpr int sources_max = 4;      // in a large cluster, some primary is always missing
 
-  std::uint64_t sources_ = 0;  // a bit for each member; members may share one
-  std::array<std::uint64_t, 2> earlier_ = {};
+  // Each member has a place in these three, which members may share.
+  std::array<std::size_t, 64> changes_ = {};
+  std::uint64_t sources_ = 0;
+  std::uint64_t busy_ = 0;  // a primary with few changes may have no further ones for long
+  std::array<std::uint64_t, 2> earlier_ = {};  // `busy_` of the last commits
   std::size_t load_ = 0;  // a moving sum of the changes
   bool has_expired_ = false;
 };

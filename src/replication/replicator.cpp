@@ -281,7 +281,7 @@ void replicator::receive(member_id member, store_id store, note&& content) {
   } else if (context_.is_open() && context_.member_of(store) == member) {
     if (const auto* const append = std::get_if<append_records>(&content.body);
         append != nullptr && !append->records.empty()) {
-      linger_.add(member);
+      linger_.add(member, 1);
     }
     streams_[content.shard].receive(member, store, std::move(content));
   } else if (context_.store != 0 && early_.size() < early_notes_max) {
@@ -434,7 +434,9 @@ void replicator::flush() {
   }
   // A read that begins during this flush needs the write of the next one.
   const std::vector<std::function<void()>> reads = std::exchange(reads_, {});
+  const std::size_t earlier_marks = context_.out.when_written.marks.size();
   scheduled_.drain([this](std::uint32_t shard) { streams_[shard].flush(); });
+  linger_.add(context_.view->self, context_.out.when_written.marks.size() - earlier_marks);
   if (context_.has_new_histories) {
     review_histories();
   }
@@ -443,9 +445,6 @@ void replicator::flush() {
   }
   send_pieces();
   send(context_.out.notes);  // first, so that the writes of the peers overlap with this node's
-  if (!context_.out.when_written.marks.empty()) {
-    linger_.add(context_.view->self);
-  }
   if (reads.empty() && lingers()) {
     return;
   }

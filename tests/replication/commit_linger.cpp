@@ -12,7 +12,7 @@ commit_linger after_commits(unsigned primaries, std::size_t changes) {
   commit_linger linger;
   for (int commit = 0; commit < 50; ++commit) {
     for (unsigned member = 1; member <= primaries; ++member) {
-      linger.add(member);
+      linger.add(member, 4);
     }
     linger.begin_commit(changes);
   }
@@ -21,8 +21,8 @@ commit_linger after_commits(unsigned primaries, std::size_t changes) {
 
 unsigned primaries_of_next_commit(commit_linger linger) {
   unsigned count = 1;
-  for (linger.add(count); linger.waits();) {
-    linger.add(++count);
+  for (linger.add(count, 1); linger.waits();) {
+    linger.add(++count, 1);
   }
   return count;
 }
@@ -39,12 +39,22 @@ TEST_CASE("replication/commit_linger: a silent primary delays two commits, until
   commit_linger linger = after_commits(2, 30);
 
   for (const bool waits : {true, true, false}) {
-    linger.add(1);
+    linger.add(1, 30);
     CHECK(linger.waits() == waits);
     linger.expire();
     CHECK_FALSE(linger.waits());
     linger.begin_commit(30);
   }
+}
+
+TEST_CASE("replication/commit_linger: a primary that rarely writes delays no commit") {
+  commit_linger linger = after_commits(1, 30);
+  linger.add(1, 30);
+  linger.add(2, 3);
+
+  linger.begin_commit(33);
+
+  CHECK(primaries_of_next_commit(linger) == 1);
 }
 
 }  // namespace
