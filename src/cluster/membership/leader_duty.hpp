@@ -32,7 +32,8 @@ class leader_duty {
   /// False while the cluster does not use the feature. Then the core calls no other function but
   /// `begin_term`, and a leaving member does not wait until all members know its last change.
   [[nodiscard]] virtual bool is_used(const cluster_state& state) const = 0;
-  /// False while a leaving member has something to hand off. It leaves after 10 s in any case.
+  /// False while a leaving member has something to hand off. It leaves after 10 s, unless
+  /// `delay_leaving` extends that time.
   [[nodiscard]] virtual bool may_leave(const cluster_state& state, member_id self) const = 0;
 
   // On the leader: after each change of the state, and several times between two heartbeats.

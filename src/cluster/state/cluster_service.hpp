@@ -67,7 +67,7 @@ class service_host {
   /// @param on_result  Called once, after `state_changed` has shown the effect, unless this
   ///                   incarnation ends before. The result is `none` until the node has joined.
   virtual void propose(const change& wanted, result_handler on_result) = 0;
-  /// Publishes a gossip record of this node, also in later clusters. Nothing deletes it.
+  /// Publishes a gossip record of this node, also in later clusters. `std::nullopt` deletes it.
   virtual void write_record(const std::string& key, std::optional<std::string> value) = 0;
   /// Asks all members for a sign of life. The result is `applied` if more than half of them reply
   /// in time, or half of them with the leader.
