@@ -278,7 +278,8 @@ Other nodes take over the copies and shards of all replicated types from the nod
 command prints the progress, and returns when the node can stop without a loss of copies.
 It has no time limit, and the drain continues if the command is interrupted.
 
-The node gets no copies until it restarts, or until `casty cluster drain --cancel`.
+The node gets no copies until `casty cluster drain --cancel`, or until it restarts after
+the drain has finished.
 
 example:
   casty cluster drain --node 10.0.0.3:25520

@@ -53,8 +53,7 @@ class [[nodiscard]] held_lock {
 /// See `distributed_data` for the errors of operations. A wait also fails with:
 ///
 /// - timeout after its `timeout`. The waiter then never gets the permit. The shard decides that; if
-/// it does not
-///   reply, the wait ends 1 s later.
+///   it does not reply, the wait ends 1 s later.
 /// - unavailable if this node was removed from the cluster, or the shard was lost
 /// - bad_argument if others hold or await the semaphore with another number of permits
 ///

@@ -32,7 +32,8 @@ struct sqlite_options {
 ///
 /// @throws  `casty::error` with unavailable if another process has opened the file, or if it cannot
 ///          be read or written. With corrupt if the file is damaged, or is not a journal of casty.
-///          Each error names the path. `std::system_error` if a thread cannot be created.
+///          A file above 4 MiB is checked in the background, so a later operation may report its
+///          damage. Each error names the path. `std::system_error` if a thread cannot be created.
 [[nodiscard]] journal sqlite_journal(const std::string& path, const sqlite_options& options = {});
 
 /// Copies an open SQLite journal to a new file at `path`, while actors go on writing. The copy has
