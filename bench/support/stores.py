@@ -73,6 +73,7 @@ class NodeOptions:
     min_acks: int | None = 1
     conninfo: str = ""  # of a journal in PostgreSQL, which replaces the replicas
     libraries: pathlib.Path | None = None  # in place of those of the build
+    profiler: tuple[str, ...] = ()  # a command that runs each node
 
 
 class Casty(Store):
@@ -99,7 +100,8 @@ class Casty(Store):
         journal = f"{name}.db" if options.is_on_disk and role == "host" else "memory"
         launcher = ["env", f"LD_LIBRARY_PATH={options.libraries}"] if options.libraries else []
         return self.servers.start(
-            name, *launcher, options.build.resolve() / self.PROGRAM, role, address,
+            name, *launcher, *options.profiler, options.build.resolve() / self.PROGRAM,
+            role, address,
             f"postgres:{options.conninfo}" if options.conninfo else journal, options.profile,
             options.shards, "-" if options.min_acks is None else options.min_acks,
             options.workers if role == "host" else 1, *self.seeds)
