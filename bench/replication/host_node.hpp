@@ -27,7 +27,7 @@
 #include "casty/persistence/postgres_journal.hpp"
 #include "casty/persistence/sqlite_journal.hpp"
 #include "cluster/services/node_shards.hpp"
-#include "support/certificates.hpp"
+#include "support/chosen_tls.hpp"
 
 namespace bench {
 
@@ -101,7 +101,7 @@ class host_node {
     return {.name = "bench",
             .host = address().substr(0, colon),
             .port = static_cast<std::uint16_t>(number(address().substr(colon + 1))),
-            .tls = certificates(),
+            .tls = chosen_tls(),
             .seed_nodes = {words_.begin() + 7, words_.end()},
             .roles = {words_[0]},
             .required_quorum = static_cast<std::uint32_t>(words_.size() - 7),

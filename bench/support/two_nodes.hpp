@@ -7,7 +7,7 @@
 #include <string>
 
 #include "casty/cluster.hpp"
-#include "support/certificates.hpp"
+#include "support/chosen_tls.hpp"
 #include "support/meter.hpp"
 #include "support/other_process.hpp"
 
@@ -21,7 +21,7 @@ inline constexpr std::size_t frame_bytes = 42;
   casty::cluster_options options;
   options.name = "bench";
   options.secret = "sesame";
-  options.tls = certificates();
+  options.tls = chosen_tls();
   options.workers = static_cast<unsigned>(state.range(0));
   options.log = casty::log_level::warning;
   return options;

@@ -11,7 +11,7 @@
 namespace bench {
 
 /// Those in the folder `$CASTY_BENCH_TLS`, or none.
-[[nodiscard]] inline std::optional<casty::tls_files> certificates() {
+[[nodiscard]] inline std::optional<casty::tls_files> chosen_tls() {
   // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
   const char* const named = std::getenv("CASTY_BENCH_TLS");
   const std::string folder = named == nullptr ? "" : named;
