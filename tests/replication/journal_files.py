@@ -10,6 +10,7 @@ import contextlib
 import itertools
 import json
 import pathlib
+import re
 import shutil
 import sqlite3
 import subprocess
@@ -269,13 +270,15 @@ class Files(CliTest):
         cluster.kill(node)
         cluster.replace_file(node, other.save_file(other.nodes[0]))
         cluster.start(node)
-        cluster.wait_for_log(node, "has confirmed events that the cluster lacks")
-        cluster.wait_for_writes()
+        cluster.wait_for_log(node, "two histories, and both are kept")
+        cluster.settle()
 
         self.assertEqual(cluster.check() & foreign, set())
-        cluster.kill(*cluster.nodes)
-        other.restore(cluster.save_file(node))
-        other.check(foreign)
+        log = cluster.path(node, "log").read_text()
+        history = re.search(r"has set aside the history (\d+)", log)[1]
+        self.assert_done(self.casty("recover", "lists", "--keep", history, "--yes", "--node", node))
+        cluster.settle()
+        cluster.check(foreign)
 
 
 class Commands(CliTest):
