@@ -28,7 +28,7 @@ HANA = "boost/hana/type.hpp"
 def include_flags(build):
     """The include flags with which the library is compiled."""
     for entry in json.loads((build / "compile_commands.json").read_text()):
-        if entry["file"].endswith(("core/version.cpp", "core_core.cpp")):
+        if entry["file"].endswith(("core/version.cpp", "src/runtime.cc")):
             folder = entry["directory"]
             words = iter(shlex.split(entry["command"]))
             for word in words:
