@@ -59,7 +59,7 @@ class commit_linger {
   std::uint64_t sources_ = 0;
   std::uint64_t busy_ = 0;  // a primary with few changes may have no further ones for long
   std::array<std::uint64_t, 2> earlier_ = {};  // `busy_` of the last commits
-  std::size_t load_ = 0;  // a moving sum of the changes
+  std::size_t load_ = 0;                       // a moving sum of the changes
   bool has_expired_ = false;
 };
 

@@ -6,6 +6,7 @@
 #include <functional>
 
 #include "casty/core/detail/envelope.hpp"
+#include "casty/core/duration.hpp"
 
 namespace casty {
 
