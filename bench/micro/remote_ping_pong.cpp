@@ -63,14 +63,16 @@ casty::behavior<Server> server(bench::lap& match, casty::actor_ref<Player> other
       });
 }
 
-void remote_ping_pong(benchmark::State& state) {
-  bench::two_nodes nodes(state, &wall);
+void play(benchmark::State& state, casty::behavior<Player> (*opponent)(), std::int64_t count) {
+  bench::two_nodes nodes(state, opponent);
   bench::lap match;
   const auto player = nodes.local.spawn(server(match, nodes.other<Player>()));
-  bench::measure(state, 1, 100'000, [&](std::int64_t hits) {
+  bench::measure(state, 1, count, [&](std::int64_t hits) {
     return nodes.local.ask<Serve>(player, hits).within(bench::timeout_max).get();
   });
 }
+
+void remote_ping_pong(benchmark::State& state) { play(state, &wall, 100'000); }
 BENCHMARK(remote_ping_pong)->Apply(bench::nanoseconds)->ArgName("workers")->Arg(1)->Arg(2);
 
 struct Again {};
@@ -90,12 +92,7 @@ casty::behavior<Player> wall_beside_busy_actor() {
 }
 
 void reply_beside_busy_actor(benchmark::State& state) {
-  bench::two_nodes nodes(state, &wall_beside_busy_actor);
-  bench::lap match;
-  const auto player = nodes.local.spawn(server(match, nodes.other<Player>()));
-  bench::measure(state, 1, 5'000, [&](std::int64_t hits) {
-    return nodes.local.ask<Serve>(player, hits).within(bench::timeout_max).get();
-  });
+  play(state, &wall_beside_busy_actor, 5'000);
 }
 BENCHMARK(reply_beside_busy_actor)->Apply(bench::nanoseconds)->ArgName("workers")->Arg(1)->Arg(2);
 
