@@ -115,6 +115,7 @@ if libcrypto.found() and libssl.found()
     'casty/remote/events.hpp',
     'casty/remote/detail/remote_node.hpp',
     'casty/remote/detail/message_codec.hpp',
+    'casty/cluster/archive.hpp',
     'casty/cluster/broadcast.hpp',
     'casty/cluster/detail/member_change.hpp',
     'casty/cluster/detail/shard_directory.hpp',

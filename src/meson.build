@@ -60,6 +60,7 @@ core_sources = postgres_sources + [
   'persistence/sqlite/database.cpp',
   'persistence/sqlite/file_backup.cpp',
   'persistence/sqlite/file_check.cpp',
+  'persistence/sqlite/file_contents.cpp',
   'persistence/sqlite/file_journal.cpp',
   'persistence/sqlite/file_lock.cpp',
   'persistence/sqlite/index_lag.cpp',
@@ -71,6 +72,7 @@ core_sources = postgres_sources + [
   'persistence/sqlite/stream_inbox.cpp',
   'persistence/sqlite/stream_rows.cpp',
   'persistence/sqlite/stream_tables.cpp',
+  'persistence/sqlite/unfinished_file.cpp',
   'persistence/sqlite_backup.cpp',
   'persistence/sqlite_journal.cpp',
   'persistence/streams/change_rules.cpp',
@@ -338,9 +340,6 @@ if libcrypto.found() and libssl.found()
     'sharding/entity_places.cpp',
     'sharding/failed_entities.cpp',
     'sharding/hand_off.cpp',
-    'sharding/journal_claims.cpp',
-    'sharding/journal_gate.cpp',
-    'sharding/journal_keeper.cpp',
     'sharding/list_dealer.cpp',
     'sharding/shard.cpp',
     'sharding/shard_count.cpp',
@@ -354,6 +353,17 @@ if libcrypto.found() and libssl.found()
     'sharding/shard_region.cpp',
     'sharding/shard_requests.cpp',
     'sharding/shard_runner.cpp',
+    'sharding/storage/journal_claims.cpp',
+    'sharding/storage/journal_gate.cpp',
+    'sharding/storage/journal_keeper.cpp',
+    'sharding/storage/part_messages.cpp',
+    'sharding/storage/part_operations.cpp',
+    'sharding/storage/part_server.cpp',
+    'sharding/storage/shard_access.cpp',
+    'sharding/storage/shard_storage.cpp',
+    'sharding/storage/status_reader.cpp',
+    'sharding/storage/storage_layout.cpp',
+    'sharding/storage/type_storage.cpp',
     'simulation/cluster.cpp',
     'simulation/disk.cpp',
     'simulation/disk_log.cpp',
@@ -430,6 +440,7 @@ libraries = {
     'units': {
       'remote': ['net', 'remote'],
       'sharding': ['replication', 'sharding'],
+      'storage': ['sharding/storage'],
       'membership': ['cluster/membership', 'cluster/services', 'cluster/state'],
       'node': ['cluster/admin', 'cluster/driver', 'cluster/node', 'simulation'],
       'consensus': ['consensus'],
@@ -447,6 +458,7 @@ levels = {
   'observe': barely_optimized,
   'membership': lightly_optimized,
   'node': lightly_optimized,
+  'storage': lightly_optimized,
   'consensus': barely_optimized,
 }
 # In such large units, g++ would use up its default budget before it has inlined the path of an ask.
@@ -486,7 +498,8 @@ foreach name, sources : library_sources
     listed = []
     foreach folder : folders
       foreach source : sources
-        listed += source.startswith(folder + '/') ? source : []
+        has_own_unit = folder == 'sharding' and source.startswith('sharding/storage/')
+        listed += source.startswith(folder + '/') and not has_own_unit ? source : []
       endforeach
     endforeach
     unit_files += {unit: files(listed)}

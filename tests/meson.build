@@ -267,8 +267,8 @@ unit_tests = {
     'sharding/entity_options.cpp',
     'sharding/entity_places.cpp',
     'sharding/failed_entities.cpp',
-    'sharding/journal_claims.cpp',
-    'sharding/journal_keeper.cpp',
+    'sharding/storage/journal_claims.cpp',
+    'sharding/storage/journal_keeper.cpp',
     'sharding/shard_entities.cpp',
   ],
   'ddata': [
@@ -663,10 +663,10 @@ if libcrypto.found() and libssl.found() and not sanitized
     'claim_planted_bugs',
     executable(
       'test_claim_planted_bugs',
-      'sharding/journal_claims_planted_bugs.cpp',
+      'sharding/storage/journal_claims_planted_bugs.cpp',
       custom_target(
         'claims_with_bugs',
-        input: unit_files['sharding'],  # they replace those of the library
+        input: unit_files['sharding'] + unit_files['storage'],  # they replace those of the library
         output: 'claims_with_bugs.cc',
         command: [python, files('support/claim_planted_bugs.py'), '@INPUT@', '@OUTPUT@'],
         depend_files: files('support/planted_bugs.py'),
@@ -704,7 +704,7 @@ if libcrypto.found() and libssl.found() and not sanitized
       link_with: doctest_main,
       objects: [
         unit_objects['remote'], unit_objects['node'], unit_objects['consensus'],
-        unit_objects['ddata'],
+        unit_objects['storage'], unit_objects['ddata'],
       ],
       dependencies: [casty_observe_dep, doctest, libcrypto, libssl],
       override_options: unoptimized,

@@ -26,7 +26,7 @@
 #include "casty/cluster.hpp"
 #include "casty/persistence/postgres_journal.hpp"
 #include "casty/persistence/sqlite_journal.hpp"
-#include "cluster/services/node_shards.hpp"
+#include "cluster/services/node_services.hpp"
 #include "support/chosen_tls.hpp"
 
 namespace bench {
@@ -68,10 +68,10 @@ class host_node {
   /// The leader, the owners of shards, and the fewest in-sync copies of a shard. `casty cluster
   /// shards` has the same facts, but starting it would disturb a measurement.
   [[nodiscard]] std::string status(const std::string& type) {
-    auto& shards = static_cast<casty::cluster::node_shards&>(casty::detail::shards_of(node_));
+    const auto& services = casty::detail::cluster_services_of(node_);
     std::map<std::string, std::size_t> owned;
     std::optional<std::size_t> copies;
-    if (const auto view = shards.copies().view_of(type)) {
+    if (const auto view = services.copies.view_of(type)) {
       for (const casty::cluster::shard_copies& each : view->shards) {
         copies = std::min(copies.value_or(SIZE_MAX), each.copies.in_sync.size());
         const auto owner = view->users.find(each.owner);

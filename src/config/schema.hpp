@@ -165,6 +165,7 @@ void visit_keys(auto& v, maybe_const<cluster_settings> auto& settings) {
   v.value("start_timeout_seconds", settings.start_timeout_seconds, some_span);
   v.value("waits_for_started", settings.waits_for_started, limits{});
   v.value("started_after_seconds", settings.started_after_seconds, some_span);
+  v.value("awaits_import", settings.awaits_import, limits{});
   v.value("data_dir", settings.data_dir, limits{});
   v.value("zone", settings.zone, limits{});
   v.value("profile", settings.profile, limits{});

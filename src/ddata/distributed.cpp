@@ -66,7 +66,7 @@ detail::shard_protocol protocol_of_shards(bool is_replicated) noexcept {
 }
 
 std::shared_ptr<ddata::client_port> open_object(clustered_actor_system& node,
-                                                cluster::node_shards& shards,
+                                                const cluster::node_services& services,
                                                 const std::string& name,
                                                 const distributed_options& options) {
   detail::system_services* const system = detail::services_of(node);
@@ -83,7 +83,7 @@ std::shared_ptr<ddata::client_port> open_object(clustered_actor_system& node,
   const auto settings = std::make_shared<const ddata::shard_settings>(
       ddata::shard_settings{name, num_shards, store, is_replicated, is_in_memory(options),
                             "casty.data/" + (is_replicated ? "" : system->name + '/') + name,
-                            &shards, std::make_shared<ddata::data_metrics>(name, shards)});
+                            &services, std::make_shared<ddata::data_metrics>(name, services)});
   const detail::entity_factory make_shard(
       [settings](const std::string& id, const detail::shard_actors& running) {
         std::uint32_t number = 0;
@@ -104,11 +104,11 @@ std::shared_ptr<ddata::client_port> open_object(clustered_actor_system& node,
       ddata::port_settings{name, node.address(), static_cast<std::uint32_t>(shard_actors->size()),
                            replication.min_acks != 0U, system->first_inbox, is_in_memory(options),
                            journal_access::weak(store), replication, options.role},
-      shards);
+      services);
   enlist(system->measures.sources, port);
   enlist(system->measures.sources, settings->metrics);
-  ddata::spawn_client(node, {port, shard_actors, &shards});
-  ddata::spawn_surveyor(node, {port, shard_actors, &shards}, settings->metrics);
+  ddata::spawn_client(node, {port, shard_actors, &services});
+  ddata::spawn_surveyor(node, {port, shard_actors, &services}, settings->metrics);
   return port;
 }
 
@@ -155,9 +155,9 @@ distributed_data clustered_actor_system::distributed(const distributed_options& 
   const std::string name = !options.name.empty() ? options.name
                            : options.journal     ? "journaled-data"
                                                  : "data";
-  auto& shards = static_cast<cluster::node_shards&>(detail::shards_of(*this));
-  auto port = std::static_pointer_cast<ddata::client_port>(
-      shards.data().find_or_open(name, [&] { return open_object(*this, shards, name, options); }));
+  const cluster::node_services& services = detail::cluster_services_of(*this);
+  auto port = std::static_pointer_cast<ddata::client_port>(services.data.find_or_open(
+      name, [&] { return open_object(*this, services, name, options); }));
   check_same(port->settings(), options);
   return distributed_data(std::move(port));
 }

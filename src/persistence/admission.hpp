@@ -17,15 +17,19 @@ namespace casty::detail {
 /// The names of the entities whose events are claims begin with this text. The statements of the
 /// stores contain it, too.
 inline constexpr std::string_view claims_prefix = "casty.claims/";
+/// The same for the events that tell whether an export or an import is under way.
+inline constexpr std::string_view status_prefix = "casty.status/";
 
 struct admission {
   journal_status status = {};
   std::uint64_t epoch = 0;  // with which the entity may call `admit`
   epoch_floors floors = {};
   bool was_outage = false;  // the journal was unavailable for all entities
+  /// Replaces the journal of the entity, if it is not null. It has one group of writers, and its
+  /// `admit` replies when the shard is ready, or has moved.
+  const casty::journal* journal_of_shard = nullptr;
 };
 
-/// The first message of the actor `fencing_token::gate`.
 struct admission_request {
   casty::journal journal;
   std::shared_ptr<const fencing_token> token;

@@ -25,6 +25,7 @@
 #include "persistence/commit_counter.hpp"
 #include "persistence/numbers.hpp"
 #include "persistence/returning_writers.hpp"
+#include "persistence/skipping_journal.hpp"
 #include "persistence/store_requests.hpp"
 #include "runtime/services/watched_thread.hpp"
 
@@ -331,7 +332,7 @@ class group_writer {
 };
 
 template <class Store>
-class grouped_journal : public event_journal, public commit_counter {
+class grouped_journal : public event_journal, public commit_counter, public skipping_journal {
  public:
   template <class... Arguments>
   explicit grouped_journal(std::size_t group_max, const Arguments&... arguments)
@@ -348,11 +349,13 @@ class grouped_journal : public event_journal, public commit_counter {
     if constexpr (requires(Store& store, const admit_request& request) { store.run(request); }) {
       writer_->put(std::move(done), admit_request{writer});
     } else if (writer.may_move) {
-      done.tell(
-          {errc::bad_argument, "shard '" + writer.group +
-                                   "' can move to a node that cannot read this journal file; set "
-                                   "sharding_options::pinned_to, or use a journal in PostgreSQL, "
-                                   "or set sharding_options::journal and replication"});
+      done.tell({errc::bad_argument,
+                 "shard '" + writer.group +
+                     "' can move to a node that cannot read this journal file; set "
+                     "sharding_options::journal, and replication.replicas = 2, which "
+                     "works on one node and grows with the cluster; or use a journal "
+                     "in PostgreSQL; or set sharding_options::pinned_to, which has no "
+                     "failover"});
     } else {
       event_journal::admit(writer, std::move(done));
     }
@@ -380,6 +383,11 @@ class grouped_journal : public event_journal, public commit_counter {
                  reply_to<journal_status> done) override {
     writer_->put(std::move(done), delete_request{std::string(entity), sequence});
   }
+  void skip_to(std::string_view entity, std::uint64_t sequence,
+               reply_to<journal_status> done) override {
+    writer_->put(std::move(done), delete_request{std::string(entity), sequence, true});
+  }
+
   void entities(std::string_view previous, std::size_t count_max,
                 reply_to<entity_page> done) override {
     writer_->put(std::move(done), list_request{std::string(previous), count_max});

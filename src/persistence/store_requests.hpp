@@ -49,6 +49,7 @@ struct find_request {
 struct delete_request {
   std::string entity;
   std::uint64_t sequence;
+  bool may_skip = false;  // see `skipping_journal`
 };
 struct list_request {
   std::string previous;

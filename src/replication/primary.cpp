@@ -7,7 +7,7 @@
 #include <variant>
 
 #include "core/check.hpp"
-#include "persistence/stream_host.hpp"
+#include "persistence/storage_host.hpp"
 #include "replication/host_rules.hpp"
 
 namespace casty::replication {

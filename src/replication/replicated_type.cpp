@@ -51,7 +51,7 @@ class copy_listener final : public cluster::copy_observer {
 replicated_type::replicated_type(clustered_actor_system& node, detail::shard_type_options type,
                                  const chosen_options& options, const std::optional<journal>& store)
     : log_(node.log()),
-      shards_(&static_cast<cluster::node_shards&>(detail::shards_of(node))),
+      services_(&detail::cluster_services_of(node)),
       type_(std::move(type)),
       options_(options),
       store_(store ? *store : in_memory_journal()),
@@ -59,9 +59,9 @@ replicated_type::replicated_type(clustered_actor_system& node, detail::shard_typ
       ready_(std::make_shared<ready_epochs>(type_.num_shards)) {}
 
 void replicated_type::spawn(clustered_actor_system& node, shard_hooks hooks) {
-  replicator_settings settings{type_.name,  shards_, options_,        nullptr,
-                               is_durable_, ready_,  std::move(hooks)};
-  if (shards_->can_host(type_.role)) {
+  replicator_settings settings{type_.name,  services_, options_,        nullptr,
+                               is_durable_, ready_,    std::move(hooks)};
+  if (services_->shards.can_host(type_.role)) {
     settings.store = journal_access::streams_of(store_)->open(type_.name, type_.num_shards);
   }
   detail::system_services* const system = detail::services_of(node);
@@ -74,10 +74,10 @@ void replicated_type::spawn(clustered_actor_system& node, shard_hooks hooks) {
 }
 
 void replicated_type::connect() {
-  shards_->copies().open(type_.name, type_.role,
+  services_->copies.open(type_.name, type_.role,
                          std::make_shared<copy_listener>(ref_of(replicator_)));
-  if (shards_->can_host(type_.role)) {  // before the program can say that it has started
-    shards_->copies().publish(type_.name, {.is_durable = is_durable_});
+  if (services_->shards.can_host(type_.role)) {  // before the program can say that it has started
+    services_->copies.publish(type_.name, {.is_durable = is_durable_});
   }
   ref_of(replicator_).tell(call_of([](replicator& self) { self.open_store(); }));
 }
@@ -130,24 +130,13 @@ detail::descendant_place replicated_type::place_of_descendant(const journal& own
     }
     return own_journal;
   }
-  if (shards_->required_level() >= level_of_descendants) {
+  if (services_->shards.required_level() >= level_of_descendants) {
     return stream;
   }
   if (requires_level) {
-    shards_->require_level(level_of_descendants);
+    services_->shards.require_level(level_of_descendants);
   }
-  return shards_->member_below(level_of_descendants).empty() ? undecided : older_member;
-}
-
-void replicated_type::skip_to(std::uint32_t shard, std::uint64_t epoch, std::string_view entity,
-                              std::uint64_t sequence, reply_to<journal_status> done) const {
-  auto deletion = std::make_shared<streams::stream_record>(streams::stream_record{
-      .kind = streams::record_kind::deletion, .number = sequence, .entity = std::string(entity)});
-  ref_of(replicator_)
-      .tell(write_request{.stream = {shard, epoch},
-                          .record = std::move(deletion),
-                          .reply_to = std::move(done),
-                          .may_skip = true});
+  return services_->shards.member_below(level_of_descendants).empty() ? undecided : older_member;
 }
 
 void replicated_type::release(std::uint32_t shard, std::uint64_t epoch, std::uint64_t to) const {

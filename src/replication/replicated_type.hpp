@@ -15,11 +15,11 @@
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/persistence/journal.hpp"
 #include "casty/runtime/log.hpp"
-#include "persistence/stream_host.hpp"
+#include "persistence/storage_host.hpp"
 #include "replication/chosen_options.hpp"
 
 namespace casty::cluster {
-class node_shards;
+struct node_services;
 }  // namespace casty::cluster
 
 namespace casty::streams {
@@ -57,15 +57,16 @@ class replicated_type {
     return (*ready_)[shard];
   }
   [[nodiscard]] journal journal_of(std::uint32_t shard, const detail::fencing_token& token) const;
+  [[nodiscard]] bool is_durable() const noexcept { return is_durable_; }
+  /// For a journal that can keep streams.
+  [[nodiscard]] bool is_journal_of_type(const journal& local) const noexcept;
   /// Whether the stream of its shard replaces the journal of an entity.
   ///
   /// @throws  `casty::error` with bad_argument if the journal would keep the events on this node.
   [[nodiscard]] bool replaces(const journal& own) const;
-  // As in `stream_host`.
+  // As in `storage_host`.
   [[nodiscard]] detail::descendant_place place_of_descendant(const journal& own,
                                                              bool requires_level) const;
-  void skip_to(std::uint32_t shard, std::uint64_t epoch, std::string_view entity,
-               std::uint64_t sequence, reply_to<journal_status> done) const;
   /// Like `shard_directory::release`, after the open writes of the shard.
   void release(std::uint32_t shard, std::uint64_t epoch, std::uint64_t to) const;
   /// Like `event_journal::read`, at the primary of the shard.
@@ -73,10 +74,8 @@ class replicated_type {
             const reply_to<event_stream_page>& done) const;
 
  private:
-  [[nodiscard]] bool is_journal_of_type(const journal& local) const noexcept;
-
   logger log_;
-  cluster::node_shards* shards_;
+  const cluster::node_services* services_;
   detail::shard_type_options type_;
   chosen_options options_;
   journal store_;

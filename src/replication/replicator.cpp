@@ -52,9 +52,9 @@ replicator::replicator(const replicator_context& ctx, replicator_settings settin
       store_(std::move(settings_.store), ctx.self(),
              [this](const journal_status& status) { store_failed(status); }),
       peers_(ctx, context_),
-      list_(context_, settings_.shards->copies(), settings_.options),
+      list_(context_, settings_.services->copies, settings_.options),
       reader_(context_),
-      reporter_(context_, settings_.shards->copies()),
+      reporter_(context_, settings_.services->copies),
       scheduled_(settings_.ready->size()),
       active_(settings_.ready->size()) {
   for (std::uint32_t shard = 0; shard < settings_.ready->size(); ++shard) {
@@ -147,7 +147,7 @@ void replicator::store_failed(const journal_status& status) {
     context_.out.when_written = {};
     context_.out.pages.clear();
     context_.out.lookups.clear();
-    settings_.shards->copies().close_store(context_.type);
+    settings_.services->copies.close_store(context_.type);
   }
 }
 
@@ -378,11 +378,11 @@ void replicator::hand_off(shard_epoch stream, member_id to) {
 }
 
 void replicator::release(shard_epoch stream, member_id to) {
-  settings_.shards->release(context_.type, stream.shard, stream.epoch, to);
+  settings_.services->shards.release(context_.type, stream.shard, stream.epoch, to);
 }
 
 void replicator::raise_epochs(std::uint64_t floor) {
-  settings_.shards->raise_epochs(context_.type, floor);
+  settings_.services->shards.raise_epochs(context_.type, floor);
 }
 
 void replicator::schedule(std::uint32_t shard) {
@@ -441,7 +441,7 @@ void replicator::flush() {
     review_histories();
   }
   if (!context_.out.recoveries.empty()) {
-    settings_.shards->copies().recover(context_.type, std::exchange(context_.out.recoveries, {}));
+    settings_.services->copies.recover(context_.type, std::exchange(context_.out.recoveries, {}));
   }
   send_pieces();
   send(context_.out.notes);  // first, so that the writes of the peers overlap with this node's
@@ -512,7 +512,7 @@ void replicator::written(outbox::sequel& sequel) {
     for (const cluster::in_sync_change& each : sequel.proposals) {
       proposed.push_back({each.shard, each.epoch});
     }
-    settings_.shards->copies().propose(context_.type, last_token_, std::move(sequel.proposals));
+    settings_.services->copies.propose(context_.type, last_token_, std::move(sequel.proposals));
   }
 }
 

@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/services/node_shards.hpp"
+#include "cluster/services/node_services.hpp"
 #include "replication/commit_linger.hpp"
 #include "replication/event_reader.hpp"
 #include "replication/list_keeper.hpp"
@@ -30,7 +30,7 @@ namespace casty::replication {
 
 struct replicator_settings {
   std::string type;
-  cluster::node_shards* shards;
+  const cluster::node_services* services;
   chosen_options options;
   std::shared_ptr<streams::stream_store> store;  // null: this node does not host the type
   bool is_durable;

@@ -10,6 +10,7 @@
 
 #include "casty/persistence/detail/spare_records.hpp"
 #include "persistence/numbers.hpp"
+#include "persistence/skipping_journal.hpp"
 #include "replication/replicator.hpp"
 
 namespace casty::replication {
@@ -19,7 +20,7 @@ namespace {
 using streams::record_kind;
 using streams::stream_record;
 
-class journal_of_shard final : public event_journal {
+class journal_of_shard final : public event_journal, public detail::skipping_journal {
  public:
   journal_of_shard(const replicator_ref& to, std::uint32_t shard,
                    const detail::fencing_token& token) noexcept
@@ -53,6 +54,13 @@ class journal_of_shard final : public event_journal {
     write(current().epoch,
           {.kind = record_kind::deletion, .number = sequence, .entity = std::string(entity)},
           std::move(done));
+  }
+
+  void skip_to(std::string_view entity, std::uint64_t sequence,
+               reply_to<journal_status> done) override {
+    auto deletion = std::make_shared<stream_record>(stream_record{
+        .kind = record_kind::deletion, .number = sequence, .entity = std::string(entity)});
+    replicator_.tell(write_request{current(), std::move(deletion), std::move(done), true});
   }
 
   void load(std::string_view entity, std::uint64_t previous, std::size_t count_max,

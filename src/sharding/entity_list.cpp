@@ -57,6 +57,19 @@ effect<list_change> events_of_edits(const ids& known, const edit_entities& m) {
 
 }  // namespace
 
+void replay_list(ids& listed, const stored_value& stored) {
+  constexpr std::string_view name = "a list of remembered entities";
+  if (detail::is_stored_as<entity_added>(stored)) {
+    listed.insert(detail::decode_event<entity_added>(stored, name, 0).id);
+  } else if (detail::is_stored_as<entity_removed>(stored)) {
+    listed.erase(detail::decode_event<entity_removed>(stored, name, 0).id);
+  } else {
+    listed = detail::decode_event<ids>(stored, name, 0);
+  }
+}
+
+stored_value listing_event(const std::string& id) { return stored_value::of(entity_added{id}); }
+
 behavior<entity_list> stored_entity_list(const std::string& name, const journal& journal) {
   return behaviors::event_sourced(event_sourcing{
       .entity_id = name,

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -32,5 +33,12 @@ struct entity_list : protocol<edit_entities, get_entities> {};
 /// @param name  Of the list in the journal.
 [[nodiscard]] behavior<entity_list> stored_entity_list(const std::string& name,
                                                        const journal& journal);
+
+/// Applies a snapshot or an event of such a list.
+///
+/// @throws  `casty::error` with corrupt or schema_mismatch.
+void replay_list(std::set<std::string>& listed, const stored_value& stored);
+/// The event that adds an id.
+[[nodiscard]] stored_value listing_event(const std::string& id);
 
 }  // namespace casty::sharding

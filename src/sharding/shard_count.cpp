@@ -1,7 +1,7 @@
 #include "sharding/shard_count.hpp"
 
 #include "casty/config/settings.hpp"
-#include "cluster/services/node_shards.hpp"
+#include "cluster/services/node_services.hpp"
 #include "persistence/admission.hpp"
 #include "persistence/streams/stream_store.hpp"
 #include "runtime/services/system_services.hpp"
@@ -33,7 +33,7 @@ std::uint32_t configured_num_shards(clustered_actor_system& node, const std::str
   if (configured == built_in) {
     return built_in;
   }
-  auto& directory = static_cast<cluster::node_shards&>(detail::shards_of(node));
+  auto& directory = detail::cluster_services_of(node).shards;
   const bool is_in_use =
       directory.num_shards_in_use(type) == built_in ||
       (!can_open_copies(store, type, configured) && can_open_copies(store, type, built_in));

@@ -22,14 +22,7 @@ class events_of_one_shard final : public event_journal {
   void read(std::uint64_t previous, std::size_t count_max,
             reply_to<event_stream_page> done) override {
     const auto pass_on = [=, number = number_](const sharding::shard_runner& runner) {
-      if (const sharding::shard_type& type = runner.type(); type.replicated != nullptr) {
-        type.replicated->read(number, previous, count_max, done);
-      } else {
-        done.tell(refusal<event_stream_page>(
-            {errc::bad_argument, "'" + type.name +
-                                     "' has no replicas, so events_of has no events; project "
-                                     "the journal of its entities"}));
-      }
+      runner.type().storage->shards().read(number, previous, count_max, done);
     };
     sharding::tell(shard_actor_, sharding::runner_event(pass_on));
   }

@@ -18,7 +18,6 @@
 #include "runtime/state/worker.hpp"
 #include "runtime/system/own_actors.hpp"
 #include "sharding/entity_places.hpp"
-#include "sharding/journal_gate.hpp"
 #include "sharding/shard_count.hpp"
 #include "sharding/shard_runner.hpp"
 
@@ -37,13 +36,17 @@ constexpr std::size_t entity_id_bytes_max = 1024;
 class shard_region final : public shard_observer {
  public:
   shard_region(const shard_type_options& options, const shard_type& type)
-      : shards_(type.shards), protocol_(type.protocol.key), gate_(type.gate), places_(options) {
+      : shards_(type.shards),
+        protocol_(type.protocol.key),
+        storage_(type.storage),
+        places_(options) {
     for (std::uint32_t number = 0; number < shards_->size(); ++number) {
       places_.describe((*shards_)[number], number, "");
     }
   }
 
   [[nodiscard]] sharding::entity_places& places() noexcept { return places_; }
+  [[nodiscard]] std::shared_ptr<sharding::type_storage> storage() const { return storage_.lock(); }
 
   [[nodiscard]] const actor_handle& shard_of(std::string_view id) const {
     return (*shards_)[shard_number(id, static_cast<std::uint32_t>(shards_->size()))];
@@ -53,8 +56,8 @@ class shard_region final : public shard_observer {
   void self_changed(std::uint64_t self) override {
     places_.clear_owners();
     tell_all(event_for(&shard::self_changed, self));
-    if (self != 0) {
-      sharding::notify_gate(gate_);
+    if (const auto current = storage(); current != nullptr && self != 0) {
+      current->shards().member_joined();
     }
   }
   void lease_changed(bool is_valid) override {
@@ -87,7 +90,7 @@ class shard_region final : public shard_observer {
 
   shard_actors shards_;
   const void* protocol_;
-  actor_handle gate_;
+  std::weak_ptr<sharding::type_storage> storage_;  // its journal closes with the actors
   sharding::entity_places places_;
 };
 
@@ -152,25 +155,15 @@ std::shared_ptr<entity_meter> meter_for(const shard_type_options& options, bool 
 
 shard_actors open_region(clustered_actor_system& node, shard_type_options options, shard_type type,
                          const sharding::entity_options::requested& entities,
-                         const std::optional<journal>& store,
-                         const replication_options& replication) {
+                         const sharding_options& stored) {
   check_shard_type(options);
-  if (const std::optional<replication::chosen_options> chosen =
-          replication::choose_options(services_of(node)->config, options, replication, store)) {
-    options.is_replicated = true;
-    type.replicated = std::make_shared<replication::replicated_type>(node, options, *chosen, store);
-  }
   type.name = options.name;
   type.meter = meter_for(options, type.is_singleton);
   type.may_move = options.pinned_to.empty();
   type.entities = std::make_shared<const sharding::entity_options>(services_of(node)->config,
                                                                    options.name, entities);
-  auto& directory = static_cast<cluster::node_shards&>(shards_of(node));
-  type.directory = &directory;
-  options.checks_journal =
-      store && type.may_move && !options.is_replicated && directory.can_host(options.role);
-  type.gate = sharding::spawn_gate(node, {options.name, &directory, type.may_move,
-                                          options.checks_journal ? store : std::nullopt});
+  type.storage = std::make_shared<sharding::type_storage>(node, options, stored, type.is_singleton);
+  type.directory = &shards_of(node);
   const auto shards = std::make_shared<std::vector<actor_handle>>();
   type.shards = shards;  // no entity starts before it is complete
   const auto shared = std::make_shared<const shard_type>(std::move(type));
@@ -182,24 +175,17 @@ shard_actors open_region(clustered_actor_system& node, shard_type_options option
       publish_actor(services_of(node), seen_by_other_nodes(shards->back(), shared->protocol),
                     shared->protocol.traffic_key);
     }
-    if (options.is_replicated) {
-      shared->replicated->spawn(node, hooks_for(shards));
-    }
+    shared->storage->spawn(node, hooks_for(shards));
     shared->directory->open(options, std::make_shared<shard_region>(options, *shared));
   } catch (...) {
-    if (options.is_replicated) {
-      shared->replicated->stop();
-    }
-    request_stop(shared->gate);
+    shared->storage->stop();
     for (const actor_handle& each : *shards) {
       request_stop(each);
     }
     throw;
   }
   enlist(services_of(node)->measures.entity_types, shared->meter);
-  if (options.is_replicated) {
-    shared->replicated->connect();
-  }
+  shared->storage->shards().connect();
   return shards;
 }
 
@@ -227,7 +213,7 @@ shard_actors open_shards(clustered_actor_system& node, std::string_view name,
                       .passivate_after = options.remember_in ? duration() : options.passivate_after,
                       .remember_in = options.remember_in},
                      {{options.mailbox, options.dispatcher}, options.supervision, options.threads},
-                     options.journal, options.replication);
+                     options);
 }
 
 actor_handle open_singleton(clustered_actor_system& node, std::string_view name,
@@ -240,8 +226,7 @@ actor_handle open_singleton(clustered_actor_system& node, std::string_view name,
                    .protocol = std::string(protocol.name),
                    .role = options.role},
                   {.protocol = protocol, .make_entity = make_entity, .is_singleton = true},
-                  {.spawn = {options.mailbox, options.dispatcher}, .threads = 1}, options.journal,
-                  options.replication);
+                  {.spawn = {options.mailbox, options.dispatcher}, .threads = 1}, options);
   return shards->front();
 }
 
@@ -310,4 +295,10 @@ std::vector<std::string> casty::sharding::owners_of(detail::shard_directory& dir
                                                     const std::string& type) {
   const auto region = std::static_pointer_cast<detail::shard_region>(directory.find(type));
   return region == nullptr ? std::vector<std::string>() : region->places().owners();
+}
+
+std::shared_ptr<casty::sharding::type_storage> casty::sharding::find_storage(
+    detail::shard_directory& directory, const std::string& type) {
+  const auto region = std::dynamic_pointer_cast<detail::shard_region>(directory.find(type));
+  return region == nullptr ? nullptr : region->storage();
 }

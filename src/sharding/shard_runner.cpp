@@ -64,44 +64,6 @@ detail::behavior_base supervised_list(const std::shared_ptr<shard_token>& token,
                        outermost_strategy(duration::seconds(8), false));
 }
 
-class host_of_entities final : public detail::stream_host {
- public:
-  host_of_entities(const shard_type& type, std::uint32_t number, const fencing_token& token)
-      : directory_(type.directory),
-        shard_actor_((*type.shards)[number]),
-        number_(number),
-        replicated_(type.replicated) {
-    if (replicated_ != nullptr) {
-      stream_ = replicated_->journal_of(number, token);
-    }
-  }
-
-  [[nodiscard]] bool has_lease() const noexcept override { return directory_->has_lease(); }
-  void entity_stops(const actor_handle& entity, detail::entity_end reason,
-                    unsigned failed_starts) const override {
-    tell(shard_actor_, event_for(&shard::entity_stops, entity, reason, failed_starts));
-  }
-  [[nodiscard]] const journal* replacement_of(const journal& own) const override {
-    return stream_ && replicated_->replaces(own) ? &*stream_ : nullptr;
-  }
-  [[nodiscard]] detail::descendant_place place_of_descendant(const journal& own,
-                                                             bool requires_level) const override {
-    return stream_ ? replicated_->place_of_descendant(own, requires_level)
-                   : detail::descendant_place::own_journal;
-  }
-  void skip_to(std::uint64_t epoch, std::string_view entity, std::uint64_t sequence,
-               reply_to<journal_status> done) const override {
-    replicated_->skip_to(number_, epoch, entity, sequence, std::move(done));
-  }
-
- private:
-  const detail::shard_directory* directory_;
-  actor_handle shard_actor_;
-  std::uint32_t number_;
-  std::shared_ptr<const replication::replicated_type> replicated_;
-  std::optional<journal> stream_;
-};
-
 }  // namespace
 
 std::string shard_actor_name(const std::string& type, std::uint32_t number) {
@@ -125,7 +87,7 @@ shard_runner::shard_runner(const context& ctx, std::shared_ptr<const shard_type>
     : ctx_(ctx),
       type_(std::move(type)),
       directory_(*type_->directory),
-      ready_epoch_(type_->replicated ? &type_->replicated->ready_epoch(number) : nullptr),
+      ready_epoch_(type_->storage->shards().ready_epoch(number)),
       number_(number),
       meter_(type_->meter, number),
       shard_(
@@ -137,8 +99,15 @@ shard_runner::shard_runner(const context& ctx, std::shared_ptr<const shard_type>
 }
 
 void shard_runner::prepare(shard_token& token) {
-  token.host = std::make_shared<host_of_entities>(*type_, number_, token);
-  token.gate = type_->gate;
+  type_->storage->adopt(number_, shard_.token(), self());
+  storage_ = &detail::storage_of(token);
+}
+
+// An import may have added ids to a list that was read before.
+void shard_runner::storage_opened() {
+  is_list_read_ = false;
+  ask_list();
+  shard_.resume();
 }
 
 actor_handle shard_runner::start_entity(const std::string& id, std::uint64_t run,
@@ -218,9 +187,7 @@ void shard_runner::open_list() {
   const auto make_dealt = [=, journal = *store] {
     return dealt_entity_list(place, journal, make_list);
   };
-  // Pinned shards and replicated streams keep their number of shards.
-  const bool is_fixed = !type_->may_move || (type_->replicated != nullptr &&
-                                             detail::journal_access::streams_of(*store) != nullptr);
+  const bool is_fixed = type_->storage->shards().binds_to_shards(*store);
   list_ = ref_access::make<entity_list>(detail::spawn_own_child(
       self().actor,
       is_fixed ? make_list(place.name()) : supervised_list(shard_.token(), make_dealt)));
@@ -328,11 +295,7 @@ void shard_runner::send(const actor_handle& peer, const shard_flushed& flushed) 
 }
 
 void shard_runner::release(std::uint64_t epoch, std::uint64_t to) {
-  if (type_->replicated != nullptr) {
-    type_->replicated->release(number_, epoch, to);
-  } else {
-    directory_.release(type_->name, number_, epoch, to);
-  }
+  type_->storage->shards().release(number_, epoch, to);
 }
 
 void shard_runner::wake_after(shard_timer timer, duration delay) {

@@ -16,12 +16,12 @@
 #include "casty/cluster/detail/shard_directory.hpp"
 #include "casty/persistence/journal.hpp"
 #include "casty/sharding/detail/shard_region.hpp"
-#include "replication/replicated_type.hpp"
 #include "sharding/entity_list.hpp"
 #include "sharding/entity_options.hpp"
 #include "sharding/shard.hpp"
 #include "sharding/shard_host.hpp"
 #include "sharding/shard_meter.hpp"
+#include "sharding/storage/type_storage.hpp"
 
 namespace casty::sharding {
 
@@ -38,8 +38,7 @@ struct shard_type {
   detail::shard_actors shards = {};
   detail::shard_directory* directory = nullptr;
   std::shared_ptr<const entity_options> entities = {};
-  actor_handle gate = {};
-  std::shared_ptr<replication::replicated_type> replicated = {};  // null: it has no replicas
+  std::shared_ptr<type_storage> storage = {};
   std::shared_ptr<detail::entity_meter> meter = {};
 };
 
@@ -64,6 +63,8 @@ class shard_runner final : public shard_host {
   /// Call it after each event that may change the queues of the shard.
   void measure() { meter_.set_waiting(shard_.waiting()); }
   [[nodiscard]] const shard_type& type() const noexcept { return *type_; }
+  /// `storage_limit::closed` has ended.
+  void storage_opened();
 
   // shard_host
   [[nodiscard]] actor_handle start_entity(const std::string& id, std::uint64_t run,
@@ -81,9 +82,10 @@ class shard_runner final : public shard_host {
   void send(const actor_handle& peer, const shard_flush& flush) override;
   void send(const actor_handle& peer, const shard_flushed& flushed) override;
   void release(std::uint64_t epoch, std::uint64_t to) override;
-  /// A replicated shard also needs its stream, so messages wait during a promotion.
+  /// Messages also wait while the storage of the shard is closed, or not ready.
   [[nodiscard]] bool has_lease() const noexcept override {
     return directory_.has_lease() &&
+           (storage_ == nullptr || !storage_->has(detail::storage_limit::closed)) &&
            (ready_epoch_ == nullptr ||
             ready_epoch_->load(std::memory_order_acquire) == shard_.epoch());
   }
@@ -106,7 +108,8 @@ class shard_runner final : public shard_host {
   context ctx_;
   std::shared_ptr<const shard_type> type_;
   detail::shard_directory& directory_;             // of `type_`; saves a load for each message
-  const std::atomic<std::uint64_t>* ready_epoch_;  // of the stream; null: not replicated
+  const std::atomic<std::uint64_t>* ready_epoch_;  // see `shard_storage`
+  const detail::storage_host* storage_ = nullptr;  // of the token
   std::uint32_t number_;
   shard_meter meter_;
   shard shard_;

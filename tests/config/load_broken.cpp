@@ -34,6 +34,7 @@ constexpr Broken broken[] = {
      "secret, previous_secret, insecure, unreachable_timeout_seconds, address_map, seed_nodes, "
      "roles, version, "
      "required_quorum, start_timeout_seconds, waits_for_started, started_after_seconds, "
+     "awaits_import, "
      "data_dir, zone, profile, log, tls, gossip, "
      "heartbeat, failure_detector"},
     {"[cluster.gossip]\ninterva1 = 1\n", 2, 1,

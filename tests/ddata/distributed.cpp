@@ -9,7 +9,7 @@
 #include <doctest/doctest.h>
 
 #include "casty/config/load.hpp"
-#include "cluster/services/node_shards.hpp"
+#include "cluster/services/node_services.hpp"
 #include "support/admin_request.hpp"
 #include "support/data_cluster.hpp"
 
@@ -25,9 +25,7 @@ struct Person {
 
 std::shared_ptr<const casty::cluster::copy_view> copies_of(simulation::node& node,
                                                            const std::string& name) {
-  return static_cast<casty::cluster::node_shards&>(casty::detail::shards_of(node.system()))
-      .copies()
-      .view_of(name);
+  return casty::detail::cluster_services_of(node.system()).copies.view_of(name);
 }
 
 TEST_CASE("ddata/distributed: replicated values outlast a crash, with the agreed log in a store") {

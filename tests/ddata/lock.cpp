@@ -9,7 +9,7 @@
 
 #include <doctest/doctest.h>
 
-#include "cluster/services/node_shards.hpp"
+#include "cluster/services/node_services.hpp"
 #include "support/data_cluster.hpp"
 #include "support/recorded_log.hpp"
 
@@ -180,7 +180,7 @@ TEST_CASE("ddata/lock: tokens grow although all data in memory is lost") {
 TEST_CASE("ddata/lock: tokens in memory grow after a cluster whose epochs were raised") {
   with_data([](data_cluster& nodes) {
     casty::cluster::node_shards& shards =
-        static_cast<casty::cluster::node_shards&>(casty::detail::shards_of(nodes.c[0].system()));
+        casty::detail::cluster_services_of(nodes.c[0].system()).shards;
     const std::uint64_t first = nodes[0].lock("l").hold().get().token();
     shards.raise_epochs("data", (first >> 20U) + (1U << 20U));  // as another journal would
     nodes.c.run_for(1s);

@@ -18,7 +18,7 @@
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/persistence/detail/request_records.hpp"
 #include "ddata/shard/shard_log.hpp"
-#include "sharding/journal_claims.hpp"
+#include "sharding/storage/journal_claims.hpp"
 #include "stored_node.hpp"
 #include "support/folder.hpp"
 #include "support/source_path.hpp"

@@ -9,7 +9,7 @@
 #include "casty/persistence.hpp"
 #include "casty/sharding/sharded.hpp"
 #include "cluster/membership/levels.hpp"
-#include "cluster/services/node_shards.hpp"
+#include "cluster/services/node_services.hpp"
 #include "support/admin_request.hpp"
 #include "support/partial_copy.hpp"
 #include "support/recorded_log.hpp"
@@ -83,8 +83,7 @@ void restart(simulation::cluster& c, unsigned node) {
 }
 
 unsigned required_level(simulation::node& node) {
-  return dynamic_cast<casty::cluster::node_shards&>(casty::detail::shards_of(node.system()))
-      .required_level();
+  return casty::detail::cluster_services_of(node.system()).shards.required_level();
 }
 
 void store_gaps(simulation::cluster& c, bool is_partial) {

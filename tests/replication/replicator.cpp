@@ -20,9 +20,8 @@ namespace {
 using namespace support::replicated;
 
 void show_view(simulation::node& node, const copy_view& view) {
-  casty::detail::shard_directory& shards = casty::detail::shards_of(node.system());
   dynamic_cast<casty::cluster::node_copies&>(
-      dynamic_cast<casty::cluster::node_shards&>(shards).copies())
+      casty::detail::cluster_services_of(node.system()).copies)
       .keeper_of_store(type_name)
       ->view_changed(std::make_shared<const copy_view>(view));
 }

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "casty/simulation.hpp"
-#include "sharding/journal_claims.hpp"
+#include "sharding/storage/journal_claims.hpp"
 #include "support/admin_request.hpp"
 #include "support/sharded_accounts.hpp"
 #include "support/simulated_members.hpp"

@@ -15,7 +15,7 @@
 #include <string>
 #include <utility>
 
-#include "cluster/services/node_shards.hpp"
+#include "cluster/services/node_services.hpp"
 #include "support/data_history.hpp"
 #include "support/data_models.hpp"
 
@@ -59,9 +59,7 @@ class caller : public std::enable_shared_from_this<caller> {
 
   explicit caller(place at)
       : at_(std::move(at)),
-        sessions_(
-            &static_cast<casty::cluster::node_shards&>(casty::detail::shards_of(at_.node.system()))
-                 .sessions()) {}
+        sessions_(&casty::detail::cluster_services_of(at_.node.system()).sessions) {}
   caller(const caller&) = delete;
   caller& operator=(const caller&) = delete;
   virtual ~caller() = default;

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "casty/testkit/test_system.hpp"
-#include "cluster/services/node_shards.hpp"
+#include "cluster/services/node_services.hpp"
 #include "ddata/client/structure.hpp"
 #include "support/admin_request.hpp"
 #include "support/data_program.hpp"
@@ -155,9 +155,8 @@ class checked_run {
       return true;
     }
     const std::vector<unsigned> nodes = running_nodes();
-    auto& shards =
-        static_cast<casty::cluster::node_shards&>(casty::detail::shards_of(c[nodes[0]].system()));
-    const auto view = shards.copies().view_of(
+    const auto& services = casty::detail::cluster_services_of(c[nodes[0]].system());
+    const auto view = services.copies.view_of(
         seen.program.store == data_settings::medium::memory ? "data" : "journaled-data");
     const std::size_t wanted = std::min<std::size_t>(
         seen.program.options.replication.replicas.value_or(2) + 1, nodes.size());

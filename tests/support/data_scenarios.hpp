@@ -194,9 +194,8 @@ inline simulation::report run_lost_shard(std::uint64_t seed) {
   return run_drawn(drawn, [](checked_run& run) {
     simulation::cluster& c = run.c;
     const unsigned holder = freeze_holder(run);
-    auto& shards =
-        static_cast<casty::cluster::node_shards&>(casty::detail::shards_of(c[holder].system()));
-    const auto view = shards.copies().view_of("data");
+    const auto& services = casty::detail::cluster_services_of(c[holder].system());
+    const auto view = services.copies.view_of("data");
     std::vector<unsigned> keepers;
     for (const casty::cluster::store_row& store : view->stores) {
       for (unsigned node = 0; node < c.size(); ++node) {

@@ -63,7 +63,7 @@ BUGS = {
     ],
     "on_lost is called after the end of the session": [
         (" sessions.grant_period();", " BUG ? 1 : sessions.grant_period();"),
-        ("shards_->sessions().grant_period()", "(BUG ? 1 : shards_->sessions().grant_period())"),
+        ("services_->sessions.grant_period()", "(BUG ? 1 : services_->sessions.grant_period())"),
     ],
     "a lost shard grants locks at once": [
         ("while (has_unsettled_loss()) {", "while (!BUG && has_unsettled_loss()) {"),

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "casty/cluster/system.hpp"
-#include "cluster/services/node_shards.hpp"
+#include "cluster/services/node_services.hpp"
 #include "cluster/state/copy_placement.hpp"
 
 namespace support {
@@ -26,20 +26,20 @@ class fake_replicator final : public casty::cluster::copy_observer,
   static constexpr const char* type = "accounts";
   using backup_action = std::function<void(const std::string&, std::function<void(std::string)>)>;
 
-  fake_replicator(casty::cluster::node_shards& directory, backup_action on_backup)
-      : directory_(directory), on_backup_(std::move(on_backup)) {}
+  fake_replicator(const casty::cluster::node_services& services, backup_action on_backup)
+      : services_(services), on_backup_(std::move(on_backup)) {}
 
   /// The node uses the type, but has no store yet.
   static std::shared_ptr<fake_replicator> start(casty::clustered_actor_system& node,
                                                 std::uint32_t num_shards,
                                                 backup_action on_backup = {}) {
-    auto& directory = dynamic_cast<casty::cluster::node_shards&>(casty::detail::shards_of(node));
-    auto made = std::make_shared<fake_replicator>(directory, std::move(on_backup));
-    directory.open({.name = type, .num_shards = num_shards, .is_replicated = true}, made);
-    directory.copies().open(type, "", made);
+    const auto& services = casty::detail::cluster_services_of(node);
+    auto made = std::make_shared<fake_replicator>(services, std::move(on_backup));
+    services.shards.open({.name = type, .num_shards = num_shards, .is_replicated = true}, made);
+    services.copies.open(type, "", made);
     return made;
   }
-  [[nodiscard]] casty::cluster::copy_directory& copies() const { return directory_.copies(); }
+  [[nodiscard]] casty::cluster::copy_directory& copies() const { return services_.copies; }
 
   // copy_observer
   void view_changed(std::shared_ptr<const casty::cluster::copy_view> current) override {
@@ -70,7 +70,7 @@ class fake_replicator final : public casty::cluster::copy_observer,
   void members_changed(const casty::detail::member_list& /*members*/) override {}
   void member_removed(std::uint64_t /*member*/) override {}
   void move_requested(std::uint32_t shard, std::uint64_t epoch, std::uint64_t to) override {
-    directory_.release(type, shard, epoch, to);
+    services_.shards.release(type, shard, epoch, to);
   }
   void release_refused(std::uint32_t /*shard*/, std::uint64_t /*epoch*/) override {}
   void obstacle_changed(const std::string& current) override { obstacle = current; }
@@ -117,7 +117,7 @@ class fake_replicator final : public casty::cluster::copy_observer,
     }
   }
 
-  casty::cluster::node_shards& directory_;
+  const casty::cluster::node_services& services_;
   backup_action on_backup_;
   bool is_proposing_ = false;
 };

@@ -18,7 +18,7 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/services/node_shards.hpp"
+#include "cluster/services/node_services.hpp"
 #include "replication/history.hpp"
 #include "simulation/disk_streams.hpp"
 #include "support/replicated_program.hpp"
@@ -51,8 +51,8 @@ inline std::shared_ptr<const copy_view> view_of(simulation::node& node) {
     return nullptr;
   }
   // NOLINTNEXTLINE(cppcoreguidelines-pro-type-static-cast-downcast)
-  auto& shards = static_cast<casty::cluster::node_shards&>(casty::detail::shards_of(node.system()));
-  const std::shared_ptr<const copy_view> view = shards.copies().view_of(type_name);
+  const auto& services = casty::detail::cluster_services_of(node.system());
+  const std::shared_ptr<const copy_view> view = services.copies.view_of(type_name);
   return view == nullptr || view->shards.empty() ? nullptr : view;
 }
 

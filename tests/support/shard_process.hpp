@@ -46,7 +46,8 @@ class shard_process final : public simulated_shard::parent {
                        },
                    .write_record = [](const std::string&, const std::optional<std::string>&) {}}),
         copies_(casty::logger(nullptr), clock_, services_, {}),
-        table_(casty::logger(nullptr), clock_, {}, services_, copies_) {
+        journals_(casty::logger(nullptr), clock_, services_),
+        table_(casty::logger(nullptr), clock_, {}, services_, copies_, journals_) {
     services_.attach(table_);
     for (std::uint32_t each = 0; each < world.habits.shards; ++each) {
       shards_.push_back(std::make_unique<simulated_shard>(world, *this, *this, each));
@@ -397,6 +398,7 @@ class shard_process final : public simulated_shard::parent {
   const cluster::membership* core_ = nullptr;  // null between two incarnations
   cluster::attached_services services_;
   cluster::node_copies copies_;
+  cluster::node_journals journals_;
   cluster::node_shards table_;
   std::unordered_map<message_id, std::function<void()>> asks_;
   std::deque<std::pair<duration, message_id>> deadlines_;  // of asks, also of those that have ended

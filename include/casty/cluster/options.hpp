@@ -102,6 +102,9 @@ struct cluster_options {
   bool waits_for_started = false;
   /// Without `waits_for_started`: a member that has done neither counts as empty after this time.
   duration started_after = duration::seconds(60);
+  /// Types with a journal serve only after `clustered_actor_system::import_archive` has filled it.
+  /// Set it on all nodes. It may stay set afterwards. Data in memory does not wait.
+  bool awaits_import = false;
 };
 #pragma GCC diagnostic pop
 

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "casty/actor.hpp"
+#include "casty/cluster/archive.hpp"
 #include "casty/cluster/detail/member_change.hpp"
 #include "casty/cluster/detail/shard_directory.hpp"
 #include "casty/cluster/members.hpp"
@@ -244,6 +245,26 @@ class clustered_actor_system : public actor_system {
   [[nodiscard]] distributed_data distributed(const journal& store);
   [[nodiscard]] distributed_data distributed(const distributed_options& options);
 
+  // The next three futures have no timeout, and the work continues if they are destroyed. They fail
+  // with unavailable if a shard has not replied for 60 s, and with conflict if another export or
+  // import is running. Each call can be repeated after a failure.
+
+  /// Writes all entities and distributed data of the cluster, as of one moment, to a new file on
+  /// this node. Writes pause for that moment. The file gets its name when it is complete.
+  ///
+  /// The future fails with bad_argument if `path` exists, or if a type cannot be exported; and with
+  /// full if the disk is full.
+  future<archive_summary> export_archive(const std::string& path, export_options options = {});
+  /// Copies an archive, or the files of plain SQLite journals, into a cluster that has no data and
+  /// runs with `cluster_options::awaits_import`. Its journals and numbers of shards may differ.
+  ///
+  /// Before anything is written, the future fails with corrupt for a damaged file, with conflict if
+  /// the cluster has other data, and with bad_argument if the data does not fit the cluster.
+  future<archive_summary> import_archive(std::vector<std::string> paths,
+                                         import_options options = {});
+  /// Opens the shards that `export_options::is_final` has closed.
+  future<shards_resumed> resume_after_export();
+
   /// HOST:PORT by which other nodes reach this node.
   [[nodiscard]] const std::string& address() const noexcept;
 
@@ -288,6 +309,7 @@ class clustered_actor_system : public actor_system {
   struct parts;
   friend detail::shard_directory& detail::shards_of(clustered_actor_system& node);
   friend detail::shard_directory& detail::shards_of(detail::system_services* system);
+  friend const cluster::node_services& detail::cluster_services_of(clustered_actor_system& node);
   friend sharding::shard_runner;
 
   // The messages of `Protocol` are the first ones of `descriptor`.

@@ -186,6 +186,7 @@ struct cluster_settings {
   agreed_log_settings log = {};
   bool waits_for_started = false;     ///< see `cluster_options`
   double started_after_seconds = 60;  ///< likewise
+  bool awaits_import = false;         ///< likewise
 
   friend bool operator==(const cluster_settings&, const cluster_settings&);
 };

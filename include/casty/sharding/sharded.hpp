@@ -60,6 +60,17 @@ struct sharding_options {
   std::optional<casty::journal> journal = {};
   /// Keeps the events of each shard on several nodes, so that they survive the loss of one.
   replication_options replication = {};
+  /// The `entity_id` of each entity is this text, which may be empty, followed by its id. An entity
+  /// with another name cannot start. `sharded_ref::ids` needs the prefix, and so does an import
+  /// into other shards. In a journal without replicas, no prefix may begin with that of another
+  /// type.
+  std::optional<std::string> name_prefix = {};
+  /// For event-sourced descendants of entities, with `name_prefix`. Their `entity_id` begins with
+  /// that of their entity and this text, as in "bank/alice#audit". No id may contain it.
+  std::string descendant_separator = {};
+  /// Accepts that the type begins without data, although its file has data of it in the other form:
+  /// with replicas, or without. Otherwise `spawn` throws.
+  bool starts_empty = false;
 };
 
 /// The entities of a type, as `behaviors::sharded` describes them.
@@ -77,6 +88,9 @@ struct singleton_behavior {
   spawn_options options = {};
   std::optional<casty::journal> journal = {};
   replication_options replication = {};
+  /// The beginning of the actor's `entity_id`, by which an import finds it among other entities.
+  std::optional<std::string> name_prefix = {};
+  bool starts_empty = false;  ///< see `sharding_options`
 };
 
 // diagnostic
@@ -188,7 +202,9 @@ actor_ref<Protocol> clustered_actor_system::spawn(singleton_behavior<Protocol> s
                                 .mailbox = single.options.mailbox,
                                 .dispatcher = single.options.dispatcher,
                                 .journal = single.journal,
-                                .replication = single.replication});
+                                .replication = single.replication,
+                                .name_prefix = single.name_prefix,
+                                .starts_empty = single.starts_empty});
     register_protocol(detail::protocol_tag<Protocol>{});
     return detail::ref_access::make<Protocol>(
         detail::spawn_forwarder(*this, name,

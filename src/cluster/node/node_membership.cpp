@@ -75,13 +75,15 @@ node_membership::node_membership(actor_system& system, remote::node& node,
       losses_(system.log(), transport, services_, copies_, system.event_stream()),
       leaving_(system.log(), transport, services_, copies_,
                detail::services_of(system)->is_terminating, finishing_time_of(system)),
-      shards_(system.log(), transport, settings.roles, services_, copies_),
+      journals_(system.log(), transport, services_),
+      sessions_(transport, services_),
+      shards_(system.log(), transport, settings.roles, services_, copies_, journals_),
       seeds_(std::move(seeds)),
       admin_({.cluster = std::string(system.name()),
               .address = settings.address,
               .required_quorum = settings.first.required_quorum},
-             seeds_, driver_, shards_.journals(), shards_.strategies(),
-             copy_admin(services_, copies_), data_admin(shards_.data())),
+             seeds_, driver_, journals_, shards_.strategies(), copy_admin(services_, copies_),
+             data_admin(data_)),
       driver_(with_duties(std::move(settings), shards_.strategies()), *this) {}
 
 bool node_membership::start() {
@@ -98,14 +100,14 @@ bool node_membership::start() {
   services_.attach(losses_);
   services_.attach(leaving_);
   copies_.on_answers([this] { losses_.report_forks(); });
-  services_.attach(shards_.sessions());  // before the shards deliver messages of a new member
+  services_.attach(sessions_);  // before the shards deliver messages of a new member
   services_.attach(shards_);
   services_.attach(barriers_);
   if (const std::string problem = seeds_.loopback_problem(true); !problem.empty()) {
     system_.log().warning("no cluster can form yet", {{"reason", problem}});
   }
   node_.set_receiver(*this);
-  shards_.journals().on_mismatch(
+  journals_.on_mismatch(
       [this](const journal_mismatch& event) { system_.event_stream().publish(event); });
   driver_.set_founders(seeds_.founders());
   driver_.start();

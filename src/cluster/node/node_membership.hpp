@@ -23,7 +23,7 @@
 #include "cluster/services/loss_watch.hpp"
 #include "cluster/services/node_barriers.hpp"
 #include "cluster/services/node_copies.hpp"
-#include "cluster/services/node_shards.hpp"
+#include "cluster/services/node_services.hpp"
 #include "cluster/services/shared_services.hpp"
 #include "consensus/log_volume.hpp"
 #include "remote/node.hpp"
@@ -70,6 +70,8 @@ class node_membership final : private membership_host, private remote::cluster_m
   }
   /// @thread  Any.
   [[nodiscard]] node_shards& shards() noexcept { return shards_; }
+  /// @thread  Any.
+  [[nodiscard]] const node_services& services() const noexcept { return named_services_; }
   /// Replies to a request of the program `casty`.
   [[nodiscard]] std::string reply(std::string_view request) { return admin_.reply(now(), request); }
   [[nodiscard]] admin& administration() noexcept { return admin_; }
@@ -154,7 +156,12 @@ class node_membership final : private membership_host, private remote::cluster_m
   node_copies copies_;
   loss_watch losses_;
   leave_watch leaving_;
+  node_journals journals_;
+  node_sessions sessions_;
+  data_objects data_;
+  node_transfers transfers_;
   node_shards shards_;
+  node_services named_services_{shards_, copies_, sessions_, journals_, data_, transfers_};
   seed_names seeds_;
   admin admin_;
   membership_driver driver_;

@@ -238,6 +238,7 @@ cluster_options cluster_options_of(const shared_configuration& from) {
   made.config = from;
   made.zone = section.zone.value_or("");
   made.agreed_log = section.log;
+  made.awaits_import = section.awaits_import;
   made.waits_for_started = section.waits_for_started;
   made.started_after = std::chrono::duration<double>(section.started_after_seconds);
   return made;
@@ -271,6 +272,7 @@ struct clustered_actor_system::parts {
         cluster::seed_names(address, options.seed_nodes, options.required_quorum), options.data_dir,
         platform->log_volume(), options.zone.empty() ? net::parts_of(address).host : options.zone,
         options.waits_for_started ? std::nullopt : std::optional(options.started_after));
+    membership->services().transfers.awaits_import = options.awaits_import;
     has_cluster = is_member(options);
     if (detail::services_of(system)->owned_platform != nullptr) {
       observer.emplace(cluster::node_observer::parts{system, platform->transport(), node,
@@ -336,7 +338,7 @@ struct clustered_actor_system::parts {
 
   // False if the node has no distributed data.
   bool pass_data_phase(cluster::data_phase phase, duration timeout, std::string_view if_late) {
-    const auto objects = membership->shards().data().list();
+    const auto objects = membership->services().data.list();
     if (objects.empty()) {
       return false;
     }
@@ -522,6 +524,10 @@ void clustered_actor_system::end() {
 
 detail::shard_directory& detail::shards_of(clustered_actor_system& node) {
   return node.parts_->started_membership().shards();
+}
+
+const cluster::node_services& detail::cluster_services_of(clustered_actor_system& node) {
+  return node.parts_->started_membership().services();
 }
 
 // For refs in messages. Another node must not make this one a cluster.

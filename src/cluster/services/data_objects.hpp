@@ -10,6 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "casty/persistence/journal.hpp"
+
 namespace casty::cluster {
 
 /// The steps of an object while its node terminates, before the node leaves its cluster.
@@ -17,6 +19,22 @@ enum class data_phase : std::uint8_t {
   running,
   finishing_jobs,  ///< consumers get no further elements; it ends with the last reservation
   closing,         ///< threads begin no operations; it ends with the earlier operations
+};
+
+/// Like `event_journal::load`, for one data shard in an archive. It throws in place of a failure.
+using archived_shard = std::function<event_page(std::uint64_t previous)>;
+
+/// The content of an archived object, in the form that an object of this node stores.
+struct converted_data {
+  struct entity {
+    std::uint32_t shard = 0;
+    std::string name = {};
+    std::uint64_t previous = 0;  // the sequence number before the first event
+    std::vector<stored_value> events = {};
+  };
+
+  std::vector<entity> entities = {};
+  std::uint64_t epoch = 0;  // no archived ticket has a greater one
 };
 
 /// The library casty-ddata implements it.
@@ -27,6 +45,13 @@ class data_object {
   virtual ~data_object() = default;
   /// Calls `done` with the structures in JSON, from any thread. A node that terminates may drop it.
   virtual void describe(std::function<void(std::string)> done) = 0;
+  /// For an import. Equal shards give an equal result.
+  ///
+  /// @throws  `casty::error` with corrupt or unknown_type.
+  [[nodiscard]] virtual converted_data convert(
+      const std::vector<archived_shard>& /*shards*/) const {
+    throw error(errc::bad_argument, "distributed data cannot be imported");
+  }
   virtual void begin_phase(data_phase next) = 0;
   [[nodiscard]] virtual bool has_ended_phase() const = 0;
 };
@@ -48,6 +73,12 @@ class data_objects {
     return objects_[name] = std::move(opened);
   }
 
+  /// Null if this node has not opened the object.
+  [[nodiscard]] object_ptr find(const std::string& name) {
+    const std::lock_guard lock(mutex_);
+    const auto found = objects_.find(name);
+    return found == objects_.end() ? nullptr : found->second;
+  }
   /// In the order of their names. It does not wait for an object that is being opened.
   [[nodiscard]] std::vector<object_ptr> list() {
     const std::lock_guard lock(mutex_);

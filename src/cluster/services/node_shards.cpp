@@ -109,12 +109,41 @@ std::uint32_t node_shards::num_shards_in_use(const std::string& type) {
   return found == definitions_.end() ? 0 : found->second.num_shards;
 }
 
+std::vector<std::string> node_shards::type_names() {
+  const std::lock_guard lock(mutex_);
+  std::vector<std::string> names;
+  for (const auto& each : observers_) {
+    names.push_back(each.first);
+  }
+  return names;
+}
+
+void node_shards::survey(std::function<void(placed_types)> done) {
+  transport_.post([this, done = std::move(done)] {
+    placed_types types;
+    for (const auto& each : types_) {
+      types.try_emplace(each.first);
+    }
+    if (const cluster_state* const state = host_.state()) {
+      for (const auto& [name, type] : state->get().shards) {
+        placed_type& placed = types[name];
+        for (const member_id each : type.hosts) {
+          placed.hosts.push_back(state->find(each)->node.address);
+        }
+        for (const shard_row& row : type.rows) {
+          placed.owners.push_back(row.owner == 0 ? "" : state->find(row.owner)->node.address);
+        }
+      }
+    }
+    done(std::move(types));
+  });
+}
+
 std::string node_shards::member_below(std::uint8_t level) {
-  const std::shared_ptr<const session_view> view = sessions_.view();
   const std::lock_guard lock(mutex_);
   for (const auto& [id, published] : levels_) {
-    if (published < level && view->members.contains(id)) {
-      return view->members.at(id);
+    if (published < level && addresses_.contains(id)) {
+      return addresses_.at(id);
     }
   }
   return {};
@@ -284,6 +313,12 @@ void node_shards::state_changed(const cluster_state& state, member_id self) {
     if (std::vector<member_id> current = state.member_ids(); current != *members_) {
       members_ = std::make_shared<const std::vector<member_id>>(std::move(current));
       std::erase_if(levels_, [&](const auto& each) { return state.find(each.first) == nullptr; });
+    }
+    if (members_ != former_members || self_ != self) {
+      addresses_.clear();
+      for (const auto& [id, each] : state.members()) {
+        addresses_[id] = each.node.address;
+      }
     }
     definitions_.clear();
     for (const auto& [name, type] : state.get().shards) {

@@ -17,28 +17,32 @@
 
 #include "casty/cluster/detail/shard_directory.hpp"
 #include "casty/runtime/log.hpp"
-#include "cluster/services/data_objects.hpp"
 #include "cluster/services/node_copies.hpp"
 #include "cluster/services/node_journals.hpp"
-#include "cluster/services/node_sessions.hpp"
 #include "cluster/services/shard_allocator.hpp"
 #include "cluster/state/cluster_service.hpp"
 #include "net/transport/transport.hpp"
 
 namespace casty::cluster {
 
+/// The addresses of the members that run a type.
+struct placed_type {
+  std::vector<std::string> hosts = {};
+  std::vector<std::string> owners = {};  // by shard; empty: none
+};
+using placed_types = std::map<std::string, placed_type>;
+
 /// @thread  The network's, except for the functions of `shard_directory`.
 class node_shards final : public casty::detail::shard_directory, public cluster_service {
  public:
   node_shards(logger log, net::transport& transport, std::vector<std::string> roles,
-              service_host& host, node_copies& copies)
+              service_host& host, node_copies& copies, node_journals& journals)
       : log_(std::move(log)),
         transport_(transport),
         roles_(std::move(roles)),
         host_(host),
         copies_(copies),
-        journals_(log_, transport, host),
-        sessions_(transport, host) {
+        journals_(journals) {
     copies_.on_obstacle([this] { report_obstacles(); });
   }
 
@@ -61,11 +65,6 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   void raise_epochs(const std::string& type, std::uint64_t floor);
   void publish(const std::string& type, journal_record record);
   [[nodiscard]] bool can_host(const std::string& role) const;
-  [[nodiscard]] node_journals& journals() noexcept { return journals_; }
-  /// @thread  Any.
-  [[nodiscard]] copy_directory& copies() noexcept { return copies_; }
-  [[nodiscard]] node_sessions& sessions() noexcept { return sessions_; }
-  [[nodiscard]] data_objects& data() noexcept { return data_; }
 
   // From any thread.
 
@@ -75,6 +74,10 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   [[nodiscard]] std::uint8_t required_level() const noexcept { return required_level_.load(); }
   /// The address of an older member, or an empty text. A member counts when its record has arrived.
   [[nodiscard]] std::string member_below(std::uint8_t level);
+  /// The types that this node uses.
+  [[nodiscard]] std::vector<std::string> type_names();
+  /// Calls `done` on the network's thread, with all types of the cluster.
+  void survey(std::function<void(placed_types)> done);
   /// 0 if no member uses the type.
   [[nodiscard]] std::uint32_t num_shards_in_use(const std::string& type);
 
@@ -129,9 +132,7 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   node_copies& copies_;
   std::atomic<std::int64_t> acts_until_ = 0;
   std::atomic<std::uint8_t> required_level_ = 0;
-  node_journals journals_;
-  node_sessions sessions_;
-  data_objects data_;
+  node_journals& journals_;
 
   member_id self_ = 0;
   bool has_lapsed_ = false;  // the member lease; stays set after a removal, until the next join
@@ -149,6 +150,7 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   std::unique_ptr<net::operation> next_batch_;
 
   std::mutex mutex_;
+  std::map<member_id, std::string> addresses_;
   std::map<member_id, std::uint16_t> levels_;            // as published
   std::map<std::string, shard_definition> definitions_;  // of types that members use
   casty::detail::member_list members_ = std::make_shared<const std::vector<member_id>>();

@@ -223,7 +223,7 @@ class client {
   // Each handler begins with it, so that no reply is used after its session or its shard is lost.
   void review() {
     now_ = system_->now();
-    cluster::node_sessions& sessions = settings_.shards->sessions();
+    cluster::node_sessions& sessions = settings_.services->sessions;
     // First, so that it is not of a later member.
     const std::uint64_t period = sessions.grant_period();
     const std::shared_ptr<const cluster::session_view> view = sessions.view();
@@ -247,7 +247,7 @@ class client {
   }
 
   void review_losses() {
-    auto newest = settings_.shards->copies().view_of(settings_.port->settings().type);
+    auto newest = settings_.services->copies.view_of(settings_.port->settings().type);
     if (newest == copies_ || newest == nullptr || session_.member == 0 ||
         newest->self != session_.member) {
       return;
@@ -302,7 +302,7 @@ class client {
     if (session_.member == 0) {
       return;
     }
-    const bool allows_terms = settings_.shards->required_level() >= level_of_terms;
+    const bool allows_terms = settings_.services->shards.required_level() >= level_of_terms;
     awaits_level_ = awaits_level_ && !allows_terms;
     lanes_.take_changed(changed_);
     for (const std::uint32_t shard : changed_) {
@@ -332,10 +332,10 @@ class client {
 
   // From the first terms on, the cluster admits no older node, because it could not read the shard.
   void require_terms(std::uint32_t shard) {
-    const std::string older = settings_.shards->member_below(level_of_terms);
+    const std::string older = settings_.services->shards.member_below(level_of_terms);
     awaits_level_ = older.empty();
     if (awaits_level_) {
-      settings_.shards->require_level(level_of_terms);
+      settings_.services->shards.require_level(level_of_terms);
       wake_at(now_ + short_interval);
       return;
     }

@@ -7,7 +7,7 @@
 
 #include "casty/actor.hpp"
 #include "casty/sharding/entity_ref.hpp"
-#include "cluster/services/node_shards.hpp"
+#include "cluster/services/node_services.hpp"
 #include "ddata/client/client_port.hpp"
 #include "ddata/format/messages.hpp"
 
@@ -18,7 +18,7 @@ struct client_settings {
 
   std::shared_ptr<client_port> port;
   detail::shard_actors shard_actors;
-  cluster::node_shards* shards;
+  const cluster::node_services* services;
 };
 
 /// Spawns the client, and connects the port with it. The port closes when the client ends.

@@ -3,7 +3,7 @@
 #include <array>
 #include <string_view>
 
-#include "cluster/services/node_shards.hpp"
+#include "cluster/services/node_services.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 
@@ -38,8 +38,8 @@ std::uint64_t last_loss(const cluster::copy_view* copies, std::uint32_t shard) n
 bool client_port::is_valid(const grant_basis& basis, std::uint32_t shard) {
   const std::lock_guard lock(mutex_);
   return !is_closed_ &&
-         last_loss(shards_->copies().view_of(settings_.type).get(), shard) <= basis.loss &&
-         shards_->sessions().grant_period() == basis.period;
+         last_loss(services_->copies.view_of(settings_.type).get(), shard) <= basis.loss &&
+         services_->sessions.grant_period() == basis.period;
 }
 
 detail::ask_state* client_port::open_future(const structure& target, data_call function,

@@ -20,7 +20,7 @@
 #include "runtime/services/metric_list.hpp"
 
 namespace casty::cluster {
-class node_shards;
+struct node_services;
 struct copy_view;
 }  // namespace casty::cluster
 
@@ -71,8 +71,8 @@ class client_port final : public cluster::data_object, public detail::metric_sou
  public:
   using survey_handler = std::function<void(std::string)>;
 
-  client_port(port_settings settings, cluster::node_shards& shards)
-      : settings_(std::move(settings)), budget_(settings_.num_shards), shards_(&shards) {}
+  client_port(port_settings settings, const cluster::node_services& services)
+      : settings_(std::move(settings)), budget_(settings_.num_shards), services_(&services) {}
 
   [[nodiscard]] const port_settings& settings() const noexcept { return settings_; }
   /// Both come before all other calls.
@@ -122,7 +122,7 @@ class client_port final : public cluster::data_object, public detail::metric_sou
   std::atomic<cluster::data_phase> ended_phase_ = cluster::data_phase::running;
 
   std::mutex mutex_;
-  cluster::node_shards* shards_;  // valid until `close`
+  const cluster::node_services* services_;  // valid until `close`
   std::vector<submission> submitted_;
   bool is_notified_ = false;
   bool is_closed_ = false;

@@ -2,23 +2,11 @@
 
 #include <exception>
 
+#include "core/error_detail.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 
 namespace casty::ddata {
-
-namespace {
-
-// "casty: CODE: DETAIL"
-std::string_view detail_of(const error& failure) noexcept {
-  std::string_view text = failure.what();
-  for (int part = 0; part < 2 && text.find(": ") != std::string_view::npos; ++part) {
-    text.remove_prefix(text.find(": ") + 2);
-  }
-  return text;
-}
-
-}  // namespace
 
 bool open_reply::is_abandoned() const noexcept {
   return ask_ == nullptr || detail::is_future_abandoned(ask_);
@@ -35,7 +23,7 @@ bool open_reply::prepare(detail::data_outcome& outcome) noexcept {
         ->construct(detail::payload_address(&ask_->head), outcome);
     ask_->has_replier = 1;
   } catch (const error& failed) {
-    fail(failed.code(), detail_of(failed));
+    fail(failed.code(), detail::detail_of(failed));
   } catch (const std::exception& failed) {
     fail(errc::corrupt, failed.what());
   } catch (...) {

@@ -64,12 +64,13 @@ class surveyor {
   // A poll also finds a shard that has dropped its state after a failed write.
   void receive(starts_due /*due*/) {
     ctx_.timers().once("starts", starts_due{}, start_interval);
-    const auto view = settings_.shards->sessions().view();
+    const auto view = settings_.services->sessions.view();
     const auto self = view->members.find(view->self);
-    if (self == view->members.end() || view->is_leaving || !settings_.shards->has_lease()) {
+    if (self == view->members.end() || view->is_leaving ||
+        !settings_.services->shards.has_lease()) {
       return;
     }
-    const std::vector<std::string> owners = sharding::owners_of(*settings_.shards, type());
+    const std::vector<std::string> owners = sharding::owners_of(settings_.services->shards, type());
     const std::vector<bool> started = metrics_->started(owners.size());
     for (std::uint32_t shard = 0; shard < owners.size(); ++shard) {
       if (owners[shard] == self->second && !started[shard] && starting_.insert(shard).second) {
@@ -94,7 +95,7 @@ class surveyor {
   // Release 0.3 checks the member before it refuses an unknown kind.
   void ask(std::uint32_t shard, request_kind kind, const list_range& range, duration timeout,
            reply_handler handle) {
-    const auto view = settings_.shards->sessions().view();
+    const auto view = settings_.services->sessions.view();
     ctx_.pipe_to_self(ctx_.ask<data_request>(settings_.entity_of(shard), kind, view->cluster_id,
                                              view->self, range.rows_max, std::uint64_t{0},
                                              std::uint64_t{0}, std::string(range.after_id))
@@ -107,7 +108,7 @@ class surveyor {
   void request_part(const page_part& part) {
     open_reply& reply = part.page->reply();
     const duration left = part.deadline - now();
-    if (settings_.shards->sessions().view()->has_left) {
+    if (settings_.services->sessions.view()->has_left) {
       reply.fail(errc::unavailable, "this node has left its cluster");
     } else if (left <= duration()) {
       reply.fail(errc::timeout, obstacle_of(part));
@@ -147,7 +148,7 @@ class surveyor {
             [this, merged, done, shard, kind](const result<data_replies>& replies) {
               merged->add(shard, kind, replies ? *replies : data_replies());
               if (merged->is_complete()) {
-                done(merged->json(*settings_.shards->sessions().view()));
+                done(merged->json(*settings_.services->sessions.view()));
               }
             });
       }

@@ -114,9 +114,9 @@ std::vector<listed_structure> data_metrics::collect() {
   std::vector<listed_structure> structures;
   const std::lock_guard lock(mutex_);
   for (metered_shard* const each : metered_) {
-    if (!each->token_->is_retired && shards_->has_lease()) {
+    if (!each->token_->is_retired && services_->shards.has_lease()) {
       const std::lock_guard reading(each->mutex_);
-      each->claims_->list(structures, {}, each->times_, shards_->sessions().exact_now());
+      each->claims_->list(structures, {}, each->times_, services_->sessions.exact_now());
     }
   }
   return structures;

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "casty/sharding/detail/shard_token.hpp"
-#include "cluster/services/node_shards.hpp"
+#include "cluster/services/node_services.hpp"
 #include "ddata/shard/claim_table.hpp"
 #include "runtime/services/metric_list.hpp"
 
@@ -22,8 +22,8 @@ class metered_shard;
 /// @thread  Any.
 class data_metrics final : public detail::metric_source {
  public:
-  data_metrics(std::string type, cluster::node_shards& shards) noexcept
-      : type_(std::move(type)), shards_(&shards) {}
+  data_metrics(std::string type, const cluster::node_services& services) noexcept
+      : type_(std::move(type)), services_(&services) {}
 
   void add_metrics(detail::metric_list& to) override;
   /// For each shard, whether it has its state in memory, and still belongs to this node.
@@ -35,8 +35,8 @@ class data_metrics final : public detail::metric_source {
   [[nodiscard]] std::vector<listed_structure> collect();
 
   std::string type_;
-  cluster::node_shards* shards_;  // valid while a shard is metered
-  std::mutex mutex_;              // comes before the mutex of a shard
+  const cluster::node_services* services_;  // valid while a shard is metered
+  std::mutex mutex_;                        // comes before the mutex of a shard
   std::vector<metered_shard*> metered_;
 };
 

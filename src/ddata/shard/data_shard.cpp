@@ -14,7 +14,7 @@
 #include "ddata/shard/data_metrics.hpp"
 #include "ddata/shard/shard_layout.hpp"
 #include "ddata/shard/shard_log.hpp"
-#include "persistence/stream_host.hpp"
+#include "persistence/storage_host.hpp"
 #include "runtime/services/system_services.hpp"
 
 namespace casty::ddata {
@@ -97,7 +97,7 @@ class data_shard final : public detail::entity_base {
     end_persist(std::move(ended.status));
     current_ = std::move(kept);
     if (const std::uint64_t replaced = current_->log.end_write(); replaced != 0) {
-      store()->delete_to(entity_, replaced, ignored);
+      delete_events(replaced);
     }
     std::deque<held_reply>& held = current_->held;
     for (; !held.empty() && held.front().event <= current_->log.confirmed(); held.pop_front()) {
@@ -155,7 +155,7 @@ class data_shard final : public detail::entity_base {
   }
 
   [[nodiscard]] cluster::node_sessions& sessions() const noexcept {
-    return settings_->shards->sessions();
+    return settings_->services->sessions;
   }
   [[nodiscard]] bool is_serving() const noexcept {
     return current_ != nullptr && current_->meter != nullptr && is_current();
@@ -220,8 +220,8 @@ class data_shard final : public detail::entity_base {
       }
     });
     // A new cluster may have found the data of an earlier one.
-    if (state.has_seen_terms() && settings_->shards->required_level() < level_of_terms) {
-      settings_->shards->require_level(level_of_terms);
+    if (state.has_seen_terms() && settings_->services->shards.required_level() < level_of_terms) {
+      settings_->services->shards.require_level(level_of_terms);
     }
   }
 
@@ -255,13 +255,13 @@ class data_shard final : public detail::entity_base {
             store()->delete_to(entity_, replaced, std::move(done));
           });
       result<journal_status> deleted = co_await deleting;
-      check_stream(std::move(deleted), "deleting events");
+      check_reply(std::move(deleted), "deleting events");
     }
   }
 
   // The index of the last loss of all copies; 0: none.
   [[nodiscard]] std::uint64_t lost_at() const {
-    const auto view = settings_->shards->copies().view_of(settings_->type);
+    const auto view = settings_->services->copies.view_of(settings_->type);
     return view != nullptr && number_ < view->shards.size() ? view->shards[number_].copies.lost_at
                                                             : 0;
   }
@@ -424,7 +424,8 @@ class data_shard final : public detail::entity_base {
     // The tickets must stay below those of the next epoch.
     if (claims.last_ticket() >= (admitted_epoch() << ticket_bits) + tickets_before_new_epoch &&
         !std::exchange(current_->has_requested_epoch, true)) {
-      settings_->shards->release(settings_->type, number_, admitted_epoch(), token_->member);
+      settings_->services->shards.release(settings_->type, number_, admitted_epoch(),
+                                          token_->member);
     }
   }
 

@@ -12,7 +12,7 @@
 
 #include "casty/actor.hpp"
 #include "casty/persistence/journal.hpp"
-#include "cluster/services/node_shards.hpp"
+#include "cluster/services/node_services.hpp"
 
 namespace casty::ddata {
 
@@ -26,7 +26,7 @@ struct shard_settings {
   bool is_replicated;
   bool is_in_memory;
   std::string entity_prefix;  // of the names in the journal
-  cluster::node_shards* shards;
+  const cluster::node_services* services;
   std::shared_ptr<data_metrics> metrics;
 };
 

@@ -60,8 +60,7 @@ task<void> command_batch::add(entity_base& entity, plain_command command) {
   }
   append(made);
   const std::uint64_t interval = entity.settings().snapshots.events;
-  const bool needs_snapshot =
-      interval != 0 && entity.events_since_snapshot() + records_.size() >= interval;
+  const bool needs_snapshot = entity.is_snapshot_due(interval, records_.size());
   if (commands_ >= commands_max_ || bytes_ >= full_bytes || needs_snapshot ||
       ends_entity(made.next)) {
     auto writing = write(entity);

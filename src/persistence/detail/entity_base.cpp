@@ -10,7 +10,7 @@
 #include "persistence/admission.hpp"
 #include "persistence/detail/command_batch.hpp"
 #include "persistence/detail/unreadable_snapshot.hpp"
-#include "persistence/stream_host.hpp"
+#include "persistence/storage_host.hpp"
 #include "runtime/actor/journal_times.hpp"
 #include "runtime/services/system_services.hpp"
 
@@ -21,6 +21,9 @@ namespace {
 // Attempts of a recovery that fail as unavailable, although the journal serves other requests.
 constexpr unsigned own_outages_max = 3;
 constexpr duration outage_pause = duration::milliseconds(50);
+constexpr duration held_pause = duration::milliseconds(5);
+constexpr duration closed_pause = duration::milliseconds(100);
+constexpr const char* closed_text = "an export or an import has closed the shard";
 
 logger log_of(cell* actor) { return actor_context<protocol<recovery>>(actor).log(); }
 
@@ -82,24 +85,21 @@ Reply entity_base::settled(result<Reply>&& reply, std::string_view activity) con
     if (token_ == nullptr || failed.code() != errc::unavailable) {
       throw;
     }
-    if (stream_ == nullptr) {
-      ref_access::make<admission_request>(token_->gate)
-          .tell(admission_request{settings().journal, token_, 0, failed.what(), ignored});
-    }
+    storage_of(*token_).admit({settings().journal, token_, 0, failed.what(), ignored});
     throw journal_outage(failed);
   }
 }
 
-void entity_base::check_stream(result<journal_status>&& reply, std::string_view activity) const {
+void entity_base::check_reply(result<journal_status>&& reply, std::string_view activity) const {
   (void)settled(std::move(reply), activity);
 }
 
 const journal& entity_base::store() const noexcept {
-  return stream_ != nullptr ? *stream_ : settings().journal;
+  return journal_of_shard_ != nullptr ? *journal_of_shard_ : settings().journal;
 }
 
 journal_writer entity_base::writer() const {
-  return {stream_ != nullptr ? std::string() : token_->group,  // a stream has only one group
+  return {journal_of_shard_ != nullptr ? std::string() : token_->group,
           token_->epoch.load(std::memory_order_relaxed), token_->may_move};
 }
 
@@ -122,11 +122,50 @@ pending<journal_status> entity_base::persist(std::vector<stored_value>& records)
       self_, entity.journal, journal_operation::persist, [&](reply_to<journal_status> done) {
         if (token_ == nullptr) {
           entity.journal->persist(entity.id, sequence_, std::move(records), std::move(done));
+        } else if (storage_of(*token_).has(storage_limit::held | storage_limit::closed)) {
+          persist_later(records, std::move(done));
         } else {
-          const journal& target = stream_ != nullptr ? *stream_ : entity.journal;
+          const journal& target =
+              journal_of_shard_ != nullptr ? *journal_of_shard_ : entity.journal;
           target->persist_as(writer(), entity.id, sequence_, std::move(records), std::move(done));
         }
       });
+}
+
+void entity_base::persist_later(std::vector<stored_value>& records,
+                                reply_to<journal_status> done) const {
+  if (storage_of(*token_).has(storage_limit::closed)) {
+    done.tell({errc::unavailable, closed_text});
+    return;
+  }
+  storage_of(*token_).after_hold([target = store(), by_writer = writer(), id = settings().id,
+                                  previous = sequence_, events = std::move(records),
+                                  done = std::move(done)]() mutable {
+    try {
+      target->persist_as(by_writer, id, previous, std::move(events), done);
+    } catch (const std::exception& thrown) {
+      done.tell({errc::unavailable, thrown.what()});
+    }
+  });
+}
+
+// A write that ends after the shard has closed may be missing in the final export.
+inline void entity_base::refuse_if_closed(result<journal_status>& reply) const {
+  if (token_ != nullptr && storage_of(*token_).has(storage_limit::closed) && reply) [[unlikely]] {
+    *reply = {errc::unavailable, closed_text};
+  }
+}
+
+bool entity_base::is_frozen() const noexcept {
+  return token_ != nullptr && storage_of(*token_).has(storage_limit::frozen);
+}
+
+void entity_base::delete_events(std::uint64_t sequence) const {
+  if (token_ == nullptr) {
+    store()->delete_to(settings().id, sequence, ignored);
+  } else {
+    storage_of(*token_).delete_events(store(), settings().id, sequence);
+  }
 }
 
 task<void> entity_base::recover() {
@@ -140,9 +179,7 @@ task<void> entity_base::recover() {
   for (unsigned own_outages = 0; !is_current_;) {
     try {
       if (token_ != nullptr) {
-        stream_ =
-            token_->host == nullptr ? nullptr : token_->host->replacement_of(settings().journal);
-        auto becoming = stream_ != nullptr ? join_stream(own_outages) : become_writer(own_outages);
+        auto becoming = wait_for_open_shard(own_outages);
         co_await becoming;
       }
       auto replaying = replay_journal();
@@ -170,8 +207,7 @@ task<void> entity_base::recover() {
 task<void> entity_base::become_writer(unsigned& own_outages) {
   for (std::uint64_t refused_epoch = 0;;) {
     auto asking = request_journal<admission>(self_, [&](reply_to<admission> done) {
-      ref_access::make<admission_request>(token_->gate)
-          .tell(admission_request{settings().journal, token_, refused_epoch, {}, std::move(done)});
+      storage_of(*token_).admit({settings().journal, token_, refused_epoch, {}, std::move(done)});
     });
     auto waiting = std::move(asking).within(duration::max()).outcome();
     result<admission> permission = co_await waiting;
@@ -179,16 +215,17 @@ task<void> entity_base::become_writer(unsigned& own_outages) {
       throw journal_outage(error(errc::unavailable, "the shard does not belong to this node"));
     }
     const admission granted = settled(std::move(permission), "becoming the writer");
-    own_outages = granted.was_outage ? 0 : own_outages;
+    own_outages = granted.was_outage || granted.epoch != admitted_epoch_ ? 0 : own_outages;
     admitted_epoch_ = granted.epoch;
     floors_ = granted.floors;
-    auto admitting = request_timed<journal_status>(
-                         self_, settings().journal, journal_operation::admit,
-                         [&](reply_to<journal_status> done) {
-                           settings().journal->admit(
-                               {token_->group, granted.epoch, token_->may_move}, std::move(done));
-                         })
-                         .outcome();
+    journal_of_shard_ = granted.journal_of_shard;
+    const auto admit = [&](reply_to<journal_status> done) {
+      store()->admit({writer().group, granted.epoch, token_->may_move}, std::move(done));
+    };
+    auto admitting =
+        request_timed<journal_status>(self_, settings().journal, journal_operation::admit, admit)
+            .within(journal_of_shard_ != nullptr ? duration::max() : journal_timeout)
+            .outcome();
     result<journal_status> reply = co_await admitting;
     end_timed(self_, reply);
     if (!reply || reply->failure != errc::conflict) {
@@ -199,17 +236,29 @@ task<void> entity_base::become_writer(unsigned& own_outages) {
   }
 }
 
-// A stream needs no claim. It replies when all earlier writes of the shard are decided.
-task<void> entity_base::join_stream(unsigned& own_outages) {
-  const journal_writer current = writer();
-  if (std::exchange(admitted_epoch_, current.epoch) != current.epoch) {
-    own_outages = 0;
-  }
-  auto asking = request_journal<journal_status>(
-      self_, [&](reply_to<journal_status> done) { (*stream_)->admit(current, std::move(done)); });
-  auto waiting = std::move(asking).within(duration::max()).outcome();
-  result<journal_status> reply = co_await waiting;
-  (void)settled(std::move(reply), "becoming the writer");
+// A held write of an earlier incarnation must reach the journal before this one is admitted.
+task<void> entity_base::wait_for_open_shard(unsigned& own_outages) {
+  const storage_host& storage = storage_of(*token_);
+  storage.check_name(self_, settings().id);
+  do {
+    while (storage.has(storage_limit::held | storage_limit::closed)) {
+      if (storage.is_retired()) {
+        throw journal_outage(error(errc::unavailable, "the shard does not belong to this node"));
+      }
+      auto pause = sleeping(self_, storage.has(storage_limit::held) ? held_pause : closed_pause);
+      co_await pause;
+    }
+    auto becoming = become_writer(own_outages);
+    co_await becoming;
+    if (storage.has(storage_limit::unread)) {
+      auto reading = ask_journal<journal_status>(
+          self_, [&](reply_to<journal_status> done) { storage.read_status(std::move(done)); });
+      result<journal_status> reply = co_await reading;
+      check_reply(std::move(reply), "becoming the writer");
+    }
+  } while (storage.has(storage_limit::closed) || admitted_epoch_ < storage.epoch_floor());
+  const std::uint64_t floor = storage.epoch_floor();
+  floors_ = {std::max(floors_.first, floor), std::max(floors_.newest, floor)};
 }
 
 task<void> entity_base::replay_journal() {
@@ -361,6 +410,7 @@ pending<journal_status> entity_base::begin_write(std::vector<stored_value>& even
 }
 
 void entity_base::end_write(result<journal_status>&& reply, deferred_replies& replies) {
+  refuse_if_closed(reply);
   if (!reply || reply->failed()) {
     replies.refuse(errc::persist_failed);
     (void)settled(std::move(reply), "persisting events");
@@ -371,6 +421,7 @@ void entity_base::end_write(result<journal_status>&& reply, deferred_replies& re
 }
 
 void entity_base::end_persist(result<journal_status>&& reply) {
+  refuse_if_closed(reply);
   is_current_ = false;
   (void)settled(std::move(reply), "persisting events");
   sequence_ += records_in_flight_;
@@ -400,6 +451,9 @@ void entity_base::write_last_batch() noexcept { batch_->write_last(*this); }
 
 // Recovery does not read records of requests before the snapshot, so they are stored again.
 task<void> entity_base::save_snapshot() {
+  if (is_frozen()) {  // a batch has decided on the snapshot before its write
+    co_return;
+  }
   if (is_partial_) {
     last_snapshot_ = sequence_;
     co_return;
@@ -450,7 +504,7 @@ void entity_base::after_snapshot(const result<journal_status>& reply, std::uint6
     snapshots_.erase(snapshots_.begin());
   }
   if (entity.snapshots.deletes_events && snapshots_.size() == keep) {
-    store()->delete_to(entity.id, snapshots_.front(), ignored);
+    delete_events(snapshots_.front());
   }
 }
 

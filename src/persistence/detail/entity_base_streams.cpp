@@ -7,7 +7,8 @@
 #include "casty/persistence/detail/entity_base.hpp"
 #include "casty/persistence/event_sourcing.hpp"
 #include "casty/runtime/context.hpp"
-#include "persistence/stream_host.hpp"
+#include "persistence/skipping_journal.hpp"
+#include "persistence/storage_host.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/services/system_services.hpp"
 
@@ -17,10 +18,6 @@ namespace {
 
 constexpr duration descendant_pause = duration::milliseconds(10);
 constexpr std::size_t searched_names_max = 100;  // in one page
-
-const stream_host& stream_host_of(const fencing_token& token) noexcept {
-  return static_cast<const stream_host&>(*token.host);
-}
 
 // Ancestors may run on other threads. Only the token of an entity can be read safely: it is set
 // before the first child exists. Entities are the children of shard actors, which have a place.
@@ -37,7 +34,7 @@ std::shared_ptr<const fencing_token> token_of_ancestor(const cell* actor) {
 }
 
 // Searches the names, because a stream refuses to load an entity that has plain events. Like
-// `join_stream`, it waits until the shard has a primary or stops its entities.
+// an admission, it waits until the shard has a primary or stops its entities.
 task<bool> has_events_in_stream(cell* self, journal stream, std::string entity) {
   const journal_use use{entity, 0, "looking for the events"};
   std::string previous = entity.substr(0, entity.size() - 1);
@@ -67,7 +64,7 @@ task<void> entity_base::inherit_token() {
   if (token == nullptr) {
     co_return;
   }
-  const stream_host& host = stream_host_of(*token);
+  const storage_host& host = storage_of(*token);
   if (host.place_of_descendant(entity.journal, false) == descendant_place::own_journal) {
     co_return;
   }
@@ -90,7 +87,7 @@ task<void> entity_base::inherit_token() {
     co_await pause;
   }
   // Another node may have used the stream, or an earlier cluster that had the level.
-  auto searching = has_events_in_stream(self_, *host.replacement_of(entity.journal), entity.id);
+  auto searching = has_events_in_stream(self_, *host.store(), entity.id);
   const bool is_in_stream = co_await searching;
   if (is_in_stream && has_plain_events) {
     throw error(errc::conflict,
@@ -116,14 +113,14 @@ task<void> entity_base::inherit_token() {
 }
 
 task<std::uint64_t> entity_base::epoch_of_mark(std::string_view mark) {
-  if (stream_ == nullptr) {
+  if (journal_of_shard_ == nullptr) {
     co_return 0;
   }
   auto loading = ask_journal<snapshot_result>(self_, [&](reply_to<snapshot_result> done) {
     store()->load_snapshot(mark, std::move(done));
   });
   result<snapshot_result> reply = co_await loading;
-  check_stream(reply ? reply->status : journal_status{errc::unavailable}, "loading a mark");
+  check_reply(reply ? reply->status : journal_status{errc::unavailable}, "loading a mark");
   const auto& newest = reply->newest;
   co_return newest ? newest->sequence : 0;
 }
@@ -141,16 +138,16 @@ task<void> entity_base::skip_gap(const event_page& page) {
       store()->save_snapshot(entity.id, std::move(snapshot), 1, std::move(done));
     });
     result<journal_status> saved = co_await saving;
-    check_stream(std::move(saved), "saving a snapshot");
+    check_reply(std::move(saved), "saving a snapshot");
     last_snapshot_ = sequence_ = page.last;
     snapshots_.assign(1, sequence_);
   }
   const std::uint64_t gap_end = page.events.empty() ? sequence_ : page.first - 1;
   auto skipping = ask_journal<journal_status>(self_, [&](reply_to<journal_status> done) {
-    stream_host_of(*token_).skip_to(admitted_epoch_, entity.id, gap_end, std::move(done));
+    dynamic_cast<skipping_journal&>(*store()).skip_to(entity.id, gap_end, std::move(done));
   });
   result<journal_status> skipped = co_await skipping;
-  check_stream(std::move(skipped), "skipping lost events");
+  check_reply(std::move(skipped), "skipping lost events");
 }
 
 }  // namespace casty::detail

@@ -190,11 +190,11 @@ std::vector<rows> session::execute_write(const std::string& sql) {
 
 // Without the functions, the statements of the layouts 1 and 2 need the exclusive lock. All others
 // work with both.
-std::vector<rows> session::append(const std::string& statements) {
+std::vector<rows> session::append(const std::string& statements, bool is_exclusive) {
   std::string columns;
-  if (has_append_functions_) {
+  if (has_append_functions_ && !is_exclusive) {
     columns = "casty.lock_appends()";
-  } else if (layout_ == layout::shared_appends) {
+  } else if (layout_ == layout::shared_appends && !is_exclusive) {
     columns = std::string(stored_layout) + ", CASE " + std::string(stored_layout) +
               " WHEN 3 THEN " + std::string(share_appends) + " ELSE " + std::string(lock_appends) +
               " END";

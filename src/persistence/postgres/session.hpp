@@ -46,8 +46,8 @@ class session {
   [[nodiscard]] std::vector<rows> read(std::vector<statement> statements);
   /// Without the lock of appends.
   [[nodiscard]] std::vector<rows> write(const std::string& statements);
-  /// With the lock of appends, in the mode of the layout.
-  [[nodiscard]] std::vector<rows> append(const std::string& statements);
+  /// With the lock of appends, in the mode of the layout unless `is_exclusive`.
+  [[nodiscard]] std::vector<rows> append(const std::string& statements, bool is_exclusive = false);
   /// With the exclusive lock of appends, for which it waits at most for `timeout`.
   [[nodiscard]] std::vector<rows> read_between_appends(const std::string& statements,
                                                        duration timeout);

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "persistence/admission.hpp"
 #include "persistence/numbers.hpp"
 #include "persistence/postgres/sql_text.hpp"
 
@@ -61,6 +62,10 @@ class write_round {
     kept_.add(std::int64_t{request.keep});
   }
   void add(const detail::delete_request& request) {
+    if (request.may_skip) {
+      skipping_names_.add(request.entity);
+      skipped_sequences_.add(stored_bound(request.sequence));
+    }
     deleted_names_.add(request.entity);
     deleted_sequences_.add(stored_bound(request.sequence));
   }
@@ -75,6 +80,11 @@ class write_round {
           saved_names_.literal("bytea") + ',' + saved_sequences_.literal("bigint") + ',' +
           saved_types_.literal("integer") + ',' + states_.literal("bytea") + ',' +
           kept_.literal("bigint") + ") AS saved(name, sequence, type, state, keep);";
+    }
+    if (!skipping_names_.empty()) {
+      sql += "INSERT INTO casty.entities(name, last) SELECT * FROM unnest(" +
+             skipping_names_.literal("bytea") + ',' + skipped_sequences_.literal("bigint") +
+             ") ON CONFLICT(name) DO UPDATE SET last = greatest(entities.last, excluded.last);";
     }
     if (!deleted_names_.empty()) {
       sql += "DELETE FROM casty.events USING casty.entities, unnest(" +
@@ -140,7 +150,7 @@ class write_round {
   array_text writers_, epochs_, names_, previous_, counts_;
   array_text places_, sequences_, event_types_, payloads_;  // a place is an append, from 1
   array_text saved_names_, saved_sequences_, saved_types_, states_, kept_;
-  array_text deleted_names_, deleted_sequences_;
+  array_text deleted_names_, deleted_sequences_, skipping_names_, skipped_sequences_;
 };
 
 [[nodiscard]] std::vector<write_result> results_in(const std::vector<rows>& results,
@@ -198,7 +208,11 @@ std::vector<write_result> run_writes(session& database, type_table& types,
     appends += std::holds_alternative<const detail::append_request*>(each) ? 1U : 0U;
   }
   sql += round.statements(database);
-  return results_in(database.append(sql), appends);
+  // The cut of an export must not get a position between two events of one write.
+  const bool is_exclusive = std::ranges::any_of(requests, [](const write_request& each) {
+    return entity_of(each).starts_with(detail::status_prefix);
+  });
+  return results_in(database.append(sql, is_exclusive), appends);
 }
 
 // Only a new epoch needs the lock, with which `casty.admit` waits for the former writer.

@@ -4,6 +4,8 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
+#include <filesystem>
+#include <system_error>
 #include <utility>
 
 #include <sqlite3.h>
@@ -75,6 +77,35 @@ database::database(std::string path, const char* vfs)
   if (vfs == nullptr) {
     lock_file(opened);
   }
+}
+
+// With `immutable`, SQLite creates no log, so the folder may be read-only. It would also ignore the
+// log that a killed program has left.
+database::database(std::string path, for_reading /*mode*/)
+    : path_(std::move(path)), is_on_this_machine_(true) {
+  std::error_code failed;
+  const std::string file = std::filesystem::canonical(path_, failed);
+  if (failed || !std::filesystem::is_regular_file(file, failed)) {
+    throw failure(errc::bad_argument,
+                  path_ + ": " + (failed ? failed.message() : "it is not a file"), true);
+  }
+  lock_.emplace(file.c_str(), path_, true);
+  std::string uri = "file:";
+  for (const char each : file) {
+    uri += each == '%' ? "%25" : each == '?' ? "%3F" : each == '#' ? "%23" : std::string(1, each);
+  }
+  uri += file_at((file + "-wal").c_str()).inode == 0 ? "?immutable=1" : "";
+  sqlite3* open = nullptr;
+  const int code = ::sqlite3_open_v2(
+      uri.c_str(), &open,
+      SQLITE_OPEN_READONLY | SQLITE_OPEN_URI | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE,
+      "unix-none");
+  open_.reset(open);
+  if (code != SQLITE_OK) {
+    fail(code);
+  }
+  keep_log_at_close();
+  execute("PRAGMA locking_mode = EXCLUSIVE; PRAGMA cell_size_check = ON");
 }
 
 // SQLite has not used the content of the file yet.

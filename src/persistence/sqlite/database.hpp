@@ -26,12 +26,16 @@ using failure = detail::store_failure;
 
 class statement;
 
+struct for_reading {};
+
 /// @thread  One at a time.
 class database {
  public:
   /// Opens the file at `path`, or creates it. Only its owner may read a new file. Without a
   /// `vfs`, no other connection can use the file while this one exists.
   database(std::string path, const char* vfs);
+  /// Opens a file that no writer has open, and changes neither it nor its log.
+  database(std::string path, for_reading /*mode*/);
   database(const database&) = delete;
   database& operator=(const database&) = delete;
 

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "persistence/sqlite/database.hpp"
+#include "persistence/sqlite/unfinished_file.hpp"
 
 struct sqlite3_backup;
 
@@ -31,26 +32,11 @@ class file_backup {
   void publish();
 
  private:
-  class temporary_file {
-   public:
-    explicit temporary_file(const std::string& final_path);
-    temporary_file(const temporary_file&) = delete;
-    temporary_file& operator=(const temporary_file&) = delete;
-    ~temporary_file();
-
-    [[nodiscard]] const std::string& path() const noexcept { return path_; }
-    void sync() const;
-
-   private:
-    std::string path_;
-    int descriptor_;
-  };
   struct finisher {
     void operator()(sqlite3_backup* backup) const noexcept;
   };
 
-  std::string path_;
-  temporary_file temporary_;
+  unfinished_file temporary_;
   std::unique_ptr<database> copy_;
   std::unique_ptr<sqlite3_backup, finisher> backup_;
 };

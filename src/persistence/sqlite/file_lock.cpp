@@ -33,8 +33,8 @@ int set_file_lock(int descriptor, short type) noexcept {
 }
 
 // Like SQLite, it avoids the numbers of closed standard streams: their output would go to the file.
-int open_for_lock(const char* path, const std::string& name) {
-  const int opened = ::open(path, O_RDWR | O_CLOEXEC);
+int open_for_lock(const char* path, const std::string& name, int mode) {
+  const int opened = ::open(path, mode | O_CLOEXEC);
   if (opened < 0) {
     fail_to_lock(name, errno);
   }
@@ -52,9 +52,10 @@ int open_for_lock(const char* path, const std::string& name) {
 
 }  // namespace
 
-file_lock::file_lock(const char* path, const std::string& name)
-    : descriptor_(open_for_lock(path, name)), owner_(::getpid()) {
-  const int code = set_file_lock(descriptor_, F_WRLCK);
+file_lock::file_lock(const char* path, const std::string& name, bool allows_readers)
+    : descriptor_(open_for_lock(path, name, allows_readers ? O_RDONLY : O_RDWR)),
+      owner_(::getpid()) {
+  const int code = set_file_lock(descriptor_, allows_readers ? F_RDLCK : F_WRLCK);
   if (code == 0) {
     return;
   }

@@ -15,7 +15,7 @@ class file_lock {
  public:
   /// @param name  The file in error texts.
   /// @throws  `failure` with unavailable if another connection uses the file.
-  file_lock(const char* path, const std::string& name);
+  file_lock(const char* path, const std::string& name, bool allows_readers = false);
   file_lock(const file_lock&) = delete;
   file_lock& operator=(const file_lock&) = delete;
   ~file_lock();

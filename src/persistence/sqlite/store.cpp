@@ -126,6 +126,7 @@ store::store(const std::string& path, const sqlite_options& options, const char*
   }
   sql_.reset(new statements(file_));
   streams_.open();
+  contents_ = contents_of(file_);
 }
 
 // Checks that the file belongs to casty, before anything is written.
@@ -381,6 +382,10 @@ snapshot_result store::run(const detail::find_request& request) {
 }
 
 journal_status store::run(const detail::delete_request& request) {
+  if (request.may_skip) {
+    known_entity& skipping = find_or_make(request.entity);
+    skipping.last = std::max(skipping.last, request.sequence);
+  }
   if (const known_entity* entity = find(request.entity)) {
     // After the events are deleted, no other table contains this number.
     sql_->keep_last.bind(static_cast<std::int64_t>(entity->last), entity->id).step();

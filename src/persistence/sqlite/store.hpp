@@ -15,6 +15,7 @@
 #include "persistence/grouped_journal.hpp"
 #include "persistence/sqlite/database.hpp"
 #include "persistence/sqlite/file_check.hpp"
+#include "persistence/sqlite/file_contents.hpp"
 #include "persistence/sqlite/stream_file.hpp"
 
 namespace casty::sqlite {
@@ -51,6 +52,9 @@ class store {
   }
   void prepare(const describe_store& /*request*/) { streams_.create_tables(); }
   void reply(const back_up_store& request, journal_status status, reply_to<journal_status> done);
+  /// When the file was opened.
+  /// @thread  Any.
+  [[nodiscard]] const streams::journal_contents& contents() const noexcept { return contents_; }
   /// @thread  Any.
   [[nodiscard]] std::uint32_t num_shards_of(std::string_view type) const {
     return streams_.num_shards_of(type);
@@ -109,6 +113,7 @@ class store {
   database file_;
   stream_file streams_;
   file_check check_;
+  streams::journal_contents contents_;
   detail::thread_progress* progress_ = nullptr;
   int checkpoint_at_;  // pages in the log
   bool waits_for_disk_;

@@ -120,12 +120,25 @@ enum class store_medium : std::uint8_t {
   unsynced_file,  // a crash of the machine may lose its last writes
 };
 
+/// The kinds of data in a journal.
+struct journal_contents {
+  struct replicated_type {
+    std::string name = {};
+    std::uint32_t num_shards = 0;
+    bool has_entities = false;
+  };
+
+  std::vector<replicated_type> replicated = {};
+  bool has_plain_events = false;  // other than those of casty itself
+};
+
 /// The part of a journal that keeps streams: see `journal_access::streams_of`.
 ///
 /// @thread  Any.
 class stream_source {
  public:
   [[nodiscard]] virtual store_medium medium() const noexcept = 0;
+  [[nodiscard]] virtual journal_contents contents() { return {}; }
   /// Opens the store of a type, which keeps the journal alive. A file has one store for each type.
   /// A journal in memory returns a store that is not in use, or else a new one.
   ///

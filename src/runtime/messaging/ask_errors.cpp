@@ -256,10 +256,10 @@ awaited_reply describe_awaited(system_services& system, const ask_state* block) 
   return found;
 }
 
-void describe_request(ask_state* block, std::string_view text) noexcept {
-  const std::uint32_t position = block->head.operations->bytes - lookup_target_bytes;
+void describe_request(ask_state* block, std::string_view text, std::uint32_t bytes) noexcept {
+  const std::uint32_t position = block->head.operations->bytes - bytes;
   char* const written = reinterpret_cast<char*>(block) + position;
-  const std::size_t size = text.copy(written, lookup_target_bytes - 2);
+  const std::size_t size = text.copy(written, bytes - 2);
   written[size] = '\0';
   written[size + 1] = '\0';  // the reason
   block->head.generation = position;
@@ -268,7 +268,8 @@ void describe_request(ask_state* block, std::string_view text) noexcept {
 void explain_failure(ask_state* block, std::string_view reason) noexcept {
   char* const text = reinterpret_cast<char*>(block) + block->head.generation;
   const std::size_t used = std::strlen(text) + 1;
-  text[used + reason.copy(text + used, lookup_target_bytes - used - 1)] = '\0';
+  const std::size_t bytes = block->head.operations->bytes - block->head.generation;
+  text[used + reason.copy(text + used, bytes - used - 1)] = '\0';
 }
 
 // A call of `memcpy` would add 4 % to the instructions of an ask. So an id of up to 16 bytes is

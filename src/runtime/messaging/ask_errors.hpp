@@ -28,8 +28,9 @@ struct awaited_reply {
 [[nodiscard]] awaited_reply describe_awaited(system_services& system, const ask_state* block);
 
 /// Writes a text into the block of an ask. Errors contain it after the name of the request. The
-/// operations of the ask have `lookup_target_bytes` more for it; a longer text is cut.
-void describe_request(ask_state* block, std::string_view text) noexcept;
+/// operations of the ask have `bytes` more for it; a longer text is cut.
+void describe_request(ask_state* block, std::string_view text,
+                      std::uint32_t bytes = lookup_target_bytes) noexcept;
 /// Adds the reason of a failure to that text, as far as it fits. Only the replier may call it,
 /// before it fails the future.
 void explain_failure(ask_state* block, std::string_view reason) noexcept;

@@ -6,7 +6,7 @@
 
 #include <doctest/doctest.h>
 
-#include "cluster/services/node_shards.hpp"
+#include "cluster/services/node_services.hpp"
 #include "ddata/client/survey.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_errors.hpp"
@@ -117,8 +117,7 @@ TEST_CASE("ddata/client/listing: a listing waits through a failover, and require
     for (int each = 0; each < 40; ++each) {
       (void)nodes[0].queue<int>(std::to_string(each)).enqueue(1).get();
     }
-    const auto& shards =
-        static_cast<casty::cluster::node_shards&>(casty::detail::shards_of(nodes.c[0].system()));
+    const auto& shards = casty::detail::cluster_services_of(nodes.c[0].system()).shards;
     const auto level = shards.required_level();
 
     nodes.c[1].kill();

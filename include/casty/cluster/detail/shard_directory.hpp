@@ -14,6 +14,10 @@ namespace casty {
 
 class clustered_actor_system;
 
+namespace cluster {
+struct node_services;
+}  // namespace cluster
+
 namespace detail {
 
 struct system_services;
@@ -87,6 +91,7 @@ class shard_directory {
 
 /// A node that has only done remoting becomes a cluster of one.
 [[nodiscard]] shard_directory& shards_of(clustered_actor_system& node);
+[[nodiscard]] const cluster::node_services& cluster_services_of(clustered_actor_system& node);
 /// For the node that has received a message. The node stays as it is.
 [[nodiscard]] shard_directory& shards_of(system_services* system);
 

@@ -11,10 +11,6 @@
 
 #include "casty/core/detail/envelope.hpp"
 
-namespace casty {
-class journal;
-}  // namespace casty
-
 namespace casty::detail {
 
 /// The reason why the runtime stops an entity that has not decided to stop.
@@ -35,12 +31,6 @@ class entity_host {
   /// Called before the end of the entity is reported to its watchers.
   virtual void entity_stops(const actor_handle& entity, entity_end reason,
                             unsigned failed_starts) const = 0;
-  /// The replicated journal of the shard, if it replaces the journal of an entity; else null.
-  ///
-  /// @throws  `casty::error` with bad_argument if the entity's events would stay on this node.
-  [[nodiscard]] virtual const journal* replacement_of(const journal& /*own*/) const {
-    return nullptr;
-  }
 };
 
 /// Shared by all entities of a shard, while their node owns it. A later owner gets another one,
@@ -62,7 +52,6 @@ struct fencing_token {
 
   // Set before the first entity starts.
   std::shared_ptr<const entity_host> host;
-  actor_handle gate;  // takes each `admission_request`
 };
 
 /// An entity without a strategy of its own stops when so many starts in a row have failed.

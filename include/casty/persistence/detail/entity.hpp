@@ -136,7 +136,7 @@ class entity final : public entity_base {
       end_write(std::move(reply), hold);
     }
     hold.release();
-    if (parts_->snapshots.events != 0 && events_since_snapshot() >= parts_->snapshots.events) {
+    if (is_snapshot_due(parts_->snapshots.events)) {
       auto saving = save_snapshot();
       co_await saving;
     }

@@ -105,10 +105,12 @@ class entity_base {
   }
   /// The state is not current until `end_write` has succeeded.
   void begin_change() noexcept { is_current_ = false; }
-  [[nodiscard]] std::uint64_t events_since_snapshot() const noexcept {
-    return sequence_ - last_snapshot_;
+  /// An export postpones snapshots.
+  ///
+  /// @param unwritten  Events that the next write will add.
+  [[nodiscard]] bool is_snapshot_due(std::uint64_t interval, std::size_t unwritten = 0) const {
+    return interval != 0 && sequence_ - last_snapshot_ + unwritten >= interval && !is_frozen();
   }
-
   /// A later program has stored this value, and the state lacks a part of it.
   void become_partial(const stored_type& stored);
 
@@ -127,14 +129,16 @@ class entity_base {
   [[nodiscard]] pending<journal_status> persist(std::vector<stored_value>& records);
   /// @throws  `casty::error` if the journal has failed.
   void end_persist(result<journal_status>&& reply);
+  /// Does not wait for the journal. An export postpones the deletion.
+  void delete_events(std::uint64_t sequence) const;
   [[nodiscard]] const casty::journal& store() const noexcept;
   [[nodiscard]] std::uint64_t admitted_epoch() const noexcept { return admitted_epoch_; }
 
-  // For a replicated shard: see stream_host.hpp.
+  // For a replicated shard: see storage_host.hpp.
   /// 0 if the stream does not have the mark.
   [[nodiscard]] task<std::uint64_t> epoch_of_mark(std::string_view mark);
   /// @throws  `casty::error` if the operation has failed.
-  void check_stream(result<journal_status>&& reply, std::string_view activity) const;
+  void check_reply(result<journal_status>&& reply, std::string_view activity) const;
 
   // With `commands_per_write` above 1: see command_batch.hpp.
   void use_batches(std::uint32_t commands_max, std::uint16_t end_tag);
@@ -158,7 +162,10 @@ class entity_base {
   [[nodiscard]] journal_writer writer() const;
   [[nodiscard]] bool has_admitted_epoch() const noexcept;
   [[nodiscard]] task<void> become_writer(unsigned& own_outages);
-  [[nodiscard]] task<void> join_stream(unsigned& own_outages);
+  [[nodiscard]] task<void> wait_for_open_shard(unsigned& own_outages);
+  [[nodiscard]] bool is_frozen() const noexcept;
+  void persist_later(std::vector<stored_value>& records, reply_to<journal_status> done) const;
+  void refuse_if_closed(result<journal_status>& reply) const;
   [[nodiscard]] task<void> inherit_token();
   [[nodiscard]] task<void> replay_journal();
   [[nodiscard]] task<void> replay_events(bool may_skip_gap);
@@ -169,8 +176,8 @@ class entity_base {
   void after_snapshot(const result<journal_status>& reply, std::uint64_t sequence);
 
   cell* self_;
-  std::shared_ptr<const fencing_token> token_;  // null: not an entity of a shard
-  const casty::journal* stream_ = nullptr;      // of a replicated shard; replaces the journal
+  std::shared_ptr<const fencing_token> token_;        // null: not an entity of a shard
+  const casty::journal* journal_of_shard_ = nullptr;  // see `admission`
   request_records requests_;
   std::unique_ptr<command_batch> batch_;  // null: each command has its own write
   std::uint64_t admitted_epoch_ = 0;

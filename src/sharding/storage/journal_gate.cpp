@@ -1,4 +1,4 @@
-#include "sharding/journal_gate.hpp"
+#include "sharding/storage/journal_gate.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "runtime/system/own_actors.hpp"
-#include "sharding/journal_keeper.hpp"
+#include "sharding/storage/journal_keeper.hpp"
 
 namespace casty::sharding {
 
@@ -22,7 +22,11 @@ struct keeper_changed {
   std::uint64_t number;
   keeper_report report;
 };
-struct gate_messages : protocol<detail::admission_request, member_joined, keeper_changed> {};
+struct closure_changed {
+  std::string reason;
+};
+struct gate_messages
+    : protocol<detail::admission_request, member_joined, keeper_changed, closure_changed> {};
 
 class gate {
  public:
@@ -47,6 +51,11 @@ class gate {
 
   void changed(const keeper_changed& changed) {
     reports_[changed.number] = changed.report;
+    publish();
+  }
+
+  void changed(const closure_changed& changed) {
+    closure_ = changed.reason;
     publish();
   }
 
@@ -77,7 +86,7 @@ class gate {
     const bool is_watched = settings_.may_move && number <= published_journals_max;
     const detail::actor_handle actor = detail::spawn_own_child(
         detail::ref_access::get(ctx_.self()).actor,
-        journal_keeper({settings_.type, settings_.shards, weak, is_checked, is_watched, report}));
+        journal_keeper({settings_.type, settings_.services, weak, is_checked, is_watched, report}));
     const known_keeper added{weak, number, detail::ref_access::make<keeper_messages>(actor)};
     return keepers_.emplace(&*store, added).first->second;
   }
@@ -102,8 +111,9 @@ class gate {
   }
 
   void publish() {
-    cluster::journal_record record{.cluster_id = settings_.shards->journals().self().cluster_id,
-                                   .is_checked = settings_.checked.has_value()};
+    cluster::journal_record record{.cluster_id = settings_.services->journals.self().cluster_id,
+                                   .is_checked = settings_.checked.has_value(),
+                                   .problem = closure_};
     const bool has_ids = settings_.may_move && last_number_ <= published_journals_max;
     std::size_t count = 0;
     for (const auto& [number, report] : reports_) {
@@ -123,7 +133,7 @@ class gate {
       record.problem = report.problem.empty() ? record.problem : report.problem;
     }
     if (std::exchange(published_, record) != record) {
-      settings_.shards->publish(settings_.type, std::move(record));
+      settings_.services->shards.publish(settings_.type, std::move(record));
     }
   }
 
@@ -134,6 +144,7 @@ class gate {
   std::uint64_t last_number_ = 0;
   std::uint64_t checked_ = 0;  // the number of its keeper
   std::map<std::uint64_t, keeper_report> reports_;
+  std::string closure_;
   cluster::journal_record published_;
 };
 
@@ -151,6 +162,10 @@ detail::actor_handle spawn_gate(actor_system& system, gate_settings settings) {
           state->joined();
           return behaviors::same;
         },
+        [state](const closure_changed& changed) {
+          state->changed(changed);
+          return behaviors::same;
+        },
         [state](const keeper_changed& changed) {
           state->changed(changed);
           return behaviors::same;
@@ -158,6 +173,10 @@ detail::actor_handle spawn_gate(actor_system& system, gate_settings settings) {
   };
   return detail::spawn_own(detail::services_of(system),
                            behaviors::setup<gate_messages>(std::move(start)));
+}
+
+void publish_closure(const detail::actor_handle& gate, std::string reason) {
+  detail::ref_access::make<gate_messages>(gate).tell(closure_changed{std::move(reason)});
 }
 
 void notify_gate(const detail::actor_handle& gate) {

@@ -39,7 +39,7 @@ std::string first_failure(void (*run)(std::uint64_t), std::uint64_t seeds) {
   return {};
 }
 
-TEST_CASE("sharding/journal_claims: each planted bug breaks a promise within 500 seeds") {
+TEST_CASE("sharding/storage/journal_claims: each planted bug breaks a promise within 500 seeds") {
   constexpr std::array detections{
       detection{support::run_two_clusters, "cluster"},
       detection{support::run_claim_without_leader, "a member without a lease does not claim"},

@@ -1,4 +1,4 @@
-#include "sharding/journal_keeper.hpp"
+#include "sharding/storage/journal_keeper.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -8,7 +8,7 @@
 #include "casty/persistence/detail/journal_client.hpp"
 #include "casty/sharding/detail/shard_token.hpp"
 #include "runtime/services/system_services.hpp"
-#include "sharding/journal_claims.hpp"
+#include "sharding/storage/journal_claims.hpp"
 
 namespace casty::sharding {
 
@@ -61,11 +61,11 @@ class keeper {
   task<behavior<keeper_messages>> review() {
     const std::shared_ptr<event_journal> locked = settings_.journal.lock();
     watch_later();
-    if (locked == nullptr || shards().journals().self().member == 0) {
+    if (locked == nullptr || settings_.services->journals.self().member == 0) {
       co_return behaviors::same;
     }
     const journal store(locked);
-    if (settings_.is_checked && !shards().journals().hosts_of(settings_.type).is_host) {
+    if (settings_.is_checked && !settings_.services->journals.hosts_of(settings_.type).is_host) {
       auto seeking = seek_hosting(store);
       co_await seeking;
       review_after(std::exchange(check_pause_, doubled(check_pause_)));
@@ -78,7 +78,7 @@ class keeper {
     const admission decided = co_await deciding;
     if (decided.status.failed() || reported_.successor != 0) {
       review_after(successor_interval);
-    } else if (shards().journals().self().levels == cluster::member_levels::sufficient) {
+    } else if (settings_.services->journals.self().levels == cluster::member_levels::sufficient) {
       shards().raise_epochs(settings_.type,
                             decided.floors.newest);  // running entities then recover
     }
@@ -86,7 +86,7 @@ class keeper {
   }
 
  private:
-  [[nodiscard]] cluster::node_shards& shards() const noexcept { return *settings_.shards; }
+  [[nodiscard]] cluster::node_shards& shards() const noexcept { return settings_.services->shards; }
   [[nodiscard]] duration now() const noexcept { return detail::system_of(self_)->now(); }
   [[nodiscard]] static duration doubled(duration pause) noexcept {
     return std::min(pause + pause, poll_interval_max);
@@ -144,13 +144,13 @@ class keeper {
   }
 
   [[nodiscard]] claim_request request_of(const shard_token* token, std::uint64_t refused_epoch) {
-    claim_request request{.self = shards().journals().self()};
+    claim_request request{.self = settings_.services->journals.self()};
     request.epoch = token == nullptr ? request.self.newest_epoch : token->epoch.load();
     request.is_refused = refused_epoch == request.epoch;
     request.may_replace =
         std::ranges::all_of(successors_of(claims_, request.self), [&](const claim& each) {
-          return shards().journals().may_replace(settings_.type, each.cluster_id,
-                                                 key_of(claims_.back()));
+          return settings_.services->journals.may_replace(settings_.type, each.cluster_id,
+                                                          key_of(claims_.back()));
         });
     if (claim_of(claims_, request.self.cluster_id) == nullptr) {
       request.new_journal_id = detail::system_of(self_)->platform.random->next() | 1U;
@@ -166,7 +166,7 @@ class keeper {
       });
       const result<event_page> page = co_await loading;
       const journal_status status = page ? take_page(*page) : silence(page.error());
-      if (status.failure == errc::unavailable && shards().journals().self().member != 0) {
+      if (status.failure == errc::unavailable && settings_.services->journals.self().member != 0) {
         auto waiting = wait_for_journal(status);
         co_await waiting;
       } else if (status.failed()) {
@@ -179,7 +179,7 @@ class keeper {
     }
     if (!std::exchange(outage_, {}).empty()) {
       outage_counts_until_ = now() + outage_log_interval;
-      report(shards().journals().self());
+      report(settings_.services->journals.self());
     }
     co_return journal_status();
   }
@@ -233,15 +233,15 @@ class keeper {
                          {{"type", settings_.type}, {"reason", status.detail}});
     }
     outage_ = "the journal is unavailable";
-    report(shards().journals().self());
+    report(settings_.services->journals.self());
     auto sleeping = ctx_.sleep(probe_interval);
     co_await sleeping;
   }
 
   // The first host claims the journal. Each later one must find the id of that claim.
   task<void> seek_hosting(const journal& store) {
-    const cluster::type_hosts hosts = shards().journals().hosts_of(settings_.type);
-    const cluster::claimant self = shards().journals().self();
+    const cluster::type_hosts hosts = settings_.services->journals.hosts_of(settings_.type);
+    const cluster::claimant self = settings_.services->journals.self();
     if (!hosts.is_user) {
       co_return;
     }
@@ -277,7 +277,7 @@ class keeper {
           {{"type", settings_.type}, {"address", hosts.address}});
       ctx_.system().event_stream().publish(journal_mismatch{settings_.type, hosts.address});
     }
-    report(shards().journals().self());
+    report(settings_.services->journals.self());
   }
 
   [[nodiscard]] std::string refusal_text() const {

@@ -54,7 +54,9 @@ void restart_with_earlier_clocks(simulation::cluster& c, claimed_bank& bank) {
   }
 }
 
-TEST_CASE("sharding/journal_keeper: a journal admits the last cluster, whatever its clock shows") {
+TEST_CASE(
+    "sharding/storage/journal_keeper: a journal admits the last cluster, whatever its clock "
+    "shows") {
   for_each_seed(claimed_bank::spawn, restart_with_earlier_clocks);
 }
 
@@ -105,7 +107,9 @@ void spawn_on(const casty::journal& journal, simulation::node& node, claimed_ban
       node.system().spawn(casty::behaviors::sharded(entity, std::move(options)), "accounts"));
 }
 
-TEST_CASE("sharding/journal_keeper: a request never gets the stored reply of an earlier cluster") {
+TEST_CASE(
+    "sharding/storage/journal_keeper: a request never gets the stored reply of an earlier "
+    "cluster") {
   for_each_seed(
       [](simulation::node& node, claimed_bank& bank) {
         spawn_on(std::make_shared<unfenced_journal>(node.shared_journal("bank")), node, bank, {});
@@ -113,7 +117,7 @@ TEST_CASE("sharding/journal_keeper: a request never gets the stored reply of an 
       restart_with_earlier_clocks);
 }
 
-TEST_CASE("sharding/journal_keeper: requests keep their order when they get new numbers") {
+TEST_CASE("sharding/storage/journal_keeper: requests keep their order when they get new numbers") {
   for_each_seed(claimed_bank::spawn, [](simulation::cluster& c, claimed_bank& bank) {
     support::form_cluster(c);
     support::admit_other_writer(c, 0, std::uint64_t{1} << 41U);
@@ -132,7 +136,8 @@ TEST_CASE("sharding/journal_keeper: requests keep their order when they get new 
   });
 }
 
-TEST_CASE("sharding/journal_keeper: two clusters do not take a journal from each other in turn") {
+TEST_CASE(
+    "sharding/storage/journal_keeper: two clusters do not take a journal from each other in turn") {
   for (std::uint64_t seed = 1; seed <= support::seeds_of_suite(seeds); ++seed) {
     CAPTURE(seed);
     CHECK_NOTHROW(support::run_two_clusters(seed));
@@ -141,7 +146,7 @@ TEST_CASE("sharding/journal_keeper: two clusters do not take a journal from each
   }
 }
 
-TEST_CASE("sharding/journal_keeper: a request directly after a take-over is applied once") {
+TEST_CASE("sharding/storage/journal_keeper: a request directly after a take-over is applied once") {
   for_each_seed(claimed_bank::spawn, [](simulation::cluster& c, claimed_bank& bank) {
     support::form_cluster(c);
     CHECK(bank.deposit_once(c, 2).value() == 1);
@@ -155,7 +160,8 @@ TEST_CASE("sharding/journal_keeper: a request directly after a take-over is appl
   });
 }
 
-TEST_CASE("sharding/journal_keeper: a cluster gets its journal back from one that gives way") {
+TEST_CASE(
+    "sharding/storage/journal_keeper: a cluster gets its journal back from one that gives way") {
   for_each_seed(claimed_bank::spawn, [](simulation::cluster& c, claimed_bank& bank) {
     support::form_cluster(c);
     c[2].kill();
@@ -188,7 +194,9 @@ std::uint64_t claim_for_other_cluster(simulation::cluster& c) {
   return floor;
 }
 
-TEST_CASE("sharding/journal_keeper: an operator takes a journal back from a cluster that is gone") {
+TEST_CASE(
+    "sharding/storage/journal_keeper: an operator takes a journal back from a cluster that is "
+    "gone") {
   for_each_seed(claimed_bank::spawn, [](simulation::cluster& c, claimed_bank& bank) {
     support::form_cluster(c);
     CHECK(bank.deposit(c, 0).value() == 1);
@@ -208,7 +216,7 @@ TEST_CASE("sharding/journal_keeper: an operator takes a journal back from a clus
   });
 }
 
-TEST_CASE("sharding/journal_keeper: a cluster without writes notices that it is replaced") {
+TEST_CASE("sharding/storage/journal_keeper: a cluster without writes notices that it is replaced") {
   support::recorded_log log;
   (void)simulation::run<claimed_bank>(
       log.with(support::three_founders(1)), claimed_bank::spawn,
@@ -225,7 +233,8 @@ TEST_CASE("sharding/journal_keeper: a cluster without writes notices that it is 
   CHECK(log.count("another cluster uses the journal") == 1);
 }
 
-TEST_CASE("sharding/journal_keeper: claims are not among the entities and events of a journal") {
+TEST_CASE(
+    "sharding/storage/journal_keeper: claims are not among the entities and events of a journal") {
   for_each_seed(claimed_bank::spawn, [](simulation::cluster& c, claimed_bank& bank) {
     support::form_cluster(c);
     CHECK(bank.deposit(c, 0).value() == 1);
@@ -275,7 +284,7 @@ void deposit_at_many(simulation::cluster& c, two_databases& state) {
   c.run_for(duration::seconds(3));
 }
 
-TEST_CASE("sharding/journal_keeper: with the option journal, all hosts use one database") {
+TEST_CASE("sharding/storage/journal_keeper: with the option journal, all hosts use one database") {
   for_each_seed<two_databases>(
       program_with_other_database(true), [](simulation::cluster& c, two_databases& state) {
         deposit_at_many(c, state);
@@ -286,7 +295,8 @@ TEST_CASE("sharding/journal_keeper: with the option journal, all hosts use one d
       });
 }
 
-TEST_CASE("sharding/journal_keeper: without the option journal, hosts report other databases") {
+TEST_CASE(
+    "sharding/storage/journal_keeper: without the option journal, hosts report other databases") {
   for_each_seed<two_databases>(program_with_other_database(false),
                                [](simulation::cluster& c, two_databases& state) {
                                  deposit_at_many(c, state);
@@ -295,7 +305,8 @@ TEST_CASE("sharding/journal_keeper: without the option journal, hosts report oth
                                });
 }
 
-TEST_CASE("sharding/journal_keeper: entities reply within a second of the end of an outage") {
+TEST_CASE(
+    "sharding/storage/journal_keeper: entities reply within a second of the end of an outage") {
   static constexpr unsigned accounts = 100;
   support::recorded_log log;
   const auto program = [](simulation::node& node, claimed_bank& bank) {

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "casty/actor.hpp"
-#include "cluster/services/node_shards.hpp"
+#include "cluster/services/node_services.hpp"
 #include "persistence/admission.hpp"
 
 namespace casty::sharding {
@@ -31,7 +31,7 @@ struct keeper_report {
 
 struct keeper_settings {
   std::string type;
-  cluster::node_shards* shards;
+  const cluster::node_services* services;
   std::weak_ptr<event_journal> journal;
   bool is_checked;  // this node hosts the type only if the other hosts use the same journal
   bool is_watched;  // the keeper looks for later clusters regularly, not only after a refusal

@@ -8,13 +8,13 @@
 
 #include "casty/actor.hpp"
 #include "casty/persistence/journal.hpp"
-#include "cluster/services/node_shards.hpp"
+#include "cluster/services/node_services.hpp"
 
 namespace casty::sharding {
 
 struct gate_settings {
   std::string type;
-  cluster::node_shards* shards;
+  const cluster::node_services* services;
   bool may_move;                   // false: each node has its own journal
   std::optional<journal> checked;  // see `keeper_settings::is_checked`
 };
@@ -22,5 +22,7 @@ struct gate_settings {
 [[nodiscard]] detail::actor_handle spawn_gate(actor_system& system, gate_settings settings);
 /// Call it when this node has become a member.
 void notify_gate(const detail::actor_handle& gate);
+/// See `shard_storage::report_closure`.
+void publish_closure(const detail::actor_handle& gate, std::string reason);
 
 }  // namespace casty::sharding

@@ -1,4 +1,4 @@
-#include "sharding/journal_claims.hpp"
+#include "sharding/storage/journal_claims.hpp"
 
 #include <algorithm>
 #include <ranges>

@@ -1,4 +1,4 @@
-#include "sharding/journal_claims.hpp"
+#include "sharding/storage/journal_claims.hpp"
 
 #include <cstdint>
 #include <vector>
@@ -25,14 +25,16 @@ claim_request at_epoch(std::uint64_t epoch, bool is_refused = false) {
           .new_journal_id = 5};
 }
 
-TEST_CASE("sharding/journal_claims: a new cluster claims the epochs above all earlier claims") {
+TEST_CASE(
+    "sharding/storage/journal_claims: a new cluster claims the epochs above all earlier claims") {
   const claim_step step = next_step(std::vector{earlier}, at_epoch(10));
 
   CHECK(step.next == append);
   CHECK(step.appended == claim{1, 1, 0, 100'000, 165'536, 5});
 }
 
-TEST_CASE("sharding/journal_claims: an epoch is raised, admitted or extended by its position") {
+TEST_CASE(
+    "sharding/storage/journal_claims: an epoch is raised, admitted or extended by its position") {
   const std::vector claims{earlier, own};
 
   CHECK(next_step(claims, at_epoch(99'999)).next == raise);
@@ -43,7 +45,7 @@ TEST_CASE("sharding/journal_claims: an epoch is raised, admitted or extended by 
   CHECK(extension.appended.ceiling == 199'000 + 65'536);
 }
 
-TEST_CASE("sharding/journal_claims: 13 claims pass a writer that is 48 days ahead") {
+TEST_CASE("sharding/storage/journal_claims: 13 claims pass a writer that is 48 days ahead") {
   constexpr std::uint64_t ahead = std::uint64_t{1} << 32U;
   std::vector claims{own};
 
@@ -56,7 +58,7 @@ TEST_CASE("sharding/journal_claims: 13 claims pass a writer that is 48 days ahea
   CHECK(claims.size() <= 1 + 13);
 }
 
-TEST_CASE("sharding/journal_claims: a replaced cluster stays below its ceiling") {
+TEST_CASE("sharding/storage/journal_claims: a replaced cluster stays below its ceiling") {
   const std::vector claims{own, later};
 
   CHECK(next_step(claims, at_epoch(150'000)).next == admit);
@@ -67,13 +69,13 @@ TEST_CASE("sharding/journal_claims: a replaced cluster stays below its ceiling")
   CHECK(next_step(claims, permitted).appended.floor == later.ceiling);
 }
 
-TEST_CASE("sharding/journal_claims: a cluster that was taken over makes no first claim") {
+TEST_CASE("sharding/storage/journal_claims: a cluster that was taken over makes no first claim") {
   const std::vector claims{claim{.cluster_id = 2, .origin = 1, .take_overs = 1, .ceiling = 500}};
 
   CHECK(next_step(claims, at_epoch(10)).next == refuse);
 }
 
-TEST_CASE("sharding/journal_claims: a member of an earlier release prevents each raise") {
+TEST_CASE("sharding/storage/journal_claims: a member of an earlier release prevents each raise") {
   const std::vector claims{earlier, own};
   claim_request request = at_epoch(10);
 
@@ -86,7 +88,7 @@ TEST_CASE("sharding/journal_claims: a member of an earlier release prevents each
   CHECK(next_step(claims, request).next == refuse);
 }
 
-TEST_CASE("sharding/journal_claims: no claim begins above the greatest epoch") {
+TEST_CASE("sharding/storage/journal_claims: no claim begins above the greatest epoch") {
   const std::vector claims{claim{.cluster_id = 7, .ceiling = casty::cluster::epoch_max + 1}};
 
   CHECK(next_step(claims, at_epoch(10)).next == refuse);

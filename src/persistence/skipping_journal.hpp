@@ -1,0 +1,22 @@
+/// @file
+/// The interface of journals in which an entity can continue behind events that it never had there.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "casty/persistence/journal.hpp"
+
+namespace casty::detail {
+
+/// @thread  Any.
+class skipping_journal {
+ public:
+  virtual ~skipping_journal() = default;
+
+  /// Like `delete_to`, but the entity's next event is above `sequence` in any case.
+  virtual void skip_to(std::string_view entity, std::uint64_t sequence,
+                       reply_to<journal_status> done) = 0;
+};
+
+}  // namespace casty::detail

@@ -1,0 +1,12 @@
+/// @file
+/// Finds out which types have data in a journal file.
+#pragma once
+
+#include "persistence/sqlite/database.hpp"
+#include "persistence/streams/stream_store.hpp"
+
+namespace casty::sqlite {
+
+[[nodiscard]] streams::journal_contents contents_of(database& file);
+
+}  // namespace casty::sqlite

@@ -1,0 +1,94 @@
+#include "persistence/sqlite/unfinished_file.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+#include <system_error>
+
+#include "persistence/streams/change_rules.hpp"
+
+namespace casty::sqlite {
+
+namespace {
+
+[[noreturn]] void fail_backup(const std::string& path, int code) {
+  if (code == EEXIST) {
+    throw error(errc::bad_argument, streams::backup_exists(path).detail);
+  }
+  throw error(code == ENOSPC || code == EDQUOT ? errc::full : errc::unavailable,
+              path + ": the backup cannot be written: " + std::generic_category().message(code));
+}
+
+// SQLite would apply an old log to the new file.
+std::string unused_backup_path(const std::string& path) {
+  if (path.empty() || path.find('\0') != std::string::npos) {
+    throw error(errc::bad_argument, "the path of a backup is empty, or contains a null character");
+  }
+  for (const std::string& each : {path, path + "-wal"}) {
+    if (struct stat found = {}; ::lstat(each.c_str(), &found) == 0) {
+      fail_backup(each, EEXIST);
+    }
+  }
+  return std::filesystem::absolute(path);
+}
+
+// Fails if `to` exists. Some file systems have only one of the two functions.
+void rename_to_unused(const std::string& from, const std::string& to) {
+  if (::renameat2(AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), RENAME_NOREPLACE) == 0) {
+    return;
+  }
+  if ((errno != EINVAL && errno != ENOSYS) || ::link(from.c_str(), to.c_str()) != 0) {
+    fail_backup(to, errno);
+  }
+}
+
+// Returns 0, or the error.
+int sync_folder_of(const std::string& path) {
+  const int folder =
+      ::open(std::filesystem::path(path).parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (folder < 0) {
+    return errno;
+  }
+  const int code = ::fsync(folder) == 0 ? 0 : errno;
+  ::close(folder);
+  return code;
+}
+
+}  // namespace
+
+unfinished_file::unfinished_file(const std::string& final_path)
+    : final_path_(unused_backup_path(final_path)),
+      path_(final_path_ + ".partial-XXXXXX"),
+      descriptor_(::mkostemp(path_.data(), O_CLOEXEC)) {
+  if (descriptor_ < 0) {
+    fail_backup(final_path_, errno);
+  }
+}
+
+unfinished_file::~unfinished_file() {
+  ::close(descriptor_);
+  ::unlink(path_.c_str());
+  ::unlink((path_ + "-wal").c_str());
+}
+
+void unfinished_file::sync() const {
+  if (::fdatasync(descriptor_) != 0) {
+    fail_backup(path_, errno);
+  }
+}
+
+void unfinished_file::publish() const {
+  sync();
+  rename_to_unused(path_, final_path_);
+  if (const int code = sync_folder_of(final_path_); code != 0) {
+    ::unlink(final_path_.c_str());
+    fail_backup(final_path_, code);
+  }
+}
+
+}  // namespace casty::sqlite

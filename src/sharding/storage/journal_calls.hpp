@@ -1,0 +1,59 @@
+/// @file
+/// Calls of a journal by the actors of this folder. Several calls may be open at a time.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "casty/actor.hpp"
+#include "casty/persistence/detail/journal_client.hpp"
+
+namespace casty::sharding {
+
+/// @throws  `casty::error` with the failure of the journal.
+template <class Reply>
+[[nodiscard]] task<Reply> reply_of_journal(pending<Reply> call) {
+  auto waiting = std::move(call).outcome();
+  result<Reply> reply = co_await waiting;
+  if (!reply) {
+    throw error(errc::unavailable, "the journal has not replied");
+  }
+  if (const journal_status& status = detail::status_in(*reply); status.failed()) {
+    throw error(status.failure, status.detail);
+  }
+  co_return std::move(*reply);
+}
+
+[[nodiscard]] inline pending<event_page> begin_load(detail::cell* self, const journal& store,
+                                                    std::string_view entity, std::uint64_t previous,
+                                                    std::size_t count_max) {
+  return detail::request_journal<event_page>(self, [&](reply_to<event_page> done) {
+    store->load(entity, previous, count_max, std::move(done));
+  });
+}
+
+[[nodiscard]] inline pending<snapshot_result> begin_snapshot_load(detail::cell* self,
+                                                                  const journal& store,
+                                                                  std::string_view entity) {
+  return detail::request_journal<snapshot_result>(
+      self, [&](reply_to<snapshot_result> done) { store->load_snapshot(entity, std::move(done)); });
+}
+
+/// Returns a page that ends with the last event of an entity, or has none.
+///
+/// @param first  A load of the entity from its beginning.
+[[nodiscard]] inline task<event_page> load_last(detail::cell* self, journal store,
+                                                std::string entity, pending<event_page> first) {
+  auto loading = reply_of_journal(std::move(first));
+  event_page page = co_await loading;
+  if (!page.events.empty() && page.first + page.events.size() <= page.last) {
+    auto rest = reply_of_journal(begin_load(self, store, entity, page.last - 1, 1));
+    page = co_await rest;
+  }
+  co_return page;
+}
+
+}  // namespace casty::sharding

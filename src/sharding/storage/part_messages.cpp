@@ -1,0 +1,67 @@
+#include "sharding/storage/part_messages.hpp"
+
+#include <span>
+#include <utility>
+
+#include "persistence/checksum.hpp"
+
+namespace casty::sharding {
+
+namespace {
+
+std::uint64_t text_checksum(std::string_view text, std::uint64_t seed) noexcept {
+  return detail::checksum(std::as_bytes(std::span(text)), seed);
+}
+
+}  // namespace
+
+void record_packer::add(streams::stream_record& record) {
+  record.index = record.index != 0 ? record.index : record.values.size() + 1;
+  encoder_.append(bytes_, record);
+}
+
+void record_packer::add(streams::record_kind kind, std::string entity, std::uint64_t number,
+                        std::optional<stored_value> value) {
+  streams::stream_record record{.kind = kind, .number = number, .entity = std::move(entity)};
+  if (value) {
+    record.values.push_back(std::move(*value));
+  }
+  add(record);
+}
+
+std::string record_packer::text() const {
+  const byte_view bytes = bytes_.view();
+  return std::string(std::string_view(reinterpret_cast<const char*>(bytes.data()), bytes.size()));
+}
+
+void for_each_record(const std::string& records,
+                     const std::function<void(const streams::stream_record&)>& visit) {
+  streams::record_decoder decoder;
+  for (wire::byte_reader from(std::as_bytes(std::span(records))); from.left() != 0;) {
+    visit(*decoder.read(from));
+  }
+}
+
+stored_value only_value(const std::string& records) {
+  wire::byte_reader from(std::as_bytes(std::span(records)));
+  const streams::record_ptr record = streams::record_decoder().read(from);
+  if (record->values.empty()) {
+    throw error(errc::corrupt, "the reply of a host lacks its value");
+  }
+  return record->values.front();
+}
+
+void content_digest::add(std::string_view entity, std::uint64_t sequence, const stored_type& type,
+                         byte_view bytes) {
+  const wire::type_label& label = type.label();
+  const std::uint64_t of_type =
+      text_checksum(label.description, text_checksum(label.name, label.version));
+  add(entity, detail::checksum(bytes, text_checksum("sequence", of_type + sequence)));
+}
+
+void content_digest::add(std::string_view text, std::uint64_t number) {
+  ++count;
+  sum += text_checksum(text, text_checksum("number", number));
+}
+
+}  // namespace casty::sharding

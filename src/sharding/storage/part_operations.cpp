@@ -1,0 +1,239 @@
+#include "sharding/storage/part_operations.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <deque>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "persistence/skipping_journal.hpp"
+#include "sharding/storage/journal_calls.hpp"
+
+namespace casty::sharding {
+
+namespace {
+
+using streams::record_kind;
+
+constexpr std::size_t part_page_max = 4096;  // events or names
+constexpr std::size_t open_lookups_max = 64;
+constexpr std::size_t open_writes_max = 4096;
+
+journal journal_of_part(const type_storage& type, std::uint32_t part, const token_ptr& token) {
+  std::optional<journal> store = type.shards().journal_of(part, token.get());
+  if (!store) {
+    throw error(errc::unavailable, "the node does not own the shard");
+  }
+  return std::move(*store);
+}
+
+}  // namespace
+
+part_operations::part_operations(detail::cell* self, const type_storage& type, std::uint32_t part)
+    : self_(self),
+      token_(type.layout().kind == storage_kind::replicated && part < type.layout().parts
+                 ? type.token_of(part)
+                 : nullptr),
+      store_(journal_of_part(type, part, token_)) {}
+
+task<part_values> part_operations::run(part_operation operation, part_values arguments) {
+  switch (operation) {
+    case part_operation::list:
+      return list(arguments.names.empty() ? "" : arguments.names.front(), arguments.number);
+    case part_operation::read:
+      return read(arguments.number);
+    case part_operation::digest:
+      return digest(arguments.number);
+    case part_operation::write:
+      return write(std::move(arguments.records));
+    case part_operation::last_events:
+      return last_events(std::move(arguments.names));
+    case part_operation::snapshots:
+      return snapshots(std::move(arguments.names));
+    case part_operation::deletions:
+      return deletions(std::move(arguments.names));
+    default:
+      throw error(errc::unknown_type, "the node runs an older casty; update all nodes");
+  }
+}
+
+task<part_values> part_operations::list(std::string previous, std::uint64_t count_max) {
+  auto listing =
+      reply_of_journal(detail::request_journal<entity_page>(self_, [&](reply_to<entity_page> done) {
+        store_->entities(previous, std::clamp<std::size_t>(count_max, 1, part_page_max),
+                         std::move(done));
+      }));
+  entity_page page = co_await listing;
+  co_return part_values{.names = std::move(page.entities)};
+}
+
+task<event_stream_page> part_operations::read_page(std::uint64_t previous) const {
+  return reply_of_journal(
+      detail::request_journal<event_stream_page>(self_, [&](reply_to<event_stream_page> done) {
+        store_->read(previous, part_page_max, std::move(done));
+      }));
+}
+
+task<part_values> part_operations::read(std::uint64_t previous) {
+  auto reading = read_page(previous);
+  event_stream_page page = co_await reading;
+  record_packer records;
+  streams::stream_record record;
+  for (positioned_event& each : page.events) {
+    record.index = each.position;
+    record.number = each.sequence - 1;
+    record.entity = std::move(each.entity);
+    record.values.clear();
+    record.values.push_back(std::move(each.event));
+    records.add(record);
+  }
+  co_return part_values{.number = std::max(previous, record.index), .records = records.text()};
+}
+
+task<part_values> part_operations::digest(std::uint64_t previous) {
+  auto reading = read_page(previous);
+  const event_stream_page page = co_await reading;
+  content_digest events;
+  for (const positioned_event& each : page.events) {
+    previous = each.position;
+    if (!each.entity.starts_with(detail::status_prefix) &&
+        !each.entity.starts_with(detail::claims_prefix)) {
+      events.add(each.entity, each.sequence, each.event.type, each.event.bytes);
+    }
+  }
+  record_packer records;
+  records.add(record_kind::snapshot, "", 0, stored_value::of(events));
+  co_return part_values{.number = previous, .records = records.text()};
+}
+
+pending<journal_status> part_operations::begin_write(streams::stream_record& record) const {
+  return detail::request_journal<journal_status>(self_, [&](reply_to<journal_status> done) {
+    if (record.kind == record_kind::events) {
+      store_->persist(record.entity, record.number, std::move(record.values), std::move(done));
+    } else if (record.kind == record_kind::snapshot) {
+      store_->save_snapshot(record.entity, {record.number, std::move(record.values.front())}, 1,
+                            std::move(done));
+    } else if (auto* const skipping = dynamic_cast<detail::skipping_journal*>(&*store_)) {
+      skipping->skip_to(record.entity, record.number, std::move(done));
+    } else {
+      store_->delete_to(record.entity, record.number, std::move(done));
+    }
+  });
+}
+
+// Only casty's own journals can skip, and only they promise to keep the order of open calls.
+task<part_values> part_operations::write(std::string records) {
+  std::deque<streams::stream_record> waiting;
+  for_each_record(records, [&](const streams::stream_record& each) { waiting.push_back(each); });
+  const bool is_own = dynamic_cast<detail::skipping_journal*>(&*store_) != nullptr;
+  part_values conflicts;
+  while (!waiting.empty()) {
+    std::vector<pending<journal_status>> open;
+    std::set<std::string> entities;
+    for (; !waiting.empty() && open.size() < open_writes_max &&
+           (is_own || entities.insert(waiting.front().entity).second);
+         waiting.pop_front()) {
+      if (!is_own && waiting.front().kind == record_kind::deletion) {
+        auto filling = fill_to(waiting.front().entity, waiting.front().number);
+        co_await filling;
+      }
+      open.push_back(begin_write(waiting.front()));
+    }
+    if (token_ != nullptr) {  // waits for the copies, also with `min_acks = 0`
+      open.push_back(
+          detail::request_journal<journal_status>(self_, [&](reply_to<journal_status> done) {
+            store_->admit({{}, token_->epoch}, std::move(done));
+          }));
+    }
+    for (pending<journal_status>& each : open) {
+      auto writing = std::move(each).outcome();
+      const result<journal_status> reply = co_await writing;
+      const journal_status status =
+          reply ? *reply : journal_status{errc::unavailable, "the journal has not replied"};
+      if (status.failure == errc::conflict) {
+        ++conflicts.number;
+      } else if (status.failed()) {
+        throw error(status.failure, status.detail);
+      }
+    }
+  }
+  co_return conflicts;
+}
+
+// Appends empty events, which the caller deletes. After a conflict, an earlier request is at work.
+task<void> part_operations::fill_to(std::string entity, std::uint64_t sequence) {
+  const stored_value filler{stored_type({"casty.deleted", 1, "casty.deleted/1*"}), {}};
+  for (;;) {
+    auto loading = reply_of_journal(begin_load(self_, store_, entity, sequence, 1));
+    const event_page page = co_await loading;
+    if (page.last >= sequence) {
+      co_return;
+    }
+    streams::stream_record record{.number = page.last, .entity = entity};
+    record.values.assign(std::min<std::size_t>(sequence - page.last, part_page_max), filler);
+    try {
+      auto writing = reply_of_journal(begin_write(record));
+      (void)co_await writing;
+    } catch (const error& failed) {
+      if (failed.code() != errc::conflict) {
+        throw;
+      }
+    }
+  }
+}
+
+task<part_values> part_operations::last_events(std::vector<std::string> names) {
+  record_packer records;
+  for (const std::string& name : names) {
+    auto loading =
+        load_last(self_, store_, name, begin_load(self_, store_, name, 0, detail::events_a_page));
+    event_page page = co_await loading;
+    if (!page.events.empty()) {
+      records.add(record_kind::events, name, page.first + page.events.size() - 2,
+                  std::move(page.events.back()));
+    } else if (page.last != 0) {
+      records.add(record_kind::deletion, name, page.last);
+    }
+  }
+  co_return part_values{.number = names.size(), .records = records.text()};
+}
+
+// The number of open lookups grows slowly, because the snapshots may be large.
+task<part_values> part_operations::snapshots(std::vector<std::string> names) {
+  record_packer records;
+  std::deque<pending<snapshot_result>> open;
+  std::size_t at = 0;
+  for (; at < names.size() && records.size() < event_journal::page_bytes_max; ++at) {
+    const std::size_t wanted = open.empty() ? std::min(1 + (4 * at), open_lookups_max) : 0;
+    while (open.size() < wanted && at + open.size() < names.size()) {
+      open.push_back(begin_snapshot_load(self_, store_, names[at + open.size()]));
+    }
+    auto loading = reply_of_journal(std::move(open.front()));
+    open.pop_front();
+    snapshot_result found = co_await loading;
+    if (found.newest) {
+      records.add(record_kind::snapshot, names[at], found.newest->sequence,
+                  std::move(found.newest->state));
+    }
+  }
+  co_return part_values{.number = at, .records = records.text()};
+}
+
+task<part_values> part_operations::deletions(std::vector<std::string> names) {
+  names.resize(std::min(names.size(), open_lookups_max));
+  std::deque<pending<event_page>> open;
+  for (const std::string& name : names) {
+    open.push_back(begin_load(self_, store_, name, 0, 1));
+  }
+  record_packer records;
+  for (const std::string& name : names) {
+    auto loading = reply_of_journal(std::move(open.front()));
+    open.pop_front();
+    const event_page page = co_await loading;
+    records.add(record_kind::deletion, name, page.events.empty() ? page.last : page.first - 1);
+  }
+  co_return part_values{.number = names.size(), .records = records.text()};
+}
+
+}  // namespace casty::sharding

@@ -1,0 +1,145 @@
+#include "sharding/storage/shard_access.hpp"
+
+#include "runtime/messaging/ask_errors.hpp"
+#include "runtime/state/worker.hpp"
+#include "sharding/shard_runner.hpp"
+
+namespace casty::sharding {
+
+using detail::storage_limit;
+
+shard_access::shard_access(std::shared_ptr<type_storage> type, std::uint32_t shard,
+                           const token_ptr& token, const detail::actor_handle& shard_actor)
+    : type_(std::move(type)),
+      shards_(&type_->services().shards),
+      shard_(shard),
+      token_(token),
+      shard_actor_(shard_actor),
+      store_(type_->shards().journal_of(shard, token.get())) {
+  set_limits(storage_limit::unread, store_.has_value());
+  set_limits(storage_limit::closed, type_->awaits_import());
+}
+
+part_status shard_access::status() const {
+  const std::lock_guard lock(mutex_);
+  return status_;
+}
+
+std::uint64_t shard_access::epoch_floor() const {
+  const std::lock_guard lock(mutex_);
+  return status_.epoch_floor;
+}
+
+std::string shard_access::closure() const {
+  return has(storage_limit::unread) ? "" : closure_by(status());
+}
+
+std::string shard_access::closure_by(const part_status& status) const {
+  const std::optional<std::string>& prefix = type_->layout().name_prefix;
+  if (status.is_importing) {
+    return "an import has not finished; if it was interrupted, repeat casty cluster import";
+  }
+  if (status.is_closed) {
+    return "a final export has closed the shards; casty cluster resume opens them";
+  }
+  if (type_->awaits_import() && !status.is_released) {
+    return "the shards wait for casty cluster import, because awaits_import is set";
+  }
+  if (prefix && status.name_prefix && prefix != status.name_prefix) {
+    return "name_prefix is '" + *prefix + "', but the import has placed the entities by '" +
+           *status.name_prefix + "'; import again, into empty journals";
+  }
+  return "";
+}
+
+// Imported requests and tickets must stay below the new ones, also after a restart of all nodes.
+void shard_access::apply(const part_status& status) const {
+  const bool needs_epoch = token_.lock()->epoch < status.epoch_floor;
+  if (needs_epoch) {
+    shards_->raise_epochs(type_->layout().type, status.epoch_floor);
+  }
+  const bool is_closed = needs_epoch || !closure_by(status).empty();
+  const bool is_frozen = status.export_id != 0 && !type_->services().sessions.view()->end_of(
+                                                      status.exporter_cluster, status.exporter);
+
+  const std::lock_guard lock(mutex_);
+  const bool opens = has(storage_limit::closed) && !is_closed;
+  status_ = status;
+  set_limits(storage_limit::frozen, is_frozen);
+  set_limits(storage_limit::closed, is_closed);
+  set_limits(storage_limit::unread, false);
+  if (opens) {
+    tell(shard_actor_, runner_event([](shard_runner& runner) { runner.storage_opened(); }));
+  }
+  if (!is_frozen) {
+    for (const auto& [entity, sequence] : std::exchange(postponed_deletions_, {})) {
+      (*store())->delete_to(entity, sequence, ignored);
+    }
+  }
+}
+
+void shard_access::hold(bool is_held) const {
+  const std::lock_guard lock(mutex_);
+  for (const std::function<void()>& write : std::exchange(held_writes_, {})) {
+    write();
+  }
+  set_limits(storage_limit::held, is_held);
+}
+
+void shard_access::after_hold(std::function<void()> write) const {
+  const std::lock_guard lock(mutex_);
+  if (has(storage_limit::held)) {
+    held_writes_.push_back(std::move(write));
+  } else {
+    write();
+  }
+}
+
+void shard_access::delete_events(const journal& target, const std::string& entity,
+                                 std::uint64_t sequence) const {
+  const std::lock_guard lock(mutex_);
+  if (has(storage_limit::frozen) && &*target == &**store()) {
+    postponed_deletions_[entity] = sequence;
+  } else {
+    target->delete_to(entity, sequence, ignored);
+  }
+}
+
+void shard_access::entity_stops(const detail::actor_handle& entity, detail::entity_end reason,
+                                unsigned failed_starts) const {
+  tell(shard_actor_, event_for(&shard::entity_stops, entity, reason, failed_starts));
+}
+
+// An entity's actor has the id as its name, if that is possible. Otherwise the shard must match.
+void shard_access::check_name(detail::cell* actor, std::string_view entity) const {
+  const storage_layout& layout = type_->layout();
+  if (!layout.name_prefix || parse_own_name(entity)) {
+    return;
+  }
+  const std::optional<std::string_view> id = layout.id_in(entity);
+  const bool is_descendant = detail::fencing_token_of(actor) == nullptr;
+  if (id) {
+    const std::string path = detail::path_text_of(detail::handle_of(actor));
+    const std::string_view name = std::string_view(path).substr(path.rfind('/') + 1);
+    const bool has_suffix = layout.name_prefix->size() + id->size() != entity.size();
+    if (layout.is_singleton ||
+        (has_suffix == is_descendant && detail::shard_number(*id, layout.num_shards) == shard_ &&
+         (is_descendant || name.starts_with('$') || name == *id))) {
+      return;
+    }
+  }
+  throw error(
+      errc::bad_argument,
+      "the entity_id '" + std::string(entity) + "' does not fit '" + layout.type + "': " +
+          (is_descendant
+               ? "that of a descendant begins with that of its entity, and descendant_separator"
+               : "it must be name_prefix '" + *layout.name_prefix +
+                     "' and the id, without descendant_separator"));
+}
+
+void shard_access::admit(detail::admission_request request) const {
+  type_->note_use(request.journal);
+  type_->shards().admit(std::move(request));
+}
+
+}  // namespace casty::sharding

@@ -1,0 +1,171 @@
+#include "sharding/storage/shard_storage.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/services/node_services.hpp"
+#include "core/error_detail.hpp"
+#include "persistence/streams/stream_store.hpp"
+#include "runtime/services/system_services.hpp"
+#include "sharding/storage/journal_gate.hpp"
+
+namespace casty::sharding {
+
+namespace {
+
+// The entities use their journals directly, after the cluster has claimed its epochs there.
+class shared_storage : public shard_storage {
+ public:
+  shared_storage(const cluster::node_services& services, detail::shard_type_options type,
+                 std::optional<journal> store)
+      : services_(&services), type_(std::move(type)), store_(std::move(store)) {}
+
+  void describe(storage_layout& layout) const override {
+    const auto nodes = static_cast<std::uint32_t>(type_.pinned_to.size());
+    layout.parts = std::clamp(nodes, 1U, type_.num_shards);
+    if (store_) {
+      const streams::stream_source* const source = detail::journal_access::streams_of(*store_);
+      layout.kind = nodes == 0 ? storage_kind::shared : storage_kind::pinned;
+      layout.is_in_memory = source != nullptr && source->medium() == streams::store_medium::memory;
+    }
+  }
+  void spawn(clustered_actor_system& node, const replication::shard_hooks& /*hooks*/) override {
+    gate_ = spawn_gate(node, {type_.name, services_, type_.pinned_to.empty(),
+                              type_.checks_journal ? store_ : std::nullopt});
+  }
+  void connect() override {}
+  void stop() const override {
+    if (gate_.actor != nullptr) {
+      detail::request_stop(gate_);
+    }
+  }
+  void member_joined() const override { notify_gate(gate_); }
+  void report_closure(std::string reason) const override {
+    publish_closure(gate_, std::move(reason));
+  }
+
+  void admit(detail::admission_request request) const override {
+    detail::ref_access::make<detail::admission_request>(gate_).tell(std::move(request));
+  }
+  [[nodiscard]] const std::atomic<std::uint64_t>* ready_epoch(
+      std::uint32_t /*shard*/) const override {
+    return nullptr;
+  }
+  void release(std::uint32_t shard, std::uint64_t epoch, std::uint64_t to) const override {
+    services_->shards.release(type_.name, shard, epoch, to);
+  }
+
+  [[nodiscard]] std::optional<journal> journal_of(
+      std::uint32_t /*shard*/, const detail::fencing_token* /*token*/) const override {
+    return store_;
+  }
+  [[nodiscard]] bool has_events_of(const journal& own) const override {
+    return store_ && &**store_ == &*own;
+  }
+  [[nodiscard]] bool binds_to_shards(const journal& /*own*/) const override {
+    return !type_.pinned_to.empty();
+  }
+  [[nodiscard]] detail::descendant_place place_of_descendant(
+      const journal& /*own*/, bool /*requires_level*/) const override {
+    return detail::descendant_place::own_journal;
+  }
+  void read(std::uint32_t /*shard*/, std::uint64_t /*previous*/, std::size_t /*count_max*/,
+            const reply_to<event_stream_page>& done) const override {
+    done.tell(detail::refusal<event_stream_page>(
+        {errc::bad_argument, "'" + type_.name +
+                                 "' has no replicas, so events_of has no events; project "
+                                 "the journal of its entities"}));
+  }
+
+ private:
+  const cluster::node_services* services_;
+  detail::shard_type_options type_;
+  std::optional<journal> store_;
+  detail::actor_handle gate_;
+};
+
+// The base serves entities that name a shared journal.
+class replicated_storage final : public shared_storage {
+ public:
+  replicated_storage(clustered_actor_system& node, const detail::shard_type_options& type,
+                     const replication::chosen_options& options,
+                     const std::optional<journal>& store)
+      : shared_storage(detail::cluster_services_of(node), type, std::nullopt),
+        streams_(node, type, options, store) {}
+
+  void describe(storage_layout& layout) const override {
+    layout.kind = storage_kind::replicated;
+    layout.parts = layout.num_shards;
+    layout.is_in_memory = !streams_.is_durable();
+  }
+  void spawn(clustered_actor_system& node, const replication::shard_hooks& hooks) override {
+    shared_storage::spawn(node, hooks);
+    streams_.spawn(node, hooks);
+  }
+  void connect() override { streams_.connect(); }
+  void stop() const override {
+    streams_.stop();
+    shared_storage::stop();
+  }
+
+  // A stream needs no claim.
+  void admit(detail::admission_request request) const override {
+    try {
+      if (streams_.replaces(request.journal)) {
+        request.reply_to.tell({.epoch = request.token->epoch,
+                               .journal_of_shard = detail::storage_of(*request.token).store()});
+        return;
+      }
+    } catch (const error& refused) {
+      request.reply_to.tell({.status = {refused.code(), std::string(detail::detail_of(refused))}});
+      return;
+    }
+    shared_storage::admit(std::move(request));
+  }
+  [[nodiscard]] const std::atomic<std::uint64_t>* ready_epoch(std::uint32_t shard) const override {
+    return &streams_.ready_epoch(shard);
+  }
+  void release(std::uint32_t shard, std::uint64_t epoch, std::uint64_t to) const override {
+    streams_.release(shard, epoch, to);
+  }
+
+  [[nodiscard]] std::optional<journal> journal_of(
+      std::uint32_t shard, const detail::fencing_token* token) const override {
+    return token == nullptr ? std::nullopt : std::optional(streams_.journal_of(shard, *token));
+  }
+  [[nodiscard]] bool has_events_of(const journal& own) const override {
+    return binds_to_shards(own) && streams_.is_journal_of_type(own);
+  }
+  [[nodiscard]] bool binds_to_shards(const journal& own) const override {
+    return detail::journal_access::streams_of(own) != nullptr;
+  }
+  [[nodiscard]] detail::descendant_place place_of_descendant(const journal& own,
+                                                             bool requires_level) const override {
+    return streams_.place_of_descendant(own, requires_level);
+  }
+  void read(std::uint32_t shard, std::uint64_t previous, std::size_t count_max,
+            const reply_to<event_stream_page>& done) const override {
+    streams_.read(shard, previous, count_max, done);
+  }
+
+ private:
+  replication::replicated_type streams_;
+};
+
+}  // namespace
+
+std::unique_ptr<shard_storage> choose_storage(clustered_actor_system& node,
+                                              detail::shard_type_options& type,
+                                              const sharding_options& options) {
+  if (const std::optional<replication::chosen_options> chosen = replication::choose_options(
+          detail::services_of(node)->config, type, options.replication, options.journal)) {
+    type.is_replicated = true;
+    return std::make_unique<replicated_storage>(node, type, *chosen, options.journal);
+  }
+  const cluster::node_services& services = detail::cluster_services_of(node);
+  type.checks_journal =
+      options.journal && type.pinned_to.empty() && services.shards.can_host(type.role);
+  return std::make_unique<shared_storage>(services, type, options.journal);
+}
+
+}  // namespace casty::sharding

@@ -1,0 +1,158 @@
+#include "sharding/storage/status_reader.hpp"
+
+#include <cstdint>
+#include <deque>
+#include <exception>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/error_detail.hpp"
+#include "runtime/system/own_actors.hpp"
+#include "sharding/storage/journal_calls.hpp"
+#include "sharding/storage/shard_access.hpp"
+
+namespace casty::sharding {
+
+namespace {
+
+using detail::storage_limit;
+
+constexpr duration status_interval = duration::seconds(1);
+constexpr duration opening_interval = duration::milliseconds(50);  // no operator is needed
+
+struct status_due {};
+struct status_messages : protocol<status_request, status_due> {};
+
+// Handles one message at a time, so an older status never replaces a newer one.
+class status_reader {
+ public:
+  status_reader(const actor_context<status_messages>& ctx, std::shared_ptr<type_storage> type)
+      : ctx_(ctx), self_(detail::ref_access::get(ctx.self()).actor), type_(std::move(type)) {}
+
+  // Shards get their owners together, so the first request reads for all of them.
+  task<behavior<status_messages>> handle(status_request request) {
+    journal_status status;
+    if (request.token == nullptr) {
+      auto reading = read(type_->tokens());
+      status = co_await reading;
+    } else if (access_of(*request.token).has(storage_limit::unread)) {
+      const bool is_polled = access_of(*request.token).has(storage_limit::closed);
+      std::vector<token_ptr> tokens = tokens_with(is_polled ? 0 : storage_limit::unread);
+      tokens.push_back(request.token);
+      auto reading = read(std::move(tokens));
+      const journal_status failure = co_await reading;
+      status = access_of(*request.token).has(storage_limit::unread) ? failure : status;
+    }
+    request.reply_to.tell(std::move(status));
+    co_return behaviors::same;
+  }
+
+  task<behavior<status_messages>> review() {
+    auto reading = read(tokens_with(storage_limit::closed | storage_limit::frozen));
+    (void)co_await reading;
+    co_return behaviors::same;
+  }
+
+ private:
+  [[nodiscard]] std::vector<token_ptr> tokens_with(unsigned limits) const {
+    std::vector<token_ptr> tokens = type_->tokens();
+    std::erase_if(tokens, [&](const token_ptr& each) { return !access_of(*each).has(limits); });
+    return tokens;
+  }
+
+  // Returns the last failure.
+  task<journal_status> read(std::vector<token_ptr> tokens) {
+    std::map<std::uint32_t, std::vector<const shard_access*>> parts;
+    for (const token_ptr& each : tokens) {
+      if (access_of(*each).store() != nullptr) {
+        parts[access_of(*each).part()].push_back(&access_of(*each));
+      }
+    }
+    std::deque<pending<event_page>> loads;
+    for (const auto& each : parts) {
+      loads.push_back(begin_load(self_, *each.second.front()->store(),
+                                 type_->layout().status_entity(each.first), 0,
+                                 detail::events_a_page));
+    }
+    journal_status failure;
+    for (const auto& each : parts) {
+      try {
+        auto reading = status_of(each.second.front(), std::move(loads.front()));
+        const part_status status = co_await reading;
+        for (const shard_access* const access : each.second) {
+          access->apply(status);
+        }
+      } catch (const error& failed) {
+        failure = {failed.code(), std::string(detail::detail_of(failed))};
+      } catch (const std::exception& failed) {
+        failure = {errc::unavailable, failed.what()};
+      }
+      loads.pop_front();
+    }
+    report();
+    co_return failure;
+  }
+
+  // A stream that continues after an accepted loss may have lost its status, too.
+  task<part_status> status_of(const shard_access* access, pending<event_page> first) {
+    const std::string entity = type_->layout().status_entity(access->part());
+    auto loading = load_last(self_, *access->store(), entity, std::move(first));
+    const event_page page = co_await loading;
+    part_status status = page.events.empty() ? part_status() : status_in_event(page.events.back());
+    if (!status.is_released && type_->awaits_import()) {
+      auto checking =
+          reply_of_journal(begin_snapshot_load(self_, *access->store(), detail::loss_mark));
+      const snapshot_result mark = co_await checking;
+      status.is_released = mark.newest.has_value();
+    }
+    co_return status;
+  }
+
+  void report() {
+    std::string closure;
+    std::optional<duration> interval;
+    for (const token_ptr& each : tokens_with(storage_limit::closed | storage_limit::frozen)) {
+      const std::string reason = access_of(*each).closure();
+      const bool is_opening = reason.empty() && access_of(*each).has(storage_limit::closed);
+      interval = is_opening ? opening_interval : interval.value_or(status_interval);
+      closure = closure.empty() ? reason : closure;
+    }
+    if (interval) {
+      ctx_.timers().once("status", status_due{}, *interval);
+    }
+    if (std::exchange(closure_, closure) == closure) {
+      return;
+    }
+    if (!closure.empty()) {
+      ctx_.log().warning("messages to entities wait",
+                         {{"type", type_->layout().type}, {"reason", closure}});
+    }
+    type_->shards().report_closure(std::move(closure));
+  }
+
+  actor_context<status_messages> ctx_;
+  detail::cell* self_;
+  std::shared_ptr<type_storage> type_;
+  std::string closure_;
+};
+
+}  // namespace
+
+detail::actor_handle spawn_status_reader(actor_system& system, std::shared_ptr<type_storage> type) {
+  using context = actor_context<status_messages>;
+  auto start = [type = std::move(type)](context& ctx) {
+    const auto reader = std::make_shared<status_reader>(ctx, type);
+    return behaviors::receive<status_messages>(
+        [reader](context& /*ctx*/, status_request&& request) {
+          return reader->handle(std::move(request));
+        },
+        [reader](context& /*ctx*/, status_due /*due*/) { return reader->review(); });
+  };
+  return detail::spawn_own(detail::services_of(system),
+                           behaviors::setup<status_messages>(std::move(start)));
+}
+
+}  // namespace casty::sharding

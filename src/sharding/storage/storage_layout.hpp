@@ -1,0 +1,97 @@
+/// @file
+/// The places and the names of the events of a type.
+///
+/// A **part** of a type has one order of events: the stream of a replicated shard, the journal of a
+/// node with pinned shards, or a shared journal. Shard N belongs to part N modulo their number.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "casty/persistence/journal.hpp"
+
+namespace casty::sharding {
+
+/// Stored data contains these numbers.
+enum class storage_kind : std::uint8_t { none = 0, shared = 1, pinned = 2, replicated = 3 };
+
+/// Archives store it, so new fields come last.
+struct storage_layout {
+  std::string system = {};
+  std::string type = {};
+  storage_kind kind = storage_kind::none;
+  std::uint32_t num_shards = 1;
+  std::uint32_t parts = 1;
+  bool is_in_memory = false;
+  bool is_data = false;  // distributed data
+  bool is_singleton = false;
+  std::optional<std::string> name_prefix = {};
+  std::string descendant_separator = {};
+
+  /// The id of the entity that has this name in the journal, or has a descendant with it. Empty if
+  /// the name lacks the prefix.
+  [[nodiscard]] std::optional<std::string_view> id_in(std::string_view name) const;
+  [[nodiscard]] std::uint32_t part_of(std::string_view id) const;
+  /// The entity whose events are the `part_status`.
+  [[nodiscard]] std::string status_entity(std::uint32_t part) const;
+  /// The number of this entity's snapshot is the offset of the projection.
+  [[nodiscard]] std::string offset_entity(const std::string& projection, std::uint32_t part) const;
+};
+
+/// The meaning of a name that casty has given to an entity of its own.
+struct own_name {
+  enum class content : std::uint8_t {
+    data_shard,
+    list,        // of remembered entities
+    bookkeeping  // it is only valid in its journal
+  };
+
+  content has = content::bookkeeping;
+  std::string_view system = {};  // empty if the name lacks it
+  std::string_view type = {};
+};
+
+/// Empty for the name of a user's entity.
+[[nodiscard]] std::optional<own_name> parse_own_name(std::string_view name);
+
+/// The last event of `storage_layout::status_entity`. Each new owner of a shard reads it before its
+/// entities recover. New fields come last.
+struct part_status {
+  std::uint64_t export_id = 0;  // random; 0: no export is running
+  // The export ends with this member.
+  std::uint64_t exporter_cluster = 0;
+  std::uint64_t exporter = 0;
+  std::uint64_t cut = 0;   // random; the first event with this number ends the exported ones
+  bool is_closed = false;  // by a final export
+
+  bool is_importing = false;
+  bool is_released = false;                     // an import has ended the wait of `awaits_import`
+  std::uint64_t import_id = 0;                  // of the import that has filled this part; 0: none
+  std::uint64_t import_end = 0;                 // the position of the last imported event
+  std::uint64_t epoch_floor = 0;                // above all epochs of the imported data
+  std::optional<std::string> name_prefix = {};  // by which the import has placed the entities
+  std::vector<std::string> continued = {};      // projections that had handled all imported events
+
+  friend bool operator==(const part_status&, const part_status&) = default;
+};
+
+[[nodiscard]] stored_value stored_status(const part_status& status);
+/// @throws  `casty::error` with corrupt or schema_mismatch.
+[[nodiscard]] part_status status_in_event(const stored_value& event);
+
+/// Decodes a value of casty itself, without the fields that a later release has added.
+template <class Value>
+[[nodiscard]] Value decode_own(const stored_value& stored) {
+  bool has_skipped = false;
+  return wire::decode_stored<Value>(stored.type.label(), stored.bytes, &has_skipped);
+}
+
+}  // namespace casty::sharding
+
+template <>
+struct casty::schema<casty::sharding::part_status> {
+  static constexpr std::string_view name = "casty.status";
+};

@@ -1,0 +1,145 @@
+#include "sharding/storage/type_storage.hpp"
+
+#include <utility>
+
+#include "persistence/streams/stream_store.hpp"
+#include "sharding/storage/part_server.hpp"
+#include "sharding/storage/shard_access.hpp"
+#include "sharding/storage/status_reader.hpp"
+
+namespace casty::sharding {
+
+type_storage::type_storage(clustered_actor_system& node, detail::shard_type_options& type,
+                           const sharding_options& options, bool is_singleton)
+    : shards_(choose_storage(node, type, options)),
+      services_(&detail::cluster_services_of(node)),
+      journal_(options.journal),
+      layout_{.system = std::string(node.name()),
+              .type = type.name,
+              .num_shards = type.num_shards,
+              .is_data = type.protocol.starts_with("distributed data "),
+              .is_singleton = is_singleton,
+              .name_prefix = options.name_prefix,
+              .descendant_separator = options.descendant_separator},
+      tokens_(type.num_shards) {
+  shards_->describe(layout_);
+  check_prefix();
+  if (options.remember_in) {
+    note_use(*options.remember_in);
+  }
+}
+
+void type_storage::check_prefix() const {
+  if (!layout_.name_prefix) {
+    if (!layout_.descendant_separator.empty()) {
+      throw error(errc::bad_argument,
+                  "descendant_separator of '" + layout_.type + "' needs name_prefix");
+    }
+    return;
+  }
+  const std::string& own = *layout_.name_prefix;
+  for (const std::shared_ptr<type_storage>& each : neighbours()) {
+    const storage_layout& other = each->layout();
+    if (other.type != layout_.type && other.name_prefix &&
+        (own.starts_with(*other.name_prefix) || other.name_prefix->starts_with(own))) {
+      throw error(errc::bad_argument,
+                  "name_prefix of '" + layout_.type + "' is '" + own + "', and '" + other.type +
+                      "' has '" + *other.name_prefix +
+                      "' in the same journal; neither may begin with the other");
+    }
+  }
+}
+
+void type_storage::spawn(clustered_actor_system& node, const replication::shard_hooks& hooks) {
+  shards_->spawn(node, hooks);
+  reader_ = spawn_status_reader(node, shared_from_this());
+  server_ = spawn_part_server(node, shared_from_this());
+}
+
+void type_storage::stop() const {
+  shards_->stop();
+  for (const detail::actor_handle& each : {reader_, server_}) {
+    if (each.actor != nullptr) {
+      detail::request_stop(each);
+    }
+  }
+}
+
+type_description type_storage::describe() const {
+  type_description described{layout_, services_->transfers.awaits_import, has_other_journal_};
+  if (streams::stream_source* const file =
+          journal_ ? detail::journal_access::streams_of(*journal_) : nullptr) {
+    const streams::journal_contents contents = file->contents();
+    described.has_plain_events = contents.has_plain_events;
+    for (const auto& each : contents.replicated) {
+      if (each.has_entities) {
+        described.replicated_types.push_back(each.name);
+      }
+    }
+  }
+  const std::lock_guard lock(mutex_);
+  described.projections.assign(projections_.begin(), projections_.end());
+  return described;
+}
+
+std::vector<std::shared_ptr<type_storage>> type_storage::neighbours() const {
+  std::vector<std::shared_ptr<type_storage>> found;
+  const std::optional<journal> own = shards_->journal_of(0, nullptr);
+  if (!own) {
+    return found;
+  }
+  for (const std::string& name : services_->shards.type_names()) {
+    std::shared_ptr<type_storage> other = find_storage(services_->shards, name);
+    if (other != nullptr && other->layout_.kind != storage_kind::replicated &&
+        other->shards_->has_events_of(*own)) {
+      found.push_back(std::move(other));
+    }
+  }
+  return found;
+}
+
+void type_storage::note_use(const journal& own) {
+  if (!has_other_journal_ && !shards_->has_events_of(own)) {
+    has_other_journal_ = true;
+  }
+}
+
+bool type_storage::add_projection(const std::string& name) {
+  const std::lock_guard lock(mutex_);
+  return projections_.insert(name).second;
+}
+
+void type_storage::adopt(std::uint32_t shard, const std::shared_ptr<detail::shard_token>& token,
+                         const detail::actor_handle& shard_actor) {
+  token->host = std::make_shared<shard_access>(shared_from_this(), shard, token, shard_actor);
+  {
+    const std::lock_guard lock(mutex_);
+    tokens_[shard] = token;
+  }
+  if (awaits_import()) {
+    read_status(token, ignored);
+  }
+}
+
+token_ptr type_storage::token_of(std::uint32_t shard) const {
+  const std::lock_guard lock(mutex_);
+  const token_ptr token = tokens_[shard].lock();
+  return token != nullptr && !token->is_retired ? token : nullptr;
+}
+
+std::vector<token_ptr> type_storage::tokens() const {
+  std::vector<token_ptr> owned;
+  for (std::uint32_t shard = 0; shard < layout_.num_shards; ++shard) {
+    if (token_ptr token = token_of(shard)) {
+      owned.push_back(std::move(token));
+    }
+  }
+  return owned;
+}
+
+void type_storage::read_status(token_ptr token, reply_to<journal_status> done) const {
+  detail::ref_access::make<status_request>(reader_).tell(
+      status_request{std::move(token), std::move(done)});
+}
+
+}  // namespace casty::sharding

@@ -1,0 +1,97 @@
+/// @file
+/// The stored events of one type on this node: their layout, and the access of the owned shards.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "casty/sharding/detail/shard_token.hpp"
+#include "cluster/services/node_services.hpp"
+#include "sharding/storage/shard_storage.hpp"
+
+namespace casty::sharding {
+
+using token_ptr = std::shared_ptr<const detail::shard_token>;
+
+/// A type, as one of its hosts describes it. New fields come last.
+struct type_description {
+  storage_layout layout = {};
+  bool awaits_import = false;
+  bool has_other_journal = false;  // entities or remembered ids are outside of the parts
+  std::vector<std::string> projections = {};
+  // About the host's file.
+  std::vector<std::string> replicated_types = {};  // that have entities
+  bool has_plain_events = false;
+};
+
+/// @thread  Any, after `spawn`.
+class type_storage : public std::enable_shared_from_this<type_storage> {
+ public:
+  /// Completes `type`, like `choose_storage`.
+  ///
+  /// @throws  `casty::error` with bad_argument.
+  type_storage(clustered_actor_system& node, detail::shard_type_options& type,
+               const sharding_options& options, bool is_singleton);
+
+  /// As in `shard_storage`.
+  void spawn(clustered_actor_system& node, const replication::shard_hooks& hooks);
+  void stop() const;
+
+  [[nodiscard]] shard_storage& shards() const noexcept { return *shards_; }
+  [[nodiscard]] const storage_layout& layout() const noexcept { return layout_; }
+  [[nodiscard]] const cluster::node_services& services() const noexcept { return *services_; }
+  [[nodiscard]] bool awaits_import() const noexcept {
+    return services_->transfers.awaits_import && layout_.kind != storage_kind::none &&
+           !layout_.is_in_memory;
+  }
+  [[nodiscard]] type_description describe() const;
+  /// The types of this node that keep their events in the same journal, without replicas.
+  [[nodiscard]] std::vector<std::shared_ptr<type_storage>> neighbours() const;
+  /// An actor with a token of this type names that journal.
+  void note_use(const journal& own);
+  /// False if the type has a projection with this name already.
+  [[nodiscard]] bool add_projection(const std::string& name);
+
+  /// Gives a new token its `shard_access`.
+  void adopt(std::uint32_t shard, const std::shared_ptr<detail::shard_token>& token,
+             const detail::actor_handle& shard_actor);
+  /// Null if this node does not own the shard.
+  [[nodiscard]] token_ptr token_of(std::uint32_t shard) const;
+  /// Of all shards that this node owns.
+  [[nodiscard]] std::vector<token_ptr> tokens() const;
+  /// Reads the status for a token that has none yet; for a null token, that of all owned shards.
+  void read_status(token_ptr token, reply_to<journal_status> done) const;
+
+ private:
+  void check_prefix() const;
+
+  std::unique_ptr<shard_storage> shards_;
+  const cluster::node_services* services_;
+  std::optional<journal> journal_;  // of the options
+  storage_layout layout_;
+  std::atomic<bool> has_other_journal_ = false;
+  detail::actor_handle reader_;
+  detail::actor_handle server_;
+
+  mutable std::mutex mutex_;
+  std::vector<std::weak_ptr<const detail::shard_token>> tokens_;
+  std::set<std::string> projections_;
+};
+
+/// Null if this node does not use the type.
+[[nodiscard]] std::shared_ptr<type_storage> find_storage(detail::shard_directory& directory,
+                                                         const std::string& type);
+
+}  // namespace casty::sharding
+
+template <>
+struct casty::schema<casty::sharding::type_description> {
+  static constexpr std::string_view name = "casty.type_description";
+};
