@@ -216,6 +216,17 @@ if libcrypto.found() and libssl.found()
     install_data('consensus/postgres/cluster.sql', install_dir: get_option('datadir') / 'casty')
   endif
   cluster_sources = postgres_store_sources + [
+    'archive/archive_reader.cpp',
+    'archive/archive_writer.cpp',
+    'archive/cluster_parts.cpp',
+    'archive/exporter.cpp',
+    'archive/import_plan.cpp',
+    'archive/import_routes.cpp',
+    'archive/import_writer.cpp',
+    'archive/importer.cpp',
+    'archive/part_client.cpp',
+    'archive/source_copier.cpp',
+    'archive/transfers.cpp',
     'cluster/admin/admin.cpp',
     'cluster/admin/admin_views.cpp',
     'cluster/admin/cluster_report.cpp',
@@ -441,6 +452,7 @@ libraries = {
       'remote': ['net', 'remote'],
       'sharding': ['replication', 'sharding'],
       'storage': ['sharding/storage'],
+      'archive': ['archive'],
       'membership': ['cluster/membership', 'cluster/services', 'cluster/state'],
       'node': ['cluster/admin', 'cluster/driver', 'cluster/node', 'simulation'],
       'consensus': ['consensus'],
@@ -458,6 +470,7 @@ levels = {
   'observe': barely_optimized,
   'membership': lightly_optimized,
   'node': lightly_optimized,
+  'archive': lightly_optimized,
   'storage': lightly_optimized,
   'consensus': barely_optimized,
 }

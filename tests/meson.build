@@ -704,7 +704,7 @@ if libcrypto.found() and libssl.found() and not sanitized
       link_with: doctest_main,
       objects: [
         unit_objects['remote'], unit_objects['node'], unit_objects['consensus'],
-        unit_objects['storage'], unit_objects['ddata'],
+        unit_objects['storage'], unit_objects['archive'], unit_objects['ddata'],
       ],
       dependencies: [casty_observe_dep, doctest, libcrypto, libssl],
       override_options: unoptimized,

@@ -28,6 +28,7 @@ LAYERS["cluster"] = ["consensus", "remote", "observe", *LAYERS["consensus"]]
 LAYERS["replication"] = ["cluster", *LAYERS["cluster"]]
 LAYERS["sharding"] = ["replication", *LAYERS["replication"]]
 LAYERS["simulation"] = ["sharding", "testkit", *LAYERS["sharding"]]
+LAYERS["archive"] = ["sharding", *LAYERS["sharding"]]
 LAYERS["ddata"] = ["sharding", *LAYERS["sharding"]]
 
 # The folders of src/runtime, from top to bottom. Each may include the ones after it.

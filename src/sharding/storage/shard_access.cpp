@@ -13,7 +13,8 @@ shard_access::shard_access(std::shared_ptr<type_storage> type, std::uint32_t sha
     : type_(std::move(type)),
       shards_(&type_->services().shards),
       shard_(shard),
-      token_(token),
+      token_(token.get()),
+      shared_token_(token),
       shard_actor_(shard_actor),
       store_(type_->shards().journal_of(shard, token.get())) {
   set_limits(storage_limit::unread, store_.has_value());
@@ -54,7 +55,7 @@ std::string shard_access::closure_by(const part_status& status) const {
 
 // Imported requests and tickets must stay below the new ones, also after a restart of all nodes.
 void shard_access::apply(const part_status& status) const {
-  const bool needs_epoch = token_.lock()->epoch < status.epoch_floor;
+  const bool needs_epoch = token_->epoch < status.epoch_floor;
   if (needs_epoch) {
     shards_->raise_epochs(type_->layout().type, status.epoch_floor);
   }

@@ -44,10 +44,10 @@ class shard_access final : public detail::storage_host {
   void check_name(detail::cell* actor, std::string_view entity) const override;
   void admit(detail::admission_request request) const override;
   void read_status(reply_to<journal_status> done) const override {
-    type_->read_status(token_.lock(), std::move(done));
+    type_->read_status(shared_token_.lock(), std::move(done));
   }
   [[nodiscard]] std::uint64_t epoch_floor() const override;
-  [[nodiscard]] bool is_retired() const noexcept override { return token_.lock()->is_retired; }
+  [[nodiscard]] bool is_retired() const noexcept override { return token_->is_retired; }
   void after_hold(std::function<void()> write) const override;
   void delete_events(const journal& target, const std::string& entity,
                      std::uint64_t sequence) const override;
@@ -65,7 +65,8 @@ class shard_access final : public detail::storage_host {
   std::shared_ptr<type_storage> type_;
   cluster::node_shards* shards_;
   std::uint32_t shard_;
-  std::weak_ptr<const detail::shard_token> token_;  // each caller has a reference
+  const detail::shard_token* token_;  // it owns this object
+  std::weak_ptr<const detail::shard_token> shared_token_;
   detail::actor_handle shard_actor_;
   std::optional<journal> store_;
 

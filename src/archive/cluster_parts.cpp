@@ -1,0 +1,257 @@
+#include "archive/cluster_parts.hpp"
+
+#include <algorithm>
+#include <numeric>
+#include <utility>
+
+namespace casty::archive {
+
+namespace {
+
+using streams::record_kind;
+using streams::stream_record;
+
+constexpr std::uint64_t kept_statuses = 32;
+constexpr std::uint64_t listed_names_max = 1024;
+
+void add_missing(std::vector<std::string>& to, const std::vector<std::string>& from) {
+  for (const std::string& each : from) {
+    if (std::ranges::find(to, each) == to.end()) {
+      to.push_back(each);
+    }
+  }
+}
+
+void take_status(cluster_parts::known_part& known, const part_values& reply) {
+  known.status = {};
+  known.sequence = 0;
+  sharding::for_each_record(reply.records, [&](const stream_record& record) {
+    known.sequence = record.number + record.values.size();
+    if (!record.values.empty()) {
+      known.status = sharding::status_in_event(record.values.back());
+    }
+  });
+}
+
+}  // namespace
+
+task<void> cluster_parts::describe(std::function<bool(const std::string&)> is_wanted) {
+  auto surveying = client_->survey();
+  co_await surveying;
+  for (const duration began = client_->now();;) {
+    part_reply failed;
+    std::vector<part_call> calls;
+    for (const auto& [type, placed] : client_->places()) {
+      if (!is_wanted(type)) {
+        continue;
+      }
+      for (const std::string& host : placed.hosts) {
+        calls.push_back({.type = type, .host = host, .operation = part_operation::describe});
+      }
+      if (placed.hosts.empty()) {
+        failed = unavailable_part("no member runs '" + type + "'; start one, or use --skip");
+      }
+    }
+    if (client_->services().sessions.view()->self == 0) {
+      failed = unavailable_part("this node is not a member of a cluster");
+    }
+    auto trying = client_->try_all(std::move(calls));
+    const std::vector<part_reply> replies = co_await trying;
+    types_.clear();
+    for (const part_reply& each : replies) {
+      if (each.failure != 0) {
+        failed = each;
+      } else {
+        add_description(
+            sharding::decode_own<type_description>(sharding::only_value(each.values.records)));
+      }
+    }
+    if (failed.failure == 0) {
+      break;
+    }
+    auto waiting = client_->prepare_retry(began, std::move(failed));
+    co_await waiting;
+  }
+  for (const auto& [type, each] : types_) {
+    for (std::uint32_t part = 0; each.layout.kind != storage_kind::none && part < each.layout.parts;
+         ++part) {
+      parts_.push_back({{&each.layout, part}});
+    }
+  }
+}
+
+void cluster_parts::add_description(const type_description& described) {
+  type_description& known = types_.try_emplace(described.layout.type, described).first->second;
+  if (known.layout.kind != described.layout.kind ||
+      known.layout.name_prefix != described.layout.name_prefix) {
+    throw error(errc::bad_argument, "the members differ in the journal or the name_prefix of '" +
+                                        known.layout.type + "'; finish their update first");
+  }
+  known.awaits_import = known.awaits_import && described.awaits_import;
+  known.has_other_journal = known.has_other_journal || described.has_other_journal;
+  known.has_plain_events = known.has_plain_events || described.has_plain_events;
+  add_missing(known.projections, described.projections);
+  add_missing(known.replicated_types, described.replicated_types);
+}
+
+part_call cluster_parts::status_write(const known_part& known, const part_status& status) {
+  const std::string entity = known.layout->status_entity(known.part);
+  sharding::record_packer records;
+  records.add(record_kind::events, entity, known.sequence, sharding::stored_status(status));
+  if (known.sequence > kept_statuses && known.sequence % kept_statuses == 0) {
+    records.add(record_kind::deletion, entity, known.sequence - kept_statuses);
+  }
+  return known.call(part_operation::write, {.records = records.text()});
+}
+
+task<void> cluster_parts::change_statuses(status_change change) {
+  std::vector<std::size_t> open(parts_.size());
+  std::iota(open.begin(), open.end(), 0);
+  for (const duration began = client_->now(); !open.empty();) {
+    std::vector<part_call> reads;
+    for (const std::size_t at : open) {
+      const std::string entity = parts_[at].layout->status_entity(parts_[at].part);
+      reads.push_back(parts_[at].call(part_operation::last_events, {.names = {entity}}));
+    }
+    auto reading = client_->try_all(std::move(reads));
+    std::vector<part_reply> replies = co_await reading;
+    part_reply failed;
+    std::vector<part_call> writes;
+    auto reply = replies.begin();
+    for (const std::size_t at : std::exchange(open, {})) {
+      if (reply->failure != 0) {
+        failed = *reply;
+        open.push_back(at);
+      } else {
+        take_status(parts_[at], reply->values);
+        part_status wanted = parts_[at].status;
+        change(at, wanted);
+        if (wanted != parts_[at].status) {
+          writes.push_back(status_write(parts_[at], wanted));
+          open.push_back(at);
+        }
+      }
+      ++reply;
+    }
+    auto writing = client_->try_all(std::move(writes));
+    replies = co_await writing;
+    for (const part_reply& each : replies) {
+      if (each.failure != 0 || each.values.number != 0) {
+        failed = each.failure != 0 ? each : unavailable_part("another command changes the shards");
+      }
+    }
+    if (failed.failure != 0) {
+      auto waiting = client_->prepare_retry(began, std::move(failed));
+      co_await waiting;
+    }
+  }
+}
+
+std::vector<part_call> cluster_parts::calls_to_hosts(part_operation operation,
+                                                     std::uint64_t number) const {
+  std::vector<part_call> calls;
+  for (const auto& [type, placed] : client_->places()) {
+    if (const auto known = types_.find(type);
+        known != types_.end() && known->second.layout.kind != storage_kind::none) {
+      for (const std::string& host : placed.hosts) {
+        calls.push_back({.type = type, .host = host, .operation = operation, .values = {number}});
+      }
+    }
+  }
+  return calls;
+}
+
+part_reply cluster_parts::shortfall_in(const std::vector<part_reply>& replies) const {
+  const std::vector<part_call> calls = calls_to_hosts({});
+  std::map<std::string, std::uint64_t> counted;
+  for (std::size_t at = 0; at < replies.size(); ++at) {
+    if (replies[at].failure != 0) {
+      return replies[at];
+    }
+    counted[calls[at].type] += replies[at].values.number;
+  }
+  for (const auto& [type, each] : types_) {
+    if (each.layout.kind != storage_kind::none && counted[type] != each.layout.num_shards) {
+      return unavailable_part("shards of '" + type + "' are moving, or have no owner");
+    }
+  }
+  return {};
+}
+
+task<void> cluster_parts::notify_owners() {
+  auto trying = client_->try_all(calls_to_hosts(part_operation::refresh), duration::seconds(2));
+  (void)co_await trying;
+}
+
+task<void> cluster_parts::await_owners() {
+  auto surveying = client_->survey();
+  co_await surveying;
+  for (const duration began = client_->now();;) {
+    auto trying = client_->try_all(calls_to_hosts(part_operation::refresh));
+    const std::vector<part_reply> replies = co_await trying;
+    part_reply failed = shortfall_in(replies);
+    if (failed.failure == 0) {
+      co_return;
+    }
+    auto waiting = client_->prepare_retry(began, std::move(failed));
+    co_await waiting;
+  }
+}
+
+task<std::vector<std::vector<std::size_t>>> cluster_parts::journals(
+    std::uint64_t part_status::* field, std::uint64_t id) {
+  std::vector<std::vector<std::size_t>> groups;
+  std::map<std::string, std::size_t> left;  // by the entity of the status
+  for (std::size_t at = 0; at < parts_.size(); ++at) {
+    if (parts_[at].status.*field == id && parts_[at].is_stream()) {
+      groups.push_back({at});
+    } else if (parts_[at].status.*field == id) {
+      left[parts_[at].layout->status_entity(parts_[at].part)] = at;
+    }
+  }
+  while (!left.empty()) {
+    groups.push_back({left.extract(left.begin()).mapped()});
+    part_call probe = parts_[groups.back().front()].call(part_operation::last_events);
+    for (const auto& each : left) {
+      probe.values.names.push_back(each.first);
+    }
+    auto probing = look_up_all(*client_, std::move(probe), [&](const stream_record& found) {
+      if (!found.values.empty() && sharding::status_in_event(found.values.back()).*field == id) {
+        groups.back().push_back(left.at(found.entity));
+        left.erase(found.entity);
+      }
+    });
+    co_await probing;
+  }
+  co_return groups;
+}
+
+task<std::vector<std::string>> names_after(part_client& client, part_ref part,
+                                           std::string previous) {
+  for (;;) {
+    auto listing = client.call(part.call(part_operation::list, {listed_names_max, {previous}}));
+    part_values page = co_await listing;
+    if (page.names.empty()) {
+      co_return std::move(page.names);
+    }
+    previous = page.names.back();
+    std::erase_if(page.names, is_journal_mark);
+    if (!page.names.empty()) {
+      co_return std::move(page.names);
+    }
+  }
+}
+
+task<void> look_up_all(part_client& client, part_call call,
+                       std::function<void(const stream_record&)> visit) {
+  std::vector<std::string>& names = call.values.names;
+  while (!names.empty()) {
+    auto calling = client.call(call);
+    const part_values found = co_await calling;
+    sharding::for_each_record(found.records, visit);
+    const auto handled = std::clamp<std::size_t>(found.number, 1, names.size());
+    names.erase(names.begin(), names.begin() + static_cast<std::ptrdiff_t>(handled));
+  }
+}
+
+}  // namespace casty::archive

@@ -1,0 +1,294 @@
+#include "archive/exporter.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+
+namespace casty::archive {
+
+namespace {
+
+constexpr unsigned cut_attempts_max = 5;
+constexpr duration cut_pause = duration::seconds(1);  // lets the held writes finish
+
+// An export of this member has ended, because a node runs one command at a time.
+void refuse_other_export(const part_client& client, const part_status& status) {
+  const std::shared_ptr<const cluster::session_view> view = client.services().sessions.view();
+  if (status.export_id != 0 && status.exporter != view->self &&
+      !view->end_of(status.exporter_cluster, status.exporter)) {
+    const auto found = view->members.find(status.exporter);
+    throw error(errc::conflict,
+                "an export is running on " +
+                    (found == view->members.end() ? "another node" : found->second));
+  }
+}
+
+}  // namespace
+
+bool exporter::is_skipped(const std::string& type) const {
+  return std::ranges::find(options_.skip, type) != options_.skip.end();
+}
+
+void exporter::check_types() {
+  std::set<std::string> problems;
+  bool has_plain_events = false;
+  bool has_pinned_type = false;
+  for (const auto& [type, each] : parts_.types()) {
+    if (each.layout.kind == storage_kind::none) {
+      problems.insert("'" + type + "' has neither sharding_options::journal nor replicas");
+    } else if (each.has_other_journal) {
+      problems.insert("'" + type + "' has entities or remember_in outside of its journal object");
+    }
+    for (const std::string& stored : each.replicated_types) {
+      if (!parts_.types().contains(stored) && !is_skipped(stored)) {
+        problems.insert("a file has data of '" + stored + "', which no member has spawned");
+      }
+    }
+    has_pinned_type = has_pinned_type || each.layout.kind == storage_kind::pinned;
+    has_plain_events =
+        has_plain_events || (each.has_plain_events && each.layout.kind == storage_kind::replicated);
+    manifest_.system = each.layout.system;
+    manifest_.types.push_back(each.layout);
+  }
+  std::string text = "types cannot be exported; change them, or leave them out with --skip TYPE";
+  for (const std::string& each : problems) {
+    text.append("; ").append(each);
+  }
+  if (!problems.empty() || parts_.types().empty()) {
+    throw error(errc::bad_argument, problems.empty() ? "the cluster has no type to export" : text);
+  }
+  if (has_plain_events && !has_pinned_type) {
+    summary_.notes.emplace_back(
+        "Files of the nodes also have events of local actors, which are not in the archive.");
+  }
+}
+
+void exporter::begin_in(std::size_t part, part_status& status) {
+  if (status.is_importing) {
+    throw error(errc::conflict, "an import has not finished; repeat it first");
+  }
+  refuse_other_export(*client_, status);
+  status.export_id = id_;
+  status.exporter_cluster = self_.cluster_id;
+  status.exporter = self_.member;
+  if (options_.is_final && !std::exchange(status.is_closed, true)) {
+    closed_parts_.insert(part);
+  }
+}
+
+task<archive_summary> exporter::run(std::string path) {
+  archive_writer archive(path);
+  options_.on_progress({"preparing the shards"});
+  auto describing = parts_.describe([this](const std::string& type) { return !is_skipped(type); });
+  co_await describing;
+  check_types();
+  auto waiting = parts_.await_owners();  // nothing closes while the export cannot succeed
+  co_await waiting;
+  self_ = client_->services().journals.self();
+  auto beginning = parts_.change_statuses(std::bind_front(&exporter::begin_in, this));
+  co_await beginning;
+  auto cutting = cut();
+  co_await cutting;
+
+  auto grouping = parts_.journals(&part_status::export_id, id_);
+  const std::vector<std::vector<std::size_t>> journals = co_await grouping;
+  for (const std::vector<std::size_t>& group : journals) {
+    const part_ref& first = parts_.parts()[group.front()];
+    sources_.push_back({first, first.layout->type + ':' + std::to_string(first.part) + '/'});
+    manifest_.sources.push_back({sources_.back().label});
+    for (const std::size_t at : group) {
+      manifest_.sources.back().parts.push_back(
+          {parts_.parts()[at].layout->type, parts_.parts()[at].part});
+    }
+  }
+  source_copier copier(*client_, archive, options_.on_progress);
+  auto copying = copier.copy_events(sources_, cut_);
+  co_await copying;
+  for (const export_source& each : sources_) {
+    auto completing = copier.copy_entities(each);
+    co_await completing;
+  }
+  if (const std::optional<std::string>& late = copier.late_entity()) {
+    summary_.notes.push_back(
+        "Actors outside of shards have deleted events during the export. The "
+        "archive has their later state, for example that of '" +
+        *late + "'.");
+  }
+  if (options_.is_final) {
+    auto finishing = finish_move();
+    co_await finishing;
+  }
+  auto checking = check_unbroken();
+  co_await checking;
+  manifest_.epoch = std::max(manifest_.epoch, client_->services().journals.self().newest_epoch);
+  archive.publish(manifest_);
+  closed_parts_.clear();
+  summary_.entities = archive.digests().entities.count;
+  summary_.events = archive.digests().events.count;
+  summary_.snapshots = archive.digests().snapshots.count;
+  co_return summary_;
+}
+
+// The shards postpone deletions only as long as this node is a member.
+task<void> exporter::check_unbroken() {
+  auto reading = parts_.change_statuses([this](std::size_t /*part*/, part_status& status) {
+    if (status.export_id != id_) {
+      throw error(errc::conflict, "another command, or a loss of copies, has ended the export");
+    }
+    manifest_.epoch = std::max(manifest_.epoch, status.epoch_floor);
+  });
+  co_await reading;
+  for (const duration began = client_->now(); !client_->services().shards.has_lease();) {
+    auto waiting =
+        client_->prepare_retry(began, unavailable_part("this node has no contact with the leader"));
+    co_await waiting;
+  }
+  const cluster::claimant self = client_->services().journals.self();
+  if (self.cluster_id != self_.cluster_id || self.member != self_.member) {
+    throw error(errc::unavailable, "this node was removed from its cluster; export again");
+  }
+}
+
+task<void> exporter::cut() {
+  for (unsigned attempt = 1;; ++attempt) {
+    auto waiting = parts_.await_owners();
+    co_await waiting;
+    auto trying = try_cut();
+    const part_reply failed = co_await trying;
+    if (failed.failure == 0) {
+      co_return;
+    }
+    if (attempt == cut_attempts_max) {
+      throw error(errc{failed.failure}, "the shards could not pause together, in " +
+                                            std::to_string(attempt) +
+                                            " attempts: " + failed.detail);
+    }
+    auto pausing = client_->pause(cut_pause);
+    co_await pausing;
+    auto checking = check_unbroken();
+    co_await checking;
+  }
+}
+
+// A write that precedes a cut has begun before the hold. So all writes that were confirmed before
+// it began precede their cuts, too.
+task<part_reply> exporter::try_cut() {
+  cut_ = client_->random_id();
+  std::vector<part_call> writes;
+  for (const cluster_parts::known_part& each : parts_.parts()) {
+    part_status status = each.status;
+    status.cut = cut_;
+    writes.push_back(cluster_parts::status_write(each, status));
+  }
+  const duration began = client_->now();
+  auto holding =
+      client_->try_all(parts_.calls_to_hosts(part_operation::hold, cut_), sharding::hold_timeout);
+  std::vector<part_reply> replies = co_await holding;
+  part_reply failed = parts_.shortfall_in(replies);
+  if (failed.failure == 0) {
+    auto writing = client_->try_all(std::move(writes), sharding::hold_timeout);
+    replies = co_await writing;
+    for (const part_reply& each : replies) {
+      if (each.failure != 0 || each.values.number != 0) {
+        failed = each.failure != 0 ? each : unavailable_part("an earlier attempt has ended late");
+      }
+    }
+  }
+  auto releasing = client_->try_all(parts_.calls_to_hosts(part_operation::release, cut_),
+                                    sharding::hold_timeout);
+  replies = co_await releasing;
+  summary_.pause =
+      std::max(summary_.pause, std::min(client_->now() - began, sharding::hold_timeout));
+  co_return failed.failure != 0 ? failed : parts_.shortfall_in(replies);
+}
+
+task<void> exporter::finish_move() {
+  for (const auto& each : parts_.types()) {
+    for (const std::string& name : each.second.projections) {
+      options_.on_progress({"waiting for the projection '" + name + "'"});
+      auto waiting = await_projection(&each.second.layout, name);
+      const bool has_finished = co_await waiting;
+      if (has_finished) {
+        manifest_.finished_projections[each.first].push_back(name);
+      } else {
+        summary_.notes.push_back("The projection '" + name + "' of '" + each.first +
+                                 "' has not reached the end. It begins again after an import.");
+      }
+    }
+  }
+  for (const export_source& each : sources_) {
+    if (each.part.is_stream()) {
+      continue;
+    }
+    auto reading = client_->call(each.part.call(part_operation::read, {each.position}));
+    const part_values page = co_await reading;
+    std::optional<std::string> writer;
+    sharding::for_each_record(page.records, [&](const streams::stream_record& event) {
+      writer = is_journal_mark(event.entity) ? writer : event.entity;
+    });
+    if (writer) {
+      summary_.notes.push_back("The archive lacks later events, for example of '" + *writer +
+                               "'. Stop actors outside of shards before a final export.");
+    }
+  }
+}
+
+task<bool> exporter::await_projection(const storage_layout* layout, std::string name) {
+  for (std::size_t at = 0; at < sources_.size(); ++at) {
+    for (const archived_part& each : manifest_.sources[at].parts) {
+      const part_call lookup = sources_[at].part.call(
+          part_operation::snapshots, {.names = {layout->offset_entity(name, each.part)}});
+      std::uint64_t offset = 0;
+      for (duration advanced_at = client_->now(); each.type == layout->type;) {
+        auto loading = look_up_all(*client_, lookup, [&](const streams::stream_record& saved) {
+          advanced_at =
+              std::exchange(offset, saved.number) == saved.number ? advanced_at : client_->now();
+        });
+        co_await loading;
+        if (offset >= sources_[at].last_event) {
+          break;
+        }
+        if (client_->now() - advanced_at >= part_timeout) {
+          co_return false;
+        }
+        auto pausing = client_->pause(duration::milliseconds(100));
+        co_await pausing;
+      }
+    }
+  }
+  co_return true;
+}
+
+task<void> exporter::clean_up() {
+  if (self_.member == 0) {
+    co_return;
+  }
+  auto ending = parts_.change_statuses([this](std::size_t part, part_status& status) {
+    if (status.export_id == id_) {
+      status.export_id = 0;
+      status.is_closed = status.is_closed && !closed_parts_.contains(part);
+    }
+  });
+  co_await ending;
+  auto notifying = parts_.notify_owners();
+  co_await notifying;
+}
+
+task<void> resume_shards(part_client& client) {
+  cluster_parts parts(client);
+  auto describing = parts.describe([&](const std::string& type) {
+    return !client.places().at(type).hosts.empty() ||
+           client.services().shards.find(type) != nullptr;
+  });
+  co_await describing;
+  auto opening = parts.change_statuses([&](std::size_t /*part*/, part_status& status) {
+    refuse_other_export(client, status);
+    status.export_id = 0;
+    status.is_closed = false;
+  });
+  co_await opening;
+  auto notifying = parts.notify_owners();
+  co_await notifying;
+}
+
+}  // namespace casty::archive

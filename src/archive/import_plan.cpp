@@ -1,0 +1,158 @@
+#include "archive/import_plan.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <optional>
+
+#include "sharding/list_dealer.hpp"
+#include "sharding/storage/journal_claims.hpp"
+
+namespace casty::archive {
+
+namespace {
+
+constexpr std::size_t routed_at_once = 16'384;
+
+void for_each_event(archive_reader& file, const entity_row& entity, std::uint64_t previous,
+                    const std::function<void(const stored_value&)>& visit) {
+  for (event_page page = file.load(entity, previous); !page.events.empty();
+       page = file.load(entity, page.first + page.events.size() - 1)) {
+    std::ranges::for_each(page.events, visit);
+  }
+}
+
+std::set<std::string> remembered_in(archive_reader& file, const entity_row& list) {
+  std::set<std::string> ids;
+  const std::optional<stored_snapshot> snapshot = file.snapshot_of(list.name);
+  if (snapshot) {
+    sharding::replay_list(ids, snapshot->state);
+  }
+  for_each_event(file, list, snapshot ? snapshot->sequence : 0,
+                 [&](const stored_value& event) { sharding::replay_list(ids, event); });
+  return ids;
+}
+
+std::string text_of(const import_source& source) {
+  return source.label.empty() ? source.file->path()
+                              : source.label.substr(0, source.label.size() - 1);
+}
+
+}  // namespace
+
+import_plan::import_plan(const import_routes& routes) : routes_(&routes) {
+  for (const import_source& source : routes.sources()) {
+    enqueue({&source, source.label});
+    if (const manifest* const content = source.file->content()) {
+      epoch_ = std::max(epoch_, content->epoch);
+      for (const import_source::stored_part& each : source.parts) {
+        if (each.target != nullptr) {
+          filled_.insert(each.target->type);
+        }
+      }
+    }
+  }
+}
+
+void import_plan::enqueue(cursor&& next) {
+  if (next.rows.empty()) {
+    const std::size_t count = std::max<std::size_t>(8, routed_at_once / routes_->sources().size());
+    for (entity_row& each : next.source->file->entities(next.from, count)) {
+      next.rows.push_back(std::move(each));
+    }
+  }
+  if (!next.rows.empty() && next.rows.front().name.starts_with(next.source->label)) {
+    std::string name = next.rows.front().name.substr(next.source->label.size());
+    cursors_.emplace(std::move(name), std::move(next));
+  }
+}
+
+bool import_plan::continue_routing() {
+  for (std::size_t count = 0; count < routed_at_once && !cursors_.empty(); ++count, ++routed_) {
+    auto least = cursors_.extract(cursors_.begin());
+    if (std::exchange(last_name_, least.key()) != least.key()) {
+      users_of_name_.clear();
+    }
+    take(*least.mapped().source, least.mapped().rows.front());
+    least.mapped().rows.pop_front();
+    enqueue(std::move(least.mapped()));
+  }
+  return !cursors_.empty();
+}
+
+void import_plan::take(const import_source& source, const entity_row& row) {
+  using enum import_route::action;
+  if (last_name_.starts_with(detail::claims_prefix)) {
+    for_each_event(*source.file, row, 0, [this](const stored_value& event) {
+      epoch_ = std::max(epoch_, sharding::claim_in(event).ceiling);
+    });
+  }
+  const import_route route = routes_->route(source, last_name_);
+  if (route.next == drop) {
+    return;
+  }
+  filled_.insert(route.type->type);
+  if (route.next == copy) {
+    take_copied(source, row, route);
+    return;
+  }
+  gathered_type& gathered = gathered_[route.type->type];
+  gathered.layout = route.type;
+  if (route.next == merge_list) {
+    gathered.remembered.merge(remembered_in(*source.file, row));
+  } else if (gathered.file == nullptr || gathered.file == source.file) {
+    gathered.file = source.file;
+    gathered.shards.emplace_back(std::bind_front(&archive_reader::load, source.file, row));
+  } else {
+    throw error(errc::bad_argument, "two files have the data '" + route.type->type + "'");
+  }
+}
+
+void import_plan::take_copied(const import_source& source, const entity_row& row,
+                              const import_route& route) {
+  if (const auto [first, is_new] = users_of_name_.emplace(route.part, &source); !is_new) {
+    throw error(errc::bad_argument, "both " + text_of(*first->second) + " and " + text_of(source) +
+                                        " have an entity '" + last_name_ +
+                                        "', and would share one journal");
+  }
+  if (route.type->kind == storage_kind::replicated && source.file->oversized().contains(row.name)) {
+    throw error(errc::too_large, "'" + last_name_ +
+                                     "' has an event or a snapshot above the 8 MiB " +
+                                     "that a replicated journal takes");
+  }
+  for (const import_source::stored_part& each : source.parts) {
+    if (route.is_untyped && each.target != nullptr && !each.target->is_data &&
+        !each.target->name_prefix) {
+      filled_.insert(each.target->type);
+    }
+  }
+}
+
+void import_plan::convert(cluster::data_objects& objects) {
+  for (const auto& [type, gathered] : std::exchange(gathered_, {})) {
+    const storage_layout& layout = *gathered.layout;
+    cluster::converted_data data;
+    if (!gathered.shards.empty()) {
+      const cluster::data_objects::object_ptr object = objects.find(type);
+      if (object == nullptr) {
+        throw error(errc::bad_argument,
+                    "run the import on a node that has opened the data '" + type + "'");
+      }
+      data = object->convert(gathered.shards);
+      epoch_ = std::max(epoch_, data.epoch);
+    }
+    std::map<std::uint32_t, std::vector<stored_value>> lists;
+    for (const std::string& id : gathered.remembered) {
+      lists[detail::shard_number(id, layout.num_shards)].push_back(sharding::listing_event(id));
+    }
+    for (auto& [shard, events] : lists) {
+      const sharding::list_place place{layout.system + '/' + type, shard, layout.num_shards};
+      data.entities.push_back({shard, place.name(), 0, std::move(events)});
+    }
+    for (cluster::converted_data::entity& each : data.entities) {
+      const std::size_t part = routes_->journal_of(layout, each.shard);
+      converted_.emplace_back(part, std::move(each));
+    }
+  }
+}
+
+}  // namespace casty::archive

@@ -1,0 +1,220 @@
+#include "archive/import_routes.hpp"
+
+#include <algorithm>
+
+namespace casty::archive {
+
+namespace {
+
+using stored_part = import_source::stored_part;
+using route_action = import_route::action;
+
+[[noreturn]] void refuse_import(const std::string& reason) {
+  throw error(errc::bad_argument, reason);
+}
+
+// The program that imports may have the prefix, or the one that has exported.
+std::optional<std::string_view> id_by_prefix(const stored_part& stored, std::string_view name) {
+  if (stored.target != nullptr && stored.target->name_prefix) {
+    return stored.target->id_in(name);
+  }
+  return stored.former == nullptr ? std::nullopt : stored.former->id_in(name);
+}
+
+// Whether all entities of the former part belong to one part of the target.
+bool stays_together(const stored_part& stored) noexcept {
+  return stored.target->parts == 1 ||
+         (stored.former != nullptr && stored.former->num_shards == stored.target->num_shards &&
+          (stored.former->parts == stored.former->num_shards ||
+           stored.former->parts == stored.target->parts));
+}
+
+}  // namespace
+
+import_routes::import_routes(const cluster_parts& target, std::vector<std::size_t> journals,
+                             const import_options& options)
+    : target_(&target), journals_(std::move(journals)), options_(&options) {
+  for (std::size_t at = 0; at < target.parts().size(); ++at) {
+    first_parts_.try_emplace(target.parts()[at].layout, at);
+    system_ = target.parts()[at].layout->system;
+  }
+}
+
+bool import_routes::is_skipped(std::string_view type) const {
+  return std::ranges::find(options_->skip, type) != options_->skip.end();
+}
+
+std::string import_routes::new_name(std::string_view former) const {
+  const auto found = options_->renamed.find(std::string(former));
+  return found == options_->renamed.end() ? std::string(former) : found->second;
+}
+
+const storage_layout* import_routes::target_of(const storage_layout& former) const {
+  const std::string type = new_name(former.type);
+  if (is_skipped(former.type) || is_skipped(type)) {
+    return nullptr;
+  }
+  const auto found = target_->types().find(type);
+  if (found == target_->types().end() || found->second.layout.is_data != former.is_data) {
+    refuse_import("the archive has " + std::string(former.is_data ? "the data '" : "the type '") +
+                  type + "', which this cluster lacks; start it, or use --rename or --skip");
+  }
+  const storage_layout& target = found->second.layout;
+  if (target.kind == storage_kind::none || (target.is_in_memory && !former.is_in_memory)) {
+    refuse_import("'" + type +
+                  "' has no journal that would keep the import; set its option journal");
+  }
+  if (former.name_prefix && target.name_prefix && former.name_prefix != target.name_prefix) {
+    refuse_import("name_prefix of '" + type + "' is '" + *target.name_prefix + "', but '" +
+                  *former.name_prefix + "' in the archive");
+  }
+  return &target;
+}
+
+void import_routes::add_file(archive_reader& file) {
+  const std::size_t first = sources_.size();
+  if (const manifest* const content = file.content()) {
+    if (content->system != system_ && new_name(content->system) != system_) {
+      refuse_import(file.path() + " is from the cluster '" + content->system +
+                    "', but this one is '" + system_ + "'; if that is intended, use --rename " +
+                    content->system + '=' + system_);
+    }
+    for (const archived_source& source : content->sources) {
+      sources_.push_back({&file, source.label, {}});
+      for (const archived_part& each : source.parts) {
+        const auto former = std::ranges::find(content->types, each.type, &storage_layout::type);
+        if (former == content->types.end() || former->parts == 0 || former->num_shards == 0) {
+          throw error(errc::corrupt, file.path() + ": its manifest lacks '" + each.type + "'");
+        }
+        sources_.back().parts.push_back({&*former, each.part, target_of(*former)});
+      }
+    }
+  } else {
+    sources_.push_back({&file, "", {}});
+    for (const auto& [type, each] : target_->types()) {
+      if (each.layout.kind != storage_kind::none && !each.layout.is_in_memory &&
+          !is_skipped(type)) {
+        sources_.back().parts.push_back({nullptr, 0, &each.layout});
+      }
+    }
+  }
+  for (std::size_t at = first; at < sources_.size(); ++at) {
+    by_label_[{&file, sources_[at].label}] = &sources_[at];
+  }
+}
+
+const import_source& import_routes::source_of(const archive_reader& file,
+                                              std::string_view stored_name) const {
+  const std::size_t size = file.content() == nullptr ? 0 : stored_name.find('/') + 1;
+  const auto found = by_label_.find({&file, stored_name.substr(0, size)});
+  if (found == by_label_.end()) {
+    throw error(errc::corrupt,
+                file.path() + ": its manifest lacks '" + std::string(stored_name) + "'");
+  }
+  return *found->second;
+}
+
+import_route import_routes::route(const import_source& source, std::string_view name) const {
+  const auto begins_name = [&](const std::string& prefix) { return name.starts_with(prefix); };
+  if (is_journal_mark(name) || std::ranges::any_of(options_->skip_names, begins_name)) {
+    return {};
+  }
+  const std::optional<sharding::own_name> own = sharding::parse_own_name(name);
+  if (const std::optional<import_route> found = own ? route_own(source, *own) : std::nullopt) {
+    return *found;
+  }
+  if (source.is_stream()) {
+    return route_typed(source, source.parts.front(), name);
+  }
+  const stored_part* typed = nullptr;
+  for (const stored_part& each : source.parts) {
+    if (!own && id_by_prefix(each, name)) {
+      if (typed != nullptr && typed->target != each.target) {
+        refuse_import("'" + std::string(name) + "' begins with the name_prefix of two types");
+      }
+      typed = &each;
+    }
+  }
+  return typed != nullptr ? route_typed(source, *typed, name) : route_untyped(source, name);
+}
+
+// Empty for the entity of another cluster or type in the same journal.
+std::optional<import_route> import_routes::route_own(const import_source& source,
+                                                     const sharding::own_name& name) const {
+  using enum sharding::own_name::content;
+  const manifest* const content = source.file->content();
+  const bool is_of_cluster = content != nullptr
+                                 ? name.system == content->system
+                                 : name.system == system_ || new_name(name.system) == system_;
+  for (const stored_part& each : source.parts) {
+    const bool is_of_type = each.former != nullptr ? name.type == each.former->type
+                                                   : new_name(name.type) == each.target->type;
+    if (!is_of_type || (!is_of_cluster && !source.is_stream())) {
+      continue;
+    }
+    if (each.target == nullptr || name.has == bookkeeping) {
+      return import_route();
+    }
+    return import_route{name.has == list ? route_action::merge_list : route_action::convert_data,
+                        each.target};
+  }
+  return is_of_cluster && is_skipped(name.type) ? std::optional(import_route()) : std::nullopt;
+}
+
+import_route import_routes::route_typed(const import_source& source, const stored_part& stored,
+                                        std::string_view name) const {
+  if (stored.target == nullptr) {
+    return {};
+  }
+  const storage_layout& type = *stored.target;
+  const std::optional<std::string_view> id = id_by_prefix(stored, name);
+  if (!id && !type.name_prefix && stays_together(stored)) {
+    return {route_action::copy, &type, journal_of(type, stored.part)};
+  }
+  if (!id && !type.name_prefix) {
+    refuse_import("'" + type.type + "' needs sharding_options::name_prefix, because its entities " +
+                  "get other shards; one has the name '" + std::string(name) + "'");
+  }
+  const auto has_had_it = [&](const stored_part& each) {
+    return id && each.target == &type &&
+           (each.former == nullptr || each.former->part_of(*id) == each.part);
+  };
+  if (!id || std::ranges::none_of(source.parts, has_had_it)) {
+    refuse_import("the name '" + std::string(name) + "' does not fit the name_prefix of '" +
+                  type.type +
+                  "': without it, the id of an entity of the former shard must remain; for a " +
+                  "descendant, set descendant_separator");
+  }
+  return {route_action::copy, &type, journal_of(type, type.part_of(*id))};
+}
+
+// The name may belong to each type without a prefix, or to an actor outside of shards. Only a
+// journal without replicas shows it to all of them.
+import_route import_routes::route_untyped(const import_source& source,
+                                          std::string_view name) const {
+  std::optional<import_route> needed;
+  std::optional<import_route> possible;
+  for (const stored_part& each : source.parts) {
+    if (each.target == nullptr) {
+      continue;
+    }
+    const storage_layout& type = *each.target;
+    const bool fits = type.kind != storage_kind::replicated && stays_together(each);
+    const import_route found{route_action::copy, &type, journal_of(type, each.part), true};
+    const bool may_own =
+        !type.is_data && !type.name_prefix && (each.former == nullptr || !each.former->name_prefix);
+    if (may_own && (!fits || (needed && needed->part != found.part))) {
+      refuse_import("'" + type.type + "' needs the option name_prefix, which tells its entities " +
+                    "from others; the first unclear name is '" + std::string(name) + "'");
+    }
+    needed = may_own ? found : needed;
+    possible = fits && !possible ? found : possible;
+  }
+  if (!possible) {
+    refuse_import("'" + std::string(name) + "' begins with the name_prefix of no type; correct " +
+                  "the prefix, or leave such entities out with --skip-names");
+  }
+  return needed.value_or(*possible);
+}
+
+}  // namespace casty::archive

@@ -1,0 +1,88 @@
+/// @file
+/// Decides which part of the cluster gets each entity of an import.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "archive/archive_reader.hpp"
+#include "archive/cluster_parts.hpp"
+#include "casty/cluster/archive.hpp"
+
+namespace casty::archive {
+
+/// One journal or stream in an archive, or a plain journal.
+struct import_source {
+  struct stored_part {
+    const storage_layout* former;  // null in a plain journal, which may have any type
+    std::uint32_t part;
+    const storage_layout* target;  // null: skipped
+  };
+
+  archive_reader* file;
+  std::string label;
+  std::vector<stored_part> parts;
+
+  [[nodiscard]] bool is_stream() const noexcept {
+    return !parts.empty() && parts[0].former != nullptr &&
+           parts[0].former->kind == storage_kind::replicated;
+  }
+};
+
+struct import_route {
+  enum class action : std::uint8_t { drop, copy, merge_list, convert_data };
+
+  action next = action::drop;
+  const storage_layout* type = nullptr;  // of the cluster
+  std::size_t part = 0;                  // for `copy`: the result of `journal_of`
+  bool is_untyped = false;               // it may belong to any type in that journal
+};
+
+/// All functions throw `casty::error` with bad_argument if the data does not fit the cluster.
+class import_routes {
+ public:
+  /// @param journals  For each part, the first one that is known to have the same journal.
+  import_routes(const cluster_parts& target, std::vector<std::size_t> journals,
+                const import_options& options);
+
+  void add_file(archive_reader& file);
+  [[nodiscard]] const std::deque<import_source>& sources() const noexcept { return sources_; }
+  /// @param stored_name  As the file has it, with the label.
+  [[nodiscard]] const import_source& source_of(const archive_reader& file,
+                                               std::string_view stored_name) const;
+
+  [[nodiscard]] import_route route(const import_source& source, std::string_view name) const;
+  /// The index of the part through which a shard is written.
+  [[nodiscard]] std::size_t journal_of(const storage_layout& type, std::uint32_t shard) const {
+    return journals_[first_parts_.at(&type) + (shard % type.parts)];
+  }
+  [[nodiscard]] bool is_skipped(std::string_view type) const;
+  [[nodiscard]] std::string new_name(std::string_view former) const;
+
+ private:
+  [[nodiscard]] const storage_layout* target_of(const storage_layout& former) const;
+  [[nodiscard]] std::optional<import_route> route_own(const import_source& source,
+                                                      const sharding::own_name& name) const;
+  [[nodiscard]] import_route route_typed(const import_source& source,
+                                         const import_source::stored_part& stored,
+                                         std::string_view name) const;
+  [[nodiscard]] import_route route_untyped(const import_source& source,
+                                           std::string_view name) const;
+
+  const cluster_parts* target_;
+  std::vector<std::size_t> journals_;
+  const import_options* options_;
+  std::string system_;
+  std::map<const storage_layout*, std::size_t> first_parts_;
+  std::deque<import_source> sources_;
+  std::map<std::pair<const archive_reader*, std::string_view>, const import_source*> by_label_;
+};
+
+}  // namespace casty::archive

@@ -1,0 +1,237 @@
+#include "archive/importer.hpp"
+
+#include <algorithm>
+#include <map>
+
+namespace casty::archive {
+
+namespace {
+
+// The cluster of a backup has continued, and has used further epochs.
+constexpr std::uint64_t epoch_margin = std::uint64_t{1} << 16U;
+
+}  // namespace
+
+task<archive_summary> importer::run(std::vector<std::string> paths) {
+  auto checking = check_files(std::move(paths));
+  co_await checking;
+  options_.on_progress({"asking the shards"});
+  auto describing = parts_.describe([this](const std::string& type) {
+    return !client_->places().at(type).hosts.empty() ||
+           std::ranges::find(options_.skip, type) == options_.skip.end();
+  });
+  co_await describing;
+  if (parts_.parts().empty()) {
+    throw error(errc::bad_argument, "the cluster has no type with a journal or replicas");
+  }
+  auto finding = find_journals();
+  std::vector<std::size_t> journals = co_await finding;
+  routes_ = std::make_unique<import_routes>(parts_, std::move(journals), options_);
+  for (archive_reader& each : files_) {
+    routes_->add_file(each);
+  }
+  for (plan_ = std::make_unique<import_plan>(*routes_); plan_->continue_routing();) {
+    options_.on_progress({"checking names", plan_->routed()});
+    auto yielding = client_->pause({});
+    co_await yielding;
+  }
+  check_types();
+  plan_->convert(client_->services().data);
+  id_ = choose_id();
+
+  // No part opens before all are verified.
+  bool is_verified = false;
+  auto reading = parts_.change_statuses([&](std::size_t part, part_status& status) {
+    is_verified =
+        is_verified || (is_filled(part) && status.import_id == id_ && !status.is_importing);
+  });
+  co_await reading;
+  if (is_verified) {
+    summary_.notes.emplace_back(
+        "An earlier command has imported this data, so nothing was copied, and later writes "
+        "remain. To return to the archive, start with empty journals.");
+  } else {
+    auto copying = copy();
+    co_await copying;
+  }
+  options_.on_progress({"opening the shards"});
+  auto opening = parts_.change_statuses(std::bind_front(&importer::open, this));
+  co_await opening;
+  auto notifying = parts_.notify_owners();
+  co_await notifying;
+  co_return summary_;
+}
+
+task<void> importer::check_files(std::vector<std::string> paths) {
+  if (paths.empty()) {
+    throw error(errc::bad_argument, "an import needs a file");
+  }
+  for (const std::string& path : paths) {
+    options_.on_progress({"checking " + path});
+    archive_reader& file = files_.emplace_back(path);
+    while (file.continue_check()) {
+      const std::uint64_t total =
+          file.content() == nullptr ? 0 : file.content()->digests.events.count;
+      options_.on_progress({"checking " + path, file.digests().events.count, total});
+      auto yielding = client_->pause({});
+      co_await yielding;
+    }
+  }
+}
+
+task<std::vector<std::size_t>> importer::find_journals() {
+  std::vector<std::size_t> journals;
+  std::map<std::vector<std::string>, std::size_t> first_parts;  // by the types and the host
+  for (const part_ref& each : parts_.parts()) {
+    journals.push_back(journals.size());
+    if (!each.is_stream()) {
+      const part_call call = each.call(part_operation::identify);
+      auto asking = client_->call(call);
+      part_values types = co_await asking;
+      types.names.push_back(call.is_shared ? "" : client_->host_of(call));
+      journals.back() = first_parts.emplace(std::move(types.names), journals.back()).first->second;
+    }
+  }
+  co_return journals;
+}
+
+void importer::check_types() const {
+  for (const auto& [type, each] : parts_.types()) {
+    const bool is_durable = each.layout.kind != storage_kind::none && !each.layout.is_in_memory;
+    if (plan_->fills(each.layout) && !each.awaits_import) {
+      throw error(errc::bad_argument,
+                  "the cluster does not await an import; start all nodes with empty journals, and "
+                  "with awaits_import = true");
+    }
+    if (plan_->fills(each.layout) && each.has_other_journal) {
+      throw error(errc::bad_argument, "remember_in and the entities of '" + type +
+                                          "' must have the object of sharding_options::journal");
+    }
+    if (!plan_->fills(each.layout) && is_durable && !routes_->is_skipped(type)) {
+      throw error(errc::bad_argument, "the import has no data of '" + type +
+                                          "'; to open that type as it is, name it with --skip");
+    }
+  }
+}
+
+std::uint64_t importer::choose_id() const {
+  content_digest digest;
+  for (const archive_reader& each : files_) {
+    const archive_digests& content = each.digests();
+    digest.add("file",
+               digest.sum + content.events.sum + content.snapshots.sum + content.entities.sum);
+  }
+  for (const std::string& each : options_.skip_names) {
+    digest.add(each, 0);
+  }
+  for (const auto& [former, current] : options_.renamed) {
+    digest.add(current, digest.sum);
+    digest.add(former, digest.sum);
+  }
+  for (const auto& [type, each] : parts_.types()) {
+    if (plan_->fills(each.layout)) {
+      const stored_value layout = stored_value::of(each.layout);
+      digest.add(type, 0, layout.type, layout.bytes);
+    }
+  }
+  return digest.sum | 1U;
+}
+
+task<void> importer::check_empty() {
+  for (std::size_t at = 0; at < parts_.parts().size(); ++at) {
+    const cluster_parts::known_part& each = parts_.parts()[at];
+    if (is_filled(at) && each.status.import_id != id_) {
+      auto listing = names_after(*client_, each, "");
+      const std::vector<std::string> names = co_await listing;
+      if (!names.empty()) {
+        throw error(errc::conflict,
+                    "the journal of '" + each.layout->type + "' has other data, for example '" +
+                        names.front() +
+                        (each.layout->is_in_memory ? "'; data in memory does not wait, so use it "
+                                                     "only after the import, or --skip it"
+                                                   : "'; an import needs empty journals"));
+      }
+    }
+  }
+}
+
+task<void> importer::copy() {
+  auto checking = check_empty();
+  co_await checking;
+  auto closing = parts_.change_statuses([this](std::size_t part, part_status& status) {
+    if (is_filled(part) && status.import_id != id_) {
+      status = {.is_importing = true, .import_id = id_};
+    }
+  });
+  co_await closing;
+  auto waiting = parts_.await_owners();
+  co_await waiting;
+
+  import_writer writer(*client_, parts_, *routes_, options_.on_progress);
+  for (archive_reader& each : files_) {
+    auto beginning = writer.write_entities(&each);
+    co_await beginning;
+    auto writing = writer.write_events(&each);
+    co_await writing;
+  }
+  auto completing = writer.write_converted(plan_.get());
+  co_await completing;
+
+  auto grouping = parts_.journals(&part_status::import_id, id_);
+  const std::vector<std::vector<std::size_t>> groups = co_await grouping;
+  std::vector<part_ref> journals;
+  std::map<std::size_t, std::size_t> group_of;
+  for (const std::vector<std::size_t>& group : groups) {
+    for (const std::size_t part : group) {
+      group_of[part] = journals.size();
+    }
+    journals.push_back(parts_.parts()[group.front()]);
+  }
+  auto verifying = writer.verify(std::move(journals));
+  const std::vector<std::uint64_t> ends = co_await verifying;
+
+  // The new epoch also lets entities recover that have started before the import.
+  const std::uint64_t floor =
+      std::max(plan_->epoch() + epoch_margin, client_->services().journals.self().newest_epoch + 1);
+  auto noting = parts_.change_statuses([&](std::size_t part, part_status& status) {
+    if (is_filled(part) && status.import_id != id_) {
+      throw error(errc::conflict, "another command, or a loss of copies, has ended the import");
+    }
+    if (is_filled(part) && status.is_importing) {
+      const storage_layout& layout = *parts_.parts()[part].layout;
+      status.import_end = std::max(status.import_end, ends[group_of.at(part)]);
+      status.epoch_floor = std::max(status.epoch_floor, floor);
+      status.name_prefix = layout.kind == storage_kind::shared ? std::nullopt : layout.name_prefix;
+      status.continued = finished_projections(layout.type);
+    }
+  });
+  co_await noting;
+  summary_.entities = writer.written().entities.count;
+  summary_.events = writer.written().events.count;
+  summary_.snapshots = writer.written().snapshots.count;
+}
+
+std::vector<std::string> importer::finished_projections(const std::string& type) const {
+  if (const manifest* const content = files_.size() == 1 ? files_.front().content() : nullptr) {
+    for (const auto& [former, names] : content->finished_projections) {
+      if (routes_->new_name(former) == type) {
+        return names;
+      }
+    }
+  }
+  return {};
+}
+
+// Data in memory ends with its cluster, also after an import.
+void importer::open(std::size_t part, part_status& status) const {
+  const storage_layout& layout = *parts_.parts()[part].layout;
+  if (is_filled(part) && status.import_id == id_ && status.epoch_floor != 0) {
+    status.is_importing = false;
+  } else if (is_filled(part) && !layout.is_in_memory) {
+    throw error(errc::conflict, "a journal of '" + layout.type + "' has changed since the import " +
+                                    "was verified; begin again with empty journals");
+  }
+  status.is_released = status.is_released || !layout.is_in_memory;
+}
+
+}  // namespace casty::archive

@@ -1,0 +1,168 @@
+// The actor of an export or an import. It has a dedicated thread, because it blocks on its file.
+#include <atomic>
+#include <exception>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "archive/explained_future.hpp"
+#include "archive/exporter.hpp"
+#include "archive/importer.hpp"
+#include "cluster/services/transfers.hpp"
+#include "core/error_detail.hpp"
+#include "runtime/services/system_services.hpp"
+#include "runtime/system/own_actors.hpp"
+
+namespace casty {
+
+namespace archive {
+namespace {
+
+using cluster::transfer_order;
+
+struct run_transfer {
+  transfer_order order;
+  cluster::transfer_callback done;
+};
+
+journal_status current_failure() {
+  try {
+    throw;
+  } catch (const error& failed) {
+    return {failed.code(), std::string(detail::detail_of(failed))};
+  } catch (const std::exception& failed) {
+    return {errc::unavailable, failed.what()};
+  } catch (...) {
+    return {errc::unavailable, "on_progress has thrown an unknown exception"};
+  }
+}
+
+// An export limits the shards as long as this node is a member. So the attempts continue until each
+// part has replied, also after the command has ended.
+task<bool> try_to_clean_up(exporter* exporting, logger log) {
+  try {
+    auto cleaning = exporting->clean_up();
+    co_await cleaning;
+  } catch (const error& failed) {
+    log.warning("some shards have not ended an export yet",
+                {{"reason", detail::detail_of(failed)}});
+    co_return false;
+  }
+  co_return true;
+}
+
+task<behavior<run_transfer>> run(actor_context<run_transfer> ctx, run_transfer request) {
+  using enum transfer_order::verb;
+  transfer_order& order = request.order;
+  part_client client(detail::ref_access::get(ctx.self()).actor);
+  exporter exporting(client, std::move(order.exporting));
+  archive_summary summary;
+  journal_status status;
+  try {
+    if (order.action == export_archive) {
+      auto running = exporting.run(order.paths.at(0));
+      summary = co_await running;
+    } else if (order.action == import_archive) {
+      importer importing(client, std::move(order.importing));
+      auto running = importing.run(order.paths);
+      summary = co_await running;
+    } else {
+      auto running = resume_shards(client);
+      co_await running;
+    }
+  } catch (...) {
+    status = current_failure();
+  }
+  const char* const command = order.action == resume           ? "resume"
+                              : order.action == export_archive ? "export"
+                                                               : "import";
+  if (status.failed()) {
+    ctx.log().warning("a command has failed", {{"command", command}, {"reason", status.detail}});
+  } else {
+    ctx.log().info("a command has finished", {{"command", command}, {"events", summary.events}});
+  }
+  client.set_timeout(duration::seconds(5));
+  auto cleaning = try_to_clean_up(&exporting, ctx.log());
+  bool is_clean = co_await cleaning;
+  client.services().transfers.is_running = false;
+  request.done(status, std::move(summary));
+  client.set_timeout(part_timeout);
+  while (!is_clean && !client.services().sessions.view()->has_left) {
+    auto pausing = client.pause(duration::seconds(1));
+    co_await pausing;
+    auto repeating = try_to_clean_up(&exporting, ctx.log());
+    is_clean = co_await repeating;
+  }
+  co_return behaviors::stopped;
+}
+
+template <class Reply>
+future<Reply> start_for_future(clustered_actor_system& node, std::string_view subject,
+                               transfer_order order) {
+  const explained_reply<Reply> reply(detail::services_of(node), subject);
+  future<Reply> ended = reply.take_future();
+  cluster::start_transfer(
+      node, std::move(order),
+      [reply](const journal_status& status, [[maybe_unused]] const archive_summary& summary) {
+        if constexpr (std::is_same_v<Reply, archive_summary>) {
+          reply.complete(status, summary);
+        } else {
+          reply.complete(status, {});
+        }
+      });
+  return ended;
+}
+
+}  // namespace
+}  // namespace archive
+
+void cluster::start_transfer(clustered_actor_system& node, transfer_order order,
+                             transfer_callback done) {
+  using archive::run_transfer;
+  std::atomic<bool>& is_running = detail::cluster_services_of(node).transfers.is_running;
+  if (is_running.exchange(true)) {
+    done({errc::conflict, "an export or an import is running on this node"}, {});
+    return;
+  }
+  for (archive::progress_hook* const hook :
+       {&order.exporting.on_progress, &order.importing.on_progress}) {
+    if (!*hook) {
+      *hook = [](const archive_progress& /*progress*/) {};
+    }
+  }
+  const auto handler = [](actor_context<run_transfer>& ctx, run_transfer&& request) {
+    return archive::run(ctx, std::move(request));
+  };
+  detail::actor_handle actor;
+  try {
+    actor = detail::spawn_own(detail::services_of(node), behaviors::receive<run_transfer>(handler),
+                              {}, {.dispatcher = dispatcher::blocking});
+  } catch (...) {
+    is_running = false;
+    done(archive::current_failure(), {});
+    return;
+  }
+  detail::ref_access::make<run_transfer>(actor).tell(
+      run_transfer{std::move(order), std::move(done)});
+}
+
+future<archive_summary> clustered_actor_system::export_archive(const std::string& path,
+                                                               export_options options) {
+  return archive::start_for_future<archive_summary>(
+      *this, " export",
+      {cluster::transfer_order::verb::export_archive, {path}, std::move(options)});
+}
+
+future<archive_summary> clustered_actor_system::import_archive(std::vector<std::string> paths,
+                                                               import_options options) {
+  return archive::start_for_future<archive_summary>(
+      *this, " import",
+      {cluster::transfer_order::verb::import_archive, std::move(paths), {}, std::move(options)});
+}
+
+future<shards_resumed> clustered_actor_system::resume_after_export() {
+  return archive::start_for_future<shards_resumed>(*this, " opening of the shards", {});
+}
+
+}  // namespace casty
