@@ -271,6 +271,11 @@ unit_tests = {
     'sharding/storage/journal_keeper.cpp',
     'sharding/shard_entities.cpp',
   ],
+  'archive': [
+    'archive/exporter.cpp',
+    'archive/importer.cpp',
+    'archive/transfers.cpp',
+  ],
   'ddata': [
     'ddata/barrier.cpp',
     'ddata/client/client.cpp',
@@ -492,7 +497,9 @@ foreach suite, listed : unit_tests
       depend_files: files(together),
     )
   endif
-  is_simulation = suite in ['consensus', 'ddata', 'engines', 'membership', 'replication', 'sharding']
+  is_simulation = suite in [
+    'archive', 'consensus', 'ddata', 'engines', 'membership', 'replication', 'sharding',
+  ]
   program = executable(
     'test_' + suite,
     sources,
@@ -505,7 +512,7 @@ foreach suite, listed : unit_tests
     link_with: doctest_main,
     dependencies: [
       suite in cluster_suites ? casty_cluster_dep : casty_core_dep,
-      suite in ['ddata', 'replication'] ? casty_ddata_dep : [],
+      suite in ['archive', 'ddata', 'replication'] ? casty_ddata_dep : [],
       doctest,
       rapidcheck,
       suite == 'journal' ? sqlite : [],
@@ -705,6 +712,31 @@ if libcrypto.found() and libssl.found() and not sanitized
       objects: [
         unit_objects['remote'], unit_objects['node'], unit_objects['consensus'],
         unit_objects['storage'], unit_objects['archive'], unit_objects['ddata'],
+      ],
+      dependencies: [casty_observe_dep, doctest, libcrypto, libssl],
+      override_options: unoptimized,
+    ),
+    suite: 'planted_bugs',
+    timeout: 600,
+  )
+  test(
+    'archive_planted_bugs',
+    executable(
+      'test_archive_planted_bugs',
+      'archive/transfers_planted_bugs.cpp',
+      custom_target(
+        'archive_with_bugs',
+        input: unit_files['storage'] + unit_files['archive'],
+        output: 'archive_with_bugs.cc',
+        command: [python, files('support/archive_planted_bugs.py'), '@INPUT@', '@OUTPUT@'],
+        depend_files: files('support/planted_bugs.py'),
+      ),
+      cpp_args: '-w',
+      include_directories: [private, include_directories('.')],
+      link_with: doctest_main,
+      objects: [
+        unit_objects['remote'], unit_objects['sharding'], unit_objects['membership'],
+        unit_objects['node'], unit_objects['consensus'], unit_objects['ddata'],
       ],
       dependencies: [casty_observe_dep, doctest, libcrypto, libssl],
       override_options: unoptimized,

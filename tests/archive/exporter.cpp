@@ -1,0 +1,174 @@
+#include <sys/resource.h>
+
+#include <csignal>
+#include <filesystem>
+#include <stdexcept>
+
+#include <doctest/doctest.h>
+
+#include "archive/archive_reader.hpp"
+#include "sharding/storage/shard_access.hpp"
+#include "support/archived_bank.hpp"
+
+namespace {
+
+using namespace support::archived;
+using support::failure_of;
+using support::has;
+
+bool is_frozen(const bank& running, unsigned node) {
+  const auto type =
+      casty::sharding::find_storage(casty::detail::shards_of(running.node(node)), "accounts");
+  return std::ranges::any_of(type->tokens(), [](const auto& each) {
+    return casty::sharding::access_of(*each).has(casty::detail::storage_limit::frozen);
+  });
+}
+
+// Returns an export that has passed its cut.
+casty::future<casty::archive_summary> begin_export(const bank& running, const std::string& path) {
+  const auto is_copying = std::make_shared<bool>();
+  auto exporting = running.node().export_archive(
+      path,
+      {.on_progress = [is_copying](const auto& progress) { *is_copying = progress.done != 0; }});
+  running.c.eventually("the export copies", [&] { return *is_copying; }, 10s);
+  return exporting;
+}
+
+TEST_CASE("archive/exporter: a final export closes the shards until resume, also after a restart") {
+  for (const storage kind : {storage::pinned, storage::replicated, storage::shared}) {
+    with_bank({.kind = kind}, [](const bank& source) {
+      const support::folder files;
+      source.work_for(500ms);
+      const books before = source.read();
+
+      (void)source.node().export_archive(files.file("a"), {.is_final = true}).get();
+      CHECK(has(failure_of(source.entries_of("1")), "casty cluster resume"));
+      source.restart();
+      CHECK(has(failure_of(source.entries_of("1")), "casty cluster resume"));
+      CHECK_FALSE(source.state.data.at(0).counter("c").increment().wait());
+      (void)source.node().export_archive(files.file("b")).get();
+      CHECK_FALSE(source.entries_of("1").wait());
+
+      (void)source.node(2).resume_after_export().get();
+      CHECK(source.read() == before);
+    });
+  }
+}
+
+TEST_CASE("archive/exporter: a failed final export opens the shards, and leaves no file") {
+  with_bank({}, [](const bank& source) {
+    const support::folder files;
+    source.work_for(500ms);
+    const books before = source.read();
+    rlimit usual = {};
+    REQUIRE(::getrlimit(RLIMIT_FSIZE, &usual) == 0);
+    const auto fill_disk = [&](const casty::archive_progress& /*progress*/) {
+      const rlimit none{0, usual.rlim_max};
+      (void)::setrlimit(RLIMIT_FSIZE, &none);
+    };
+
+    const auto handler = std::signal(SIGXFSZ, SIG_IGN);
+    const std::string failure = failure_of(source.node().export_archive(
+        files.file("a"), {.is_final = true, .on_progress = fill_disk}));
+    (void)::setrlimit(RLIMIT_FSIZE, &usual);
+    (void)std::signal(SIGXFSZ, handler);
+
+    CHECK(has(failure, files.file("a")));
+    CHECK(files.file_count() == 0);
+    CHECK(source.read() == before);
+  });
+}
+
+TEST_CASE("archive/exporter: an export keeps an existing file, and the level of the cluster") {
+  with_bank({}, [](const bank& source) {
+    const support::folder files;
+    files.put(files.file("a"), "mine");
+    CHECK(has(failure_of(source.node().export_archive(files.file("a"))), "exists"));
+    CHECK(support::folder::text_of(files.file("a")) == "mine");
+
+    source.work_for(500ms);
+    for (int each = 0; each < 25; ++each) {  // enough for the deletion of old statuses
+      CHECK(source.node().export_archive(files.file(std::to_string(each))).get().pause < 200ms);
+    }
+    CHECK(casty::detail::cluster_services_of(source.node()).shards.required_level() < 7);
+  });
+}
+
+TEST_CASE("archive/exporter: a type whose events an export cannot reach must be skipped") {
+  const auto add_types = [](casty::simulation::node& node, const casty::journal& journal) {
+    const auto factory = [other = node.shared_journal("other")](const std::string& id) {
+      return account(id, other);
+    };
+    (void)node.system().spawn(behaviors::sharded(factory, {.num_shards = 1}), "bare");
+    node.system()
+        .spawn(behaviors::sharded(factory, {.num_shards = 1, .journal = journal}), "stray")["a"]
+        .tell(Book{1, casty::ignored});
+  };
+  with_bank({.kind = storage::shared, .add_actors = add_types}, [](const bank& source) {
+    const support::folder files;
+    const std::string failure = failure_of(source.node().export_archive(files.file("a")));
+    CHECK(has(failure, "'bare' has neither"));
+    CHECK(has(failure, "'stray' has entities"));
+    CHECK(failure_of(source.node().export_archive(files.file("a"), {.skip = {"bare", "stray"}})) ==
+          "");
+  });
+}
+
+TEST_CASE("archive/exporter: deletions wait for the end of the export, or of its node") {
+  for (const bool is_killed : {false, true}) {
+    with_bank({}, [&](const bank& source) {
+      const support::folder files;
+      source.work_for(500ms);
+      auto exporting = begin_export(source, files.file("a"));
+      CHECK(is_frozen(source, 0));
+      CHECK(has(failure_of(source.node().export_archive(files.file("b"))), "running on this node"));
+      CHECK(has(failure_of(source.node(0).export_archive(files.file("b"))), "running on node1"));
+      if (is_killed) {
+        source.c[1].kill();
+        source.c.run_for(20s);
+      } else {
+        (void)exporting.get();
+      }
+      CHECK_FALSE(is_frozen(source, 0));
+      CHECK(std::filesystem::exists(files.file("a")) != is_killed);
+    });
+  }
+}
+
+TEST_CASE("archive/exporter: an export names the shards that stay without an owner") {
+  with_bank({.kind = storage::pinned}, [](const bank& source) {
+    const support::folder files;
+    source.c[2].kill();
+    CHECK(has(failure_of(source.node().export_archive(files.file("a"))), "shards of 'accounts'"));
+  });
+}
+
+TEST_CASE("archive/exporter: busy actors outside of shards keep a whole state in the archive") {
+  const auto add_busy_actors = [](casty::simulation::node& node, const casty::journal& journal) {
+    const auto actor =
+        node.system().spawn(account("local" + std::to_string(node.number()), journal));
+    node.system().tick("book", actor, Book{1, casty::ignored}, 3ms);
+  };
+  with_bank({.kind = storage::shared, .add_actors = add_busy_actors}, [](const bank& source) {
+    const support::folder files;
+    std::size_t notes = 0;
+    for (int each = 0; each < 8; ++each) {
+      const std::string path = files.file(std::to_string(each));
+      notes += source.node().export_archive(path).get().notes.size();
+      casty::archive::archive_reader archive(path);
+      while (archive.continue_check()) {
+      }
+      std::string from = "accounts:0/local";
+      const auto rows = archive.entities(from, 10);
+      CHECK(rows.size() == 3);
+      for (const auto& row : rows) {
+        const auto snapshot = archive.snapshot_of(row.name);
+        CHECK((snapshot ? snapshot->sequence : 0) >= row.range.deleted);
+        CHECK((snapshot ? snapshot->sequence : 0) <= row.range.last);
+      }
+    }
+    CHECK(notes != 0);
+  });
+}
+
+}  // namespace

@@ -1,0 +1,234 @@
+#include <filesystem>
+
+#include <doctest/doctest.h>
+
+#include "archive/archive_reader.hpp"
+#include "casty/config/load.hpp"
+#include "persistence/sqlite/database.hpp"
+#include "support/archived_bank.hpp"
+#include "support/source_path.hpp"
+
+namespace {
+
+using namespace support::archived;
+using support::has;
+
+struct saved_bank {
+  explicit saved_bank(const bank_plan& plan = {}) {
+    with_bank(plan, [this](const bank& source) {
+      source.work_for(500ms);
+      content = source.read();
+      std::filesystem::remove(path);
+      (void)source.node().export_archive(path).get();
+    });
+  }
+  [[nodiscard]] std::string import_into(const bank& target,
+                                        const casty::import_options& options = {}) const {
+    return support::failure_of(target.node().import_archive({path}, options));
+  }
+  void check_refused(bank_plan plan, const std::string& reason) const {
+    plan.awaits_import = true;
+    with_bank(plan, [&](const bank& target) {
+      const std::string failure = import_into(target);
+      CHECK_MESSAGE(has(failure, reason), failure);
+      CHECK(has(support::failure_of(target.entries_of("0")), "because awaits_import is set"));
+    });
+  }
+  void check_imported(bank_plan plan, const casty::import_options& options = {}) const {
+    plan.awaits_import = true;
+    with_bank(plan, [&](const bank& target) {
+      REQUIRE(import_into(target, options) == "");
+      CHECK(target.read() == content);
+    });
+  }
+
+  support::folder files;
+  std::string path = files.file("a bank?#%41.archive");
+  books content;
+};
+
+// Without the labels of an archive, and without casty's own entities.
+std::vector<std::string> history_in(const std::string& path) {
+  casty::archive::archive_reader file(path);
+  std::vector<std::string> events;
+  (void)file.scan(0, [&](const casty::archive::event_row& event) {
+    const std::string name(
+        event.entity.substr(file.content() == nullptr ? 0 : event.entity.find('/') + 1));
+    if (!casty::sharding::parse_own_name(name)) {
+      events.push_back(name + ' ' + std::to_string(event.sequence) + ' ' +
+                       std::string(event.type.label().description));
+      events.back().append(reinterpret_cast<const char*>(event.bytes.data()), event.bytes.size());
+    }
+  });
+  return events;
+}
+
+TEST_CASE("archive/importer: a damaged, incomplete or foreign file changes nothing") {
+  const saved_bank saved;
+  const std::string bytes = support::folder::text_of(saved.path);
+  with_bank({.awaits_import = true}, [&](const bank& target) {
+    const std::string copy = saved.files.file("copy");
+    const auto check_refused = [&](const char* code) {
+      const std::string failure = support::failure_of(target.node().import_archive({copy}));
+      CHECK_MESSAGE((has(failure, copy) && has(failure, code)), failure);
+    };
+    check_refused("bad_argument");
+    for (const std::string& content :
+         {std::string(), std::string(5000, 'x'), bytes.substr(0, bytes.size() - 4096)}) {
+      saved.files.put(copy, content);
+      check_refused("corrupt");
+    }
+    for (const char* const damage :
+         {"UPDATE events SET bytes = zeroblob(length(bytes) + 1) WHERE position = 9",
+          "DELETE FROM events WHERE position = 9", "DELETE FROM snapshots",
+          "UPDATE entities SET name = name || 'x' WHERE id = 3",
+          "UPDATE entities SET last = 999 WHERE id = 3",
+          "UPDATE types SET version = 7 WHERE id = 2",
+          "DELETE FROM events WHERE entity = 1 AND sequence > 1",
+          "UPDATE events SET bytes = bytes || 'x' WHERE entity = 1 AND sequence = 2"}) {
+      CAPTURE(damage);
+      saved.files.put(copy, bytes);
+      casty::sqlite::database(copy, nullptr).execute(damage);
+      check_refused("corrupt");
+    }
+    REQUIRE(saved.import_into(target) == "");
+    CHECK(target.read() == saved.content);
+  });
+  CHECK(support::folder::text_of(saved.path) == bytes);
+  CHECK(saved.files.file_count() == 2);
+}
+
+TEST_CASE("archive/importer: a cluster with data, or without awaits_import, keeps its data") {
+  const saved_bank first;
+  const saved_bank second({.seed = 2});
+  with_bank({},
+            [&](const bank& target) { CHECK(has(first.import_into(target), "awaits_import")); });
+  with_bank({.awaits_import = true}, [&](const bank& target) {
+    REQUIRE(first.import_into(target) == "");
+    target.work_for(500ms);
+    const books later = target.read();
+    CHECK(has(second.import_into(target), "has other data"));
+    CHECK(has(target.node().import_archive({first.path}).get().notes.at(0), "nothing was copied"));
+    CHECK(target.read() == later);
+  });
+}
+
+TEST_CASE("archive/importer: the key awaits_import sets the option") {
+  const support::folder files;
+  files.put(files.file("casty.toml"), "[cluster]\nawaits_import = true\n");
+  CHECK(casty::cluster_options_of(casty::load_config(files.file("casty.toml"))).awaits_import);
+}
+
+TEST_CASE("archive/importer: other names of the cluster and its types need renamed or skip") {
+  const saved_bank saved({.kind = storage::shared});
+  saved.check_refused({.system = "shop"}, "--rename casty=shop");
+  saved.check_refused({.type = "wallets"}, "the type 'accounts', which this cluster lacks");
+  saved.check_imported({.system = "shop", .type = "wallets"},
+                       {.renamed = {{"casty", "shop"}, {"accounts", "wallets"}}});
+  saved.check_refused({.has_data = false}, "the data 'journaled-data'");
+  saved.check_imported({.has_data = false}, {.skip = {"journaled-data"}});
+
+  const saved_bank without_data({.has_data = false});
+  without_data.check_refused({}, "no data of 'journaled-data'");
+  without_data.check_imported({}, {.skip = {"journaled-data"}});
+}
+
+TEST_CASE("archive/importer: only entities that get other shards need the right name_prefix") {
+  const saved_bank saved({.name_prefix = {}});
+  saved.check_imported({.name_prefix = {}});
+  saved.check_imported({.kind = storage::shared, .num_shards = 13, .name_prefix = {}});
+  saved.check_imported({.num_shards = 13});
+  saved.check_refused({.num_shards = 13, .name_prefix = {}}, "needs sharding_options::name_prefix");
+  saved.check_refused({.num_shards = 13, .name_prefix = "bank"}, "does not fit the name_prefix");
+}
+
+TEST_CASE("archive/importer: a prefix that was corrected after the import closes the shards") {
+  const saved_bank saved({.kind = storage::shared, .has_data = false, .name_prefix = {}});
+  const auto add_type = [](casty::simulation::node& node, const casty::journal& journal) {
+    const auto factory = [=](const std::string& id) { return account("bank/" + id, journal); };
+    node.system()
+        .spawn(behaviors::sharded(factory, {.num_shards = 4,
+                                            .journal = journal,
+                                            .replication = {.replicas = 2},
+                                            .name_prefix = node.starts() == 1 ? "bank" : "bank/"}),
+               "accounts")["1"]
+        .tell(GetEntries{casty::ignored});
+  };
+  with_bank(
+      {.awaits_import = true, .has_data = false, .type = "other", .add_actors = add_type},
+      [&](const bank& target) {
+        REQUIRE(saved.import_into(target, {.skip = {"other"}}) == "");
+        target.restart();
+        CHECK(has(casty::detail::cluster_services_of(target.node()).journals.problem_of("accounts"),
+                  "placed the entities by 'bank'"));
+      });
+}
+
+TEST_CASE("archive/importer: entities of no type need a journal without replicas, or skip_names") {
+  const auto add_actor = [](casty::simulation::node& node, const casty::journal& journal) {
+    node.system()
+        .spawn(account("local" + std::to_string(node.number()), journal))
+        .tell(Book{1, casty::ignored});
+  };
+  const saved_bank saved({.kind = storage::shared, .add_actors = add_actor});
+  saved.check_refused({}, "'local0' begins with the name_prefix of no type");
+  saved.check_imported({}, {.skip_names = {"local"}});
+  saved.check_imported({.kind = storage::shared});
+}
+
+TEST_CASE("archive/importer: two entities with one name do not get the same journal") {
+  const auto add_actor = [](casty::simulation::node& node, const casty::journal& journal) {
+    node.system().spawn(account("local", journal)).tell(Book{1, casty::ignored});
+  };
+  const saved_bank saved({.kind = storage::pinned, .add_actors = add_actor});
+  saved.check_refused({.kind = storage::shared}, "have an entity 'local'");
+  saved.check_imported({.kind = storage::pinned});
+}
+
+TEST_CASE("archive/importer: types in memory take an import without waiting for it") {
+  const saved_bank saved({.kind = storage::memory});
+  saved.check_imported({});
+  with_bank({.kind = storage::memory, .num_shards = 13, .awaits_import = true},
+            [&](const bank& target) {
+              REQUIRE(saved.import_into(target) == "");
+              target.c.run_for(3s);
+              CHECK(target.state.started.size() == account_count);
+              CHECK(target.read() == saved.content);
+              target.restart();
+              CHECK(target.read().empty());
+            });
+}
+
+TEST_CASE("archive/importer: the journals of all releases keep their events, in order") {
+  for (const std::string release : {"1bf866f", "94109b0", "49a5c924"}) {
+    const std::string path = support::source_path("tests/releases/" + release + "/journal.sqlite");
+    with_bank(
+        {.kind = storage::shared, .awaits_import = true, .has_data = false, .name_prefix = {}},
+        [&](const bank& target) {
+          const support::folder files;
+          CHECK(target.node().import_archive({path}).get().events > 3);
+          (void)target.node().export_archive(files.file("a")).get();
+          CHECK(history_in(files.file("a")) == history_in(path));
+        });
+  }
+}
+
+TEST_CASE("archive/importer: a journal that a killed program has left is read with its log") {
+  const support::folder files;
+  {
+    casty::actor_system system({.workers = 1});
+    const auto actor = system.spawn(account("bank/7", casty::sqlite_journal(files.file("open"))));
+    (void)system.ask<Book>(actor, 5U).within(60s).get();
+    CHECK(has(support::thrown_by([&] { (void)history_in(files.file("open")); }), "has it open"));
+    std::filesystem::copy(files.file("open"), files.file("left"));
+    std::filesystem::copy(files.file("open-wal"), files.file("left-wal"));
+  }
+  const std::string log = support::folder::text_of(files.file("left-wal"));
+  with_bank({.awaits_import = true, .has_data = false}, [&](const bank& target) {
+    (void)target.node().import_archive({files.file("left")}).get();
+    CHECK(target.read() == books{{"7", {5}}});
+  });
+  CHECK(support::folder::text_of(files.file("left-wal")) == log);
+}
+
+}  // namespace
