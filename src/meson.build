@@ -407,6 +407,7 @@ if libcrypto.found() and libssl.found()
     'ddata/client/structure.cpp',
     'ddata/client/survey.cpp',
     'ddata/client/surveyor.cpp',
+    'ddata/conversion.cpp',
     'ddata/distributed.cpp',
     'ddata/format/record.cpp',
     'ddata/shard/claim_table.cpp',

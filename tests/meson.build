@@ -281,6 +281,7 @@ unit_tests = {
     'ddata/client/client.cpp',
     'ddata/client/client_port.cpp',
     'ddata/client/listing.cpp',
+    'ddata/conversion.cpp',
     'ddata/counter.cpp',
     'ddata/distributed.cpp',
     'ddata/distributed_linearizable.cpp',

@@ -3,6 +3,7 @@
 
 #include <charconv>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -12,6 +13,7 @@
 #include "ddata/client/surveyor.hpp"
 #include "ddata/format/messages.hpp"
 #include "ddata/shard/data_shard.hpp"
+#include "ddata/shard/shard_layout.hpp"
 #include "persistence/admission.hpp"
 #include "persistence/streams/stream_store.hpp"
 #include "runtime/services/system_services.hpp"
@@ -100,10 +102,14 @@ std::shared_ptr<ddata::client_port> open_object(clustered_actor_system& node,
                            .dispatcher = dispatcher::shared,
                            .journal = store,
                            .replication = replication});
+  const auto running_shards = static_cast<std::uint32_t>(shard_actors->size());
   auto port = std::make_shared<ddata::client_port>(
-      ddata::port_settings{name, node.address(), static_cast<std::uint32_t>(shard_actors->size()),
-                           replication.min_acks != 0U, system->first_inbox, is_in_memory(options),
-                           journal_access::weak(store), replication, options.role},
+      ddata::port_settings{name, node.address(), running_shards, replication.min_acks != 0U,
+                           system->first_inbox, is_in_memory(options), journal_access::weak(store),
+                           replication, options.role, settings->entity_prefix,
+                           is_replicated
+                               ? std::nullopt
+                               : std::optional(ddata::layout_event(*settings, running_shards))},
       services);
   enlist(system->measures.sources, port);
   enlist(system->measures.sources, settings->metrics);

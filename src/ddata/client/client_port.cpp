@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "cluster/services/node_services.hpp"
+#include "ddata/conversion.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 
@@ -105,6 +106,16 @@ void client_port::request_survey(survey_request request) {
     lock.unlock();
     surveyor_->tell(std::move(request));
   }
+}
+
+cluster::converted_data client_port::convert(
+    const std::vector<cluster::archived_shard>& shards) const {
+  cluster::converted_data converted =
+      convert_shards(shards, settings_.entity_prefix, settings_.num_shards);
+  if (settings_.layout) {
+    converted.entities.push_back({.name = settings_.entity_prefix, .events = {*settings_.layout}});
+  }
+  return converted;
 }
 
 void client_port::begin_phase(cluster::data_phase next) {

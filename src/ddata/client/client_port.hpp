@@ -61,6 +61,10 @@ struct port_settings {
   std::weak_ptr<event_journal> journal;
   replication_options replication;
   std::string role;
+
+  // For an import.
+  std::string entity_prefix;
+  std::optional<stored_value> layout;  // only in a shared journal
 };
 
 /// Collects operations, and wakes the client for the first one. That message is behind the client's
@@ -94,6 +98,8 @@ class client_port final : public cluster::data_object, public detail::metric_sou
   void submit(submission& added);
   void request_survey(survey_request request);
   void describe(survey_handler done) override { request_survey({std::move(done)}); }
+  [[nodiscard]] cluster::converted_data convert(
+      const std::vector<cluster::archived_shard>& shards) const override;
   void begin_phase(cluster::data_phase next) override;
   [[nodiscard]] bool has_ended_phase() const override {
     return ended_phase_.load() >= phase_.load();

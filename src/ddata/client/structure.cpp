@@ -79,6 +79,15 @@ std::uint32_t home_of(std::string_view name, std::uint32_t num_shards) noexcept 
   return hash_below(name, num_shards);
 }
 
+std::uint32_t parts_of(std::uint64_t shards, std::uint32_t num_shards) noexcept {
+  return static_cast<std::uint32_t>(std::min<std::uint64_t>(shards, num_shards));
+}
+
+std::uint32_t shard_of_key(std::string_view key, std::uint32_t home, std::uint32_t parts,
+                           std::uint32_t num_shards) noexcept {
+  return (home + hash_below(key, parts)) % num_shards;
+}
+
 std::string_view name_of(data_kind kind) noexcept {
   constexpr std::array<std::string_view, 9> names{"structure", "counter", "map",
                                                   "set",       "queue",   "lock",
@@ -104,7 +113,7 @@ structure::structure(std::shared_ptr<client_port> client, const detail::data_def
   const std::string label = values == nullptr ? "" : encoded_label(*values->label);
   selection_fields selected{id, label};
   if (keys != nullptr) {
-    parts = std::min(defined.options->shards, num_shards);
+    parts = parts_of(defined.options->shards, num_shards);
     selected.shards = defined.options->shards;
     selected.key_schema = keys->label->description;
     definition = encoded({.count = selected.shards, .other = selected.key_schema});
@@ -141,7 +150,7 @@ bool structure::adopt_key_schema(std::string_view refusal) const {
 }
 
 std::uint32_t structure::shard_of_key(std::string_view key) const noexcept {
-  return shard_of_part(hash_below(key, parts));
+  return ddata::shard_of_key(key, home, parts, num_shards);
 }
 
 std::string_view operation::body() const {

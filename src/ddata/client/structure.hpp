@@ -60,6 +60,10 @@ using structure_ptr = std::shared_ptr<const structure>;
 
 /// The shard of a structure, or of the first part of a map or set.
 [[nodiscard]] std::uint32_t home_of(std::string_view name, std::uint32_t num_shards) noexcept;
+/// The number of parts of a map or set with the option `shards`.
+[[nodiscard]] std::uint32_t parts_of(std::uint64_t shards, std::uint32_t num_shards) noexcept;
+[[nodiscard]] std::uint32_t shard_of_key(std::string_view key, std::uint32_t home,
+                                         std::uint32_t parts, std::uint32_t num_shards) noexcept;
 [[nodiscard]] std::string_view name_of(data_kind kind) noexcept;
 
 struct operation {

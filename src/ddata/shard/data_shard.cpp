@@ -45,7 +45,7 @@ class data_shard final : public detail::entity_base {
         settings_(std::move(settings)),
         number_(number),
         running_shards_(running_shards),
-        entity_(settings_->entity_prefix + '/' + std::to_string(number)),
+        entity_(entity_of_shard(settings_->entity_prefix, number)),
         token_(
             std::static_pointer_cast<const detail::shard_token>(detail::fencing_token_of(self()))) {
   }

@@ -9,6 +9,15 @@
 
 namespace casty::ddata {
 
+stored_value layout_event(const shard_settings& settings, std::uint32_t running_shards) {
+  const stored_type type({"casty.data_layout", 1, "casty.data_layout/1*"});
+  const bool may_differ = settings.num_shards == sharding_options().num_shards;
+  const std::string text =
+      encoded({.number = settings.num_shards, .count = may_differ ? running_shards : 0});
+  const byte_view bytes = bytes_of(text);
+  return {type, {bytes.begin(), bytes.end()}};
+}
+
 task<bool> check_layout(detail::cell* self, const shard_settings& settings,
                         std::uint32_t running_shards, bool may_store) {
   const std::string& entity = settings.entity_prefix;
@@ -35,12 +44,8 @@ task<bool> check_layout(detail::cell* self, const shard_settings& settings,
       co_return false;
     }
     auto storing = detail::ask_journal<journal_status>(self, [&](reply_to<journal_status> done) {
-      const stored_type type({"casty.data_layout", 1, "casty.data_layout/1*"});
-      const bool may_differ = settings.num_shards == sharding_options().num_shards;
-      const std::string text =
-          encoded({.number = settings.num_shards, .count = may_differ ? running_shards : 0});
-      const byte_view bytes = bytes_of(text);
-      settings.journal->persist(entity, 0, {{type, {bytes.begin(), bytes.end()}}}, std::move(done));
+      settings.journal->persist(entity, 0, {layout_event(settings, running_shards)},
+                                std::move(done));
     });
     result<journal_status> status = co_await storing;
     if (!status || status->failure != errc::conflict) {  // a conflict: another shard was faster

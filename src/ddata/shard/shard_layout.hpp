@@ -8,6 +8,10 @@
 
 namespace casty::ddata {
 
+/// The only event of the entity `entity_prefix`.
+[[nodiscard]] stored_value layout_event(const shard_settings& settings,
+                                        std::uint32_t running_shards);
+
 /// Stores the number in an event `casty.data_layout`, or compares it with the stored one.
 ///
 /// @param running_shards  Differs from `settings` if the configuration has replaced 100, the

@@ -12,7 +12,6 @@ namespace {
 
 // With one more batch, an event stays below the 8 MiB of a replicated write.
 constexpr std::size_t write_bytes_max = std::size_t{4} << 20U;
-constexpr std::size_t part_bytes = std::size_t{1} << 20U;
 // A small state gets a checkpoint after so many events or bytes.
 constexpr std::uint64_t checkpoint_events = 1000;
 constexpr std::size_t checkpoint_bytes = std::size_t{256} << 10U;
@@ -26,7 +25,18 @@ const stored_type& part_type() {
   return type;
 }
 
+stored_value event_of(const stored_type& type, const record& first, std::string_view rest = {}) {
+  const std::string head = encoded(first);
+  std::vector<std::byte> bytes(head.size() + rest.size());
+  std::ranges::copy(bytes_of(rest), std::ranges::copy(bytes_of(head), bytes.begin()).out);
+  return {type, std::move(bytes)};
+}
+
 }  // namespace
+
+stored_value checkpoint_part(std::uint64_t number, bool is_last, std::string_view bytes) {
+  return event_of(part_type(), {.number = number, .mark = is_last ? 1U : 0U, .value = bytes});
+}
 
 bool shard_log::replay(const stored_value& event, std::uint64_t sequence) {
   if (event.type != changes_type() && event.type != part_type()) {
@@ -90,18 +100,16 @@ std::string& shard_log::changes() {
   return open_;
 }
 
-void shard_log::add_event(const stored_type& type, std::string_view head, std::string_view rest) {
-  std::vector<std::byte> bytes(head.size() + rest.size());
-  std::ranges::copy(bytes_of(rest), std::ranges::copy(bytes_of(head), bytes.begin()).out);
+void shard_log::add_event(stored_value event) {
   ++last_event_;
   ++stored_events_;
-  stored_bytes_ += bytes.size();
-  waiting_.push_back({type, std::move(bytes)});
+  stored_bytes_ += event.bytes.size();
+  waiting_.push_back(std::move(event));
 }
 
 void shard_log::seal() {
   if (!open_.empty()) {
-    add_event(changes_type(), encoded({.number = epoch_}), open_);
+    add_event(event_of(changes_type(), {.number = epoch_}, open_));
     last_change_ = last_event_;
     open_.clear();
     if (open_.capacity() > checkpoint_bytes) {
@@ -123,7 +131,7 @@ void shard_log::note_checkpoint(std::size_t bytes) noexcept {
 
 void shard_log::add_checkpoint() {
   if (last_event_ == 0) {  // a replay from event 1 skips all checkpoints
-    add_event(changes_type(), encoded({.number = epoch_}));
+    add_event(event_of(changes_type(), {.number = epoch_}));
   }
   const std::string saved = state_->save();
   note_checkpoint(saved.size());
@@ -131,9 +139,8 @@ void shard_log::add_checkpoint() {
   stored_bytes_ = 0;
   checkpoint_first_ = last_event_ + 1;
   for (std::size_t at = 0; at < saved.size(); at += part_bytes) {
-    add_event(part_type(), encoded({.number = at / part_bytes,
-                                    .mark = at + part_bytes >= saved.size() ? 1U : 0U,
-                                    .value = std::string_view(saved).substr(at, part_bytes)}));
+    add_event(checkpoint_part(at / part_bytes, at + part_bytes >= saved.size(),
+                              std::string_view(saved).substr(at, part_bytes)));
   }
   checkpoint_last_ = last_event_;
 }

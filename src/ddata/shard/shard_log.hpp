@@ -14,12 +14,24 @@
 #include <cstdint>
 #include <deque>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "casty/persistence/journal.hpp"
 #include "ddata/shard/shard_state.hpp"
 
 namespace casty::ddata {
+
+/// The usual size of a part of a checkpoint. A replay accepts any size.
+inline constexpr std::size_t part_bytes = std::size_t{1} << 20U;
+
+/// The event `casty.data_part`.
+[[nodiscard]] stored_value checkpoint_part(std::uint64_t number, bool is_last,
+                                           std::string_view bytes);
+/// The name of a shard's events in the journal.
+[[nodiscard]] inline std::string entity_of_shard(const std::string& prefix, std::uint32_t shard) {
+  return prefix + '/' + std::to_string(shard);
+}
 
 class shard_log {
  public:
@@ -55,7 +67,7 @@ class shard_log {
 
  private:
   void replay_part(const record& part, bool is_part);
-  void add_event(const stored_type& type, std::string_view head, std::string_view rest = {});
+  void add_event(stored_value event);
   void seal();
   [[nodiscard]] bool is_checkpoint_due() const noexcept;
   void note_checkpoint(std::size_t bytes) noexcept;
