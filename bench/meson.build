@@ -235,7 +235,15 @@ if libcrypto.found() and libssl.found()
     cpp_args: casty_warnings,
     dependencies: casty_ddata_dep,
   )
+  bench_archives = executable(
+    'bench_archives',
+    'replication/archives.cpp',
+    cpp_args: casty_warnings,
+    include_directories: [include_directories('../tests'), private],
+    dependencies: casty_cluster_dep,
+  )
   if get_option('tests').allowed()
+    test('archives', bench_archives, args: ['3', '10000'], suite: 'bench', timeout: 300)
     test('data instructions', bench_data_instructions, args: ['pipelined', '1000'], suite: 'bench')
     foreach scenario : ['tell', 'ask']
       test(

@@ -453,7 +453,7 @@ doctest_main = static_library(
 )
 cluster_suites = [
   'cluster', 'consensus', 'membership', 'net', 'observe', 'remote', 'replication', 'sharding',
-  'engines', 'simulation', 'stores',
+  'archive', 'engines', 'simulation', 'stores',
 ]
 # These tests cannot be in a namespace of tools/unity.py: they specialize templates, replace
 # functions of the C library, depend on the full names of their types, or repeat a name of support/.

@@ -57,6 +57,11 @@ void exporter::check_types() {
   if (!problems.empty() || parts_.types().empty()) {
     throw error(errc::bad_argument, problems.empty() ? "the cluster has no type to export" : text);
   }
+  for (const std::string& each : options_.skip) {
+    if (!client_->places().contains(each)) {
+      summary_.notes.push_back("The cluster does not run the skipped type '" + each + "'.");
+    }
+  }
   if (has_plain_events && !has_pinned_type) {
     summary_.notes.emplace_back(
         "Files of the nodes also have events of local actors, which are not in the archive.");
@@ -64,8 +69,10 @@ void exporter::check_types() {
 }
 
 void exporter::begin_in(std::size_t part, part_status& status) {
-  if (status.is_importing) {
-    throw error(errc::conflict, "an import has not finished; repeat it first");
+  const storage_layout& layout = *parts_.parts()[part].layout;
+  const bool waits = parts_.types().at(layout.type).awaits_import && !layout.is_in_memory;
+  if (status.is_importing || (waits && !status.is_released)) {
+    throw error(errc::conflict, "'" + layout.type + "' waits for an import, or for its end");
   }
   refuse_other_export(*client_, status);
   status.export_id = id_;

@@ -149,6 +149,11 @@ std::optional<import_route> import_routes::route_own(const import_source& source
   for (const stored_part& each : source.parts) {
     const bool is_of_type = each.former != nullptr ? name.type == each.former->type
                                                    : new_name(name.type) == each.target->type;
+    if (is_of_type && !is_of_cluster && content == nullptr) {
+      const std::string former(name.system);
+      refuse_import(source.file->path() + " has '" + each.target->type + "' of the cluster '" +
+                    former + "'; use --rename " + former + '=' + system_ + ", or --skip-names");
+    }
     if (!is_of_type || (!is_of_cluster && !source.is_stream())) {
       continue;
     }

@@ -107,7 +107,8 @@ task<void> source_copier::copy_named(export_source source, std::vector<std::stri
   const auto take_snapshot = [&](const streams::stream_record& found) {
     stored_snapshot snapshot{found.number, found.values.at(0)};
     const std::uint64_t known = deleted.at(found.entity);
-    if (found.number > std::max(known, archive_->range_of(source.label + found.entity).last)) {
+    const std::uint64_t last = archive_->range_of(source.label + found.entity).last;
+    if (last != 0 && found.number > last) {
       later[found.entity] = std::move(snapshot);
       unclear.values.names.push_back(found.entity);
     } else {

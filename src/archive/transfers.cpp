@@ -12,7 +12,6 @@
 #include "cluster/services/transfers.hpp"
 #include "core/error_detail.hpp"
 #include "runtime/services/system_services.hpp"
-#include "runtime/system/own_actors.hpp"
 
 namespace casty {
 
@@ -136,8 +135,8 @@ void cluster::start_transfer(clustered_actor_system& node, transfer_order order,
   };
   detail::actor_handle actor;
   try {
-    actor = detail::spawn_own(detail::services_of(node), behaviors::receive<run_transfer>(handler),
-                              {}, {.dispatcher = dispatcher::blocking});
+    actor = detail::spawn_top(detail::services_of(node), behaviors::receive<run_transfer>(handler),
+                              {}, {.mailbox = {}, .dispatcher = dispatcher::blocking});
   } catch (...) {
     is_running = false;
     done(archive::current_failure(), {});

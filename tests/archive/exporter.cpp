@@ -135,6 +135,13 @@ TEST_CASE("archive/exporter: deletions wait for the end of the export, or of its
   }
 }
 
+TEST_CASE("archive/exporter: a cluster that awaits its import gives no empty backup") {
+  with_bank({.awaits_import = true}, [](const bank& source) {
+    const support::folder files;
+    CHECK(has(failure_of(source.node().export_archive(files.file("a"))), "waits for an import"));
+  });
+}
+
 TEST_CASE("archive/exporter: an export names the shards that stay without an owner") {
   with_bank({.kind = storage::pinned}, [](const bank& source) {
     const support::folder files;

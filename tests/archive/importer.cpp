@@ -5,6 +5,7 @@
 #include "archive/archive_reader.hpp"
 #include "casty/config/load.hpp"
 #include "persistence/sqlite/database.hpp"
+#include "sharding/entity_list.hpp"
 #include "support/archived_bank.hpp"
 #include "support/source_path.hpp"
 
@@ -211,6 +212,24 @@ TEST_CASE("archive/importer: the journals of all releases keep their events, in 
           CHECK(history_in(files.file("a")) == history_in(path));
         });
   }
+}
+
+TEST_CASE("archive/importer: a plain journal with the lists of another cluster needs renamed") {
+  const support::folder files;
+  {
+    casty::actor_system system({.workers = 1});
+    const auto list = system.spawn(casty::sharding::stored_entity_list(
+        "shop/accounts:0 of 1", casty::sqlite_journal(files.file("old"))));
+    const std::vector<casty::sharding::list_edit> edits{{"7", true}};
+    (void)system.ask<casty::sharding::edit_entities>(list, edits).within(60s).get();
+  }
+  with_bank({.kind = storage::shared, .awaits_import = true, .has_data = false}, [&](const bank&
+                                                                                         target) {
+    CHECK(
+        has(support::failure_of(target.node().import_archive({files.file("old")})), "shop=casty"));
+    (void)target.node().import_archive({files.file("old")}, {.renamed = {{"shop", "casty"}}}).get();
+    target.c.eventually("it starts", [&] { return target.state.started.contains("7"); }, 10s);
+  });
 }
 
 TEST_CASE("archive/importer: a journal that a killed program has left is read with its log") {
