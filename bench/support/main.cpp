@@ -38,13 +38,6 @@ namespace bench {
 
 bool is_tiny() noexcept { return tiny; }
 
-void require(bool holds, const char* sentence) noexcept {
-  if (!holds) {
-    std::fprintf(stderr, "wrong result: %s\n", sentence);
-    std::_Exit(1);
-  }
-}
-
 }  // namespace bench
 
 int main(int count, char** given) {

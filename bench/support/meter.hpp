@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "casty/actor.hpp"
+#include "support/require.hpp"
 
 namespace bench {
 
@@ -20,9 +21,6 @@ namespace bench {
 
 /// True if the benchmark runs as a test. Programs then use small sizes.
 [[nodiscard]] bool is_tiny() noexcept;
-
-/// Ends the program because of a wrong result, which makes its figures meaningless.
-void require(bool holds, const char* sentence) noexcept;
 
 inline constexpr casty::duration timeout_max = casty::duration::seconds(60);
 

@@ -5,9 +5,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <cstdint>
 #include <cstdio>
 
-#include "support/meter.hpp"
+#include "support/require.hpp"
 
 namespace bench {
 
