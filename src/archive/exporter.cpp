@@ -1,6 +1,7 @@
 #include "archive/exporter.hpp"
 
 #include <algorithm>
+#include <exception>
 #include <memory>
 #include <optional>
 
@@ -97,6 +98,35 @@ task<archive_summary> exporter::run(std::string path) {
   auto cutting = cut();
   co_await cutting;
 
+  std::exception_ptr gap;  // its cause may be that the shards have ended the export
+  try {
+    auto copying = copy_to(archive);
+    co_await copying;
+  } catch (const error& failed) {
+    if (failed.code() != errc::corrupt) {
+      throw;
+    }
+    gap = std::current_exception();
+  }
+  if (options_.is_final && !gap) {
+    auto finishing = finish_move();
+    co_await finishing;
+  }
+  auto checking = check_unbroken();
+  co_await checking;
+  if (gap) {
+    std::rethrow_exception(gap);
+  }
+  manifest_.epoch = std::max(manifest_.epoch, client_->services().journals.self().newest_epoch);
+  archive.publish(manifest_);
+  closed_parts_.clear();
+  summary_.entities = archive.digests().entities.count;
+  summary_.events = archive.digests().events.count;
+  summary_.snapshots = archive.digests().snapshots.count;
+  co_return summary_;
+}
+
+task<void> exporter::copy_to(archive_writer& archive) {
   auto grouping = parts_.journals(&part_status::export_id, id_);
   const std::vector<std::vector<std::size_t>> journals = co_await grouping;
   for (const std::vector<std::size_t>& group : journals) {
@@ -121,19 +151,6 @@ task<archive_summary> exporter::run(std::string path) {
         "archive has their later state, for example that of '" +
         *late + "'.");
   }
-  if (options_.is_final) {
-    auto finishing = finish_move();
-    co_await finishing;
-  }
-  auto checking = check_unbroken();
-  co_await checking;
-  manifest_.epoch = std::max(manifest_.epoch, client_->services().journals.self().newest_epoch);
-  archive.publish(manifest_);
-  closed_parts_.clear();
-  summary_.entities = archive.digests().entities.count;
-  summary_.events = archive.digests().events.count;
-  summary_.snapshots = archive.digests().snapshots.count;
-  co_return summary_;
 }
 
 // The shards postpone deletions only as long as this node is a member.

@@ -33,6 +33,7 @@ class exporter {
   [[nodiscard]] task<void> check_unbroken();
   [[nodiscard]] task<void> cut();
   [[nodiscard]] task<part_reply> try_cut();
+  [[nodiscard]] task<void> copy_to(archive_writer& archive);
   [[nodiscard]] task<void> finish_move();
   [[nodiscard]] task<bool> await_projection(const storage_layout* layout, std::string name);
 
