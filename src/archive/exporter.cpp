@@ -141,9 +141,22 @@ task<void> exporter::copy_to(archive_writer& archive) {
   source_copier copier(*client_, archive, options_.on_progress);
   auto copying = copier.copy_events(sources_, cut_);
   co_await copying;
-  for (const export_source& each : sources_) {
+  for (export_source& each : sources_) {
+    const std::uint64_t counted = archive.digests().entities.count;
     auto completing = copier.copy_entities(each);
     co_await completing;
+    each.has_entities = archive.digests().entities.count != counted;
+  }
+  for (const storage_layout& type : manifest_.types) {
+    const auto has_events = [&](const export_source& each) {
+      return each.part.layout->type == type.type && each.has_entities;
+    };
+    if (type.kind == storage_kind::replicated && !type.is_data &&
+        std::ranges::none_of(sources_, has_events)) {
+      summary_.notes.push_back("'" + type.type +
+                               "' has no replicated entities. Entities that use " +
+                               "another journal than that of their type are not in the archive.");
+    }
   }
   if (const std::optional<std::string>& late = copier.late_entity()) {
     summary_.notes.push_back(

@@ -119,6 +119,12 @@ void import_plan::take_copied(const import_source& source, const entity_row& row
                                      "' has an event or a snapshot above the 8 MiB " +
                                      "that a replicated journal takes");
   }
+  std::string& characters = id_characters_[route.type->type];
+  for (const char each : route.type->id_in(last_name_).value_or("")) {
+    if (characters.find(each) == std::string::npos) {
+      characters += each;
+    }
+  }
   for (const import_source::stored_part& each : source.parts) {
     if (route.is_untyped && each.target != nullptr && !each.target->is_data &&
         !each.target->name_prefix) {

@@ -34,6 +34,10 @@ class import_plan {
   take_converted() {
     return std::move(converted_);
   }
+  /// See `part_status::id_characters`.
+  [[nodiscard]] const std::string& id_characters(const std::string& type) {
+    return id_characters_[type];
+  }
   /// No epoch in the files is greater.
   [[nodiscard]] std::uint64_t epoch() const noexcept { return epoch_; }
 
@@ -62,6 +66,7 @@ class import_plan {
   std::uint64_t routed_ = 0;
 
   std::set<std::string> filled_;
+  std::map<std::string, std::string> id_characters_;
   std::map<std::string, gathered_type> gathered_;
   std::vector<std::pair<std::size_t, cluster::converted_data::entity>> converted_;
   std::uint64_t epoch_ = 0;

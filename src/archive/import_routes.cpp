@@ -29,6 +29,17 @@ bool stays_together(const stored_part& stored) noexcept {
            stored.former->parts == stored.target->parts));
 }
 
+bool may_own_any_name(const stored_part& stored) noexcept {
+  return stored.target != nullptr && !stored.target->is_data && !stored.target->name_prefix &&
+         (stored.former == nullptr || !stored.former->name_prefix);
+}
+
+// Only a journal without replicas shows a name to all shards and actors.
+bool takes_any_name(const stored_part& stored) noexcept {
+  return stored.target != nullptr && stored.target->kind != storage_kind::replicated &&
+         stays_together(stored);
+}
+
 }  // namespace
 
 import_routes::import_routes(const cluster_parts& target, std::vector<std::size_t> journals,
@@ -135,7 +146,16 @@ import_route import_routes::route(const import_source& source, std::string_view 
       typed = &each;
     }
   }
-  return typed != nullptr ? route_typed(source, *typed, name) : route_untyped(source, name);
+  const import_route found =
+      typed != nullptr ? route_typed(source, *typed, name) : route_untyped(source, name);
+  for (const stored_part& each : source.parts) {
+    if (may_own_any_name(each) && found.next == route_action::copy &&
+        (!takes_any_name(each) || journal_of(*each.target, each.part) != found.part)) {
+      refuse_import("'" + each.target->type + "' needs the option name_prefix, which tells its " +
+                    "entities from others; the first unclear name is '" + std::string(name) + "'");
+    }
+  }
+  return found;
 }
 
 // Empty for the entity of another cluster or type in the same journal.
@@ -173,7 +193,7 @@ import_route import_routes::route_typed(const import_source& source, const store
   }
   const storage_layout& type = *stored.target;
   const std::optional<std::string_view> id = id_by_prefix(stored, name);
-  if (!id && !type.name_prefix && stays_together(stored)) {
+  if (!id && stays_together(stored)) {
     return {route_action::copy, &type, journal_of(type, stored.part)};
   }
   if (!id && !type.name_prefix) {
@@ -193,33 +213,26 @@ import_route import_routes::route_typed(const import_source& source, const store
   return {route_action::copy, &type, journal_of(type, type.part_of(*id))};
 }
 
-// The name may belong to each type without a prefix, or to an actor outside of shards. Only a
-// journal without replicas shows it to all of them.
+// The name may belong to each type without a prefix, or to an actor outside of shards.
 import_route import_routes::route_untyped(const import_source& source,
                                           std::string_view name) const {
-  std::optional<import_route> needed;
-  std::optional<import_route> possible;
-  for (const stored_part& each : source.parts) {
-    if (each.target == nullptr) {
-      continue;
+  const auto is_left_out = [](const stored_part& each) { return each.target == nullptr; };
+  const auto leaves_out = [&](const auto& type) {
+    return is_skipped(type.first) && type.second.layout.id_in(name);
+  };
+  auto found = std::ranges::find_if(source.parts, may_own_any_name);
+  if (found == source.parts.end()) {
+    if (std::ranges::all_of(source.parts, is_left_out) ||
+        std::ranges::any_of(target_->types(), leaves_out)) {
+      return {};
     }
-    const storage_layout& type = *each.target;
-    const bool fits = type.kind != storage_kind::replicated && stays_together(each);
-    const import_route found{route_action::copy, &type, journal_of(type, each.part), true};
-    const bool may_own =
-        !type.is_data && !type.name_prefix && (each.former == nullptr || !each.former->name_prefix);
-    if (may_own && (!fits || (needed && needed->part != found.part))) {
-      refuse_import("'" + type.type + "' needs the option name_prefix, which tells its entities " +
-                    "from others; the first unclear name is '" + std::string(name) + "'");
-    }
-    needed = may_own ? found : needed;
-    possible = fits && !possible ? found : possible;
+    found = std::ranges::find_if(source.parts, takes_any_name);
   }
-  if (!possible) {
+  if (found == source.parts.end()) {
     refuse_import("'" + std::string(name) + "' begins with the name_prefix of no type; correct " +
                   "the prefix, or leave such entities out with --skip-names");
   }
-  return needed.value_or(*possible);
+  return {route_action::copy, found->target, journal_of(*found->target, found->part), true};
 }
 
 }  // namespace casty::archive

@@ -202,6 +202,8 @@ task<void> importer::copy() {
       status.import_end = std::max(status.import_end, ends[group_of.at(part)]);
       status.epoch_floor = std::max(status.epoch_floor, floor);
       status.name_prefix = layout.kind == storage_kind::shared ? std::nullopt : layout.name_prefix;
+      status.descendant_separator = layout.descendant_separator;
+      status.id_characters = plan_->id_characters(layout.type);
       status.continued = finished_projections(layout.type);
     }
   });

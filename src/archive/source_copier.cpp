@@ -134,6 +134,10 @@ void source_copier::take_entity(const export_source& source, const std::string& 
   if (range.last == 0 && deleted == 0) {  // it has begun after the cut
     return;
   }
+  if (range.last == 0 && source.part.is_stream() && source.part.layout->is_data) {
+    throw error(errc::unavailable, "a shard of '" + source.part.layout->type +
+                                       "' has continued after a loss; export again");
+  }
   const std::uint64_t saved = snapshot ? snapshot->sequence : 0;
   if (range.last == 0 && (saved == deleted || !snapshot)) {
     archive_->restart_at(name_, deleted);

@@ -25,6 +25,7 @@ struct export_source {
   std::uint64_t position = 0;    // up to which it has been read
   std::uint64_t last_event = 0;  // the position of the last copied event
   bool has_reached_cut = false;
+  bool has_entities = false;
 };
 
 /// Shards postpone their snapshots and deletions during an export. Other actors in a journal do

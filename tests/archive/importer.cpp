@@ -4,6 +4,7 @@
 
 #include "archive/archive_reader.hpp"
 #include "casty/config/load.hpp"
+#include "persistence/admission.hpp"
 #include "persistence/sqlite/database.hpp"
 #include "sharding/entity_list.hpp"
 #include "support/archived_bank.hpp"
@@ -175,6 +176,24 @@ TEST_CASE("archive/importer: entities of no type need a journal without replicas
   saved.check_refused({}, "'local0' begins with the name_prefix of no type");
   saved.check_imported({}, {.skip_names = {"local"}});
   saved.check_imported({.kind = storage::shared});
+}
+
+TEST_CASE("archive/importer: a prefix does not capture the entities of a type without one") {
+  const auto add_lines = [](casty::simulation::node& node, const casty::journal& journal) {
+    const auto factory = [=](const std::string& id) { return account("bank/line" + id, journal); };
+    casty::sharding_options options{.num_shards = 2, .journal = journal};
+    options.replication.replicas =
+        casty::detail::journal_access::streams_of(journal) == nullptr ? 0 : 2;
+    node.system().spawn(behaviors::sharded(factory, options), "lines")["1"].tell(
+        Book{1, casty::ignored});
+  };
+  const saved_bank saved({.kind = storage::shared, .add_actors = add_lines});
+  saved.check_refused({.add_actors = add_lines}, "'lines' needs the option name_prefix");
+}
+
+TEST_CASE("archive/importer: a type with the longest name moves") {
+  const bank_plan plan{.kind = storage::shared, .type = std::string(125, 'a')};
+  saved_bank(plan).check_imported(plan);
 }
 
 TEST_CASE("archive/importer: two entities with one name do not get the same journal") {

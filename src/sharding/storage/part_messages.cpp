@@ -15,6 +15,12 @@ std::uint64_t text_checksum(std::string_view text, std::uint64_t seed) noexcept 
 
 }  // namespace
 
+// The name of a type may be almost as long as that of an actor.
+std::string part_server_name(const std::string& type) {
+  constexpr std::size_t size_max = 100;
+  return "_storage:" + (type.size() <= size_max ? type : std::to_string(text_checksum(type, 0)));
+}
+
 void record_packer::add(streams::stream_record& record) {
   record.index = record.index != 0 ? record.index : record.values.size() + 1;
   encoder_.append(bytes_, record);

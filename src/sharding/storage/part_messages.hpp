@@ -65,9 +65,7 @@ struct part_request {
 struct part_traffic : protocol<part_request> {};
 
 /// The same on all nodes.
-[[nodiscard]] inline std::string part_server_name(const std::string& type) {
-  return "_storage:" + type;
-}
+[[nodiscard]] std::string part_server_name(const std::string& type);
 
 /// Builds `part_values::records`.
 class record_packer {

@@ -74,6 +74,8 @@ struct part_status {
   std::uint64_t epoch_floor = 0;                // above all epochs of the imported data
   std::optional<std::string> name_prefix = {};  // by which the import has placed the entities
   std::vector<std::string> continued = {};      // projections that had handled all imported events
+  std::string descendant_separator = {};        // as `name_prefix`
+  std::string id_characters = {};  // of all imported ids; a new separator needs another one
 
   friend bool operator==(const part_status&, const part_status&) = default;
 };
