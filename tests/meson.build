@@ -269,6 +269,7 @@ unit_tests = {
     'sharding/failed_entities.cpp',
     'sharding/storage/journal_claims.cpp',
     'sharding/storage/journal_keeper.cpp',
+    'sharding/storage/start_guard.cpp',
     'sharding/shard_entities.cpp',
   ],
   'archive': [
@@ -359,6 +360,7 @@ unit_tests = {
     'persistence/sqlite/chunk_cache.cpp',
     'persistence/sqlite/file_backup.cpp',
     'persistence/sqlite/file_check.cpp',
+    'persistence/sqlite/file_contents.cpp',
     'persistence/sqlite/file_journal.cpp',
     'persistence/sqlite/file_lock.cpp',
     'persistence/sqlite/stream_file.cpp',
@@ -415,6 +417,7 @@ if libpq.found() and postgres_tools.found()
   unit_tests += {
     'postgres': [
       'persistence/postgres/layout.cpp',
+      'persistence/postgres/lookups.cpp',
       'persistence/postgres/position_reader.cpp',
       'persistence/postgres/session.cpp',
       'persistence/postgres/session_poolers.cpp',

@@ -8,6 +8,9 @@
 #include "casty/runtime/ask.hpp"
 #include "observe/event_text.hpp"
 #include "observe/json_text.hpp"
+#include "persistence/admission.hpp"
+#include "persistence/streams/content_rules.hpp"
+#include "persistence/streams/stored_streams.hpp"
 
 namespace casty::observe {
 
@@ -45,6 +48,18 @@ std::string event_json(const std::string& entity, std::uint64_t sequence,
                       {"damage", json_string(damage)}});
 }
 
+// A later event of these entities replaces the earlier ones. An archive puts "TYPE:SHARD/" before
+// each name.
+bool needs_no_snapshot(std::string_view entity) {
+  const auto is_own = [](std::string_view name) {
+    return name.starts_with(streams::data_shard_prefix) || name.starts_with(detail::status_prefix);
+  };
+  const std::size_t slash = entity.find('/');
+  const std::size_t colon = entity.substr(0, slash).find_last_not_of("0123456789");
+  return is_own(entity) || (colon != std::string_view::npos && entity[colon] == ':' &&
+                            is_own(entity.substr(slash + 1)));
+}
+
 class journal_reader {
  public:
   journal_reader(actor_system& system, const journal& store, duration timeout) noexcept
@@ -61,7 +76,10 @@ class journal_reader {
       throw query_failure{503,
                           "the journal does not reply: " + std::string(to_string(reply.error()))};
     }
-    if (reply->status.failed() && !(reports_damage && reply->status.failure == errc::corrupt)) {
+    // A conflict: the entity has both replicated and plain events.
+    const errc failure = reply->status.failure;
+    if (reply->status.failed() &&
+        !(reports_damage && (failure == errc::corrupt || failure == errc::conflict))) {
       throw query_failure{503, "the journal has failed: " + reply->status.detail};
     }
     return std::move(*reply);
@@ -123,13 +141,62 @@ class journal_reader {
     return json_object({{"events", json_array(rows)}});
   }
 
+  [[nodiscard]] std::string copies(streams::stream_source& source) const {
+    const streams::journal_contents contents = source.contents();
+    if (!contents.damage.empty()) {
+      throw query_failure{503, "the replicated events cannot be read: " + contents.damage};
+    }
+    std::vector<std::string> rows;
+    std::size_t histories = 0;
+    for (const auto& type : contents.replicated) {
+      const auto opened = source.open(type.name, type.num_shards);
+      const auto described =
+          ask<streams::store_description>([&](auto done) { opened->describe(0, std::move(done)); });
+      for (const auto& [shard, state] : described.copies) {
+        const std::string parameters = "&type=" + percent_encoded(type.name) +
+                                       "&num_shards=" + std::to_string(type.num_shards) +
+                                       "&shard=" + std::to_string(shard);
+        rows.push_back(json_object({{"name", json_string(type.name + ':' + std::to_string(shard))},
+                                    {"parameters", json_string(parameters)},
+                                    {"epoch", std::to_string(state.confirmed.epoch)},
+                                    {"confirmed", std::to_string(state.confirmed.index)},
+                                    {"end", std::to_string(state.end)}}));
+      }
+      for (const auto& each : described.histories) {
+        histories += each.second.size();
+      }
+    }
+    return json_object({{"copies", json_array(rows)}, {"histories", std::to_string(histories)}});
+  }
+
+  [[nodiscard]] std::string records(streams::stream_store& opened, std::uint32_t shard,
+                                    const query& request) const {
+    const std::uint64_t previous = request.number("after", 0);
+    const std::uint64_t confirmed = request.number("confirmed", 0);
+    auto page = ask<streams::stream_page>([&](auto done) {
+      opened.read(shard, previous, event_journal::page_bytes_max, std::move(done));
+    });
+    std::erase_if(page.records, [&](const auto& each) { return each->index <= confirmed; });
+    std::vector<std::string> rows;
+    for (const streams::record_ptr& record : page.records) {
+      if (record->kind == streams::record_kind::events) {
+        for (std::uint64_t sequence = record->number; const stored_value& each : record->values) {
+          rows.push_back(event_json(record->entity, ++sequence, each));
+        }
+      }
+    }
+    return json_object({{"end", std::to_string(page.end)},
+                        {"unconfirmed", std::to_string(page.records.size())},
+                        {"events", json_array(rows)}});
+  }
+
  private:
   [[nodiscard]] std::string damage_of_beginning(const std::string& entity,
                                                 std::uint64_t first_event) const {
     const auto snapshot = ask<snapshot_result>(
         [&](auto done) { store_->load_snapshot(entity, std::move(done)); }, true);
     const std::uint64_t needed = snapshot.newest ? snapshot.newest->sequence + 1 : 1;
-    if (snapshot.status.failed() || first_event <= needed) {
+    if (snapshot.status.failed() || first_event <= needed || needs_no_snapshot(entity)) {
       return snapshot.status.detail;
     }
     return "event " + std::to_string(needed) + " is missing, and no snapshot replaces it";
@@ -174,6 +241,22 @@ std::string journal_json(actor_system& system, const journal& store, const query
     return reader.tail(std::min<std::uint64_t>(request.number("count", 20), rows_max));
   }
   throw query_failure{404, "unknown request " + request.path()};
+}
+
+std::string closed_file_json(actor_system& system, const journal& file, const query& request,
+                             duration timeout) {
+  const journal_reader reader(system, file, timeout);
+  streams::stream_source& source = *detail::journal_access::streams_of(file);
+  if (!request.has("type")) {
+    return request.path() == "/journal/copies" ? reader.copies(source)
+                                               : journal_json(system, file, request, timeout);
+  }
+  const auto opened = source.open(request.text("type"),
+                                  static_cast<std::uint32_t>(request.number("num_shards", 0)));
+  const auto shard = static_cast<std::uint32_t>(request.number("shard", 0));
+  return request.path() == "/journal/records"
+             ? reader.records(*opened, shard, request)
+             : journal_json(system, streams::stored_stream(opened, shard), request, timeout);
 }
 
 bool journal_responds(actor_system& system, const journal& store, duration timeout) {

@@ -22,6 +22,17 @@ namespace casty::observe {
 [[nodiscard]] std::string journal_json(actor_system& system, const journal& store,
                                        const query& request, duration timeout);
 
+/// Like `journal_json`, for a file that no node uses. With the `parameters` of a copy, a request
+/// reads its confirmed events. There are two more requests:
+///
+///     /journal/copies           `copies`, each with its `name`, `parameters`, the indexes
+///                               `confirmed` and `end`; the number of `histories` set aside
+///     /journal/records?after=N&confirmed=N
+///                               reads a copy up to the index `end`: the number of `unconfirmed`
+///                               records, and their `events`
+[[nodiscard]] std::string closed_file_json(actor_system& system, const journal& file,
+                                           const query& request, duration timeout);
+
 [[nodiscard]] bool journal_responds(actor_system& system, const journal& store, duration timeout);
 
 }  // namespace casty::observe

@@ -51,6 +51,13 @@ class memory_journal final : public event_journal, public streams::memory_stream
     return journal(std::move(made));
   }
 
+  [[nodiscard]] std::optional<std::string> name_after(const std::string& previous) {
+    const std::lock_guard lock(mutex_);
+    const auto found = std::find_if(entities_.upper_bound(previous), entities_.end(),
+                                    [](const auto& each) { return each.second.last() != 0; });
+    return found == entities_.end() ? std::nullopt : std::optional(found->first);
+  }
+
   [[nodiscard]] bool has_plain_events(std::string_view entity) override {
     const std::lock_guard lock(mutex_);
     const auto found = entities_.find(entity);
@@ -245,6 +252,11 @@ memory_journal& as_memory_journal(const journal& original) {
 
 streams::memory_streams& detail::streams_in_memory(const journal& original) {
   return as_memory_journal(original);
+}
+
+std::optional<std::string> detail::name_in_memory_after(const journal& original,
+                                                        const std::string& previous) {
+  return as_memory_journal(original).name_after(previous);
 }
 
 journal detail::copy_in_memory(const journal& original) {

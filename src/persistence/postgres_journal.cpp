@@ -1,11 +1,27 @@
 #include "casty/persistence/postgres_journal.hpp"
 
 #include <memory>
+#include <utility>
 
+#include "persistence/claim_lister.hpp"
 #include "persistence/grouped_journal.hpp"
 #include "persistence/postgres/store.hpp"
 
 namespace casty {
+
+namespace {
+
+class server_journal final : public detail::grouped_journal<postgres::store>,
+                             public detail::claim_lister {
+ public:
+  using grouped_journal::grouped_journal;
+
+  void list_claims(reply_to<entity_page> done) override {
+    writer().put(std::move(done), postgres::claims_request{});
+  }
+};
+
+}  // namespace
 
 journal postgres_journal(const std::string& conninfo, const postgres_options& given) {
   postgres_options options = given;
@@ -18,8 +34,7 @@ journal postgres_journal(const std::string& conninfo, const postgres_options& gi
   if (options.timeout <= duration()) {
     throw error(errc::bad_argument, "postgres_options.timeout must be positive");
   }
-  return journal(std::make_shared<detail::grouped_journal<postgres::store>>(options.group_max,
-                                                                            conninfo, options));
+  return journal(std::make_shared<server_journal>(options.group_max, conninfo, options));
 }
 
 }  // namespace casty

@@ -4,6 +4,8 @@
 #include <string_view>
 #include <utility>
 
+#include "persistence/admission.hpp"
+#include "persistence/streams/stream_store.hpp"
 #include "runtime/actor/interceptors.hpp"
 
 namespace casty::detail {
@@ -16,6 +18,15 @@ constexpr duration retry_delay_max = duration::seconds(60);
 constexpr duration outage_delay_max = duration::seconds(5);
 
 }  // namespace
+
+void warn_of_hidden_events(const journal& source, cell* actor) {
+  streams::stream_source* const file = journal_access::streams_of(source);
+  if (file != nullptr && file->take_warning()) {
+    actor_context<projection_step>(actor).log().warning(
+        "a projection does not get the events of the replicated types of its journal; read them "
+        "with sharded_ref::project, or with events_of");
+  }
+}
 
 bool projection_retries::waits_for_journal(const result<event_stream_page>& reply, cell* actor) {
   const bool is_unavailable = !reply || reply->status.failure == errc::unavailable;

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "persistence/streams/content_rules.hpp"
 #include "simulation/disk_streams.hpp"
 
 namespace casty::simulation {
@@ -23,6 +24,17 @@ class disk_journal final : public event_journal, public streams::stream_source {
 
   [[nodiscard]] streams::store_medium medium() const noexcept override {
     return streams::store_medium::file;
+  }
+  [[nodiscard]] streams::journal_contents contents() override {
+    streams::journal_contents found;
+    streams::add_plain_entities(found,
+                                std::bind_front(&casty::detail::name_in_memory_after, kept_));
+    for (const auto& [type, store] : handle_.file->stores) {
+      if (store.id() != 0) {
+        found.replicated.push_back(store.contents());
+      }
+    }
+    return found;
   }
   [[nodiscard]] std::shared_ptr<streams::stream_store> open(std::string_view type,
                                                             std::uint32_t num_shards) override {

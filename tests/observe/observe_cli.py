@@ -13,6 +13,7 @@ import socket
 import sqlite3
 import subprocess
 import sys
+import tarfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent.parent / "support"))
 from observed_programs import HOSTILE, HOSTILE_SHOWN, ObserverTest, Troubles, main  # noqa: E402
@@ -114,8 +115,8 @@ class Journals(ObserverTest):
         last = [json.loads(each) for each in journal("tail", "-n", "4", "--json").splitlines()]
         self.assertEqual([each["sequence"] for each in last], [3, 1, 2, 3])
         self.assertEqual(len(journal("tail").splitlines()), 6)
-        self.assertEqual(journal("check"), "entities: 2, events: 6, damaged entities: 0\n"
-                         "The events of replicated types are not checked.\n")
+        note = "" if source else "The events of replicated types are checked only with --file.\n"
+        self.assertEqual(journal("check"), "entities: 2, events: 6, damaged entities: 0\n" + note)
         self.assertIn("no such entity", journal("events", "c", status=1))
 
     def test_a_journal_is_read_while_open_and_when_closed(self):
@@ -147,6 +148,55 @@ class Journals(ObserverTest):
         os.mkfifo(self.folder / "pipe")
         for other in (program.log, self.folder / "none", self.folder, self.folder / "pipe"):
             self.assertIn(str(other), self.casty("journal", "check", "--file", other, status=1))
+
+    def change(self, file, *statement):
+        with contextlib.closing(sqlite3.connect(file)) as database, database:
+            return database.execute(*statement).fetchall()
+
+    def test_only_own_entities_delete_events_without_a_snapshot(self):
+        program = self.start()
+        program.run("save", "a")
+        program.kill()
+        file = program.journal
+        self.change(file, "DELETE FROM events WHERE position = 1")
+        for name, status in (("casty.data/bank/d/3", 0), ("casty.status/bank/a:0", 0),
+                             ("d:12/casty.data/d/12", 0), ("a/casty.data/d", 1), ("a:1/b", 1)):
+            self.change(file, "UPDATE entities SET name = ?", (name,))
+            self.casty("journal", "check", "--file", file, status=status)
+        self.change(file, "INSERT INTO snapshots SELECT entity, sequence, type, bytes FROM events")
+        self.casty("journal", "check", "--file", file)
+        self.change(file, "UPDATE entities SET last = 3")
+        self.change(file, "DELETE FROM events")
+        self.casty("journal", "check", "--file", file)
+
+    def replicated_file(self):
+        stored = pathlib.Path(__file__).parent.parent / "releases/49a5c924/raft_files/nodes.tar.xz"
+        file = self.folder / "copies.sqlite"
+        with tarfile.open(stored) as nodes:
+            file.write_bytes(nodes.extractfile("node-1/copies.sqlite").read())
+        return file
+
+    def test_replicated_events_are_listed_and_shown(self):
+        file = self.replicated_file()
+
+        def rows(*words):
+            lines = self.casty("journal", *words, "--file", file, "--json").splitlines()
+            return [json.loads(each) for each in lines]
+
+        entities, events, totals = rows("entities"), rows("tail", "-n", "1000"), rows("check")[-1]
+        self.assertEqual((totals["entities"], totals["events"]), (len(entities), len(events)))
+        last = next(each for each in events if each.get("unconfirmed"))
+        history = [each for each in events if each["entity"] == last["entity"]]
+        self.assertEqual(rows("events", last["entity"]), history)
+        self.assertEqual(rows("events", f"{last['copy']}/{last['entity']}"), history)
+
+    def test_one_changed_row_of_a_stream_fails_the_check(self):
+        for table in ("stream_catalog", "stream_inbox", "stream_chunks", "stream_entities"):
+            file = self.replicated_file()
+            [(content,)] = self.change(file, f"SELECT max(content) FROM {table}")
+            changed = content[:-1] + bytes([content[-1] ^ 1])
+            self.change(file, f"UPDATE {table} SET content = ? WHERE content = ?", (changed, content))
+            self.assertIn(table, self.casty("journal", "check", "--file", file, status=1))
 
 
 class Http(ObserverTest):

@@ -86,8 +86,10 @@ observer. With --file, the command reads a temporary copy of a closed SQLite jou
   --json          print one JSON object on each line
 
 Events are decoded by their stored schemas. An event with a pointer, or with a struct that
-has its own serialization functions, appears as hexadecimal bytes. The events of replicated
-types are in other tables, which the command does not read.
+has its own serialization functions, appears as hexadecimal bytes.
+
+Only --file reads replicated types. Their entities appear as TYPE:SHARD/ID, and tail shows
+N events of each shard. check compares their checksums, and prints a line for each copy.
 
 example:
   casty journal events account-7 --file bank.db

@@ -1,9 +1,14 @@
 // The command `casty journal`. It prints each page when it has arrived.
 #include <csignal>
 #include <cstdint>
+#include <deque>
 #include <functional>
+#include <map>
+#include <set>
 #include <stdexcept>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include <boost/json/serialize.hpp>
 #include <boost/json/value_to.hpp>
@@ -58,63 +63,240 @@ history visit_events(const journal_source& source, const std::string& key, const
   return found;
 }
 
-std::string event_line(const arguments& asked, const json::value& event) {
-  if (asked.is_json) {
-    return json::serialize(event) + '\n';
-  }
-  const std::string damage = text_at(event, "damage");
-  return (asked.asked == command::journal_tail ? text_at(event, "entity") + "  " : "") +
-         json::serialize(event.at("sequence")) + "  " + text_at(event, "type") + "  " +
-         (event.at("bytes").is_null() ? json::serialize(event.at("fields"))
-                                      : "bytes " + text_at(event, "bytes")) +
-         (damage.empty() ? "" : "  DAMAGED: " + damage) + '\n';
+std::uint64_t index_at(const json::value& object, const char* key) {
+  return object.at(key).to_number<std::uint64_t>();
 }
 
-void show_events(const arguments& asked, const journal_source& source) {
-  const history found =
-      visit_events(source, casty::observe::percent_encoded(asked.id),
-                   [&](const json::value& each) { print(event_line(asked, each)); });
+// The plain events of a journal, or one copy of a replicated shard.
+struct journal_part {
+  journal_source source;
+  std::string name = {};  // of a copy: "TYPE:SHARD"
+  std::uint64_t epoch = 0;
+  std::uint64_t confirmed = 0;
+  std::uint64_t end = 0;
+
+  [[nodiscard]] std::string prefix() const { return name.empty() ? "" : name + '/'; }
+};
+
+// The copies of a running program belong to its replicators.
+std::vector<journal_part> copies_in(const arguments& asked, const journal_source& source) {
+  std::vector<journal_part> parts;
+  if (asked.path.empty()) {
+    return parts;
+  }
+  const json::object found = source("/journal/copies?");
+  for (const json::value& each : found.at("copies").as_array()) {
+    const auto of_copy = [source, parameters = text_at(each, "parameters")](
+                             const std::string& target) { return source(target + parameters); };
+    parts.push_back({of_copy, text_at(each, "name"), index_at(each, "epoch"),
+                     index_at(each, "confirmed"), index_at(each, "end")});
+  }
+  return parts;
+}
+
+// Reads the records behind `previous`, and returns the number of unconfirmed ones.
+std::uint64_t visit_unconfirmed(const journal_part& part, std::uint64_t previous,
+                                const visitor& visit) {
+  std::uint64_t records = 0;
+  while (previous < part.end) {
+    json::value page = part.source("/journal/records?after=" + std::to_string(previous) +
+                                   "&confirmed=" + std::to_string(part.confirmed));
+    for (json::value& each : page.at("events").as_array()) {
+      each.as_object()["unconfirmed"] = true;
+      visit(each);
+    }
+    records += index_at(page, "unconfirmed");
+    previous = index_at(page, "end");
+  }
+  return records;
+}
+
+void print_row(const arguments& asked, const journal_part& part, json::object row,
+               const std::string& text) {
+  if (!part.name.empty()) {
+    row["copy"] = part.name;
+  }
+  print((asked.is_json ? json::serialize(row) : text) + '\n');
+}
+
+void print_event(const arguments& asked, const journal_part& part, const json::value& event) {
+  const std::string damage = text_at(event, "damage");
+  print_row(asked, part, event.as_object(),
+            (asked.asked == command::journal_tail ? part.prefix() + text_at(event, "entity") + "  "
+                                                  : "") +
+                json::serialize(event.at("sequence")) + "  " + text_at(event, "type") + "  " +
+                (event.at("bytes").is_null() ? json::serialize(event.at("fields"))
+                                             : "bytes " + text_at(event, "bytes")) +
+                (event.as_object().contains("unconfirmed") ? "  UNCONFIRMED" : "") +
+                (damage.empty() ? "" : "  DAMAGED: " + damage));
+}
+
+void show_entities(const arguments& asked, const journal_part& part) {
+  const auto show = [&](const std::string& key, const std::string& id) {
+    print_row(asked, part, {{"id", id}, {"key", key}}, part.prefix() + id);
+  };
+  std::map<std::string, std::string> unconfirmed;  // ids by key
+  visit_unconfirmed(part, part.confirmed, [&](const json::value& each) {
+    unconfirmed[text_at(each, "key")] = text_at(each, "entity");
+  });
+  visit_entities(part.source, [&](const json::value& each) {
+    unconfirmed.erase(text_at(each, "key"));
+    show(text_at(each, "key"), text_at(each, "id"));
+  });
+  for (const auto& [key, id] : unconfirmed) {
+    show(key, id);
+  }
+}
+
+void show_tail(const arguments& asked, const journal_part& part) {
+  const json::object page = part.source("/journal/tail?count=" + std::to_string(asked.count));
+  const json::array& confirmed = page.at("events").as_array();
+  std::deque<json::value> events(confirmed.begin(), confirmed.end());
+  visit_unconfirmed(part, part.confirmed, [&](const json::value& each) {
+    events.push_back(each);
+    if (events.size() > asked.count) {
+      events.pop_front();
+    }
+  });
+  for (const json::value& each : events) {
+    print_event(asked, part, each);
+  }
+}
+
+// False if the part does not have the entity. The id may begin with the name of the copy.
+bool visit_history(const arguments& asked, const journal_part& part, const visitor& visit) {
+  const std::string key = casty::observe::percent_encoded(
+      asked.id.substr(asked.id.starts_with(part.prefix()) ? part.prefix().size() : 0));
+  const history found = visit_events(part.source, key, visit);
   if (!found.damage.empty()) {
     throw std::runtime_error("the entity is damaged: " + found.damage);
   }
-  if (found.last == 0) {
-    throw std::runtime_error(
-        "the journal has no such entity, or its type is replicated; see casty journal entities");
-  }
+  bool exists = found.last != 0;
+  visit_unconfirmed(part, part.confirmed, [&](const json::value& each) {
+    if (text_at(each, "key") == key) {
+      exists = true;
+      visit(each);
+    }
+  });
+  return exists;
 }
 
-int check(const arguments& asked, const journal_source& source) {
+void show_events(const arguments& asked, const journal_source& source) {
+  const auto show = [&](const journal_part& part) {
+    return visit_history(asked, part,
+                         [&](const json::value& each) { print_event(asked, part, each); });
+  };
+  if (show({source})) {
+    return;
+  }
+  std::vector<journal_part> parts = copies_in(asked, source);
+  for (const journal_part& part : parts) {
+    if (asked.id.starts_with(part.prefix()) && show(part)) {
+      return;
+    }
+  }
+  std::erase_if(parts, [&](const journal_part& part) {
+    return !visit_history(asked, part, [](const json::value& /*event*/) {});
+  });
+  if (parts.empty()) {
+    throw std::runtime_error(std::string("the journal has no such entity") +
+                             (asked.path.empty() ? ", or its type is replicated" : "") +
+                             "; see casty journal entities");
+  }
+  if (parts.size() > 1) {
+    throw std::runtime_error("several copies have such an entity; begin its id with " +
+                             parts[0].prefix() + " or " + parts[1].prefix());
+  }
+  show(parts.front());
+}
+
+struct check_totals {
   std::uint64_t entities = 0;
   std::uint64_t events = 0;
   std::uint64_t damaged = 0;
-  visit_entities(source, [&](const json::value& entity) {
+  std::uint64_t damaged_copies = 0;
+};
+
+// Keeps the first damage.
+void check_event(const json::value& event, std::string& damage, check_totals& totals) {
+  ++totals.events;
+  if (damage.empty() && !text_at(event, "damage").empty()) {
+    damage = "event " + json::serialize(event.at("sequence")) + ": " + text_at(event, "damage");
+  }
+}
+
+// `unconfirmed` has the keys of entities with such events, which may have no others.
+void check_entities(const arguments& asked, const journal_part& part, check_totals& totals,
+                    std::set<std::string> unconfirmed = {}) {
+  visit_entities(part.source, [&](const json::value& entity) {
     std::string damage;
     const history found =
-        visit_events(source, text_at(entity, "key"), [&](const json::value& each) {
-          ++events;
-          if (damage.empty() && !text_at(each, "damage").empty()) {
-            damage =
-                "event " + json::serialize(each.at("sequence")) + ": " + text_at(each, "damage");
-          }
-        });
-    ++entities;
+        visit_events(part.source, text_at(entity, "key"),
+                     [&](const json::value& each) { check_event(each, damage, totals); });
+    ++totals.entities;
+    unconfirmed.erase(text_at(entity, "key"));
     damage = damage.empty() ? found.damage : damage;
     if (!damage.empty()) {
-      ++damaged;
-      print(asked.is_json
-                ? json::serialize(json::object{{"entity", entity.at("id")}, {"damage", damage}}) +
-                      '\n'
-                : text_at(entity, "id") + ": " + damage + '\n');
+      ++totals.damaged;
+      print_row(asked, part, {{"entity", entity.at("id")}, {"damage", damage}},
+                part.prefix() + text_at(entity, "id") + ": " + damage);
     }
   });
-  print(asked.is_json
-            ? json::serialize(
-                  json::object{{"entities", entities}, {"events", events}, {"damaged", damaged}}) +
-                  '\n'
-            : "entities: " + std::to_string(entities) + ", events: " + std::to_string(events) +
-                  ", damaged entities: " + std::to_string(damaged) +
-                  "\nThe events of replicated types are not checked.\n");
-  return damaged == 0 ? exit_done : exit_failed;
+  totals.entities += unconfirmed.size();
+}
+
+// The store compares the checksum of each record, and of each row of its index, when it reads them.
+void check_copy(const arguments& asked, const journal_part& part, check_totals& totals) {
+  std::string damage;
+  std::uint64_t beyond = 0;
+  try {
+    std::set<std::string> unconfirmed;
+    beyond = visit_unconfirmed(part, 0, [&](const json::value& each) {
+      unconfirmed.insert(text_at(each, "key"));
+      check_event(each, damage, totals);
+    });
+    check_entities(asked, part, totals, std::move(unconfirmed));
+  } catch (const std::runtime_error& failed) {
+    damage = failed.what();
+  }
+  if (damage.empty() && part.end < part.confirmed) {
+    damage = "the copy was still catching up, and ends at index " + std::to_string(part.end);
+  }
+  totals.damaged_copies += damage.empty() ? 0U : 1U;
+  print_row(asked, part,
+            {{"epoch", part.epoch},
+             {"confirmed", part.confirmed},
+             {"beyond", beyond},
+             {"damage", damage}},
+            part.name + ": confirmed to index " + std::to_string(part.confirmed) + " of epoch " +
+                std::to_string(part.epoch) +
+                (damage.empty() ? ", records beyond: " + std::to_string(beyond)
+                                : "  DAMAGED: " + damage));
+}
+
+int check(const arguments& asked, const journal_source& source) {
+  check_totals totals;
+  check_entities(asked, {source}, totals);
+  const std::vector<journal_part> parts = copies_in(asked, source);
+  for (const journal_part& part : parts) {
+    check_copy(asked, part, totals);
+  }
+  json::object row{
+      {"entities", totals.entities}, {"events", totals.events}, {"damaged", totals.damaged}};
+  std::string text = "entities: " + std::to_string(totals.entities) +
+                     ", events: " + std::to_string(totals.events) +
+                     ", damaged entities: " + std::to_string(totals.damaged);
+  if (!parts.empty()) {
+    row["damaged_copies"] = totals.damaged_copies;
+    text += ", damaged copies: " + std::to_string(totals.damaged_copies);
+  }
+  if (asked.path.empty()) {
+    text += "\nThe events of replicated types are checked only with --file.";
+  } else if (index_at(source("/journal/copies?"), "histories") != 0) {
+    text += "\nThe file has histories that are set aside, which are not checked.";
+  }
+  print_row(asked, {source}, row, text);
+  return totals.damaged + totals.damaged_copies == 0 ? exit_done : exit_failed;
 }
 
 }  // namespace
@@ -129,15 +311,12 @@ int show_journal(const arguments& asked) {
   }
   if (asked.asked == command::journal_events) {
     show_events(asked, source);
-  } else if (asked.asked == command::journal_entities) {
-    visit_entities(source, [&](const json::value& each) {
-      print((asked.is_json ? json::serialize(each) : text_at(each, "id")) + '\n');
-    });
-  } else {
-    const json::object page = source("/journal/tail?count=" + std::to_string(asked.count));
-    for (const json::value& each : page.at("events").as_array()) {
-      print(event_line(asked, each));
-    }
+    return exit_done;
+  }
+  const auto show = asked.asked == command::journal_entities ? &show_entities : &show_tail;
+  show(asked, {source});
+  for (const journal_part& part : copies_in(asked, source)) {
+    show(asked, part);
   }
   return exit_done;
 }

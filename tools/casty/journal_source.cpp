@@ -83,7 +83,7 @@ class closed_journal {
 
   boost::json::object get(const std::string& target) {
     try {
-      const std::string reply = casty::observe::journal_json(
+      const std::string reply = casty::observe::closed_file_json(
           system_, store_, casty::observe::query(target), casty::duration::seconds(60));
       return boost::json::parse(with_path(reply, copy_, "the file"), {}, {.max_depth = 2048})
           .as_object();

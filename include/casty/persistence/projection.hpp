@@ -91,6 +91,9 @@ class projection_retries {
   bool is_waiting_ = false;
 };
 
+/// Logs one warning for a journal that has replicated events, which its `read` omits.
+void warn_of_hidden_events(const journal& source, cell* actor);
+
 template <class OnEvent>
 class projector {
   using events = typename OnEvent::protocol;
@@ -99,6 +102,8 @@ class projector {
  public:
   projector(const projection<OnEvent>& parts, cell* self)
       : parts_(&parts), self_(self), position_(parts.offset()), stored_(position_) {}
+
+  void check_journal() const { detail::warn_of_hidden_events(parts_->journal, self_); }
 
   [[nodiscard]] task<behavior<projection_step>> step(actor_context<projection_step>& ctx) {
     try {
@@ -194,6 +199,7 @@ namespace behaviors {
 ///   exactly once if position and results are stored together.
 /// - With `directive::resume`, the actor retries the failed event after a delay that grows from
 ///   `every` to one minute.
+/// - The journal omits the events of replicated types, and the actor logs one warning about that.
 /// - Events that were deleted before the projection has read them are skipped silently. Delete only
 ///   events that all projections have handled.
 template <class OnEvent>
@@ -215,7 +221,10 @@ template <class OnEvent>
           return behaviors::with_state<projection_step>(
               detail::projector<OnEvent>(parts, self),
               [](actor_context<projection_step>& context, detail::projector<OnEvent>& projector,
-                 projection_step) { return projector.step(context); });
+                 projection_step) {
+                projector.check_journal();
+                return projector.step(context);
+              });
         });
   } else {
     using diagnostic =

@@ -356,6 +356,10 @@ struct clustered_actor_system::parts {
   }
 
   void leave_cluster() {
+    // A member that leaves in order counts as empty, so gossip must spread its refusal first.
+    if (has_cluster && membership->services().copies.has_refused()) {
+      platform->wait_until([] { return false; }, duration::seconds(2));
+    }
     const duration since = platform->transport().now();
     const bool has_entities = has_cluster && membership->shards().is_used();
     if (has_entities) {

@@ -109,6 +109,10 @@ class copy_directory {
   virtual void recover(const std::string& type, std::vector<recovered_shard> shards) = 0;
   /// A node that can host the type calls it right after `open`, and after each change.
   virtual void publish(const std::string& type, store_record own) = 0;
+  /// In place of `open`: this node has data of the type that it cannot bring. The type does not
+  /// begin empty on other nodes, also after this node has gone.
+  virtual void refuse(const std::string& type) = 0;
+  [[nodiscard]] virtual bool has_refused() const noexcept = 0;
   /// Without effect unless the agreed log is in PostgreSQL or etcd.
   virtual void keep_outside(const std::string& type, outside_list list) = 0;
   virtual void report(const std::string& type, copy_report current) = 0;

@@ -16,6 +16,7 @@ using detail::file_activity;
 
 constexpr const char* answers_key = "casty\nanswers";
 constexpr std::string_view store_key_prefix = "store\n";  // the type follows
+constexpr const char* refusal_reason = "has unreplicated events of the type, which need an import";
 constexpr unsigned answering_level = 7;
 // Nodes that start together spawn their types within this time.
 constexpr duration spawn_time = duration::seconds(2);
@@ -139,6 +140,10 @@ void member_answers::note_removal(const cluster_state& state, const known_member
   for (const auto& [name, store] : removed.stores) {
     const bool has_ended = !store->is_durable && removed.seen.status == member_status::leaving;
     owed.by_type[name] = !store->is_blank && !has_ended;
+    std::erase(owed.refused, name);
+    if (store->is_refused) {
+      owed.refused.push_back(name);
+    }
   }
   own_.debts[removed.seen.node.address] = std::move(owed);
 }
@@ -214,6 +219,12 @@ std::optional<awaited_node> member_answers::wait_for(const known_member& asked_m
   if (agreed != nullptr) {
     return wait_if(store == nullptr || store->store != agreed->id, "has not answered yet");
   }
+  // A refusal stands after a restart, until the node spawns the type again.
+  const std::optional<debt>& owed = asked_member.owed;
+  if (store != nullptr ? store->is_refused
+                       : owed && std::ranges::count(owed->refused, asked.type) != 0) {
+    return awaited_node{address, refusal_reason, false};
+  }
   if (store == nullptr) {
     return asked.is_durable ? wait_for_file(asked_member, asked, silence) : std::nullopt;
   }
@@ -258,7 +269,9 @@ std::vector<awaited_node> member_answers::awaited(const question& asked) const {
     const bool owes_others = asked.is_durable ? owed.owes_files : owed.owes_memory;
     if ((known == owed.by_type.end() ? owes_others : known->second) &&
         roles_can_host(owed.roles, asked.role)) {
-      nodes.push_back({address, "is not a member, and may have data", false});
+      const bool has_refused = std::ranges::count(owed.refused, asked.type) != 0;
+      nodes.push_back(
+          {address, has_refused ? refusal_reason : "is not a member, and may have data", false});
     }
   }
   if (!nodes.empty()) {

@@ -28,6 +28,7 @@ struct answer_debt {
   // For all other types.
   bool owes_files = true;
   bool owes_memory = true;
+  std::vector<std::string> refused = {};  // types: see `store_record::is_refused`
 
   friend bool operator==(const answer_debt&, const answer_debt&) = default;
 };

@@ -208,6 +208,15 @@ void node_copies::publish(const std::string& type, store_record own) {
   });
 }
 
+void node_copies::refuse(const std::string& type) {
+  has_refused_ = true;
+  transport_.post([this, type] {
+    if (!types_.contains(type)) {
+      answers_.publish(type, {.is_durable = true, .has_failed = true, .is_refused = true});
+    }
+  });
+}
+
 void node_copies::keep_outside(const std::string& type, outside_list list) {
   if (outside_ != nullptr) {
     transport_.post([this, type, list = std::move(list)] {

@@ -2,6 +2,7 @@
 /// Connects the replicators of this node with the copy table of the cluster.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -50,6 +51,8 @@ class node_copies final : public copy_directory, public cluster_service {
                std::vector<in_sync_change> changes) override;
   void recover(const std::string& type, std::vector<recovered_shard> shards) override;
   void publish(const std::string& type, store_record own) override;
+  void refuse(const std::string& type) override;
+  [[nodiscard]] bool has_refused() const noexcept override { return has_refused_; }
   void keep_outside(const std::string& type, outside_list list) override;
   void report(const std::string& type, copy_report current) override;
   [[nodiscard]] std::shared_ptr<const copy_view> view_of(const std::string& type) override;
@@ -133,6 +136,7 @@ class node_copies final : public copy_directory, public cluster_service {
   std::unique_ptr<net::operation> levels_timer_;
   bool has_awaited_levels_ = false;
 
+  std::atomic<bool> has_refused_ = false;
   std::mutex mutex_;
   std::map<std::string, std::shared_ptr<const copy_view>> views_;  // for `view_of`
 };

@@ -79,6 +79,7 @@ void node_shards::open(const casty::detail::shard_type_options& type,
   transport_.post([this, type, observer = std::move(observer)] {
     open_type& opened = types_[type.name];
     opened = {.options = type, .observer = observer};
+    unused_.postpone();
     if (type.strategy) {
       strategies_[type.name] = checked_strategy(log_, type);
     }
@@ -116,6 +117,12 @@ std::vector<std::string> node_shards::type_names() {
     names.push_back(each.first);
   }
   return names;
+}
+
+void node_shards::warn_if_unused(found_data found) {
+  if (!found.types.empty()) {
+    transport_.post([this, found = std::move(found)] { unused_.add(found); });
+  }
 }
 
 void node_shards::survey(std::function<void(placed_types)> done) {

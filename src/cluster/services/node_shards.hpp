@@ -20,6 +20,7 @@
 #include "cluster/services/node_copies.hpp"
 #include "cluster/services/node_journals.hpp"
 #include "cluster/services/shard_allocator.hpp"
+#include "cluster/services/unused_data.hpp"
 #include "cluster/state/cluster_service.hpp"
 #include "net/transport/transport.hpp"
 
@@ -78,6 +79,8 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   [[nodiscard]] std::vector<std::string> type_names();
   /// Calls `done` on the network's thread, with all types of the cluster.
   void survey(std::function<void(placed_types)> done);
+  /// See `unused_data`.
+  void warn_if_unused(found_data found);
   /// 0 if no member uses the type.
   [[nodiscard]] std::uint32_t num_shards_in_use(const std::string& type);
 
@@ -139,6 +142,9 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   bool is_requiring_level_ = false;
   std::map<std::string, open_type> types_;
   shard_strategies strategies_;
+  unused_data unused_{log_, transport_, [this](const std::string& type) {
+                        return types_.contains(type) || num_shards_in_use(type) != 0;
+                      }};
   std::uint64_t last_change_ = 0;  // the index of the newest command
 
   using shard_key = std::pair<std::string, std::uint32_t>;  // the type and the number

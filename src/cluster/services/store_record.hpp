@@ -83,6 +83,7 @@ struct store_record {
   bool is_slow = false;
   host_list list = {};  // as stored
   std::vector<side_history> histories = {};
+  bool is_refused = false;  // `spawn` has found the type's events in the file, without replicas
 
   friend bool operator==(const store_record&, const store_record&) = default;
 };

@@ -35,6 +35,14 @@ statement statement_of(const detail::list_request& request) {
       parameters().add(request.previous).add(detail::stored_bound(request.count_max))};
 }
 
+// '0' follows '/', so the index has these names in one range.
+statement statement_of(const claims_request& /*request*/) {
+  return {
+      "SELECT substr(name, 14) FROM casty.entities WHERE name > 'casty.claims/' "
+      "AND name < 'casty.claims0' AND last > 0 ORDER BY name LIMIT 1000",
+      parameters()};
+}
+
 event_page events_in(const rows& found, type_table& types) {
   event_page page;
   for (int row = 0; row < found.count(); ++row) {

@@ -15,6 +15,10 @@ namespace casty::postgres {
   return static_cast<std::int64_t>(std::min<std::size_t>(count_max, 10'000));
 }
 
+/// See `claim_lister`. Only its statement differs from the base, whose fields it does not use.
+struct claims_request : detail::list_request {};
+
+[[nodiscard]] statement statement_of(const claims_request& request);
 [[nodiscard]] statement statement_of(const detail::load_request& request);
 [[nodiscard]] statement statement_of(const detail::find_request& request);
 [[nodiscard]] statement statement_of(const detail::list_request& request);

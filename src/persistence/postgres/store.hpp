@@ -41,6 +41,7 @@ class store {
   void send(const detail::load_request& request) { open_.lookups.push_back(statement_of(request)); }
   void send(const detail::find_request& request) { open_.lookups.push_back(statement_of(request)); }
   void send(const detail::list_request& request) { open_.lookups.push_back(statement_of(request)); }
+  void send(const claims_request& request) { open_.lookups.push_back(statement_of(request)); }
   /// Runs the transaction, and commits it.
   void sent();
 

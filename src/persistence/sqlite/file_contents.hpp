@@ -7,6 +7,9 @@
 
 namespace casty::sqlite {
 
+/// Only reads, and reports a failure as `damage`.
+///
+/// @cost  The catalog, the inbox, and a few rows for each copy.
 [[nodiscard]] streams::journal_contents contents_of(database& file);
 
 }  // namespace casty::sqlite

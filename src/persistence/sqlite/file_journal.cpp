@@ -1,9 +1,12 @@
 #include "persistence/sqlite/file_journal.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <utility>
 
+#include "persistence/admission.hpp"
 #include "persistence/streams/change_rules.hpp"
+#include "persistence/streams/content_rules.hpp"
 
 namespace casty::sqlite {
 
@@ -25,6 +28,9 @@ class file_journal::opened_store final : public streams::stream_store {
     source_->writer().put(std::move(done), describe_store{type_, new_id, num_shards_});
   }
   void write(streams::store_write changes, reply_to<journal_status> done) override {
+    if (!has_entities_) {
+      note(changes);
+    }
     source_->writer().put(std::move(done), write_store{type_, std::move(changes)});
   }
   void read(std::uint32_t shard, std::uint64_t previous, std::size_t bytes_max,
@@ -53,6 +59,21 @@ class file_journal::opened_store final : public streams::stream_store {
   }
 
  private:
+  void note(const streams::store_write& written) {
+    streams::journal_contents::replicated_type type{
+        .name = type_,
+        .num_shards = num_shards_,
+        .has_peers = written.list && written.list->stores.size() > 1};
+    for (const streams::stream_change& change : written.changes) {
+      for (const streams::record_ptr& record : change.records) {
+        if (record != nullptr) {  // the store refuses such a write
+          has_entities_ = streams::add_replicated_entity(type, record->entity);
+        }
+      }
+    }
+    source_->note_store(type);
+  }
+
   template <class Request, class Reply>
   void query(std::uint32_t shard, Request request, reply_to<Reply> done) {
     source_->writer().put(std::move(done), copy_request<Request>{type_, shard, std::move(request)});
@@ -61,13 +82,59 @@ class file_journal::opened_store final : public streams::stream_store {
   std::shared_ptr<file_journal> source_;
   std::string type_;
   std::uint32_t num_shards_;
+  bool has_entities_ = false;
 };
 
 file_journal::file_journal(const std::string& path, const sqlite_options& options, const char* vfs,
                            const stream_limits& limits)
     : grouped_journal(options.group_max, path, options, vfs, limits),
       medium_(options.waits_for_disk ? streams::store_medium::file
-                                     : streams::store_medium::unsynced_file) {}
+                                     : streams::store_medium::unsynced_file),
+      contents_(writer().store().contents()) {
+  if (std::ranges::any_of(contents_.replicated,
+                          [](const auto& each) { return each.has_entities && !each.is_data; })) {
+    note_hidden_events();
+  }
+}
+
+void file_journal::persist(std::string_view entity, std::uint64_t previous,
+                           std::vector<stored_value> events, reply_to<journal_status> done) {
+  note_plain_entity(entity);
+  grouped_journal::persist(entity, previous, std::move(events), std::move(done));
+}
+
+void file_journal::persist_as(const journal_writer& admitted, std::string_view entity,
+                              std::uint64_t previous, std::vector<stored_value> events,
+                              reply_to<journal_status> done) {
+  note_plain_entity(entity);
+  grouped_journal::persist_as(admitted, entity, previous, std::move(events), std::move(done));
+}
+
+streams::journal_contents file_journal::contents() {
+  const std::lock_guard lock(mutex_);
+  return contents_;
+}
+
+void file_journal::note_plain_entity(std::string_view entity) {
+  if (!has_plain_events_ || entity.starts_with(detail::claims_prefix)) {
+    const std::lock_guard lock(mutex_);
+    streams::add_plain_entity(contents_, entity);
+    has_plain_events_ = contents_.has_plain_events;
+  }
+}
+
+void file_journal::note_store(const streams::journal_contents::replicated_type& type) {
+  const std::lock_guard lock(mutex_);
+  const auto known = std::ranges::find(contents_.replicated, type.name,
+                                       &streams::journal_contents::replicated_type::name);
+  if (known == contents_.replicated.end()) {
+    contents_.replicated.push_back(type);
+    return;
+  }
+  known->has_entities = known->has_entities || type.has_entities;
+  known->is_data = known->is_data || type.is_data;
+  known->has_peers = known->has_peers || type.has_peers;
+}
 
 std::shared_ptr<streams::stream_store> file_journal::open(std::string_view type,
                                                           std::uint32_t num_shards) {

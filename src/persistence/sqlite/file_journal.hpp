@@ -2,6 +2,7 @@
 /// `file_journal`: a journal in a SQLite file, with the stream stores of replicated types.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -9,6 +10,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "persistence/grouped_journal.hpp"
 #include "persistence/sqlite/store.hpp"
@@ -23,6 +25,13 @@ class file_journal final : public detail::grouped_journal<store>,
   file_journal(const std::string& path, const sqlite_options& options, const char* vfs,
                const stream_limits& limits);
 
+  void persist(std::string_view entity, std::uint64_t previous, std::vector<stored_value> events,
+               reply_to<journal_status> done) override;
+  void persist_as(const journal_writer& admitted, std::string_view entity, std::uint64_t previous,
+                  std::vector<stored_value> events, reply_to<journal_status> done) override;
+
+  /// Includes the writes that have begun since the file was opened.
+  [[nodiscard]] streams::journal_contents contents() override;
   [[nodiscard]] streams::store_medium medium() const noexcept override { return medium_; }
   [[nodiscard]] std::shared_ptr<streams::stream_store> open(std::string_view type,
                                                             std::uint32_t num_shards) override;
@@ -33,10 +42,14 @@ class file_journal final : public detail::grouped_journal<store>,
   class opened_store;
 
   [[nodiscard]] streams::stream_source* source_of_streams() noexcept override { return this; }
+  void note_plain_entity(std::string_view entity);
+  void note_store(const streams::journal_contents::replicated_type& type);
 
   streams::store_medium medium_;
   std::mutex mutex_;
   std::set<std::string, std::less<>> open_types_;
+  streams::journal_contents contents_;
+  std::atomic<bool> has_plain_events_ = false;  // saves the mutex
 };
 
 }  // namespace casty::sqlite

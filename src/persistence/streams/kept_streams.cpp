@@ -1,6 +1,7 @@
 #include "persistence/streams/kept_streams.hpp"
 
 #include "persistence/streams/change_rules.hpp"
+#include "persistence/streams/content_rules.hpp"
 
 namespace casty::streams {
 
@@ -8,6 +9,20 @@ const stream_copy& kept_streams::copy(std::uint32_t shard) const noexcept {
   static const stream_copy empty;
   const auto found = copies_.find(shard);
   return found == copies_.end() ? empty : found->second;
+}
+
+journal_contents::replicated_type kept_streams::contents() const {
+  journal_contents::replicated_type found{
+      .name = type_, .num_shards = num_shards_, .has_peers = list_.stores.size() > 1};
+  for (const auto& [shard, kept] : copies_) {
+    for (stream_page page; !page.is_last && !found.has_entities;) {
+      page = kept.read(page.end, 1);
+      for (const record_ptr& record : page.records) {
+        add_replicated_entity(found, record->entity);
+      }
+    }
+  }
+  return found;
 }
 
 journal_status kept_streams::check_num_shards(std::uint32_t num_shards) const {

@@ -34,6 +34,8 @@ class kept_streams {
   [[nodiscard]] const stream_copy& copy(std::uint32_t shard) const noexcept;
   [[nodiscard]] const history_table& histories() const noexcept { return histories_; }
 
+  [[nodiscard]] journal_contents::replicated_type contents() const;
+
   /// The first `describe` fixes the number of shards.
   [[nodiscard]] journal_status check_num_shards(std::uint32_t num_shards) const;
   [[nodiscard]] store_description describe(store_id new_id, std::uint32_t num_shards);

@@ -2,6 +2,7 @@
 /// `stream_store`: the copies that one node keeps of the streams of one replicated type.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -125,11 +126,17 @@ struct journal_contents {
   struct replicated_type {
     std::string name = {};
     std::uint32_t num_shards = 0;
-    bool has_entities = false;
+    bool has_entities = false;  // confirmed or not
+    bool is_data = false;       // they are shards of distributed data
+    bool has_peers = false;     // its list has other stores, which may have entities
   };
 
   std::vector<replicated_type> replicated = {};
   bool has_plain_events = false;  // other than those of casty itself
+  std::vector<std::string> claims = {};  // "SYSTEM/TYPE" of the types that ran without replicas
+  /// Some plain entities whose names begin differently, from the time when the file was opened.
+  std::vector<std::string> plain_samples = {};
+  std::string damage = {};  // if it is not empty, the other fields are incomplete
 };
 
 /// The part of a journal that keeps streams: see `journal_access::streams_of`.
@@ -138,6 +145,7 @@ struct journal_contents {
 class stream_source {
  public:
   [[nodiscard]] virtual store_medium medium() const noexcept = 0;
+  /// Does not wait for the disk. Empty for a journal in memory.
   [[nodiscard]] virtual journal_contents contents() { return {}; }
   /// Opens the store of a type, which keeps the journal alive. A file has one store for each type.
   /// A journal in memory returns a store that is not in use, or else a new one.
@@ -147,8 +155,19 @@ class stream_source {
   [[nodiscard]] virtual std::shared_ptr<stream_store> open(std::string_view type,
                                                            std::uint32_t num_shards) = 0;
 
+  /// Entities that name this journal have their events in streams, which its `read` omits.
+  void note_hidden_events() noexcept { hides_events_ = true; }
+  /// True for the first caller after `note_hidden_events`.
+  [[nodiscard]] bool take_warning() noexcept {
+    return hides_events_ && !has_warned_.exchange(true);
+  }
+
  protected:
   ~stream_source() = default;
+
+ private:
+  std::atomic<bool> hides_events_ = false;
+  std::atomic<bool> has_warned_ = false;
 };
 
 }  // namespace casty::streams

@@ -84,9 +84,12 @@ class gate {
     };
     const bool is_checked = settings_.checked && &**settings_.checked == &*store;
     const bool is_watched = settings_.may_move && number <= published_journals_max;
+    const bool is_accepted = settings_.accepted && &**settings_.accepted == &*store;
+    const journal_status refusal = is_accepted ? journal_status() : settings_.guard.check(store);
     const detail::actor_handle actor = detail::spawn_own_child(
         detail::ref_access::get(ctx_.self()).actor,
-        journal_keeper({settings_.type, settings_.services, weak, is_checked, is_watched, report}));
+        journal_keeper({settings_.type, settings_.services, weak, is_checked, is_watched, report,
+                        settings_.guard, refusal}));
     const known_keeper added{weak, number, detail::ref_access::make<keeper_messages>(actor)};
     return keepers_.emplace(&*store, added).first->second;
   }

@@ -9,6 +9,7 @@
 #include "casty/actor.hpp"
 #include "casty/persistence/journal.hpp"
 #include "cluster/services/node_services.hpp"
+#include "sharding/storage/start_guard.hpp"
 
 namespace casty::sharding {
 
@@ -17,6 +18,8 @@ struct gate_settings {
   const cluster::node_services* services;
   bool may_move;                   // false: each node has its own journal
   std::optional<journal> checked;  // see `keeper_settings::is_checked`
+  start_guard guard;
+  std::optional<journal> accepted;  // by the guard, at the spawn
 };
 
 [[nodiscard]] detail::actor_handle spawn_gate(actor_system& system, gate_settings settings);

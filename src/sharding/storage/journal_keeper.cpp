@@ -7,6 +7,7 @@
 
 #include "casty/persistence/detail/journal_client.hpp"
 #include "casty/sharding/detail/shard_token.hpp"
+#include "persistence/claim_lister.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/storage/journal_claims.hpp"
 
@@ -102,6 +103,9 @@ class keeper {
   task<admission> decide(const journal& store, const shard_token* token,
                          std::uint64_t refused_epoch) {
     using enum claim_step::action;
+    if (settings_.refusal.failed()) {
+      co_return admission{.status = settings_.refusal};
+    }
     for (duration pause = poll_interval_min;;) {
       const bool is_fresh = !is_loaded_;
       if (is_fresh) {
@@ -212,6 +216,8 @@ class keeper {
     is_loaded_ = !status.failed();
     if (is_loaded_) {
       claims_.push_back(appended);
+      auto looking = look_for_other_names(store);
+      co_await looking;
     } else if (status.failure == errc::unavailable) {
       auto waiting = wait_for_journal(status);
       co_await waiting;
@@ -219,6 +225,20 @@ class keeper {
       co_return status;
     }
     co_return journal_status();
+  }
+
+  // Only one node ever stores the first claim of a type.
+  task<void> look_for_other_names(const journal& store) {
+    auto* const lister = dynamic_cast<detail::claim_lister*>(&*store);
+    if (lister == nullptr || claims_.size() != 1) {
+      co_return;
+    }
+    auto listing = detail::ask_journal<entity_page>(
+        self_, [&](reply_to<entity_page> done) { lister->list_claims(std::move(done)); });
+    const result<entity_page> page = co_await listing;
+    if (page) {
+      settings_.guard.check_claims(page->entities);
+    }
   }
 
   [[nodiscard]] static journal_status silence(errc failure) {

@@ -11,6 +11,7 @@
 #include "casty/actor.hpp"
 #include "cluster/services/node_services.hpp"
 #include "persistence/admission.hpp"
+#include "sharding/storage/start_guard.hpp"
 
 namespace casty::sharding {
 
@@ -36,6 +37,8 @@ struct keeper_settings {
   bool is_checked;  // this node hosts the type only if the other hosts use the same journal
   bool is_watched;  // the keeper looks for later clusters regularly, not only after a refusal
   std::function<void(const keeper_report&)> report;  // called after each change
+  start_guard guard;
+  journal_status refusal;  // by the guard; the keeper then stores no claim
 };
 
 [[nodiscard]] behavior<keeper_messages> journal_keeper(keeper_settings settings);

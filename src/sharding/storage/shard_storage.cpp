@@ -8,6 +8,7 @@
 #include "persistence/streams/stream_store.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/storage/journal_gate.hpp"
+#include "sharding/storage/start_guard.hpp"
 
 namespace casty::sharding {
 
@@ -16,9 +17,11 @@ namespace {
 // The entities use their journals directly, after the cluster has claimed its epochs there.
 class shared_storage : public shard_storage {
  public:
-  shared_storage(const cluster::node_services& services, detail::shard_type_options type,
-                 std::optional<journal> store)
-      : services_(&services), type_(std::move(type)), store_(std::move(store)) {}
+  shared_storage(start_guard guard, detail::shard_type_options type, std::optional<journal> store)
+      : services_(guard.services),
+        guard_(std::move(guard)),
+        type_(std::move(type)),
+        store_(std::move(store)) {}
 
   void describe(storage_layout& layout) const override {
     const auto nodes = static_cast<std::uint32_t>(type_.pinned_to.size());
@@ -31,7 +34,7 @@ class shared_storage : public shard_storage {
   }
   void spawn(clustered_actor_system& node, const replication::shard_hooks& /*hooks*/) override {
     gate_ = spawn_gate(node, {type_.name, services_, type_.pinned_to.empty(),
-                              type_.checks_journal ? store_ : std::nullopt});
+                              type_.checks_journal ? store_ : std::nullopt, guard_, store_});
   }
   void connect() override {}
   void stop() const override {
@@ -79,6 +82,7 @@ class shared_storage : public shard_storage {
 
  private:
   const cluster::node_services* services_;
+  start_guard guard_;
   detail::shard_type_options type_;
   std::optional<journal> store_;
   detail::actor_handle gate_;
@@ -87,11 +91,17 @@ class shared_storage : public shard_storage {
 // The base serves entities that name a shared journal.
 class replicated_storage final : public shared_storage {
  public:
-  replicated_storage(clustered_actor_system& node, const detail::shard_type_options& type,
+  replicated_storage(clustered_actor_system& node, const start_guard& guard,
+                     const detail::shard_type_options& type,
                      const replication::chosen_options& options,
                      const std::optional<journal>& store)
-      : shared_storage(detail::cluster_services_of(node), type, std::nullopt),
-        streams_(node, type, options, store) {}
+      : shared_storage(guard, type, std::nullopt),
+        streams_(node, type, options, store),
+        is_data_(guard.is_data) {
+    if (store) {
+      note_replaced(*store);
+    }
+  }
 
   void describe(storage_layout& layout) const override {
     layout.kind = storage_kind::replicated;
@@ -112,6 +122,7 @@ class replicated_storage final : public shared_storage {
   void admit(detail::admission_request request) const override {
     try {
       if (streams_.replaces(request.journal)) {
+        note_replaced(request.journal);
         request.reply_to.tell({.epoch = request.token->epoch,
                                .journal_of_shard = detail::storage_of(*request.token).store()});
         return;
@@ -149,7 +160,15 @@ class replicated_storage final : public shared_storage {
   }
 
  private:
+  // No projection can use the events of distributed data.
+  void note_replaced(const journal& own) const noexcept {
+    if (!is_data_) {
+      detail::journal_access::streams_of(own)->note_hidden_events();
+    }
+  }
+
   replication::replicated_type streams_;
+  bool is_data_;
 };
 
 }  // namespace
@@ -157,15 +176,29 @@ class replicated_storage final : public shared_storage {
 std::unique_ptr<shard_storage> choose_storage(clustered_actor_system& node,
                                               detail::shard_type_options& type,
                                               const sharding_options& options) {
-  if (const std::optional<replication::chosen_options> chosen = replication::choose_options(
-          detail::services_of(node)->config, type, options.replication, options.journal)) {
-    type.is_replicated = true;
-    return std::make_unique<replicated_storage>(node, type, *chosen, options.journal);
-  }
+  const std::optional<replication::chosen_options> chosen = replication::choose_options(
+      detail::services_of(node)->config, type, options.replication, options.journal);
   const cluster::node_services& services = detail::cluster_services_of(node);
+  const start_guard guard{.log = node.log(),
+                          .services = &services,
+                          .system = std::string(node.name()),
+                          .type = type.name,
+                          .is_replicated = chosen.has_value(),
+                          .is_data = type.protocol.starts_with("distributed data "),
+                          .starts_empty = options.starts_empty,
+                          .name_prefix = options.name_prefix};
+  if (const journal_status status =
+          options.journal ? guard.check(*options.journal) : journal_status();
+      status.failed()) {
+    throw error(status.failure, status.detail);
+  }
+  if (chosen) {
+    type.is_replicated = true;
+    return std::make_unique<replicated_storage>(node, guard, type, *chosen, options.journal);
+  }
   type.checks_journal =
       options.journal && type.pinned_to.empty() && services.shards.can_host(type.role);
-  return std::make_unique<shared_storage>(services, type, options.journal);
+  return std::make_unique<shared_storage>(guard, type, options.journal);
 }
 
 }  // namespace casty::sharding

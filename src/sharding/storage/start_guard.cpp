@@ -1,0 +1,124 @@
+#include "sharding/storage/start_guard.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "persistence/admission.hpp"
+#include "persistence/streams/stream_store.hpp"
+
+namespace casty::sharding {
+
+namespace {
+
+// The data of one type in a file.
+struct stored_forms {
+  bool has_store = false;
+  bool has_replicated = false;
+  bool has_peers = false;
+  bool has_plain = false;
+};
+
+// Plain events do not name their type. A claim shows that the type has used the file, under any
+// name of the cluster. Without claims, as before release 0.3, only `name_prefix` does.
+stored_forms forms_in(const streams::journal_contents& contents, const start_guard& guard) {
+  stored_forms forms;
+  for (const auto& each : contents.replicated) {
+    if (each.name == guard.type) {
+      forms = {true, each.has_entities, each.has_peers};
+    }
+  }
+  const std::string prefix = guard.name_prefix.value_or("");
+  const auto is_own_claim = [&](const std::string& each) {
+    return each.ends_with('/' + guard.type);
+  };
+  const auto has_prefix = [&](const std::string& each) { return each.starts_with(prefix); };
+  forms.has_plain =
+      (contents.has_plain_events && std::ranges::any_of(contents.claims, is_own_claim)) ||
+      (!prefix.empty() && std::ranges::any_of(contents.plain_samples, has_prefix));
+  return forms;
+}
+
+std::string start_refusal(const start_guard& guard) {
+  return "'" + guard.type + "' would begin empty: " +
+         (guard.is_replicated ? "it has replicas, but its file has its events without replicas"
+                              : "it has no replicas, but its file was written with replicas") +
+         "; run casty cluster export with the former options, and casty cluster import with new, "
+         "empty files; see \"Choosing and changing the storage\" (docs/changing-storage.md); " +
+         (guard.services->transfers.awaits_import
+              ? "with awaits_import, this node needs an empty file, too"
+              : "to begin without these events, set starts_empty");
+}
+
+void add_other_claims(cluster::found_data& found, const std::vector<std::string>& claims,
+                      const start_guard& guard) {
+  const std::string own = guard.system + '/';
+  for (const std::string& each : claims) {
+    if (each != own + guard.type) {
+      found.types[each] = each.starts_with(own) ? each.substr(own.size()) : "";
+    }
+  }
+}
+
+void warn_of_other_names(const streams::journal_contents& contents, const stored_forms& forms,
+                         const start_guard& guard) {
+  const bool is_new =
+      guard.is_replicated
+          ? !forms.has_replicated
+          : std::ranges::count(contents.claims, guard.system + '/' + guard.type) == 0;
+  cluster::found_data found{.new_type = is_new ? guard.type : ""};
+  for (const auto& each : contents.replicated) {
+    if (each.has_entities && each.name != guard.type) {
+      found.types[each.name] = each.name;
+    }
+  }
+  if (is_new && contents.has_plain_events) {
+    add_other_claims(found, contents.claims, guard);
+  }
+  guard.services->shards.warn_if_unused(std::move(found));
+  if (guard.is_replicated && !guard.is_data && !forms.has_store && contents.claims.empty() &&
+      !contents.plain_samples.empty()) {
+    guard.log.warning(
+        "a new replicated type does not use the unreplicated events in its file; if they are its "
+        "own, move them to new files with casty cluster import; see docs/changing-storage.md",
+        {{"type", guard.type}, {"found", contents.plain_samples.front()}});
+  }
+}
+
+}  // namespace
+
+journal_status start_guard::check(const journal& store) const {
+  streams::stream_source* const source = detail::journal_access::streams_of(store);
+  if (source == nullptr || (starts_empty && !services->transfers.awaits_import)) {
+    return {};
+  }
+  const streams::journal_contents contents = source->contents();
+  if (!contents.damage.empty()) {
+    log.warning("a part of a file is unreadable, and may have earlier data of a type",
+                {{"type", type}, {"reason", contents.damage}});
+    return {};
+  }
+  const stored_forms forms = forms_in(contents, *this);
+  if (forms.has_plain && forms.has_replicated) {
+    log.warning(
+        "a file has events of a type both with and without replicas, and the type uses only one "
+        "form; see docs/changing-storage.md, or accept that with starts_empty",
+        {{"type", type}, {"uses_replicas", is_replicated}});
+  } else if (is_replicated && forms.has_plain) {
+    services->copies.refuse(type);
+    return {errc::bad_argument, start_refusal(*this)};
+  } else if (!is_replicated && !forms.has_plain && (forms.has_replicated || forms.has_peers)) {
+    return {errc::bad_argument, start_refusal(*this)};
+  }
+  warn_of_other_names(contents, forms, *this);
+  return {};
+}
+
+void start_guard::check_claims(const std::vector<std::string>& claims) const {
+  if (!starts_empty) {
+    cluster::found_data found{.new_type = type};
+    add_other_claims(found, claims, *this);
+    services->shards.warn_if_unused(std::move(found));
+  }
+}
+
+}  // namespace casty::sharding
