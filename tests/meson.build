@@ -363,6 +363,8 @@ unit_tests = {
     'persistence/sqlite/file_contents.cpp',
     'persistence/sqlite/file_journal.cpp',
     'persistence/sqlite/file_lock.cpp',
+    'persistence/sqlite/file_purge.cpp',
+    'persistence/sqlite/page_scrubber.cpp',
     'persistence/sqlite/stream_file.cpp',
     'persistence/sqlite/stream_rows.cpp',
     'persistence/sqlite/stream_tables.cpp',

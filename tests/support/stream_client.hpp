@@ -13,6 +13,7 @@
 #include "casty/runtime/ask.hpp"
 #include "casty/runtime/system.hpp"
 #include "persistence/admission.hpp"
+#include "persistence/commit_counter.hpp"
 #include "persistence/streams/stream_store.hpp"
 
 namespace support {
@@ -27,9 +28,14 @@ class stream_client {
   stream_client(casty::actor_system& system, const casty::journal& journal,
                 std::string_view type = "accounts", std::uint32_t num_shards = default_shards)
       : system_(&system),
-        store_(casty::detail::journal_access::streams_of(journal)->open(type, num_shards)) {}
+        store_(casty::detail::journal_access::streams_of(journal)->open(type, num_shards)),
+        shortens_records_(dynamic_cast<casty::detail::commit_counter*>(&*journal) != nullptr) {}
 
   [[nodiscard]] streams::stream_store& store() const noexcept { return *store_; }
+  /// SQLite files remove the deleted events from a record that has later ones.
+  [[nodiscard]] bool shortens_records() const noexcept { return shortens_records_; }
+  /// For a file of release 0.3.
+  void expect_whole_records() noexcept { shortens_records_ = false; }
 
   /// `call`: (reply_to<Reply>) -> void
   template <class Reply, class Call>
@@ -88,6 +94,7 @@ class stream_client {
 
   casty::actor_system* system_;
   std::shared_ptr<streams::stream_store> store_;
+  bool shortens_records_;
 };
 
 [[nodiscard]] inline streams::record_ptr share(streams::stream_record record) {

@@ -33,7 +33,9 @@ inline void check_read(const stream_client& client, std::uint32_t shard, const c
   streams::record_list expected;
   std::size_t bytes = 0;
   bool is_last = true;
-  for (const auto& record : copy_view(copy).records) {
+  copy_view view(copy);
+  for (const auto& whole : view.records) {
+    const auto record = client.shortens_records() ? view.without_deleted_events(*whole) : whole;
     if (record->index > previous && is_last) {
       bytes += streams::bytes_of(*record);
       is_last = expected.empty() || bytes <= bytes_max;

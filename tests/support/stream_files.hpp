@@ -2,6 +2,7 @@
 /// A SQLite journal with streams in a temporary folder, for tests.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -14,14 +15,16 @@
 
 namespace support {
 
-/// With these limits, a few records reach all tables.
+/// With these limits, a few records reach all tables. No purge moves them meanwhile.
 inline constexpr casty::sqlite::stream_limits tiny_limits{.inbox_weight = 12'000,
                                                           .stream_weight = 6'000,
                                                           .chunk_bytes = 200,
                                                           .places_per_run = 3,
                                                           .step_bytes = 4'000,
                                                           .cache_bytes = 8'000,
-                                                          .lag_weight = 5'000};
+                                                          .lag_weight = 5'000,
+                                                          .purge_delay = std::chrono::hours(1),
+                                                          .quiet_time = std::chrono::hours(1)};
 
 struct stream_files {
   /// Without syncs, which only cost time unless the power fails.

@@ -85,6 +85,15 @@ struct copy_view {
     });
   }
 
+  [[nodiscard]] streams::record_ptr without_deleted_events(streams::stream_record record) {
+    while (record.kind == streams::record_kind::events &&
+           record.number < entities[record.entity].deleted) {
+      record.values.erase(record.values.begin());
+      ++record.number;
+    }
+    return share(std::move(record));
+  }
+
   std::map<std::string, entity> entities;
   streams::record_list records;
   std::vector<casty::positioned_event> events;

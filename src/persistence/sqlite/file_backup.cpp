@@ -12,6 +12,7 @@ file_backup::file_backup(database& source, const std::string& path)
     : temporary_(path), copy_(std::make_unique<database>(temporary_.path(), nullptr)) {
   copy_->execute(
       "PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF");
+  scrubber_.attach(*copy_, source);
   backup_.reset(::sqlite3_backup_init(copy_->handle(), "main", source.handle(), "main"));
   if (backup_ == nullptr) {
     copy_->fail(::sqlite3_extended_errcode(copy_->handle()));
@@ -36,6 +37,7 @@ database& file_backup::open_copy() {
   copy_.reset();
   copy_ = std::make_unique<database>(temporary_.path(), nullptr);
   copy_->execute("PRAGMA locking_mode = EXCLUSIVE; PRAGMA synchronous = OFF");
+  scrubber_.attach(*copy_, *copy_);
   return *copy_;
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "persistence/sqlite/database.hpp"
+#include "persistence/sqlite/page_scrubber.hpp"
 #include "persistence/sqlite/unfinished_file.hpp"
 
 struct sqlite3_backup;
@@ -37,6 +38,7 @@ class file_backup {
   };
 
   unfinished_file temporary_;
+  page_scrubber scrubber_;
   std::unique_ptr<database> copy_;
   std::unique_ptr<sqlite3_backup, finisher> backup_;
 };

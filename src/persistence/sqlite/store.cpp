@@ -118,6 +118,7 @@ store::store(const std::string& path, const sqlite_options& options, const char*
     : file_(path, vfs),
       streams_(file_, limits),
       check_(file_),
+      purge_(file_, streams_, limits),
       checkpoint_at_(log_pages_max),
       waits_for_disk_(options.waits_for_disk) {
   prepare_file(options, limits);
@@ -144,6 +145,14 @@ void store::prepare_file(const sqlite_options& options, const stream_limits& lim
                   true);
   }
   streams_.check_log();
+  scrubber_.attach(file_, file_);
+  if (is_empty) {
+    file_.execute("PRAGMA auto_vacuum = INCREMENTAL");
+  } else {
+    purge_.start_within(limits.quiet_time);  // the last process may have ended before its purge
+  }
+  // So many changed pages stay in memory until the commit. A query on a full disk depends on that.
+  file_.execute("PRAGMA cache_spill = 4000");
   if (const std::string mode = file_.text("PRAGMA journal_mode = WAL"); mode != "wal") {
     throw failure(
         errc::unavailable,
@@ -175,6 +184,11 @@ void store::begin_step() noexcept {
   }
 }
 
+void store::prepare_write() {
+  has_writes_ = true;
+  streams_.prepare_log();
+}
+
 void store::begin() {
   begin_step();
   sql_->begin.bind().step();
@@ -182,38 +196,63 @@ void store::begin() {
 
 // Events are acknowledged after this check, so the next process will find them.
 void store::commit() {
-  streams_.before_commit();
-  sql_->commit.bind().step();
+  try {
+    streams_.before_commit();
+    sql_->commit.bind().step();
+  } catch (const failure& failed) {
+    if (has_writes_ || failed.code() != errc::full) {
+      throw;
+    }
+    roll_back();  // queries have only moved streams, so their replies stay true
+  }
   if (std::exchange(has_list_, false) && !waits_for_disk_) {
     file_.sync_log();
   }
   file_.check_files();
   streams_.after_commit();
+  if (std::exchange(has_writes_, false)) {
+    purge_.note_write(streams_.take_deletions() || has_deleted_);
+    has_deleted_ = false;
+  }
 }
 
+// A backup continues only while no deleted data is due. The file shrinks when nothing else is due.
 void store::work_in_background() {
   begin_step();
   if (streams_.has_backups()) {
-    return streams_.continue_backup();
-  }
-  if (check_.is_due()) {
+    if (!purge_.is_due() && !streams_.has_erased_rows()) {
+      return streams_.continue_backup(!purge_.has_failed());
+    }
+  } else if (check_.is_due()) {
     if (const std::optional<error> damage = check_.step()) {
       streams_.set_damaged(*damage);
     }
     return;
   }
   try {
-    begin();
-    streams_.delete_erased_rows();
-    commit();
+    remove_deleted_data();
   } catch (const failure& failed) {
     roll_back();
     if (failed.is_final()) {
       throw;
     }
+    purge_.fail(failed.code());
     return;
   }
   after_commit();
+}
+
+void store::remove_deleted_data() {
+  if (purge_.is_due()) {
+    purge_.step();
+  } else if (streams_.has_erased_rows()) {
+    has_writes_ = true;
+    begin();
+    streams_.delete_erased_rows();
+    commit();
+  } else {
+    purge_.shrink();
+  }
 }
 
 // After a failed checkpoint, everything stays in the log, where it is equally safe. The next
@@ -236,6 +275,7 @@ void store::after_commit() {
 }
 
 bool store::roll_back() noexcept {
+  has_writes_ = has_deleted_ = false;
   streams_.roll_back();
   entities_.clear();
   ids_.clear();
@@ -364,6 +404,7 @@ journal_status store::run(const detail::save_request& request) {
             byte_view(snapshot.state.bytes))
       .step();
   sql_->old_snapshots.bind(id, std::int64_t{keep}).step();
+  has_deleted_ = true;  // the new snapshot may also replace one with the same number
   return {};
 }
 
@@ -385,11 +426,20 @@ journal_status store::run(const detail::delete_request& request) {
   if (request.may_skip) {
     known_entity& skipping = find_or_make(request.entity);
     skipping.last = std::max(skipping.last, request.sequence);
+  } else if (const known_entity* plain = find(request.entity);
+             plain == nullptr || plain->last == 0) {
+    if (const std::optional<std::string> type = streams_.type_of(request.entity)) {
+      return {errc::bad_argument,
+              "delete_to cannot delete the events of '" + request.entity +
+                  "', because they belong to the replicated type '" + *type +
+                  "'; let the entity delete them, with snapshots.deletes_events"};
+    }
   }
   if (const known_entity* entity = find(request.entity)) {
     // After the events are deleted, no other table contains this number.
     sql_->keep_last.bind(static_cast<std::int64_t>(entity->last), entity->id).step();
     sql_->old_events.bind(entity->id, stored_bound(request.sequence)).step();
+    has_deleted_ = has_deleted_ || file_.changed_rows() != 0;
   }
   return {};
 }
@@ -429,6 +479,7 @@ void store::reply(const back_up_store& request, journal_status status,
   if (status.failed()) {
     return done.tell(std::move(status));
   }
+  purge_.start_within({});
   streams_.queue_backup(request, std::move(done));
 }
 

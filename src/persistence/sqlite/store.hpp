@@ -16,6 +16,8 @@
 #include "persistence/sqlite/database.hpp"
 #include "persistence/sqlite/file_check.hpp"
 #include "persistence/sqlite/file_contents.hpp"
+#include "persistence/sqlite/file_purge.hpp"
+#include "persistence/sqlite/page_scrubber.hpp"
 #include "persistence/sqlite/stream_file.hpp"
 
 namespace casty::sqlite {
@@ -47,10 +49,24 @@ class store {
     return streams_.run(request);
   }
   [[nodiscard]] event_page run(const copy_request<detail::load_request>& request);
-  void prepare(const write_store& request) noexcept {
+
+  // Each request counts as a write, unless it is listed here as a query.
+  void prepare(const auto& /*request*/) { prepare_write(); }
+  template <class Request>
+  static void prepare(const copy_request<Request>& /*request*/) noexcept {}
+  static void prepare(const detail::load_request& /*request*/) noexcept {}
+  static void prepare(const detail::find_request& /*request*/) noexcept {}
+  static void prepare(const detail::list_request& /*request*/) noexcept {}
+  static void prepare(const detail::read_request& /*request*/) noexcept {}
+  static void prepare(const back_up_store& /*request*/) noexcept {}
+  void prepare(const write_store& request) {
+    prepare_write();
     has_list_ = has_list_ || request.write.list.has_value();
   }
-  void prepare(const describe_store& /*request*/) { streams_.create_tables(); }
+  void prepare(const describe_store& /*request*/) {
+    has_writes_ = true;
+    streams_.create_tables();
+  }
   void reply(const back_up_store& request, journal_status status, reply_to<journal_status> done);
   /// When the file was opened.
   /// @thread  Any.
@@ -60,13 +76,16 @@ class store {
     return streams_.num_shards_of(type);
   }
 
-  /// Backups, the deletion of erased streams, and the check. Only backups delay the end.
+  /// Backups, purges, the deletion of erased streams, and the check. Only backups delay the end.
   [[nodiscard]] bool has_background_work(bool is_ending) const noexcept {
     return streams_.has_backups() ||
-           (!is_ending && (streams_.has_erased_rows() || check_.is_due()));
+           (!is_ending && (streams_.has_erased_rows() || check_.is_due() || purge_.is_due() ||
+                           purge_.is_shrink_due()));
   }
   [[nodiscard]] std::optional<file_check::clock::time_point> background_deadline() const noexcept {
-    return check_.deadline();
+    const auto check_at = check_.deadline();
+    const auto purge_at = purge_.deadline();
+    return check_at && (!purge_at || check_at < purge_at) ? check_at : purge_at;
   }
   void work_in_background();
   void give_up_background_work(const journal_status& status) { streams_.fail_backups(status); }
@@ -95,6 +114,8 @@ class store {
 
   void prepare_file(const sqlite_options& options, const stream_limits& limits);
   void begin_step() noexcept;
+  void prepare_write();
+  void remove_deleted_data();
   void make_tables();
   [[nodiscard]] known_entity* find(std::string_view name);
   [[nodiscard]] known_entity& find_or_make(std::string_view name);
@@ -110,14 +131,18 @@ class store {
     }
   };
 
+  page_scrubber scrubber_;  // outlives the connection, which writes when it closes
   database file_;
   stream_file streams_;
   file_check check_;
+  file_purge purge_;
   streams::journal_contents contents_;
   detail::thread_progress* progress_ = nullptr;
   int checkpoint_at_;  // pages in the log
   bool waits_for_disk_;
   bool has_list_ = false;  // the transaction writes a store list
+  bool has_writes_ = false;   // the transaction has other operations than queries
+  bool has_deleted_ = false;  // the transaction may delete plain events or snapshots
   struct statements;
   struct statements_deleter {
     void operator()(statements* statement) const noexcept;

@@ -106,6 +106,26 @@ void stream_chunks::remove(std::int64_t stream, std::vector<std::uint64_t>& inde
   indexes.clear();
 }
 
+// The index of a record belongs to its last event, so the other events keep their positions.
+void stream_chunks::remove_events(std::int64_t stream, std::uint64_t index,
+                                  std::uint64_t sequence) {
+  record_chunk chunk = chunk_at(stream, index);
+  streams::stream_record record = *decode(entry_at(chunk, index));
+  if (sequence <= record.number) {
+    return;
+  }
+  const std::uint64_t count = sequence - std::exchange(record.number, sequence);
+  if (count >= record.values.size()) {
+    throw_damaged(stream_table::chunks, "an outdated row");
+  }
+  record.values.erase(record.values.begin(),
+                      record.values.begin() + static_cast<std::ptrdiff_t>(count));
+  wire::byte_buffer encoded;
+  encoder_.append(encoded, record);
+  std::ranges::find(chunk.entries, index, &record_chunk::entry::index)->bytes = encoded.view();
+  write(stream, chunk.previous, chunk.last, chunk.entries);
+}
+
 // Merging keeps the number of rows proportional to the records that compaction has left.
 void stream_chunks::write_merged(std::int64_t stream, record_chunk& chunk) {
   const auto spare_bytes = [&] {

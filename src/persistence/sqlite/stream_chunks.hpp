@@ -32,6 +32,8 @@ class stream_chunks {
   void truncate(std::int64_t stream, std::uint64_t end);
   /// Removes records, and clears `indexes`.
   void remove(std::int64_t stream, std::vector<std::uint64_t>& indexes);
+  /// Removes the events up to `sequence` from a record, which has a later event.
+  void remove_events(std::int64_t stream, std::uint64_t index, std::uint64_t sequence);
   /// Deletes rows of an erased stream with about so many bytes. False if it had none.
   bool delete_some(std::int64_t stream, std::size_t bytes);
 

@@ -114,10 +114,15 @@ void stream_entities::add_deletion(named_row& entity, const record_head& deletio
   if (earlier.index != 0) {
     replaced_.push_back(earlier.index);
   }
+  std::uint64_t last_removed = 0;
   scan_places(entity, earlier.sequence, [&](const record_place& place) {
     if (place.sequence > deletion.number) {
+      if (last_removed != deletion.number) {
+        chunks_.remove_events(entity.stream, place.index, deletion.number);
+      }
       return false;
     }
+    last_removed = place.sequence;
     replaced_.push_back(place.index);
     if (replaced_.size() >= replaced_records_max) {
       chunks_.remove(entity.stream, replaced_);

@@ -36,6 +36,22 @@ void replace_store_ids(database& copy, const back_up_store& request) {
   copy.execute("COMMIT");
 }
 
+void purge_backup(database& copy, const stream_limits& limits) {
+  if (!stream_catalog::exists_in(copy)) {
+    return;
+  }
+  copy.execute("BEGIN");
+  stream_tables tables(copy, limits);
+  for (const std::int64_t stream : tables.streams_of_copies()) {
+    tables.purge(stream);
+  }
+  while (tables.has_erased_streams()) {
+    tables.delete_erased_rows();
+  }
+  tables.finish_transaction();
+  copy.execute("COMMIT");
+}
+
 }  // namespace
 
 stream_file::stream_file(database& file, const stream_limits& limits)
@@ -82,14 +98,24 @@ void stream_file::open() {
 }
 
 // See `is_write_ahead_log_damaged` for the empty log.
+void stream_file::prepare_log() {
+  if (has_tables_ && !is_log_checkable_) {
+    file_.empty_log();
+    is_log_checkable_ = true;
+  }
+}
+
 void stream_file::create_tables() {
   if (!has_tables_) {
     stream_catalog::create_in(file_);
     has_tables_ = true;
   }
-  if (!is_log_checkable_) {
-    file_.empty_log();
-    is_log_checkable_ = true;
+  try {
+    prepare_log();
+  } catch (const failure& failed) {
+    if (failed.code() != errc::full) {  // queries need no space
+      throw;
+    }
   }
 }
 
@@ -209,8 +235,27 @@ journal_status stream_file::run(const back_up_store& request) {
   });
 }
 
+std::optional<std::string> stream_file::type_of(std::string_view entity) {
+  return naming_file([&]() -> std::optional<std::string> {
+    if (tables() == nullptr) {
+      return std::nullopt;
+    }
+    for (const auto& [type, opened] : tables_->stores()) {
+      for (const auto& [shard, copy] : opened.copies) {
+        if (tables_->has_entity(*copy, entity)) {
+          return type;
+        }
+      }
+    }
+    return std::nullopt;
+  });
+}
+
 void stream_file::before_commit() {
   if (tables_ != nullptr) {
+    if (!is_log_checkable_ && tables_->has_changes()) {
+      throw failure(errc::full, file_.path() + ": database or disk is full", false);
+    }
     naming_file([this] { tables_->finish_transaction(); });
   }
 }
@@ -238,7 +283,7 @@ void stream_file::queue_backup(const back_up_store& request, reply_to<journal_st
   backups_.push_back({request, std::move(done)});
 }
 
-void stream_file::continue_backup() {
+void stream_file::continue_backup(bool is_purged) {
   journal_status status;
   try {
     if (backup_ == nullptr) {
@@ -247,7 +292,11 @@ void stream_file::continue_backup() {
     if (!backup_->step(limits_.step_bytes)) {
       return;
     }
-    replace_store_ids(backup_->open_copy(), backups_.front().request);
+    database& copy = backup_->open_copy();
+    if (!is_purged || tables_ == nullptr) {  // without the tables, erased rows are not deleted
+      purge_backup(copy, limits_);
+    }
+    replace_store_ids(copy, backups_.front().request);
     backup_->publish();
   } catch (const error& failed) {
     status = {failed.code(), failed.what()};
@@ -273,6 +322,22 @@ bool stream_file::has_erased_rows() const noexcept {
 void stream_file::delete_erased_rows() {
   is_deleting_ = true;
   tables_->delete_erased_rows();
+}
+
+std::vector<std::int64_t> stream_file::begin_purge() {
+  prepare_log();
+  deletes_erased_rows_ = true;
+  return naming_file([this] {
+    return tables() == nullptr ? std::vector<std::int64_t>() : tables_->streams_of_copies();
+  });
+}
+
+void stream_file::purge(std::int64_t stream) {
+  naming_file([&] { tables()->purge(stream); });
+}
+
+bool stream_file::take_deletions() noexcept {
+  return tables_ != nullptr && tables_->take_deletions();
 }
 
 }  // namespace casty::sqlite

@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "persistence/sqlite/database.hpp"
 #include "persistence/sqlite/stream_limits.hpp"
@@ -70,6 +71,9 @@ class stream_file {
   /// All later operations fail with this error.
   void set_damaged(const error& damage) { damage_ = damage; }
 
+  /// Call it before each transaction with writes. It fails while a full disk keeps the log of an
+  /// earlier process.
+  void prepare_log();
   void create_tables();
   [[nodiscard]] streams::store_description run(const describe_store& request);
   [[nodiscard]] journal_status run(const write_store& request);
@@ -80,6 +84,9 @@ class stream_file {
   [[nodiscard]] event_stream_page run(const copy_request<detail::read_request>& request);
   [[nodiscard]] journal_status run(const back_up_store& request);
 
+  /// The replicated type that has or had events of this entity in the file.
+  [[nodiscard]] std::optional<std::string> type_of(std::string_view entity);
+
   void before_commit();
   void after_commit();
   /// After a change, the next operation restores the memory from the file.
@@ -89,12 +96,21 @@ class stream_file {
   void queue_backup(const back_up_store& request, reply_to<journal_status> done);
   [[nodiscard]] bool has_backups() const noexcept { return !backups_.empty(); }
   /// Call it between transactions.
-  void continue_backup();
+  ///
+  /// @param is_purged  False if the purge of the file has failed. Then the copy is purged instead.
+  void continue_backup(bool is_purged);
   void fail_backups(const journal_status& status);
 
   [[nodiscard]] bool has_erased_rows() const noexcept;
-  /// Call it in a transaction of its own. After a failure, the rows wait for the next `describe`.
+  /// Call it in a transaction of its own. After a failure, the rows wait for the next `describe` or
+  /// purge.
   void delete_erased_rows();
+
+  /// Returns the streams for `purge`. Call it between transactions.
+  [[nodiscard]] std::vector<std::int64_t> begin_purge();
+  // As in `stream_tables`.
+  void purge(std::int64_t stream);
+  [[nodiscard]] bool take_deletions() noexcept;
 
  private:
   struct queued_backup {

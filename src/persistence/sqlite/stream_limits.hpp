@@ -32,6 +32,14 @@ struct stream_limits {
   std::size_t lag_weight_per_entity = 32 * weight_min;
   /// or at this weight for their stream.
   std::size_t lag_weight = 2048 * weight_min;
+  /// A purge begins this time after a deletion, or after a purge that has failed.
+  std::chrono::milliseconds purge_delay = std::chrono::seconds(20);
+  /// A file without writes for this time is quiet, and its deletions do not wait any longer.
+  std::chrono::milliseconds quiet_time = std::chrono::seconds(2);
+  /// A step that purges or shrinks the file takes no further work after this time.
+  std::chrono::milliseconds step_time = std::chrono::milliseconds(10);
+  /// A file of an earlier release shrinks only in one step, and so only with this content or less.
+  std::int64_t rebuilt_bytes_max = std::int64_t{16} << 20U;
 };
 
 }  // namespace casty::sqlite

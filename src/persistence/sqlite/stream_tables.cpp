@@ -18,6 +18,10 @@ void append_in_memory(open_copy& copy, const streams::stream_change& change) {
     for (const streams::record_ptr& record : change.records) {
       copy.inbox.push_back(record);
       copy.inbox_weight += inbox_weight(*record);
+      if (record->kind == streams::record_kind::snapshot ||
+          record->kind == streams::record_kind::deletion) {
+        copy.deletions_end = record->index;
+      }
     }
   }
 }
@@ -111,6 +115,7 @@ open_copy& stream_tables::add_copy(open_store& store, std::int64_t stream, copy_
   copy.chunks_end = copy.written_end = row.state.end;
   if (row.indexed < row.state.end) {
     copy.lag.add_unknown();
+    copy.deletions_end = row.state.end;
   }
   copy.stored = std::move(row);
   store.copies[copy.stored.shard] = &copy;
@@ -234,7 +239,11 @@ void stream_tables::change_records(open_copy& copy, const streams::stream_change
   if (change.kind == streams::change_kind::append) {
     add_types(change);
   }
+  const std::uint64_t visible = streams::visible_end(copy.stored.state);
   append_in_memory(copy, change);
+  if (visible < std::min(copy.deletions_end, streams::visible_end(copy.stored.state))) {
+    has_deletions_ = true;
+  }
   if (!std::exchange(copy.is_changed, true)) {
     changed_.push_back(copy.stream);
   }
@@ -254,6 +263,7 @@ void stream_tables::add_types(const streams::stream_change& change) {
 // The inbox has only appends, so the copy leaves it.
 void stream_tables::truncate(open_copy& copy, const streams::stream_change& change) {
   streams::apply_to_state(copy.stored.state, change);
+  has_deletions_ = true;
   copy.inbox.resize(records_up_to(copy.inbox, change.end));
   if (change.end < copy.chunks_end) {
     chunks_.truncate(copy.stream, change.end);
@@ -296,6 +306,36 @@ stream_entities& stream_tables::entities_of(open_copy& copy, std::string_view en
       std::ranges::any_of(std::span(copy.inbox).first(visible), is_of_entity) ||
       (copy.stored.indexed < visible_chunks_end(copy) && copy.lag.may_have(entity));
   return is_missing ? entities_of(copy) : entities_;
+}
+
+bool stream_tables::has_entity(open_copy& copy, std::string_view entity) {
+  const auto has_events = [entity](const streams::record_ptr& record) {
+    return record->kind == streams::record_kind::events && record->entity == entity;
+  };
+  return std::ranges::any_of(copy.inbox, has_events) ||
+         entities_of(copy, entity).load(copy.stream, entity, UINT64_MAX, 0).last != 0;
+}
+
+std::vector<std::int64_t> stream_tables::streams_of_copies() const {
+  std::vector<std::int64_t> found;
+  found.reserve(copies_.size());
+  for (const auto& [stream, copy] : copies_) {
+    found.push_back(stream);
+  }
+  return found;
+}
+
+void stream_tables::purge(std::int64_t stream) {
+  const auto found = copies_.find(stream);
+  if (found == copies_.end()) {
+    return;
+  }
+  open_copy& copy = found->second;
+  if (copy.stored.indexed < std::min(copy.deletions_end, streams::visible_end(copy.stored.state))) {
+    move(copy, indexing::now);
+  } else if (copy.oldest_row != 0) {
+    move(copy, indexing::when_due);
+  }
 }
 
 void stream_tables::move(open_copy& copy, indexing mode) {
@@ -437,6 +477,7 @@ void stream_tables::write_inbox_row() {
 
 void stream_tables::delete_erased_rows() {
   has_changes_ = true;
+  has_deletions_ = true;
   // The limit lets many small streams share a commit.
   constexpr unsigned streams_max = 64;
   for (unsigned count = 0; count < streams_max && !erased_.empty(); ++count) {

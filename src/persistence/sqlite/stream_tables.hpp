@@ -33,7 +33,8 @@ class stream_tables {
     std::int64_t stream = 0;
     copy_row stored = {};  // but its `state` includes the inbox
     std::uint64_t chunks_end = 0;
-    index_lag lag = {};  // covers the chunks behind `stored.indexed`
+    index_lag lag = {};               // covers the chunks behind `stored.indexed`
+    std::uint64_t deletions_end = 0;  // no later record is a deletion or a snapshot
 
     streams::record_list inbox = {};  // the records behind `chunks_end`
     std::size_t inbox_weight = 0;
@@ -78,6 +79,16 @@ class stream_tables {
   [[nodiscard]] stream_entities& entities_of(open_copy& copy);
   /// Has all visible records of this entity.
   [[nodiscard]] stream_entities& entities_of(open_copy& copy, std::string_view entity);
+
+  /// True if the copy has or had events of this entity.
+  [[nodiscard]] bool has_entity(open_copy& copy, std::string_view entity);
+
+  /// True if records may have been deleted since the last call.
+  [[nodiscard]] bool take_deletions() noexcept { return std::exchange(has_deletions_, false); }
+  [[nodiscard]] std::vector<std::int64_t> streams_of_copies() const;
+  /// Applies the visible deletions of a stream, and moves it out of the inbox. Its rows in the
+  /// inbox stay until their other streams have moved, too.
+  void purge(std::int64_t stream);
 
   [[nodiscard]] bool has_erased_streams() const noexcept { return !erased_.empty(); }
   /// Deletes some of their rows. An erasure leaves them, because there may be gigabytes.
@@ -133,6 +144,7 @@ class stream_tables {
   std::vector<std::int64_t> changed_;  // streams; also those that have moved since
   std::size_t late_weight_ = 0;  // of the records that this transaction has indexed from chunks
   bool has_changes_ = false;
+  bool has_deletions_ = false;
 };
 
 }  // namespace casty::sqlite

@@ -12,6 +12,7 @@
 #include "persistence/sqlite/stream_rows.hpp"
 #include "support/stream_conformance.hpp"
 #include "support/stream_files.hpp"
+#include "testkit/blocking_journal.hpp"
 
 namespace {
 
@@ -123,13 +124,57 @@ TEST_CASE("persistence/sqlite/stream_file: a store continues without a write tha
       run = write_until_failure(client, random);
 
       REQUIRE(run.failure == errc::full);
-      check_description(client, run.acknowledged);
+      check_whole_store(client, run.acknowledged);
     }
     disk.repair();
     // On this disk, SQLite pads a commit to the end of a sector. If only that fails, the commit is
     // complete in the log.
     check_outcome({system, disk.open()}, run);
   }
+}
+
+TEST_CASE("persistence/sqlite/stream_file: a file with a log opens on a full disk, for reading") {
+  casty::actor_system system({.workers = 1});
+  faulty_disk disk(1);
+  const std::vector events = {casty::stored_value::of(1)};
+  random_changes random(1);
+  store_model model;
+  {
+    casty::testkit::blocking_journal plain(disk.open());
+    REQUIRE(!plain.persist("plain", 0, events).failed());
+    model = write_until_failure({system, plain.inner()}, random).acknowledged;
+    disk.fill_up_at(1);  // the log stays, as after a kill
+  }
+
+  casty::testkit::blocking_journal plain(disk.open());
+  const stream_client client(system, plain.inner());
+
+  check_whole_store(client, model);
+  CHECK(plain.load("plain", 0).events.size() == 1);
+  const streams::store_write write = random.write(model);
+  CHECK(client.begin_write(write).get().failure == errc::full);
+  CHECK(plain.persist("plain", 1, events).failure == errc::full);
+  CHECK(stream_client(system, plain.inner(), "orders").describe().status.failure == errc::full);
+  disk.repair();  // the open journal has nothing in the cache of the disk
+  CHECK(!plain.persist("plain", 1, events).failed());
+  CHECK(!client.begin_write(write).get().failed());
+  check_whole_store(client, model);
+}
+
+TEST_CASE_FIXTURE(stream_files,
+                  "persistence/sqlite/stream_file: delete_to refuses a replicated entity") {
+  casty::testkit::blocking_journal plain(journal());
+  const stream_client client(system, plain.inner());
+  REQUIRE(client.describe().id == 7);
+  SUBCASE("in the inbox") { REQUIRE(!client.write(events_in_turn(2, 0, 10)).failed()); }
+  SUBCASE("in chunks") { REQUIRE(!client.write(events_in_turn(2, 0, 400)).failed()); }
+
+  const casty::journal_status status = plain.delete_to("7", 1);
+
+  CHECK(status.failure == errc::bad_argument);
+  CHECK(status.detail.find("the replicated type 'accounts'") != std::string::npos);
+  CHECK(client.load(2, "7").first == 1);
+  CHECK(!plain.delete_to("unknown", 1).failed());
 }
 
 TEST_CASE_FIXTURE(stream_files, "persistence/sqlite/stream_file: a failed move keeps the inbox") {

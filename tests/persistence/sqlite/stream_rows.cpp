@@ -19,6 +19,8 @@ namespace {
 using namespace support;
 
 constexpr const char* golden_streams = "persistence/golden/streams_format_1.sql";
+// The same writes. The record that is partly deleted has lost its first event.
+constexpr const char* golden_shortened = "persistence/golden/streams_format_1_shortened.sql";
 
 // Each is a commit. With `tiny_limits`, the first one bypasses the inbox.
 std::vector<streams::store_write> golden_writes() {
@@ -68,7 +70,7 @@ TEST_CASE_FIXTURE(stream_files, "persistence/sqlite/stream_rows: new rows match 
     }
   }
 
-  check_golden(golden_streams, stream_tables_as_sql(path));
+  check_golden(golden_shortened, stream_tables_as_sql(path));
 }
 
 TEST_CASE_FIXTURE(stream_files, "persistence/sqlite/stream_rows: the golden file is read") {
@@ -83,7 +85,9 @@ TEST_CASE_FIXTURE(stream_files, "persistence/sqlite/stream_rows: the golden file
 
   execute(folder::text_of(source_path(std::string("tests/") + golden_streams)));
 
-  check_whole_store(open(), model);
+  stream_client client = open();
+  client.expect_whole_records();
+  check_whole_store(client, model);
 }
 
 TEST_CASE_FIXTURE(stream_files,
