@@ -196,7 +196,7 @@ class event_journal {
                          reply_to<journal_status> done) = 0;
   /// Returns entities that have or had events, with names above `previous`. A cluster keeps its
   /// claims as events of entities that begin with `casty.claims/`; casty's own journals omit them
-  /// here and in `read`.
+  /// here and in `read`. Exports and imports add entities that begin with `casty.status/`.
   virtual void entities(std::string_view previous, std::size_t count_max,
                         reply_to<entity_page> done) = 0;
   /// Returns events of all entities with positions above `previous`, in the order in which they

@@ -48,10 +48,7 @@ class data_object {
   /// For an import. Equal shards give an equal result.
   ///
   /// @throws  `casty::error` with corrupt or unknown_type.
-  [[nodiscard]] virtual converted_data convert(
-      const std::vector<archived_shard>& /*shards*/) const {
-    throw error(errc::bad_argument, "distributed data cannot be imported");
-  }
+  [[nodiscard]] virtual converted_data convert(const std::vector<archived_shard>& shards) const = 0;
   virtual void begin_phase(data_phase next) = 0;
   [[nodiscard]] virtual bool has_ended_phase() const = 0;
 };
