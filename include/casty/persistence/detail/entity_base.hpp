@@ -24,6 +24,7 @@ struct snapshot_policy;
 namespace detail {
 
 class command_batch;
+class storage_host;
 
 /// An entity sends this message to itself, to write its batch of commands.
 struct end_of_batch {};
@@ -163,6 +164,8 @@ class entity_base {
   [[nodiscard]] bool has_admitted_epoch() const noexcept;
   [[nodiscard]] task<void> become_writer(unsigned& own_outages);
   [[nodiscard]] task<void> wait_for_open_shard(unsigned& own_outages);
+  /// Of either token; null if the actor has none.
+  [[nodiscard]] const storage_host* shard_storage() const noexcept;
   [[nodiscard]] bool is_frozen() const noexcept;
   void persist_later(std::vector<stored_value>& records, reply_to<journal_status> done) const;
   void refuse_if_closed(result<journal_status>& reply) const;
@@ -178,6 +181,9 @@ class entity_base {
   cell* self_;
   std::shared_ptr<const fencing_token> token_;        // null: not an entity of a shard
   const casty::journal* journal_of_shard_ = nullptr;  // see `admission`
+  // Of an ancestor whose journal this actor shares. It does not fence, but has the limits of
+  // exports.
+  std::shared_ptr<const fencing_token> ancestor_token_;
   request_records requests_;
   std::unique_ptr<command_batch> batch_;  // null: each command has its own write
   std::uint64_t admitted_epoch_ = 0;
