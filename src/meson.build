@@ -228,6 +228,7 @@ if libcrypto.found() and libssl.found()
     'archive/import_routes.cpp',
     'archive/import_writer.cpp',
     'archive/importer.cpp',
+    'archive/listing.cpp',
     'archive/part_client.cpp',
     'archive/source_copier.cpp',
     'archive/transfers.cpp',

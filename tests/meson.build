@@ -271,6 +271,7 @@ unit_tests = {
     'sharding/storage/journal_keeper.cpp',
     'sharding/storage/start_guard.cpp',
     'sharding/shard_entities.cpp',
+    'archive/listing.cpp',
   ],
   'archive': [
     'archive/exporter.cpp',

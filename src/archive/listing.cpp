@@ -1,0 +1,167 @@
+// The actor that reads one page of the ids of a type: part by part, in the order of their bytes.
+#include <charconv>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "archive/part_client.hpp"
+#include "cluster/services/entity_listing.hpp"
+#include "core/error_detail.hpp"
+#include "runtime/services/system_services.hpp"
+#include "runtime/system/own_actors.hpp"
+
+namespace casty {
+
+namespace archive {
+namespace {
+
+constexpr std::size_t page_ids_max = 1000;
+constexpr duration listing_timeout = duration::seconds(15);  // for each call; covers a failover
+
+struct list_ids {
+  std::string type;
+  std::string cursor;
+  cluster::listing_callback done;
+};
+
+// The last id determines its part. With another number of parts, the ids have another order.
+std::string cursor_after(const storage_layout& layout, std::string_view id) {
+  constexpr std::string_view digits = "0123456789abcdef";
+  std::string text = std::to_string(layout.parts) + '-';
+  for (const char each : id) {
+    text += digits[static_cast<unsigned char>(each) / 16U];
+    text += digits[static_cast<unsigned char>(each) % 16U];
+  }
+  return text;
+}
+
+std::string id_in_cursor(const storage_layout& layout, const std::string& cursor) {
+  std::string id;
+  for (std::size_t at = cursor.find('-') + 1; at + 2 <= cursor.size(); at += 2) {
+    unsigned char byte = 0;
+    (void)std::from_chars(&cursor[at], &cursor[at + 2], byte, 16);
+    id += static_cast<char>(byte);
+  }
+  if (cursor_after(layout, id) != cursor) {
+    throw error(errc::bad_argument, "the cursor does not fit the storage of '" + layout.type +
+                                        "'; begin again without a cursor");
+  }
+  return id;
+}
+
+task<storage_layout> listable_layout(part_client* client, std::string type) {
+  auto surveying = client->survey();
+  co_await surveying;
+  if (!client->places().contains(type) && client->services().sessions.view()->self != 0) {
+    throw error(errc::bad_argument,
+                "the cluster has no type '" + type + "'; see: casty cluster shards");
+  }
+  auto asking =
+      client->call({.type = type, .is_shared = true, .operation = part_operation::describe});
+  const part_values reply = co_await asking;
+  storage_layout layout =
+      sharding::decode_own<sharding::type_description>(sharding::only_value(reply.records)).layout;
+  if (layout.is_data || layout.is_singleton) {
+    throw error(errc::bad_argument,
+                "'" + type + "' is a singleton or distributed data, so it has no ids");
+  }
+  if (layout.kind == storage_kind::none) {
+    throw error(errc::bad_argument,
+                "a list of the ids of '" + type + "' needs sharding_options::journal, or replicas");
+  }
+  co_return layout;
+}
+
+// Adds ids above `last_id` until the page is full. Pinned parts may share a database.
+task<void> add_ids(part_client* client, part_ref source, std::string prefix, std::string last_id,
+                   std::vector<std::string>* ids) {
+  for (std::string previous = prefix + last_id; ids->size() < page_ids_max;) {
+    auto listing = client->call(source.call(part_operation::list, {page_ids_max, {previous}}));
+    const part_values page = co_await listing;
+    if (page.names.empty()) {
+      co_return;
+    }
+    for (const std::string& name : page.names) {
+      const std::optional<std::string_view> id = source.layout->id_in(name);
+      if (!id || ids->size() == page_ids_max) {
+        co_return;
+      }
+      const bool is_descendant = prefix.size() + id->size() != name.size();
+      if (!is_descendant && !sharding::parse_own_name(name) &&
+          source.layout->part_of(*id) == source.part) {
+        ids->emplace_back(*id);
+      }
+    }
+    previous = page.names.back();
+  }
+}
+
+task<std::vector<std::string>> ids_after(part_client* client, const storage_layout* layout,
+                                         std::string cursor) {
+  if (!layout->name_prefix) {
+    throw error(errc::bad_argument,
+                "a list of the ids of '" + layout->type + "' needs sharding_options::name_prefix");
+  }
+  const std::string prefix = layout->name_prefix.value_or("");
+  std::vector<std::string> ids;
+  std::string last_id;
+  part_ref source{layout, 0};
+  if (cursor.empty()) {  // the name of the empty id is not above the prefix
+    const part_ref home{layout, layout->part_of("")};
+    auto asking = client->call(home.call(part_operation::last_events, {.names = {prefix}}));
+    const part_values found = co_await asking;
+    ids.resize(found.records.empty() ? 0 : 1);
+  } else {
+    last_id = id_in_cursor(*layout, cursor);
+    source.part = layout->part_of(last_id);
+  }
+  for (; source.part < layout->parts && ids.size() < page_ids_max; ++source.part) {
+    auto adding = add_ids(client, source, prefix, std::exchange(last_id, {}), &ids);
+    co_await adding;
+  }
+  co_return ids;
+}
+
+task<behavior<list_ids>> list_and_stop(detail::cell* self, list_ids request) {
+  journal_status status;
+  std::vector<std::string> ids;
+  std::string next;
+  try {
+    part_client client(self, listing_timeout);
+    auto describing = listable_layout(&client, request.type);
+    const storage_layout layout = co_await describing;
+    auto listing = ids_after(&client, &layout, request.cursor);
+    ids = co_await listing;
+    next = ids.size() == page_ids_max ? cursor_after(layout, ids.back()) : "";
+  } catch (const error& failed) {
+    status = {failed.code(), std::string(detail::detail_of(failed))};
+  }
+  request.done(status, std::move(ids), std::move(next));
+  co_return behaviors::stopped;
+}
+
+}  // namespace
+}  // namespace archive
+
+void cluster::start_listing(clustered_actor_system& node, std::string type, std::string cursor,
+                            listing_callback done) {
+  using archive::list_ids;
+  const auto handler = [](actor_context<list_ids>& ctx, list_ids&& request) {
+    return archive::list_and_stop(detail::ref_access::get(ctx.self()).actor, std::move(request));
+  };
+  detail::actor_handle actor;
+  try {
+    actor = detail::spawn_own(detail::services_of(node), behaviors::receive<list_ids>(handler));
+  } catch (const error& failed) {
+    done({failed.code(), std::string(detail::detail_of(failed))}, {}, {});
+    return;
+  }
+  detail::ref_access::make<list_ids>(actor).tell(
+      list_ids{std::move(type), std::move(cursor), std::move(done)});
+}
+
+}  // namespace casty
