@@ -151,6 +151,8 @@ if libcrypto.found() and libssl.found()
   'casty/sharding/detail/shard_token.hpp',
   'casty/sharding/detail/typed_request.hpp',
     'casty/sharding/entity_ref.hpp',
+    'casty/sharding/id_page.hpp',
+    'casty/sharding/projection.hpp',
     'casty/sharding/sharded.hpp',
     'casty/simulation.hpp',
     'casty/simulation/cluster.hpp',

@@ -272,6 +272,9 @@ unit_tests = {
     'sharding/storage/start_guard.cpp',
     'sharding/shard_entities.cpp',
     'archive/listing.cpp',
+    'sharding/projection.cpp',
+    'sharding/projection_threads.cpp',
+    'sharding/storage/shard_access_names.cpp',
   ],
   'archive': [
     'archive/exporter.cpp',

@@ -2,12 +2,14 @@
 #include <charconv>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "archive/explained_future.hpp"
 #include "archive/part_client.hpp"
 #include "cluster/services/entity_listing.hpp"
 #include "core/error_detail.hpp"
@@ -162,6 +164,22 @@ void cluster::start_listing(clustered_actor_system& node, std::string type, std:
   }
   detail::ref_access::make<list_ids>(actor).tell(
       list_ids{std::move(type), std::move(cursor), std::move(done)});
+}
+
+future<id_page> detail::list_entity_ids(const shard_actors& shards, const id_cursor& cursor) {
+  const std::shared_ptr<sharding::type_storage> type = sharding::storage_behind(shards);
+  const archive::explained_reply<id_page> reply(services_of(type->node()), " list of ids");
+  future<id_page> page = reply.take_future();
+  const auto done = [reply](const journal_status& status, std::vector<std::string> ids,
+                            const std::string& next) {
+    reply.complete(status, {std::move(ids), next.empty() ? id_cursor::at_end() : id_cursor(next)});
+  };
+  if (cursor.is_at_end()) {
+    done({}, {}, {});
+  } else {
+    cluster::start_listing(type->node(), type->layout().type, cursor.text(), done);
+  }
+  return page;
 }
 
 }  // namespace casty

@@ -35,6 +35,8 @@ struct storage_limit {
   static constexpr unsigned closed = 2;  // the shard serves nothing
   static constexpr unsigned frozen = 4;  // snapshots and deletions wait, so the journal only grows
   static constexpr unsigned held = 8;    // new writes wait
+  // A projection awaits `write_ended`. As one of these bits, it costs other writes nothing.
+  static constexpr unsigned watched = 16;
 };
 
 /// The `fencing_token::host` of each entity.
@@ -57,6 +59,8 @@ class storage_host : public entity_host {
 
   /// Calls `write` as soon as the shard is not held, on any thread.
   virtual void after_hold(std::function<void()> write) const = 0;
+  /// Ends `storage_limit::watched`. The write may have failed.
+  virtual void write_ended() const = 0;
   /// Calls `delete_to` as soon as the shard is not frozen, unless the shard moves before.
   virtual void delete_events(const journal& store, const std::string& entity,
                              std::uint64_t sequence) const = 0;

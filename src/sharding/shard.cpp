@@ -328,6 +328,7 @@ void shard::end_ownership() {
   hand_off_.cancel();
   if (token_ != nullptr) {
     token_->is_retired = true;
+    host_.token_retired();
   }
   update_token();
 }
@@ -335,6 +336,7 @@ void shard::end_ownership() {
 void shard::replace_token() {
   if (token_ != nullptr) {
     token_->is_retired = true;
+    host_.token_retired();
   }
   token_ = std::make_shared<shard_token>(name_, epoch_, is_member_, may_move_);
   token_->member = self_;

@@ -40,6 +40,7 @@ class shard_host {
                                                   unsigned failed_starts) = 0;
   /// Completes a new token.
   virtual void prepare(detail::shard_token& /*token*/) {}
+  virtual void token_retired() {}
   /// Stops an entity behind the messages in its mailbox, and reports whether it is idle or busy
   /// then. A busy one continues.
   virtual void stop_when_idle(const actor_handle& entity, const std::string& id,

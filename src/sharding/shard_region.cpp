@@ -32,6 +32,11 @@ using sharding::shard_type;
 
 constexpr std::size_t entity_id_bytes_max = 1024;
 
+// The object behind each `shard_actors`.
+struct actors_and_storage : std::vector<actor_handle> {
+  std::weak_ptr<sharding::type_storage> storage;
+};
+
 // Passes the decisions of the cluster to the shard actors.
 class shard_region final : public shard_observer {
  public:
@@ -164,7 +169,8 @@ shard_actors open_region(clustered_actor_system& node, shard_type_options option
                                                                    options.name, entities);
   type.storage = std::make_shared<sharding::type_storage>(node, options, stored, type.is_singleton);
   type.directory = &shards_of(node);
-  const auto shards = std::make_shared<std::vector<actor_handle>>();
+  const auto shards = std::make_shared<actors_and_storage>();
+  shards->storage = type.storage;
   type.shards = shards;  // no entity starts before it is complete
   const auto shared = std::make_shared<const shard_type>(std::move(type));
   try {
@@ -290,6 +296,15 @@ void passivate_entity(const actor_handle& entity, const void* protocol) {
 }
 
 }  // namespace casty::detail
+
+std::shared_ptr<casty::sharding::type_storage> casty::sharding::storage_behind(
+    const detail::shard_actors& shards) {
+  auto storage = static_cast<const detail::actors_and_storage&>(*shards).storage.lock();
+  if (storage == nullptr) {
+    throw error(errc::system_terminated, "the node of this sharded_ref has terminated");
+  }
+  return storage;
+}
 
 std::vector<std::string> casty::sharding::owners_of(detail::shard_directory& directory,
                                                     const std::string& type) {

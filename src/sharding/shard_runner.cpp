@@ -101,6 +101,8 @@ shard_runner::shard_runner(const context& ctx, std::shared_ptr<const shard_type>
 void shard_runner::prepare(shard_token& token) {
   type_->storage->adopt(number_, shard_.token(), self());
   storage_ = &detail::storage_of(token);
+  runs_projections_ = number_ < type_->storage->layout().parts;
+  start_projections();
 }
 
 // An import may have added ids to a list that was read before.
@@ -292,10 +294,6 @@ void shard_runner::send(const actor_handle& peer, const shard_flush& flush) {
 
 void shard_runner::send(const actor_handle& peer, const shard_flushed& flushed) {
   ref_access::make<shard_control>(peer).tell(flushed);
-}
-
-void shard_runner::release(std::uint64_t epoch, std::uint64_t to) {
-  type_->storage->shards().release(number_, epoch, to);
 }
 
 void shard_runner::wake_after(shard_timer timer, duration delay) {

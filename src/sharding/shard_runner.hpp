@@ -6,6 +6,7 @@
 #include <atomic>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -65,11 +66,14 @@ class shard_runner final : public shard_host {
   [[nodiscard]] const shard_type& type() const noexcept { return *type_; }
   /// `storage_limit::closed` has ended.
   void storage_opened();
+  /// Starts the projections that should run in this shard, but do not.
+  void start_projections();
 
   // shard_host
   [[nodiscard]] actor_handle start_entity(const std::string& id, std::uint64_t run,
                                           unsigned failed_starts) override;
   void prepare(shard_token& token) override;
+  void token_retired() override;
   void stop_when_idle(const actor_handle& entity, const std::string& id,
                       std::uint64_t run) override;
   void stop_now(const actor_handle& entity) override;
@@ -104,6 +108,8 @@ class shard_runner final : public shard_host {
   void peer_found(std::uint64_t member, const actor_handle& peer);
   void woken(shard_timer timer);
   void scan_later();
+  void projector_ended(const std::string& name);
+  void send_releases();
 
   context ctx_;
   std::shared_ptr<const shard_type> type_;
@@ -120,6 +126,11 @@ class shard_runner final : public shard_host {
   bool is_list_asked_ = false;
   std::deque<list_edit> edits_;
   std::size_t asked_edits_ = 0;  // at the front of `edits_`
+
+  bool runs_projections_ = false;  // this node owns the shard, which is the lowest of its part
+  std::map<std::string, actor_handle> projectors_;
+  // The epochs and new owners of the releases that wait for the projectors.
+  std::vector<std::pair<std::uint64_t, std::uint64_t>> releases_;
 };
 
 /// Returns a message that lets a shard actor run `call(shard_runner&)`.

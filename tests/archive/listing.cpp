@@ -3,7 +3,6 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -83,6 +82,12 @@ TEST_CASE("archive/listing: an id that exists all the time is on exactly one pag
       listed.insert(second.ids.begin(), second.ids.end());
       std::erase_if(listed, [](const std::string& id) { return id.starts_with("new"); });
       CHECK(listed == lasting);
+
+      const casty::id_page begun = refs.at(0).ids().get();
+      const casty::id_page rest = refs.at(2).ids(casty::id_cursor(begun.next.text())).get();
+      CHECK(begun.entries.size() + rest.entries.size() == lasting.size() + 3);
+      CHECK(rest.next.is_at_end());
+      CHECK(refs.at(0).ids(rest.next).get().entries.empty());
     };
     (void)simulation::run<AccountRefs>(support::three_founders(1, 4), program, scenario);
   }

@@ -89,6 +89,7 @@ compile_fail_programs = [
   'sharding/entity_ref_exactly_once_move_only.cpp',
   'sharding/entity_ref_exactly_once_ref.cpp',
   'sharding/entity_ref_lambda_without_id.cpp',
+  'sharding/projection_returns_number.cpp',
   'sharding/sharded_factory.cpp',
   'testkit/behavior_kit_ask_foreign.cpp',
   'testkit/behavior_kit_ask_no_request.cpp',

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Copies the sources of sharding, with bugs in the claims of journals that a test can switch on.
+"""Copies the sources of sharding, with bugs in claims and projections that a test can switch on.
 
 usage: claim_planted_bugs.py SOURCE... OUTPUT
 """
@@ -20,6 +20,14 @@ BUGS = {
     "a request gets a new number after an unknown outcome": [
         ("if (ended.mapped().failures != 0 &&", "if (!BUG && ended.mapped().failures != 0 &&"),
     ],
+    "an offset replaces a higher one": [
+        (
+            "  auto saving = write(position, 1);\n",
+            "  if (BUG) { auto deleting = write(0, 0); (void)co_await deleting; }\n"
+            "  auto saving = write(position, 1);\n",
+        ),
+    ],
+    "a projection runs without a lease": [("access_->has_lease()", "(BUG || access_->has_lease())")],
 }
 
 planted_bugs.main("sharding", BUGS)

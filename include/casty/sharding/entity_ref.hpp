@@ -20,6 +20,7 @@
 #include "casty/sharding/detail/shard_messages.hpp"
 #include "casty/sharding/detail/shard_number.hpp"
 #include "casty/sharding/detail/typed_request.hpp"
+#include "casty/sharding/id_page.hpp"
 
 namespace casty {
 
@@ -55,6 +56,7 @@ using shard_actors = std::shared_ptr<const std::vector<actor_handle>>;
 
 /// @throws  `casty::error` with bad_argument if there is no such shard.
 [[nodiscard]] journal events_of_shard(const shard_actors& shards, std::uint32_t shard);
+[[nodiscard]] future<id_page> list_entity_ids(const shard_actors& shards, const id_cursor& cursor);
 
 }  // namespace detail
 
@@ -256,6 +258,32 @@ class sharded_ref {
   [[nodiscard]] journal events_of(std::uint32_t shard) const {
     return detail::events_of_shard(shards_, shard);
   }
+  /// Lists the entities that have stored events, and starts none. Pass `next` of each page until it
+  /// is at the end. An id that exists all that time is on exactly one page.
+  ///
+  /// Fails with bad_argument unless the type has `name_prefix`, and `journal` or replicas. Fails
+  /// with unavailable if a shard stays absent for 15 s, or if a member runs casty 0.3.
+  ///
+  /// @throws  `casty::error` with system_terminated.
+  [[nodiscard]] future<id_page> ids(const id_cursor& cursor = {}) const {
+    return detail::list_entity_ids(shards_, cursor);
+  }
+  /// Lets the cluster run a projection of the events of this type, and store its offsets. Call it
+  /// on all nodes, and include "casty/sharding/projection.hpp".
+  ///
+  /// One projection runs for each part, at its owner. A part is a replicated shard, a node of
+  /// `pinned_to`, or a whole shared journal. `factory` is called at each start, on several threads:
+  ///
+  ///     (std::uint32_t part) -> shard_projection
+  ///
+  /// @param name     Identifies the stored offsets: up to 100 letters, digits, '-', '_' or '.'.
+  /// @param threads  With `blocking`, the parts share up to four threads, where they may block.
+  /// @throws  `casty::error` with bad_name if the name is invalid or in use, with bad_argument if
+  /// the
+  ///          type has neither `journal` nor replicas, and with system_terminated.
+  template <class Factory>
+  void project(std::string_view name, Factory factory,
+               dispatcher threads = dispatcher::shared) const;
 
   // For `ask` of a system and of a context.
   using entity_protocol = Protocol;

@@ -93,6 +93,7 @@ observe::node_report admin::report(duration now) const {
       has_lease ? static_cast<double>((core->may_act_until() - now).count()) / 1e9 : 0);
   if (is_member) {
     cluster_report_.add_to(made, *core->state(), copies_.reports());
+    add_projections(made, *core->state(), journals_);
   }
   return made;
 }

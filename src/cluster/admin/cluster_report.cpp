@@ -2,11 +2,15 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <set>
 #include <utility>
 
 namespace casty::cluster {
 
 namespace {
+
+// A shorter lag is normal after a failover.
+constexpr std::int64_t reported_lag_seconds_min = 5;
 
 std::string shards_text(std::size_t count) {
   return std::to_string(count) + (count == 1 ? " shard" : " shards");
@@ -98,7 +102,69 @@ void add_copies(observe::node_report& report, const std::string& name, const met
   }
 }
 
+// The owner of some parts of a type.
+struct part_owner {
+  std::size_t parts = 0;
+  const projection_record* record = nullptr;
+};
+
+void add_projection(observe::node_report& report, const std::string& type, const std::string& name,
+                    const std::map<std::string, part_owner>& owners) {
+  const std::string subject = "The projection '" + name + "' of '" + type + "' ";
+  std::int64_t lag_seconds = 0;
+  std::size_t missing = 0;
+  for (const auto& [address, owner] : owners) {
+    std::string text = subject;
+    const auto found = owner.record->projections.find(name);
+    if (found == owner.record->projections.end()) {
+      missing += owner.parts;
+      text += "does not run on " + address + ", which owns " + std::to_string(owner.parts);
+      report.findings.push_back(
+          {"missing_projection", text + " of its parts. Call project on all nodes."});
+      continue;
+    }
+    const projection_lag& lag = found->second;
+    lag_seconds = std::max(lag_seconds, lag.seconds);
+    if (lag.seconds >= reported_lag_seconds_min) {
+      text += "lags by " + std::to_string(lag.seconds) + " s on " + address;
+      text += lag.problem.empty() ? "." : "; " + lag.problem + '.';
+      report.findings.push_back({"lagging_projection", std::move(text)});
+    }
+  }
+  const metric_labels labels{{"entity_type", type}, {"projection", name}};
+  report.metrics.add(
+      {"projection_lag_seconds", "Time for which the slowest part of a projection is behind."},
+      labels, lag_seconds);
+  report.metrics.add({"projection_parts_missing", "Parts whose owner lacks the projection."},
+                     labels, missing);
+}
+
 }  // namespace
+
+void add_projections(observe::node_report& report, const cluster_state& state,
+                     const node_journals& journals) {
+  for (const auto& [type, table] : state.get().shards) {
+    std::map<member_id, projection_record> records = journals.projections_of(type);
+    std::set<std::string> names;
+    std::size_t parts = 0;
+    for (const auto& [writer, record] : records) {
+      parts = std::max<std::size_t>(parts, record.parts);
+      for (const auto& each : record.projections) {
+        names.insert(each.first);
+      }
+    }
+    std::map<std::string, part_owner> owners;
+    for (std::size_t part = 0; part < std::min(parts, table.rows.size()); ++part) {
+      if (const member* const found = state.find(table.rows[part].owner)) {
+        part_owner& owner = owners[found->node.address];
+        owner = {owner.parts + 1, &records[found->id]};
+      }
+    }
+    for (const std::string& name : names) {
+      add_projection(report, type, name, owners);
+    }
+  }
+}
 
 void cluster_report::state_changed(const cluster_state& state) {
   for (const auto& [name, type] : state.get().shards) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "cluster/services/copy_reports.hpp"
+#include "cluster/services/node_journals.hpp"
 #include "cluster/state/cluster_state.hpp"
 #include "observe/node_source.hpp"
 
@@ -30,5 +31,9 @@ class cluster_report {
 
   std::map<std::string, seen_owners> types_;
 };
+
+/// Adds the lag of each projection, and the owners that lack it.
+void add_projections(observe::node_report& report, const cluster_state& state,
+                     const node_journals& journals);
 
 }  // namespace casty::cluster

@@ -11,6 +11,7 @@ namespace casty::cluster {
 namespace {
 
 constexpr std::string_view journal_key_prefix = "journal\n";  // the type follows
+constexpr std::string_view projections_key_prefix = "projections\n";
 constexpr const char* given_up_key = "casty\ngiven up";
 constexpr std::size_t given_up_max = 16;
 // A member counts as an earlier release if its level has not arrived after this time.
@@ -66,6 +67,12 @@ bool node_journals::record_changed(member_id writer, const std::string& key,
     given_up_.erase(writer);
   } else if (key == given_up_key) {
     given_up_[writer] = record_value<std::vector<std::uint64_t>>(value);
+  } else if (key.starts_with(projections_key_prefix)) {
+    auto& records = types_[key.substr(projections_key_prefix.size())].projections;
+    records.erase(writer);
+    if (value != nullptr) {
+      records.emplace(writer, record_value<projection_record>(value));
+    }
   } else if (!key.starts_with(journal_key_prefix)) {
     return false;
   } else if (const std::string type = key.substr(journal_key_prefix.size()); value == nullptr) {
@@ -89,7 +96,7 @@ void node_journals::member_ended(const member_ending& ending) {
   addresses_.clear();
   std::erase_if(given_up_, [](const auto& each) { return each.first != 0; });
   for (auto& [name, type] : types_) {
-    type = {.own = std::move(type.own)};
+    type = {.own = std::move(type.own), .own_projections = std::move(type.own_projections)};
   }
 }
 
@@ -229,6 +236,25 @@ std::string node_journals::problem_of(const std::string& type) const {
     }
   }
   return {};
+}
+
+void node_journals::publish_projections(const std::string& type, projection_record record) {
+  transport_.post([this, type, record = std::move(record)] {
+    host_.write_record(std::string(projections_key_prefix) + type, record_text(record));
+    const std::lock_guard lock(mutex_);
+    types_[type].own_projections = record;
+  });
+}
+
+std::map<member_id, projection_record> node_journals::projections_of(
+    const std::string& type) const {
+  const std::lock_guard lock(mutex_);
+  std::map<member_id, projection_record> records;
+  if (const auto found = types_.find(type); found != types_.end()) {
+    records = found->second.projections;
+    records[self_.member] = found->second.own_projections;
+  }
+  return records;
 }
 
 }  // namespace casty::cluster

@@ -33,6 +33,23 @@ struct journal_record {
   friend bool operator==(const journal_record&, const journal_record&) = default;
 };
 
+/// The worst progress of a projection among the parts of one member.
+struct projection_lag {
+  std::int64_t seconds = 0;
+  std::string problem = {};
+
+  friend bool operator==(const projection_lag&, const projection_lag&) = default;
+};
+
+/// The record of one member about the projections of one type. Further fields may be added at the
+/// end. Part N runs at the owner of shard N.
+struct projection_record {
+  std::uint32_t parts = 0;
+  std::map<std::string, projection_lag> projections = {};
+
+  friend bool operator==(const projection_record&, const projection_record&) = default;
+};
+
 /// The id of a journal, as logs and the program `casty` print it.
 [[nodiscard]] std::string journal_id_text(std::uint64_t id);
 
@@ -87,6 +104,9 @@ class node_journals {
   [[nodiscard]] journal_record record_of(const std::string& type, member_id member) const;
   /// The problem of one of the members, with its address. Empty if none has one.
   [[nodiscard]] std::string problem_of(const std::string& type) const;
+  void publish_projections(const std::string& type, projection_record record);
+  [[nodiscard]] std::map<member_id, projection_record> projections_of(
+      const std::string& type) const;
 
  private:
   struct known_type {
@@ -95,6 +115,8 @@ class node_journals {
     journal_record own = {};
     std::map<member_id, journal_record> others = {};
     std::set<member_id> mismatches = {};  // that were reported
+    projection_record own_projections = {};
+    std::map<member_id, projection_record> projections = {};  // of the others
   };
 
   void update_levels();

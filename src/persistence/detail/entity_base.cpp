@@ -63,6 +63,16 @@ bool lacks_fields(const wire::type_label& snapshot, const wire::type_label& stat
          wire::detail::has_more_fields(state.description, snapshot.description);
 }
 
+// A write that ends after the shard has closed may be missing in the final export.
+[[gnu::noinline]] void end_limited_write(const storage_host& storage,
+                                         result<journal_status>& reply) {
+  if (storage.has(storage_limit::closed) && reply) {
+    *reply = {errc::unavailable, closed_text};
+  }
+  const trace_switch untraced;
+  storage.write_ended();
+}
+
 }  // namespace
 
 void refuse_empty_batches(std::string_view entity) {
@@ -149,10 +159,10 @@ void entity_base::persist_later(std::vector<stored_value>& records,
   });
 }
 
-// A write that ends after the shard has closed may be missing in the final export.
 inline void entity_base::refuse_if_closed(result<journal_status>& reply) const {
-  if (token_ != nullptr && storage_of(*token_).has(storage_limit::closed) && reply) [[unlikely]] {
-    *reply = {errc::unavailable, closed_text};
+  if (token_ != nullptr && storage_of(*token_).has(storage_limit::closed | storage_limit::watched))
+      [[unlikely]] {
+    end_limited_write(storage_of(*token_), reply);
   }
 }
 

@@ -3,6 +3,7 @@
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/state/worker.hpp"
 #include "sharding/shard_runner.hpp"
+#include "sharding/storage/type_projections.hpp"
 
 namespace casty::sharding {
 
@@ -35,6 +36,15 @@ std::string shard_access::closure() const {
   return has(storage_limit::unread) ? "" : closure_by(status());
 }
 
+bool shard_access::allows_projections() const {
+  if (has(storage_limit::unread)) {
+    return false;
+  }
+  part_status reopened = status();
+  reopened.is_closed = false;
+  return closure_by(reopened).empty() && token_->epoch >= reopened.epoch_floor;
+}
+
 std::string shard_access::closure_by(const part_status& status) const {
   const std::optional<std::string>& prefix = type_->layout().name_prefix;
   if (status.is_importing) {
@@ -65,7 +75,9 @@ void shard_access::apply(const part_status& status) const {
 
   const std::lock_guard lock(mutex_);
   const bool opens = has(storage_limit::closed) && !is_closed;
-  status_ = status;
+  if (std::exchange(status_, status) != status) {
+    type_->projections().wake(part());
+  }
   set_limits(storage_limit::frozen, is_frozen);
   set_limits(storage_limit::closed, is_closed);
   set_limits(storage_limit::unread, false);
@@ -94,6 +106,11 @@ void shard_access::after_hold(std::function<void()> write) const {
   } else {
     write();
   }
+}
+
+void shard_access::write_ended() const {
+  set_limits(storage_limit::watched, false);
+  type_->projections().wake(part());
 }
 
 void shard_access::delete_events(const journal& target, const std::string& entity,

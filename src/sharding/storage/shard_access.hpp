@@ -34,6 +34,10 @@ class shard_access final : public detail::storage_host {
   [[nodiscard]] std::string closure() const;
   /// Begins or ends `storage_limit::held`.
   void hold(bool is_held) const;
+  /// Whether the positions are final: the shard is open, or only a final export has closed it.
+  [[nodiscard]] bool allows_projections() const;
+  /// Lets the next write wake the projections of the part.
+  void watch_writes() const noexcept { set_limits(detail::storage_limit::watched, true); }
 
   // entity_host
   [[nodiscard]] bool has_lease() const noexcept override { return shards_->has_lease(); }
@@ -49,6 +53,7 @@ class shard_access final : public detail::storage_host {
   [[nodiscard]] std::uint64_t epoch_floor() const override;
   [[nodiscard]] bool is_retired() const noexcept override { return token_->is_retired; }
   void after_hold(std::function<void()> write) const override;
+  void write_ended() const override;
   void delete_events(const journal& target, const std::string& entity,
                      std::uint64_t sequence) const override;
   [[nodiscard]] const journal* store() const noexcept override {

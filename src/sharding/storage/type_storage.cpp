@@ -6,12 +6,15 @@
 #include "sharding/storage/part_server.hpp"
 #include "sharding/storage/shard_access.hpp"
 #include "sharding/storage/status_reader.hpp"
+#include "sharding/storage/type_projections.hpp"
 
 namespace casty::sharding {
 
 type_storage::type_storage(clustered_actor_system& node, detail::shard_type_options& type,
                            const sharding_options& options, bool is_singleton)
-    : shards_(choose_storage(node, type, options)),
+    : node_(&node),
+      running_projections_(std::make_shared<type_projections>()),
+      shards_(choose_storage(node, type, options)),
       services_(&detail::cluster_services_of(node)),
       journal_(options.journal),
       layout_{.system = std::string(node.name()),

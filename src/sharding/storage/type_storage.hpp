@@ -18,6 +18,8 @@
 
 namespace casty::sharding {
 
+class type_projections;
+
 using token_ptr = std::shared_ptr<const detail::shard_token>;
 
 /// A type, as one of its hosts describes it. New fields come last.
@@ -44,6 +46,8 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   void spawn(clustered_actor_system& node, const replication::shard_hooks& hooks);
   void stop() const;
 
+  [[nodiscard]] clustered_actor_system& node() const noexcept { return *node_; }
+  [[nodiscard]] type_projections& projections() const noexcept { return *running_projections_; }
   [[nodiscard]] shard_storage& shards() const noexcept { return *shards_; }
   [[nodiscard]] const storage_layout& layout() const noexcept { return layout_; }
   [[nodiscard]] const cluster::node_services& services() const noexcept { return *services_; }
@@ -72,6 +76,8 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
  private:
   void check_prefix() const;
 
+  clustered_actor_system* node_;
+  std::shared_ptr<type_projections> running_projections_;
   std::unique_ptr<shard_storage> shards_;
   const cluster::node_services* services_;
   std::optional<journal> journal_;  // of the options
@@ -88,6 +94,11 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
 /// Null if this node does not use the type.
 [[nodiscard]] std::shared_ptr<type_storage> find_storage(detail::shard_directory& directory,
                                                          const std::string& type);
+
+/// For the actors of a `sharded_ref`, which may outlive its node.
+///
+/// @throws  `casty::error` with system_terminated.
+[[nodiscard]] std::shared_ptr<type_storage> storage_behind(const detail::shard_actors& shards);
 
 }  // namespace casty::sharding
 

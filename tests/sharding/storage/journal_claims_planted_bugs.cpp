@@ -9,6 +9,7 @@
 
 #include "support/claim_scenarios.hpp"
 #include "support/failed_checks.hpp"
+#include "support/projected_accounts.hpp"
 
 namespace casty::sharding {
 
@@ -43,7 +44,9 @@ TEST_CASE("sharding/storage/journal_claims: each planted bug breaks a promise wi
   constexpr std::array detections{
       detection{support::run_two_clusters, "cluster"},
       detection{support::run_claim_without_leader, "a member without a lease does not claim"},
-      detection{support::run_raise_during_request, "each request is applied at most once"}};
+      detection{support::run_raise_during_request, "each request is applied at most once"},
+      detection{support::run_paused_projection, "a paused owner lowers no offset"},
+      detection{support::run_paused_projection, "a former owner handles no event"}};
   REQUIRE(casty::sharding::planted_bugs.size() == detections.size());
 
   for (std::size_t at = 0; at < detections.size(); ++at) {

@@ -1,0 +1,115 @@
+/// @file
+/// `shard_projection`: a projection that the cluster runs, for `sharded_ref::project`.
+///
+/// Includes cereal.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+
+#include "casty/persistence/projection.hpp"  // IWYU pragma: export
+#include "casty/sharding/entity_ref.hpp"
+
+namespace casty {
+
+/// The functions of a projection for one part of a type. They run one at a time. After an
+/// exception, the node makes the projection again, and repeats the events since the last page.
+template <class OnEvent>
+struct shard_projection {
+  /// Returns the position that `on_page` has stored together with the results. Then each event
+  /// counts exactly once. Empty: casty stores the position, and events arrive at least once.
+  std::function<std::uint64_t()> offset = {};
+  /// The result of `on_positioned_event`.
+  OnEvent on_event;
+  /// Called when all events up to the position have been handled. Their results must be durable
+  /// when it returns.
+  std::function<void(std::uint64_t position)> on_page = {};
+  /// Deletes the results of this part, and sets its `offset` to 0. Called before the projection
+  /// begins at the first event: when it is new, and after an import or a loss of events.
+  std::function<void()> on_reset = {};
+  /// The longest delay of events that other nodes write to a shared journal.
+  duration every = duration::seconds(1);
+  bool ignores_new_fields = false;  ///< see `projection`
+};
+
+namespace detail {
+
+using untyped_projection = shard_projection<shared_function<void(const positioned_event&)>>;
+using projection_factory = shared_function<untyped_projection(std::uint32_t part)>;
+
+/// See `sharded_ref::project`.
+void start_projection(const shard_actors& shards, std::string_view name,
+                      const projection_factory& factory, dispatcher threads);
+
+// Passes a stored event to its handler. Ignores events that are not in the protocol.
+template <class OnEvent, class Events = messages_of<typename OnEvent::protocol>>
+struct event_dispatch;
+template <class OnEvent, class... Events>
+struct event_dispatch<OnEvent, meta::type_list<Events...>> {
+  OnEvent handlers;
+  bool ignores_new_fields;
+
+  void operator()(const positioned_event& placed) const {
+    if ((take_as<Events>(placed, placed.event) || ...)) {
+      return;
+    }
+    if (const auto renamed = detail::respell_event(placed.event, spelled_events<Events...>,
+                                                   unknown_events::skipped)) {
+      (void)(take_as<Events>(placed, *renamed) || ...);
+    }
+  }
+  template <class Event>
+  [[nodiscard]] bool take_as(const positioned_event& placed, const stored_value& stored) const {
+    if (!detail::is_stored_as<Event>(stored)) {
+      return false;
+    }
+    bool has_skipped = false;
+    const Event event = detail::decode_event<Event>(stored, placed.entity, placed.sequence,
+                                                    ignores_new_fields ? &has_skipped : nullptr);
+    using events = typename OnEvent::protocol;
+    using plan = served_by<events, positioned_event_tag, typename OnEvent::types>;
+    using handler = typename plan::template handler<Event>;
+    const handler& function =
+        detail::handler_at<plan::template position<Event>>(handlers.handler_pack);
+    if constexpr (described<events, positioned_event_tag, handler>::shape::takes_state) {
+      function(event_position{placed.position, placed.entity, placed.sequence}, event);
+    } else {
+      function(event);
+    }
+    return true;
+  }
+};
+
+template <class OnEvent>
+[[nodiscard]] untyped_projection without_types(shard_projection<OnEvent> typed) {
+  using events = typename OnEvent::protocol;
+  using event_flaw = decltype(detail::flaw_among(messages_of<events>{}));
+  if constexpr (std::is_same_v<event_flaw, wire::detail::no_flaw> &&
+                has_clear_names<messages_of<events>> &&
+                all_fit<events, positioned_event_tag, typename OnEvent::types>) {
+    return {std::move(typed.offset),
+            shared_function<void(const positioned_event&)>(
+                event_dispatch<OnEvent>{std::move(typed.on_event), typed.ignores_new_fields}),
+            std::move(typed.on_page), std::move(typed.on_reset), typed.every};
+  } else {
+    (void)&behaviors::project<OnEvent>;  // reports the mistake
+    return {};
+  }
+}
+
+}  // namespace detail
+
+template <class Protocol>
+template <class Factory>
+void sharded_ref<Protocol>::project(std::string_view name, Factory factory,
+                                    dispatcher threads) const {
+  const detail::projection_factory untyped([make = std::move(factory)](std::uint32_t part) {
+    return detail::without_types(make(part));
+  });
+  detail::start_projection(shards_, name, untyped, threads);
+}
+
+}  // namespace casty

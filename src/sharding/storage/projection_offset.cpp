@@ -1,0 +1,50 @@
+#include "sharding/storage/projection_offset.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include "persistence/storage_host.hpp"
+#include "sharding/storage/journal_calls.hpp"
+#include "sharding/storage/storage_layout.hpp"
+
+namespace casty::sharding {
+
+namespace {
+
+constexpr std::array marks_of_losses{detail::loss_mark, detail::gaps_mark};
+
+}  // namespace
+
+task<void> projection_offset::load(std::uint64_t import_id) {
+  origin_ = {import_id};
+  stored_.reset();
+  for (const std::string_view name : marks_of_losses) {
+    auto checking = reply_of_journal(begin_snapshot_load(self_, store_, name));
+    const snapshot_result mark = co_await checking;
+    origin_.loss_epoch = std::max(origin_.loss_epoch, mark.newest ? mark.newest->sequence : 0);
+  }
+  auto loading = reply_of_journal(begin_snapshot_load(self_, store_, entity_));
+  const snapshot_result found = co_await loading;
+  if (found.newest && decode_own<position_origin>(found.newest->state) == origin_) {
+    stored_ = found.newest->sequence;
+  } else if (found.newest) {
+    auto deleting = write(0, 0);
+    (void)co_await deleting;
+  }
+}
+
+task<void> projection_offset::save(std::uint64_t position) {
+  auto saving = write(position, 1);
+  (void)co_await saving;
+  stored_ = position;
+}
+
+task<journal_status> projection_offset::write(std::uint64_t position, std::uint32_t keep) const {
+  return reply_of_journal(
+      detail::request_journal<journal_status>(self_, [&](reply_to<journal_status> done) {
+        store_->save_snapshot(entity_, {position, stored_value::of(origin_)}, keep,
+                              std::move(done));
+      }));
+}
+
+}  // namespace casty::sharding

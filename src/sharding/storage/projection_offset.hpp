@@ -1,0 +1,54 @@
+/// @file
+/// The stored offset of one projection in one part: the number of a snapshot. A journal keeps the
+/// highest number, so a former owner cannot lower it.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "casty/actor.hpp"
+#include "casty/persistence/journal.hpp"
+
+namespace casty::sharding {
+
+/// The state of that snapshot. Positions of different origins cannot be compared. New fields come
+/// last.
+struct position_origin {
+  std::uint64_t import_id = 0;   // see `part_status`
+  std::uint64_t loss_epoch = 0;  // of the newest mark of a loss, or of a change of the history
+
+  friend bool operator==(const position_origin&, const position_origin&) = default;
+};
+
+/// The tasks throw `casty::error` with the failure of the journal.
+class projection_offset {
+ public:
+  projection_offset(detail::cell* self, journal store, std::string entity) noexcept
+      : self_(self), store_(std::move(store)), entity_(std::move(entity)) {}
+
+  /// Deletes an offset of another origin.
+  [[nodiscard]] task<void> load(std::uint64_t import_id);
+  [[nodiscard]] task<void> save(std::uint64_t position);
+
+  [[nodiscard]] const position_origin& origin() const noexcept { return origin_; }
+  [[nodiscard]] std::optional<std::uint64_t> stored() const noexcept { return stored_; }
+
+ private:
+  [[nodiscard]] task<journal_status> write(std::uint64_t position, std::uint32_t keep) const;
+
+  detail::cell* self_;
+  journal store_;
+  std::string entity_;
+  position_origin origin_;
+  std::optional<std::uint64_t> stored_;
+};
+
+}  // namespace casty::sharding
+
+template <>
+struct casty::schema<casty::sharding::position_origin> {
+  static constexpr std::string_view name = "casty.position_origin";
+};
