@@ -271,7 +271,6 @@ unit_tests = {
     'sharding/storage/journal_keeper.cpp',
     'sharding/storage/start_guard.cpp',
     'sharding/shard_entities.cpp',
-    'archive/listing.cpp',
     'sharding/projection.cpp',
     'sharding/projection_threads.cpp',
     'sharding/storage/shard_access_names.cpp',
@@ -279,6 +278,7 @@ unit_tests = {
   'archive': [
     'archive/exporter.cpp',
     'archive/importer.cpp',
+    'archive/listing.cpp',
     'archive/transfers.cpp',
   ],
   'ddata': [

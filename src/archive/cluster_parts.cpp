@@ -57,6 +57,7 @@ task<void> cluster_parts::describe(std::function<bool(const std::string&)> is_wa
     }
     auto trying = client_->try_all(std::move(calls));
     const std::vector<part_reply> replies = co_await trying;
+    parts_.clear();
     types_.clear();
     for (const part_reply& each : replies) {
       if (each.failure != 0) {
@@ -90,6 +91,9 @@ void cluster_parts::add_description(const type_description& described) {
   known.awaits_import = known.awaits_import && described.awaits_import;
   known.has_other_journal = known.has_other_journal || described.has_other_journal;
   known.has_plain_events = known.has_plain_events || described.has_plain_events;
+  known.has_stray_descendants = known.has_stray_descendants || described.has_stray_descendants;
+  known.damage = known.damage.empty() ? described.damage : known.damage;
+  known.is_waiting = known.is_waiting || described.is_waiting;
   add_missing(known.projections, described.projections);
   add_missing(known.replicated_types, described.replicated_types);
 }

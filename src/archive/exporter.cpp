@@ -33,8 +33,10 @@ bool exporter::is_skipped(const std::string& type) const {
 void exporter::check_types() {
   std::set<std::string> problems;
   bool has_plain_events = false;
-  bool has_pinned_type = false;
   for (const auto& [type, each] : parts_.types()) {
+    if (each.is_waiting) {
+      throw error(errc::conflict, "'" + type + "' waits for an import, or for its end");
+    }
     if (each.layout.kind == storage_kind::none) {
       problems.insert("'" + type + "' has neither sharding_options::journal nor replicas");
     } else if (each.has_other_journal) {
@@ -45,9 +47,16 @@ void exporter::check_types() {
         problems.insert("a file has data of '" + stored + "', which no member has spawned");
       }
     }
-    has_pinned_type = has_pinned_type || each.layout.kind == storage_kind::pinned;
-    has_plain_events =
-        has_plain_events || (each.has_plain_events && each.layout.kind == storage_kind::replicated);
+    has_plain_events = has_plain_events || each.has_plain_events;
+    if (each.has_stray_descendants) {
+      summary_.notes.push_back("Descendants of '" + type +
+                               "' have another journal than their type. " +
+                               "Their events may be missing in the archive.");
+    }
+    if (!each.damage.empty()) {
+      summary_.notes.push_back("A file of '" + type + "' is damaged, so the export cannot tell " +
+                               "whether it has further types: " + each.damage);
+    }
     manifest_.system = each.layout.system;
     manifest_.types.push_back(each.layout);
   }
@@ -63,18 +72,13 @@ void exporter::check_types() {
       summary_.notes.push_back("The cluster does not run the skipped type '" + each + "'.");
     }
   }
-  if (has_plain_events && !has_pinned_type) {
+  if (has_plain_events) {
     summary_.notes.emplace_back(
         "Files of the nodes also have events of local actors, which are not in the archive.");
   }
 }
 
 void exporter::begin_in(std::size_t part, part_status& status) {
-  const storage_layout& layout = *parts_.parts()[part].layout;
-  const bool waits = parts_.types().at(layout.type).awaits_import && !layout.is_in_memory;
-  if (status.is_importing || (waits && !status.is_released)) {
-    throw error(errc::conflict, "'" + layout.type + "' waits for an import, or for its end");
-  }
   refuse_other_export(*client_, status);
   status.export_id = id_;
   status.exporter_cluster = self_.cluster_id;
@@ -87,11 +91,14 @@ void exporter::begin_in(std::size_t part, part_status& status) {
 task<archive_summary> exporter::run(std::string path) {
   archive_writer archive(path);
   options_.on_progress({"preparing the shards"});
-  auto describing = parts_.describe([this](const std::string& type) { return !is_skipped(type); });
+  const auto is_wanted = [this](const std::string& type) { return !is_skipped(type); };
+  auto describing = parts_.describe(is_wanted);
   co_await describing;
-  check_types();
   auto waiting = parts_.await_owners();  // nothing closes while the export cannot succeed
   co_await waiting;
+  auto updating = parts_.describe(is_wanted);  // the owners have read their status now
+  co_await updating;
+  check_types();
   self_ = client_->services().journals.self();
   auto beginning = parts_.change_statuses(std::bind_front(&exporter::begin_in, this));
   co_await beginning;

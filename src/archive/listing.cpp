@@ -62,11 +62,13 @@ task<storage_layout> listable_layout(part_client* client, std::string type) {
     throw error(errc::bad_argument,
                 "the cluster has no type '" + type + "'; see: casty cluster shards");
   }
-  auto asking =
-      client->call({.type = type, .is_shared = true, .operation = part_operation::describe});
+  auto refreshing = client->call({.type = type, .operation = part_operation::refresh});
+  (void)co_await refreshing;
+  auto asking = client->call({.type = type, .operation = part_operation::describe});
   const part_values reply = co_await asking;
-  storage_layout layout =
-      sharding::decode_own<sharding::type_description>(sharding::only_value(reply.records)).layout;
+  const auto described =
+      sharding::decode_own<sharding::type_description>(sharding::only_value(reply.records));
+  const storage_layout& layout = described.layout;
   if (layout.is_data || layout.is_singleton) {
     throw error(errc::bad_argument,
                 "'" + type + "' is a singleton or distributed data, so it has no ids");
@@ -75,7 +77,17 @@ task<storage_layout> listable_layout(part_client* client, std::string type) {
     throw error(errc::bad_argument,
                 "a list of the ids of '" + type + "' needs sharding_options::journal, or replicas");
   }
+  if (described.is_waiting) {
+    throw error(errc::unavailable, "'" + type + "' waits for an import, or for its end");
+  }
   co_return layout;
+}
+
+// An id may end like the name of a list of remembered entities.
+bool is_of_casty(const part_client& client, const storage_layout& layout, std::string_view name) {
+  const std::optional<sharding::own_name> own = sharding::parse_own_name(name);
+  return own && (name.starts_with("casty.") || (own->system == layout.system &&
+                                                client.places().contains(std::string(own->type))));
 }
 
 // Adds ids above `last_id` until the page is full. Pinned parts may share a database.
@@ -93,7 +105,7 @@ task<void> add_ids(part_client* client, part_ref source, std::string prefix, std
         co_return;
       }
       const bool is_descendant = prefix.size() + id->size() != name.size();
-      if (!is_descendant && !sharding::parse_own_name(name) &&
+      if (!is_descendant && !is_of_casty(*client, *source.layout, name) &&
           source.layout->part_of(*id) == source.part) {
         ids->emplace_back(*id);
       }

@@ -55,6 +55,34 @@ TEST_CASE("archive/exporter: a final export closes the shards until resume, also
   }
 }
 
+TEST_CASE("archive/exporter: a final export has each acknowledged write of a descendant") {
+  std::uint64_t acknowledged = 0;
+  const auto add_parent = [&](casty::simulation::node& node, const casty::journal& journal) {
+    const auto counter =
+        node.system().spawn(behaviors::receive<std::uint32_t>([&](std::uint32_t /*entry*/) {
+          ++acknowledged;
+          return behaviors::same;
+        }));
+    const auto parent = [=] {
+      return behaviors::setup<Transfer>([=](casty::actor_context<Transfer>& ctx) {
+        ctx.system().tick("book", ctx.spawn(account("child1", journal)), Book{1, counter}, 10ms);
+        return behaviors::receive<Transfer>([](Transfer /*any*/) { return behaviors::same; });
+      });
+    };
+    (void)node.system().spawn(behaviors::singleton(parent, journal, {}), "parent");
+  };
+  with_bank({.kind = storage::shared, .add_actors = add_parent}, [&](const bank& source) {
+    const support::folder files;
+    (void)source.node().export_archive(files.file("a"), {.is_final = true}).get();
+    source.c.run_for(2s);
+
+    std::string from = "accounts:0/child1";
+    CHECK(acknowledged > 10);
+    CHECK(casty::archive::archive_reader(files.file("a")).entities(from, 1).at(0).range.last >=
+          acknowledged);
+  });
+}
+
 TEST_CASE("archive/exporter: a failed final export opens the shards, and leaves no file") {
   with_bank({}, [](const bank& source) {
     const support::folder files;
@@ -135,10 +163,11 @@ TEST_CASE("archive/exporter: deletions wait for the end of the export, or of its
   }
 }
 
-TEST_CASE("archive/exporter: a cluster that awaits its import gives no empty backup") {
+TEST_CASE("archive/exporter: a cluster that awaits its import gives no empty backup or list") {
   with_bank({.awaits_import = true}, [](const bank& source) {
     const support::folder files;
     CHECK(has(failure_of(source.node().export_archive(files.file("a"))), "waits for an import"));
+    CHECK(has(failure_of(source.state.accounts.at(0).ids()), "waits for an import"));
   });
 }
 

@@ -166,6 +166,43 @@ TEST_CASE("archive/importer: a prefix that was corrected after the import closes
       });
 }
 
+TEST_CASE("archive/importer: a later separator closes the shards if imported names may have it") {
+  const saved_bank saved({.kind = storage::shared, .has_data = false});
+  const auto add_type = [](casty::simulation::node& node, const casty::journal& journal) {
+    casty::sharding_options options{.num_shards = 4,
+                                    .journal = journal,
+                                    .replication = {.replicas = 2},
+                                    .name_prefix = "bank/"};
+    options.descendant_separator = node.starts() == 1 ? "" : node.starts() == 2 ? "#" : "2";
+    const auto factory = [=](const std::string& id) { return account("bank/" + id, journal); };
+    node.system().spawn(behaviors::sharded(factory, options), "accounts")["1"].tell(
+        GetEntries{casty::ignored});
+  };
+  with_bank({.awaits_import = true, .has_data = false, .type = "other", .add_actors = add_type},
+            [&](const bank& target) {
+              REQUIRE(saved.import_into(target, {.skip = {"other"}}) == "");
+              for (const bool is_closed : {false, true}) {
+                target.restart();
+                const auto& journals = casty::detail::cluster_services_of(target.node()).journals;
+                CHECK(has(journals.problem_of("accounts"), "descendant_separator") == is_closed);
+              }
+            });
+}
+
+TEST_CASE("archive/importer: an id may end like the name of a list") {
+  const auto add_entity = [](casty::simulation::node& node, const casty::journal& journal) {
+    if (node.number() == 0) {
+      node.system().spawn(account("bank/page:3 of 7", journal)).tell(Book{5, casty::ignored});
+    }
+  };
+  const saved_bank saved({.kind = storage::shared, .add_actors = add_entity});
+  with_bank({.awaits_import = true}, [&](const bank& target) {
+    REQUIRE(saved.import_into(target) == "");
+    CHECK(target.entries_of("page:3 of 7").get() == entries{5});
+    CHECK(std::ranges::count(target.state.accounts.at(0).ids().get().entries, "page:3 of 7") == 1);
+  });
+}
+
 TEST_CASE("archive/importer: entities of no type need a journal without replicas, or skip_names") {
   const auto add_actor = [](casty::simulation::node& node, const casty::journal& journal) {
     node.system()

@@ -17,7 +17,7 @@ BUGS = {
         ("std::max(status.epoch_floor, floor)", "BUG ? 1 : std::max(status.epoch_floor, floor)"),
     ],
     "a shard serves before the import": [
-        ("&& !status.is_released)", "&& !status.is_released && !BUG)"),
+        ("&& !status.is_released) {", "&& !status.is_released && !BUG) {"),
     ],
     "a final export leaves the shards open": [
         ("  if (status.is_closed) {", "  if (status.is_closed && !BUG) {"),

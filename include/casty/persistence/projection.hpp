@@ -94,11 +94,47 @@ class projection_retries {
 /// Logs one warning for a journal that has replicated events, which its `read` omits.
 void warn_of_hidden_events(const journal& source, cell* actor);
 
+// Passes a stored event to its handler. Ignores events that are not in the protocol.
+template <class OnEvent, class Events = messages_of<typename OnEvent::protocol>>
+struct event_dispatch;
+template <class OnEvent, class... Events>
+struct event_dispatch<OnEvent, meta::type_list<Events...>> {
+  const OnEvent& handlers;
+  bool ignores_new_fields;
+
+  void operator()(const positioned_event& placed) const {
+    if ((take_as<Events>(placed, placed.event) || ...)) {
+      return;
+    }
+    if (const auto renamed = detail::respell_event(placed.event, spelled_events<Events...>,
+                                                   unknown_events::skipped)) {
+      (void)(take_as<Events>(placed, *renamed) || ...);
+    }
+  }
+  template <class Event>
+  [[nodiscard]] bool take_as(const positioned_event& placed, const stored_value& stored) const {
+    if (!detail::is_stored_as<Event>(stored)) {
+      return false;
+    }
+    bool has_skipped = false;
+    const Event event = detail::decode_event<Event>(stored, placed.entity, placed.sequence,
+                                                    ignores_new_fields ? &has_skipped : nullptr);
+    using events = typename OnEvent::protocol;
+    using plan = served_by<events, positioned_event_tag, typename OnEvent::types>;
+    using handler = typename plan::template handler<Event>;
+    const handler& function =
+        detail::handler_at<plan::template position<Event>>(handlers.handler_pack);
+    if constexpr (described<events, positioned_event_tag, handler>::shape::takes_state) {
+      function(event_position{placed.position, placed.entity, placed.sequence}, event);
+    } else {
+      function(event);
+    }
+    return true;
+  }
+};
+
 template <class OnEvent>
 class projector {
-  using events = typename OnEvent::protocol;
-  using plan = served_by<events, positioned_event_tag, typename OnEvent::types>;
-
  public:
   projector(const projection<OnEvent>& parts, cell* self)
       : parts_(&parts), self_(self), position_(parts.offset()), stored_(position_) {}
@@ -136,7 +172,7 @@ class projector {
   // Returns true if there were no more events.
   [[nodiscard]] bool take_page(const event_stream_page& page) {
     for (const positioned_event& each : page.events) {
-      take(each, messages_of<events>{});
+      event_dispatch<OnEvent>{parts_->on_event, parts_->ignores_new_fields}(each);
       position_ = each.position;
     }
     if (position_ != stored_ && parts_->on_page) {
@@ -144,38 +180,6 @@ class projector {
     }
     stored_ = position_;
     return page.events.empty();
-  }
-
-  // Ignores events that are not in the protocol.
-  template <class... All>
-  void take(const positioned_event& placed, meta::type_list<All...>) {
-    if ((take_as<All>(placed, placed.event) || ...)) {
-      return;
-    }
-    if (const auto renamed =
-            detail::respell_event(placed.event, spelled_events<All...>, unknown_events::skipped)) {
-      (void)(take_as<All>(placed, *renamed) || ...);
-    }
-  }
-  template <class Event>
-  [[nodiscard]] bool take_as(const positioned_event& placed, const stored_value& stored) {
-    if (!detail::is_stored_as<Event>(stored)) {
-      return false;
-    }
-    bool has_skipped = false;
-    const Event event =
-        detail::decode_event<Event>(stored, placed.entity, placed.sequence,
-                                    parts_->ignores_new_fields ? &has_skipped : nullptr);
-    using handler = typename plan::template handler<Event>;
-    using form = typename described<events, positioned_event_tag, handler>::shape;
-    const handler& function =
-        detail::handler_at<plan::template position<Event>>(parts_->on_event.handler_pack);
-    if constexpr (form::takes_state) {
-      function(event_position{placed.position, placed.entity, placed.sequence}, event);
-    } else {
-      function(event);
-    }
-    return true;
   }
 
   const projection<OnEvent>* parts_;

@@ -44,45 +44,6 @@ using projection_factory = shared_function<untyped_projection(std::uint32_t part
 void start_projection(const shard_actors& shards, std::string_view name,
                       const projection_factory& factory, dispatcher threads);
 
-// Passes a stored event to its handler. Ignores events that are not in the protocol.
-template <class OnEvent, class Events = messages_of<typename OnEvent::protocol>>
-struct event_dispatch;
-template <class OnEvent, class... Events>
-struct event_dispatch<OnEvent, meta::type_list<Events...>> {
-  OnEvent handlers;
-  bool ignores_new_fields;
-
-  void operator()(const positioned_event& placed) const {
-    if ((take_as<Events>(placed, placed.event) || ...)) {
-      return;
-    }
-    if (const auto renamed = detail::respell_event(placed.event, spelled_events<Events...>,
-                                                   unknown_events::skipped)) {
-      (void)(take_as<Events>(placed, *renamed) || ...);
-    }
-  }
-  template <class Event>
-  [[nodiscard]] bool take_as(const positioned_event& placed, const stored_value& stored) const {
-    if (!detail::is_stored_as<Event>(stored)) {
-      return false;
-    }
-    bool has_skipped = false;
-    const Event event = detail::decode_event<Event>(stored, placed.entity, placed.sequence,
-                                                    ignores_new_fields ? &has_skipped : nullptr);
-    using events = typename OnEvent::protocol;
-    using plan = served_by<events, positioned_event_tag, typename OnEvent::types>;
-    using handler = typename plan::template handler<Event>;
-    const handler& function =
-        detail::handler_at<plan::template position<Event>>(handlers.handler_pack);
-    if constexpr (described<events, positioned_event_tag, handler>::shape::takes_state) {
-      function(event_position{placed.position, placed.entity, placed.sequence}, event);
-    } else {
-      function(event);
-    }
-    return true;
-  }
-};
-
 template <class OnEvent>
 [[nodiscard]] untyped_projection without_types(shard_projection<OnEvent> typed) {
   using events = typename OnEvent::protocol;
@@ -92,7 +53,10 @@ template <class OnEvent>
                 all_fit<events, positioned_event_tag, typename OnEvent::types>) {
     return {std::move(typed.offset),
             shared_function<void(const positioned_event&)>(
-                event_dispatch<OnEvent>{std::move(typed.on_event), typed.ignores_new_fields}),
+                [handlers = std::move(typed.on_event),
+                 ignores = typed.ignores_new_fields](const positioned_event& placed) {
+                  event_dispatch<OnEvent>{handlers, ignores}(placed);
+                }),
             std::move(typed.on_page), std::move(typed.on_reset), typed.every};
   } else {
     (void)&behaviors::project<OnEvent>;  // reports the mistake

@@ -108,6 +108,11 @@ const journal& entity_base::store() const noexcept {
   return journal_of_shard_ != nullptr ? *journal_of_shard_ : settings().journal;
 }
 
+inline const storage_host* entity_base::shard_storage() const noexcept {
+  const fencing_token* const token = token_ != nullptr ? token_.get() : ancestor_token_.get();
+  return token == nullptr ? nullptr : &storage_of(*token);
+}
+
 journal_writer entity_base::writer() const {
   return {journal_of_shard_ != nullptr ? std::string() : token_->group,
           token_->epoch.load(std::memory_order_relaxed), token_->may_move};
@@ -130,10 +135,11 @@ pending<journal_status> entity_base::persist(std::vector<stored_value>& records)
   const entity_settings entity = settings();
   return request_timed<journal_status>(
       self_, entity.journal, journal_operation::persist, [&](reply_to<journal_status> done) {
-        if (token_ == nullptr) {
-          entity.journal->persist(entity.id, sequence_, std::move(records), std::move(done));
-        } else if (storage_of(*token_).has(storage_limit::held | storage_limit::closed)) {
+        if (const storage_host* const storage = shard_storage();
+            storage != nullptr && storage->has(storage_limit::held | storage_limit::closed)) {
           persist_later(records, std::move(done));
+        } else if (token_ == nullptr) {
+          entity.journal->persist(entity.id, sequence_, std::move(records), std::move(done));
         } else {
           const journal& target =
               journal_of_shard_ != nullptr ? *journal_of_shard_ : entity.journal;
@@ -144,15 +150,20 @@ pending<journal_status> entity_base::persist(std::vector<stored_value>& records)
 
 void entity_base::persist_later(std::vector<stored_value>& records,
                                 reply_to<journal_status> done) const {
-  if (storage_of(*token_).has(storage_limit::closed)) {
+  const storage_host& storage = storage_of(token_ != nullptr ? *token_ : *ancestor_token_);
+  if (storage.has(storage_limit::closed)) {
     done.tell({errc::unavailable, closed_text});
     return;
   }
-  storage_of(*token_).after_hold([target = store(), by_writer = writer(), id = settings().id,
-                                  previous = sequence_, events = std::move(records),
-                                  done = std::move(done)]() mutable {
+  storage.after_hold([target = store(), fenced = token_ == nullptr ? journal_writer() : writer(),
+                      id = settings().id, previous = sequence_, events = std::move(records),
+                      done = std::move(done)]() mutable {
     try {
-      target->persist_as(by_writer, id, previous, std::move(events), done);
+      if (fenced.epoch == 0) {
+        target->persist(id, previous, std::move(events), done);
+      } else {
+        target->persist_as(fenced, id, previous, std::move(events), done);
+      }
     } catch (const std::exception& thrown) {
       done.tell({errc::unavailable, thrown.what()});
     }
@@ -160,21 +171,23 @@ void entity_base::persist_later(std::vector<stored_value>& records,
 }
 
 inline void entity_base::refuse_if_closed(result<journal_status>& reply) const {
-  if (token_ != nullptr && storage_of(*token_).has(storage_limit::closed | storage_limit::watched))
+  if (const storage_host* const storage = shard_storage();
+      storage != nullptr && storage->has(storage_limit::closed | storage_limit::watched))
       [[unlikely]] {
-    end_limited_write(storage_of(*token_), reply);
+    end_limited_write(*storage, reply);
   }
 }
 
 bool entity_base::is_frozen() const noexcept {
-  return token_ != nullptr && storage_of(*token_).has(storage_limit::frozen);
+  const storage_host* const storage = shard_storage();
+  return storage != nullptr && storage->has(storage_limit::frozen);
 }
 
 void entity_base::delete_events(std::uint64_t sequence) const {
-  if (token_ == nullptr) {
-    store()->delete_to(settings().id, sequence, ignored);
+  if (const storage_host* const storage = shard_storage()) {
+    storage->delete_events(store(), settings().id, sequence);
   } else {
-    storage_of(*token_).delete_events(store(), settings().id, sequence);
+    store()->delete_to(settings().id, sequence, ignored);
   }
 }
 
@@ -188,7 +201,7 @@ task<void> entity_base::recover() {
   }
   for (unsigned own_outages = 0; !is_current_;) {
     try {
-      if (token_ != nullptr) {
+      if (shard_storage() != nullptr) {
         auto becoming = wait_for_open_shard(own_outages);
         co_await becoming;
       }
@@ -248,7 +261,7 @@ task<void> entity_base::become_writer(unsigned& own_outages) {
 
 // A held write of an earlier incarnation must reach the journal before this one is admitted.
 task<void> entity_base::wait_for_open_shard(unsigned& own_outages) {
-  const storage_host& storage = storage_of(*token_);
+  const storage_host& storage = storage_of(token_ != nullptr ? *token_ : *ancestor_token_);
   storage.check_name(self_, settings().id);
   do {
     while (storage.has(storage_limit::held | storage_limit::closed)) {
@@ -258,15 +271,18 @@ task<void> entity_base::wait_for_open_shard(unsigned& own_outages) {
       auto pause = sleeping(self_, storage.has(storage_limit::held) ? held_pause : closed_pause);
       co_await pause;
     }
-    auto becoming = become_writer(own_outages);
-    co_await becoming;
+    if (token_ != nullptr) {
+      auto becoming = become_writer(own_outages);
+      co_await becoming;
+    }
     if (storage.has(storage_limit::unread)) {
       auto reading = ask_journal<journal_status>(
           self_, [&](reply_to<journal_status> done) { storage.read_status(std::move(done)); });
       result<journal_status> reply = co_await reading;
       check_reply(std::move(reply), "becoming the writer");
     }
-  } while (storage.has(storage_limit::closed) || admitted_epoch_ < storage.epoch_floor());
+  } while (storage.has(storage_limit::closed) ||
+           (token_ != nullptr && admitted_epoch_ < storage.epoch_floor()));
   const std::uint64_t floor = storage.epoch_floor();
   floors_ = {std::max(floors_.first, floor), std::max(floors_.newest, floor)};
 }

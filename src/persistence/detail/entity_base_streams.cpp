@@ -66,6 +66,8 @@ task<void> entity_base::inherit_token() {
   }
   const storage_host& host = storage_of(*token);
   if (host.place_of_descendant(entity.journal, false) == descendant_place::own_journal) {
+    const bool shares_journal = host.store() != nullptr && &**host.store() == &*entity.journal;
+    ancestor_token_ = shares_journal ? token : nullptr;
     co_return;
   }
   const journal_use use{entity.id, 0, "looking for the events"};

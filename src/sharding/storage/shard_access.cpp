@@ -60,6 +60,12 @@ std::string shard_access::closure_by(const part_status& status) const {
     return "name_prefix is '" + *prefix + "', but the import has placed the entities by '" +
            *status.name_prefix + "'; import again, into empty journals";
   }
+  const std::string& separator = type_->layout().descendant_separator;
+  if (status.name_prefix && !separator.empty() && separator != status.descendant_separator &&
+      separator.find_first_not_of(status.id_characters) == std::string::npos) {
+    return "the import has placed the entities without the descendant_separator '" + separator +
+           "', which their names may contain; import again, into empty journals";
+  }
   return "";
 }
 
@@ -136,6 +142,9 @@ void shard_access::check_name(detail::cell* actor, std::string_view entity) cons
   }
   const std::optional<std::string_view> id = layout.id_in(entity);
   const bool is_descendant = detail::fencing_token_of(actor) == nullptr;
+  if (!id && is_descendant) {
+    return;  // it cannot be taken for an entity
+  }
   if (id) {
     const std::string path = detail::path_text_of(detail::handle_of(actor));
     const std::string_view name = std::string_view(path).substr(path.rfind('/') + 1);

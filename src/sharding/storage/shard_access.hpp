@@ -61,6 +61,7 @@ class shard_access final : public detail::storage_host {
   }
   [[nodiscard]] detail::descendant_place place_of_descendant(const journal& own,
                                                              bool requires_level) const override {
+    type_->note_descendant(own);
     return type_->shards().place_of_descendant(own, requires_level);
   }
 

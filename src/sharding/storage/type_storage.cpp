@@ -1,5 +1,6 @@
 #include "sharding/storage/type_storage.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "persistence/streams/stream_store.hpp"
@@ -43,7 +44,8 @@ void type_storage::check_prefix() const {
   const std::string& own = *layout_.name_prefix;
   for (const std::shared_ptr<type_storage>& each : neighbours()) {
     const storage_layout& other = each->layout();
-    if (other.type != layout_.type && other.name_prefix &&
+    if (layout_.kind != storage_kind::replicated && other.type != layout_.type &&
+        other.name_prefix &&
         (own.starts_with(*other.name_prefix) || other.name_prefix->starts_with(own))) {
       throw error(errc::bad_argument,
                   "name_prefix of '" + layout_.type + "' is '" + own + "', and '" + other.type +
@@ -69,17 +71,24 @@ void type_storage::stop() const {
 }
 
 type_description type_storage::describe() const {
-  type_description described{layout_, services_->transfers.awaits_import, has_other_journal_};
+  type_description described{layout_, services_->transfers.awaits_import, has_other_journal_,
+                             has_stray_descendants_};
   if (streams::stream_source* const file =
           journal_ ? detail::journal_access::streams_of(*journal_) : nullptr) {
     const streams::journal_contents contents = file->contents();
-    described.has_plain_events = contents.has_plain_events;
+    described.has_plain_events = contents.has_plain_events && neighbours().empty();
+    described.damage = contents.damage;
     for (const auto& each : contents.replicated) {
       if (each.has_entities) {
         described.replicated_types.push_back(each.name);
       }
     }
   }
+  described.is_waiting = std::ranges::any_of(tokens(), [this](const token_ptr& each) {
+    const part_status status = access_of(*each).status();
+    return !access_of(*each).has(detail::storage_limit::unread) &&
+           (status.is_importing || (awaits_import() && !status.is_released));
+  });
   const std::lock_guard lock(mutex_);
   described.projections.assign(projections_.begin(), projections_.end());
   return described;
@@ -87,14 +96,13 @@ type_description type_storage::describe() const {
 
 std::vector<std::shared_ptr<type_storage>> type_storage::neighbours() const {
   std::vector<std::shared_ptr<type_storage>> found;
-  const std::optional<journal> own = shards_->journal_of(0, nullptr);
-  if (!own) {
+  if (!journal_) {
     return found;
   }
   for (const std::string& name : services_->shards.type_names()) {
     std::shared_ptr<type_storage> other = find_storage(services_->shards, name);
     if (other != nullptr && other->layout_.kind != storage_kind::replicated &&
-        other->shards_->has_events_of(*own)) {
+        other->shards_->has_events_of(*journal_)) {
       found.push_back(std::move(other));
     }
   }
@@ -104,6 +112,12 @@ std::vector<std::shared_ptr<type_storage>> type_storage::neighbours() const {
 void type_storage::note_use(const journal& own) {
   if (!has_other_journal_ && !shards_->has_events_of(own)) {
     has_other_journal_ = true;
+  }
+}
+
+void type_storage::note_descendant(const journal& own) {
+  if (!shards_->has_events_of(own)) {
+    has_stray_descendants_ = true;
   }
 }
 

@@ -26,11 +26,14 @@ using token_ptr = std::shared_ptr<const detail::shard_token>;
 struct type_description {
   storage_layout layout = {};
   bool awaits_import = false;
-  bool has_other_journal = false;  // entities or remembered ids are outside of the parts
+  bool has_other_journal = false;      // entities or remembered ids are outside of the parts
+  bool has_stray_descendants = false;  // likewise
   std::vector<std::string> projections = {};
   // About the host's file.
   std::vector<std::string> replicated_types = {};  // that have entities
-  bool has_plain_events = false;
+  bool has_plain_events = false;                   // and no type without replicas uses the file
+  std::string damage = {};
+  bool is_waiting = false;  // a shard of the host waits for an import, or for its end
 };
 
 /// @thread  Any, after `spawn`.
@@ -56,10 +59,11 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
            !layout_.is_in_memory;
   }
   [[nodiscard]] type_description describe() const;
-  /// The types of this node that keep their events in the same journal, without replicas.
+  /// The types of this node that have the same `sharding_options::journal`, and no replicas.
   [[nodiscard]] std::vector<std::shared_ptr<type_storage>> neighbours() const;
   /// An actor with a token of this type names that journal.
   void note_use(const journal& own);
+  void note_descendant(const journal& own);
   /// False if the type has a projection with this name already.
   [[nodiscard]] bool add_projection(const std::string& name);
 
@@ -83,6 +87,7 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   std::optional<journal> journal_;  // of the options
   storage_layout layout_;
   std::atomic<bool> has_other_journal_ = false;
+  std::atomic<bool> has_stray_descendants_ = false;
   detail::actor_handle reader_;
   detail::actor_handle server_;
 
