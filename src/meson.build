@@ -238,6 +238,8 @@ if libcrypto.found() and libssl.found()
     'cluster/admin/copy_admin.cpp',
     'cluster/admin/copy_status.cpp',
     'cluster/admin/data_admin.cpp',
+    'cluster/admin/listing_admin.cpp',
+    'cluster/admin/transfer_admin.cpp',
     'cluster/driver/attached_services.cpp',
     'cluster/driver/membership_driver.cpp',
     'cluster/driver/raft_engine.cpp',

@@ -98,6 +98,8 @@ class parser {
     CLI::App& entity = add_command(program_, "entity", command::entity);
     add_text(entity, "TYPE", result_.type)->required();
     entity.add_option("ID", result_.id)->required();
+    add_text(add_command(program_, "entities", command::entities), "TYPE", result_.type)
+        ->required();
   }
 
   void add_journal() {
@@ -146,6 +148,22 @@ class parser {
     CLI::App& backup = add_command(group, "backup", command::backup);
     add_text(backup, "TYPE", result_.type)->required();
     add_text(backup, "PATH", result_.path)->required();
+    add_transfers(group);
+  }
+
+  // An option takes one value each time, so that a path can follow it.
+  void add_transfers(CLI::App& group) {
+    CLI::App& exporting = add_command(group, "export", command::export_archive);
+    add_text(exporting, "PATH", result_.path)->required();
+    exporting.add_flag("--final", result_.is_final);
+    add_text(exporting, "--skip", result_.skipped)->allow_extra_args(false);
+    CLI::App& importing = add_command(group, "import", command::import_archive);
+    add_text(importing, "PATH", result_.paths)->required();
+    add_text(importing, "--skip", result_.skipped)->allow_extra_args(false);
+    add_text(importing, "--skip-names", result_.skipped_names)->allow_extra_args(false);
+    add_text(importing, "--rename", result_.renamed)->allow_extra_args(false);
+    add_command(group, "resume", command::resume);
+    add_command(group, "status", command::status);
   }
 
   CLI::App program_{"", "casty"};

@@ -29,9 +29,14 @@ enum class command {
   discard,
   drain,
   backup,
+  status,
+  export_archive,
+  import_archive,
+  resume,
   top,
   tree,
   entity,
+  entities,
   journal_entities,
   journal_events,
   journal_tail,
@@ -43,14 +48,19 @@ struct arguments {
   std::string node = {};                   // HOST:PORT or SYSTEM:PID; empty: the only one
   std::string address = {};                // of `remove` and `forget`
   std::vector<std::string> excluded = {};  // --without
-  std::string type = {};                   // of `claim`, `recover`, `backup` and `entity`
+  std::string type = {};                   // of `claim`, `recover`, `backup`, `entity`, `entities`
   std::vector<std::string> shards = {};    // of `recover`
   std::string history = {};                // of `discard`; --keep
-  std::string path = {};                   // of `backup` and `tree`; --file
+  std::string path = {};                   // of `backup`, `export` and `tree`; --file
   std::string id = {};                     // of `entity` and `events`
   std::string journal = {};
+  std::vector<std::string> paths = {};  // of `import`
+  std::vector<std::string> skipped = {};
+  std::vector<std::string> skipped_names = {};
+  std::vector<std::string> renamed = {};  // OLD=NEW
   unsigned depth = 3;
   unsigned count = 20;  // of `tail`
+  bool is_final = false;
   bool is_once = false;
   bool is_cancelled = false;               // --cancel
   bool is_json = false;

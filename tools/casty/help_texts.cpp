@@ -23,8 +23,9 @@ of the program. The program is a node, or has a casty::observer.
   top              what is wrong, and where the time goes
   tree [PATH]      the actors, their mailboxes, and what they await
   entity TYPE ID   where an entity is, and what it awaits
+  entities TYPE    the ids of the stored entities of a type
   journal COMMAND  the entities and events of a journal
-  cluster COMMAND  members, shards and distributed data; changes of the cluster
+  cluster COMMAND  members, shards and distributed data; changes, export and import
 
   --node NAME      the program, if several of this user run on this machine: HOST:PORT of
                    a node, or SYSTEM:PID
@@ -70,6 +71,19 @@ entity. Put -- before an ID that begins with a dash.
 example:
   casty entity accounts alice
 )"},
+    help_text{"entities",
+              R"(usage: casty entities TYPE [--node HOST:PORT] [--json]
+
+Prints the id of each entity that has stored events, from all shards, in no particular order.
+It starts no entity. The type needs name_prefix, and a journal or replicas. Exits with 1 if a
+shard does not reply; the list is incomplete then.
+
+Control characters, and bytes that are not UTF-8, appear as escapes such as \x1B. With --json,
+each line is an object, whose key is the exact id in percent-encoding.
+
+example:
+  casty entities accounts | sort
+)"},
     help_text{"journal",
               R"(usage: casty journal COMMAND [--journal NAME] [--node NAME] [--json]
        casty journal COMMAND --file PATH [--json]
@@ -90,6 +104,7 @@ has its own serialization functions, appears as hexadecimal bytes.
 
 Only --file reads replicated types. Their entities appear as TYPE:SHARD/ID, and tail shows
 N events of each shard. check compares their checksums, and prints a line for each copy.
+It also compares the checksums of an archive of `casty cluster export`.
 
 example:
   casty journal events account-7 --file bank.db
@@ -101,6 +116,7 @@ Looks at the cluster of a node that runs on this machine, and changes it. Run it
 user of the node.
 
   members           the members, and why the cluster waits if it does
+  status            the same, and the export or import of the node
   leader            the member that leads
   shards            the shards that the members own, planned moves, and copies
   data              the structures of distributed data, with holders and waiters
@@ -114,6 +130,9 @@ user of the node.
   discard TYPE N    the members delete a history that they have set aside
   drain             the copies of the node move to other nodes
   backup TYPE PATH  the node writes its copies of a replicated type to a file
+  export PATH       the node writes the data of the whole cluster to an archive
+  import PATH...    a cluster without data takes an archive, or journal files
+  resume            the shards open again after export --final
 
   --node HOST:PORT  the node to ask, if several of this user run on this machine
   --json            print JSON
@@ -291,10 +310,67 @@ example:
 
 The node writes its store of a replicated type to a new file, while it continues to work. The
 command returns when the file is complete. The file contains the shards of which this node
-has a copy, so a backup of the cluster needs the command on each node.
+has a copy. For one consistent backup of the cluster, use `casty cluster export`.
 
 example:
   casty cluster backup accounts /backups/accounts-1.db
+)"},
+    help_text{"cluster status",
+              R"(usage: casty cluster status [--node HOST:PORT] [--json]
+
+Prints the same as `casty cluster members`. Then follows the progress of the export or import
+that runs on this node, or the result of the last such command.
+
+example:
+  casty cluster status
+)"},
+    help_text{
+        "cluster export",
+        R"(usage: casty cluster export PATH [--final] [--skip TYPE]... [--node HOST:PORT] [--json]
+
+The node writes the entities and the distributed data of the whole cluster to a new file, as
+of one moment. Writes pause for that moment. The archive gets its name when it is complete.
+`casty journal check --file PATH` verifies it, and `casty cluster import` restores it.
+
+  --final      For a move: the shards close first, so the archive has each acknowledged
+               write. They stay closed until `casty cluster resume`, also after a restart.
+  --skip TYPE  Leaves out a type. A type without a journal and replicas needs this.
+
+The progress goes to the standard error. If the command is interrupted, the node continues,
+and the same command follows the running export. Exits with 1 if the export fails.
+
+example:
+  casty cluster export /backups/bank.archive
+)"},
+    help_text{"cluster import",
+              R"(usage: casty cluster import PATH... [--skip TYPE]... [--skip-names PREFIX]...
+                            [--rename OLD=NEW]... [--node HOST:PORT] [--json]
+
+Copies an archive, or closed SQLite journals without replicated data, into the cluster. Start
+all nodes with empty journals, and with awaits_import = true in [cluster]. Their storage and
+num_shards may differ from the source. The node checks the files before it writes, and opens
+the shards when it has compared the result.
+
+  --skip TYPE          Leaves out a type of the archive, or opens a type that it lacks.
+  --skip-names PREFIX  Leaves out the entities whose entity_id begins with this text.
+  --rename OLD=NEW     A type, or the cluster, has another name than in the archive.
+
+The progress goes to the standard error. If the command is interrupted, the node continues,
+and the same command follows the running import. Exits with 1 if the import fails; the same
+command then continues it.
+
+example:
+  casty cluster import /backups/bank.archive
+)"},
+    help_text{"cluster resume",
+              R"(usage: casty cluster resume [--node HOST:PORT] [--json]
+
+Opens the shards that `casty cluster export --final` has closed, and so cancels a move.
+
+Make sure that no other cluster serves the archive: both would accept writes.
+
+example:
+  casty cluster resume
 )"},
 };
 

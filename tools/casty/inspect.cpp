@@ -15,6 +15,7 @@
 #include <boost/json/value_to.hpp>
 
 #include "actor_report.hpp"
+#include "json.hpp"
 #include "node_client.hpp"
 #include "observe/query.hpp"
 #include "output.hpp"
@@ -27,6 +28,7 @@ namespace json = boost::json;
 using casty::observe::percent_encoded;
 
 constexpr std::chrono::seconds refresh_interval{1};
+constexpr std::chrono::milliseconds page_poll_interval{5};
 
 // Overwrites the last screen, which does not flicker. Lines beyond the terminal are left out.
 std::string screen_of(const std::string& text) {
@@ -95,6 +97,28 @@ int show_entity(const arguments& asked) {
   }
   print(asked.is_json ? json::serialize(entity) + '\n' : entity_text(entity));
   return exit_done;
+}
+
+// The node has replaced the control characters of the ids.
+int show_entity_ids(const arguments& asked) {
+  const node_client node(asked.node, true);
+  const std::string listing =
+      text_at(node.send("entities ?type=" + percent_encoded(asked.type)), "listing");
+  for (;;) {
+    const json::value page = node.send("entities-page " + listing).at("page");
+    if (page.is_null()) {
+      std::this_thread::sleep_for(page_poll_interval);
+      continue;
+    }
+    std::string lines;
+    for (const json::value& each : page.at("entities").as_array()) {
+      lines += (asked.is_json ? json::serialize(each) : text_at(each, "id")) + '\n';
+    }
+    print(lines);
+    if (page.at("is_last").as_bool()) {
+      return exit_done;
+    }
+  }
 }
 
 }  // namespace tool

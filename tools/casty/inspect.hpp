@@ -9,6 +9,7 @@ namespace tool {
 [[nodiscard]] int show_top(const arguments& asked);
 [[nodiscard]] int show_tree(const arguments& asked);
 [[nodiscard]] int show_entity(const arguments& asked);
+[[nodiscard]] int show_entity_ids(const arguments& asked);
 [[nodiscard]] int show_journal(const arguments& asked);
 
 }  // namespace tool

@@ -17,6 +17,7 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value_to.hpp>
 
+#include "archive_check.hpp"
 #include "arguments.hpp"
 #include "copy_report.hpp"
 #include "data_report.hpp"
@@ -26,6 +27,7 @@
 #include "observe/local_server.hpp"
 #include "output.hpp"
 #include "report.hpp"
+#include "transfers.hpp"
 
 namespace {
 
@@ -383,11 +385,21 @@ int execute(const arguments& asked) {
       return tool::show_tree(asked);
     case tool::command::entity:
       return tool::show_entity(asked);
+    case tool::command::entities:
+      return tool::show_entity_ids(asked);
     case tool::command::journal_entities:
     case tool::command::journal_events:
     case tool::command::journal_tail:
-    case tool::command::journal_check:
       return tool::show_journal(asked);
+    case tool::command::journal_check:
+      tool::check_archive(asked);
+      return tool::show_journal(asked);
+    case tool::command::status:
+      return tool::show_status(asked);
+    case tool::command::export_archive:
+    case tool::command::import_archive:
+    case tool::command::resume:
+      return tool::run_transfer(asked);
     default:
       return execute_in_cluster(asked);
   }

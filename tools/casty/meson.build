@@ -2,6 +2,7 @@
 tool_sources = [
   'main.cpp',
   'actor_report.cpp',
+  'archive_check.cpp',
   'arguments.cpp',
   'copy_report.cpp',
   'data_report.cpp',
@@ -13,7 +14,11 @@ tool_sources = [
   'node_client.cpp',
   'report.cpp',
   'table.cpp',
-  '../../src/net/transport/host_and_port.cpp',  # so that it does not need casty-cluster
+  'transfers.cpp',
+  # So that it does not need casty-cluster:
+  '../../src/archive/archive_reader.cpp',
+  '../../src/net/transport/host_and_port.cpp',
+  '../../src/sharding/storage/part_messages.cpp',
 ]
 if unity_build
   tool_sources = custom_target(

@@ -110,6 +110,11 @@ json::object read(const std::string& path, const std::string& reply) {
       throw std::runtime_error(filesystem::path(path).stem().string() +
                                " runs an earlier release of casty, which only knows casty cluster");
     }
+    if (reason.starts_with("unknown request '")) {
+      throw std::runtime_error(filesystem::path(path).stem().string() +
+                               " runs an earlier release of casty, which lacks this command; "
+                               "update all nodes");
+    }
     if (const json::value* const has_cluster = result.if_contains("has_cluster");
         has_cluster != nullptr && *has_cluster == false) {
       throw no_cluster(reason);
@@ -239,15 +244,12 @@ node_client node_client::of_program(const std::string& name) {
   return found;
 }
 
-json::object node_client::get(const std::string& target) const {
-  const std::string request = "get " + target;
+json::object node_client::get(const std::string& target) const { return send("get " + target); }
+
+json::object node_client::send(const std::string& request) const {
   if (request.size() + sizeof("casty 1 ") > casty::observe::local_server::request_bytes_max) {
     throw usage_error("the arguments are too long");
   }
-  return send(request);
-}
-
-json::object node_client::send(const std::string& request) const {
   const std::optional<std::string> reply = ask(path_, request);
   if (!reply) {
     throw std::runtime_error("the node has ended");

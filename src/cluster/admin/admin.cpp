@@ -12,6 +12,7 @@
 #include "cluster/state/shard_ranges.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "observe/json_text.hpp"
+#include "observe/query.hpp"
 
 namespace casty::cluster {
 
@@ -157,6 +158,8 @@ std::string admin::reply(duration now, std::string_view request) {
     return execute(now, {words.begin() + 2, words.end()}) + '\n';
   } catch (const request_refusal& refused) {
     error_text = refused.reason;
+  } catch (const observe::query_failure& failed) {
+    error_text = failed.reason;
   } catch (const error& failed) {
     error_text = failed.what();
   }
@@ -201,6 +204,23 @@ std::string admin::execute(duration now, const std::vector<std::string>& words) 
         {{"version", std::string(version)}, {"survey", std::to_string(data_.begin())}});
   } else if (words[0] == "data" && words.size() == 2) {
     return json_object({{"version", std::string(version)}, {"data", data_.result_of(words[1])}});
+  } else if (words[0] == "transfer" && words.size() == 2) {
+    const bool was_running = transfers_.runs(words[1]);
+    if (!was_running) {
+      transfers_.begin(now, words[1]);
+    }
+    return json_object({{"version", std::string(version)},
+                        {"was_running", json_bool(was_running)},
+                        {"transfer", transfers_.describe_last()}});
+  } else if (words[0] == "transfer-state" && words.size() == 2) {
+    return json_object(
+        {{"version", std::string(version)}, {"transfer", transfers_.describe(words[1])}});
+  } else if (words[0] == "entities" && words.size() == 2) {
+    const std::string id = listings_.begin(now, observe::query(words[1]).text("type"));
+    return json_object({{"version", std::string(version)}, {"listing", json_string(id)}});
+  } else if (words[0] == "entities-page" && words.size() == 2) {
+    return json_object(
+        {{"version", std::string(version)}, {"page", listings_.take_page(words[1])}});
   } else if (words[0] != "status" || words.size() != 1) {
     refuse("unknown request '" + words[0] + "' with " + std::to_string(words.size() - 1) +
            " arguments");
@@ -248,6 +268,8 @@ std::string admin::status(duration now) const {
        {"shards", json_array(is_member ? describe_shards() : std::vector<std::string>())},
        {"notes", json_strings(notes)},
        {"backups", copies_.describe_backups()},
+       {"transfer", transfers_.describe_last()},
+       {"is_transferring", json_bool(transfers_.is_busy())},
        {"waiting", json_array(waiting)}});
 }
 

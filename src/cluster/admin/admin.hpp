@@ -25,6 +25,15 @@
 ///                this node copies its store; `backups` in the status has the result
 ///   data         begins to list the distributed data; the reply has the number of that `survey`
 ///   data SURVEY  `data` in the reply has the list, or null until it is complete
+///   transfer ORDER
+///                begins an export, an import or `resume`, unless the same one `was_running`; the
+///                reply describes the `transfer`
+///   transfer-state ID
+///                the reply describes that `transfer` again
+///   entities ?type=TYPE
+///                begins to list the ids of a type; the reply has the id of that `listing`
+///   entities-page LISTING
+///                the reply has the next `page`, or null until it has arrived
 ///
 /// Requests return at once. Clients repeat `status` until the change has happened.
 #pragma once
@@ -39,6 +48,8 @@
 #include "cluster/admin/cluster_report.hpp"
 #include "cluster/admin/copy_admin.hpp"
 #include "cluster/admin/data_admin.hpp"
+#include "cluster/admin/listing_admin.hpp"
+#include "cluster/admin/transfer_admin.hpp"
 #include "cluster/driver/membership_driver.hpp"
 #include "cluster/services/node_journals.hpp"
 #include "cluster/services/shard_allocator.hpp"
@@ -57,14 +68,16 @@ class admin {
   /// @param seeds   Outlives this object, like the other references.
   admin(settings chosen, const seed_names& seeds, membership_driver& driver,
         node_journals& journals, const shard_strategies& strategies, copy_admin copies,
-        data_admin data)
+        data_admin data, transfer_admin transfers, listing_admin listings)
       : settings_(std::move(chosen)),
         seeds_(seeds),
         driver_(driver),
         journals_(journals),
         strategies_(strategies),
         copies_(std::move(copies)),
-        data_(std::move(data)) {}
+        data_(std::move(data)),
+        transfers_(std::move(transfers)),
+        listings_(std::move(listings)) {}
 
   void state_changed(duration now);
   /// This node is not a member any more.
@@ -124,6 +137,8 @@ class admin {
   const shard_strategies& strategies_;
   copy_admin copies_;
   data_admin data_;
+  transfer_admin transfers_;
+  listing_admin listings_;
   cluster_report cluster_report_;
   std::map<member_id, observation> observations_;
   std::map<std::string, duration> heard_at_;  // by address

@@ -83,7 +83,7 @@ node_membership::node_membership(actor_system& system, remote::node& node,
               .address = settings.address,
               .required_quorum = settings.first.required_quorum},
              seeds_, driver_, journals_, shards_.strategies(), copy_admin(services_, copies_),
-             data_admin(data_)),
+             data_admin(data_), transfer_admin(system, transfers_), listing_admin(system)),
       driver_(with_duties(std::move(settings), shards_.strategies()), *this) {}
 
 bool node_membership::start() {

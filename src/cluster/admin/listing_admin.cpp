@@ -1,0 +1,80 @@
+#include "cluster/admin/listing_admin.hpp"
+
+#include <algorithm>
+#include <mutex>
+#include <utility>
+#include <vector>
+
+#include "casty/cluster/system.hpp"
+#include "cluster/admin/refusal.hpp"
+#include "cluster/services/entity_listing.hpp"
+#include "observe/json_text.hpp"
+#include "observe/local_server.hpp"
+#include "observe/query.hpp"
+
+namespace casty::cluster {
+
+struct listing_admin::page {
+  std::string id;
+  std::string type;
+  std::weak_ptr<void> callback;  // a node that terminates destroys it without a call
+
+  std::mutex mutex;  // for the fields below, until the page has arrived
+  bool has_arrived = false;
+  journal_status status = {errc::system_terminated, "the node terminates"};
+  std::string entities;  // in JSON
+  std::string next_cursor;
+};
+
+std::string listing_admin::begin(duration now, std::string type) {
+  last_id_ = std::max(last_id_ + 1, now.count());
+  read_page(std::to_string(last_id_), std::move(type), "");
+  return std::to_string(last_id_);
+}
+
+void listing_admin::read_page(std::string id, std::string type, std::string cursor) {
+  const auto next = std::make_shared<page>();
+  const auto lifetime = std::make_shared<bool>();
+  next->id = std::move(id);
+  next->type = std::move(type);
+  next->callback = lifetime;
+  if (pages_.size() == observe::local_server::clients_max) {
+    pages_.pop_front();
+  }
+  pages_.push_back(next);
+  const auto store = [next, lifetime](const journal_status& status, std::vector<std::string> ids,
+                                      std::string next_cursor) {
+    for (std::string& each : ids) {
+      each = observe::json_object({{"id", observe::json_string(each)},
+                                   {"key", observe::json_string(observe::percent_encoded(each))}});
+    }
+    const std::lock_guard lock(next->mutex);
+    next->has_arrived = true;
+    next->status = status;
+    next->entities = observe::json_array(ids);
+    next->next_cursor = std::move(next_cursor);
+  };
+  start_listing(node_of(node_), next->type, std::move(cursor), store);
+}
+
+std::string listing_admin::take_page(const std::string& id) {
+  const auto found = std::ranges::find(pages_, id, &page::id);
+  if (found == pages_.end()) {
+    refuse("the node has restarted, or later listings have replaced this one; try again");
+  }
+  const std::shared_ptr<page> taken = *found;
+  if (const std::lock_guard lock(taken->mutex); !taken->has_arrived && !taken->callback.expired()) {
+    return "null";
+  }
+  pages_.erase(found);
+  if (taken->status.failed()) {
+    refuse(taken->status.detail);
+  }
+  if (!taken->next_cursor.empty()) {
+    read_page(id, taken->type, taken->next_cursor);
+  }
+  return observe::json_object(
+      {{"entities", taken->entities}, {"is_last", observe::json_bool(taken->next_cursor.empty())}});
+}
+
+}  // namespace casty::cluster

@@ -1,0 +1,37 @@
+/// @file
+/// Carries out `casty entities`. The node keeps the cursors, which may be too long for a request.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <string>
+
+#include "casty/actor.hpp"
+
+namespace casty::cluster {
+
+/// @thread  The event loop.
+class listing_admin {
+ public:
+  explicit listing_admin(actor_system& node) noexcept : node_(node) {}
+
+  /// Begins to read the first page, and returns the id of the listing.
+  [[nodiscard]] std::string begin(duration now, std::string type);
+  /// A JSON object with `entities` and `is_last`; `null` until the page has arrived. Then the
+  /// listing continues with the next page.
+  ///
+  /// @throws  `request_refusal` if the listing has failed, or is unknown.
+  [[nodiscard]] std::string take_page(const std::string& id);
+
+ private:
+  struct page;
+
+  void read_page(std::string id, std::string type, std::string cursor);
+
+  actor_system& node_;
+  std::deque<std::shared_ptr<page>> pages_;  // one for each of the last unfinished listings
+  std::int64_t last_id_ = 0;  // from the clock, so that a restarted node does not repeat it
+};
+
+}  // namespace casty::cluster
