@@ -92,6 +92,38 @@ if has_stores
   )
 endif
 
+moving_node = executable(
+  'moving_node',
+  'moving_node.cpp',
+  link_with: release_bank,
+  kwargs: release_options,
+)
+test(
+  'transfers_cli',
+  python,
+  args: [files('transfers_cli.py'), casty_tool, moving_node],
+  suite: 'processes',
+  priority: 1,  # it mostly waits
+  timeout: 600,
+)
+if has_postgres_server
+  test(
+    'storage_moves',
+    python,
+    args: [
+      files('storage_moves.py'),
+      casty_tool,
+      moving_node,
+      fs.parent(postgres_tools.full_path()),
+      find_program('meson').full_path(),
+      cpp.cmd_array(),
+    ],
+    suite: 'previous',
+    is_parallel: false,
+    timeout: 3600,  # the first run builds release 0.3
+  )
+endif
+
 if has_postgres_server and is_variable('ledger')
   test(
     'old_examples',
