@@ -256,6 +256,18 @@ TEST_CASE("archive/importer: types in memory take an import without waiting for 
             });
 }
 
+// The file stays as it is in later releases.
+TEST_CASE("archive/importer: an archive of format 1 has its entities, ids and data") {
+  const std::string path = support::source_path("tests/archive/format_1.archive");
+  with_bank({.kind = storage::shared, .awaits_import = true}, [&](const bank& target) {
+    (void)target.node().import_archive({path}).get();
+    target.c.run_for(3s);
+    CHECK(target.state.started == std::set<std::string>{"0", "1"});
+    CHECK(target.read() == books{{"0", {0, 2, 4, 6}}, {"1", {1, 3, 5, 7}}});
+    CHECK(target.state.data.at(0).map<int, int>("squares").get(3).get() == 9);
+  });
+}
+
 TEST_CASE("archive/importer: the journals of all releases keep their events, in order") {
   for (const std::string release : {"1bf866f", "94109b0", "49a5c924"}) {
     const std::string path = support::source_path("tests/releases/" + release + "/journal.sqlite");

@@ -128,6 +128,8 @@ TEST_CASE("sharding/projection: a failing handler skips no event, and all member
     for (unsigned node = 0; node < c.size(); ++node) {
       CHECK(lag_seen_by(node).seconds > 25);
       CHECK(lag_seen_by(node).problem.ends_with("fails: the table is locked"));
+      CHECK(support::admin_request(c, node, "status").find("'sums' of 'accounts' lags by") !=
+            std::string::npos);
     }
     CHECK(log.count("a projection has failed") == 2);
 

@@ -244,7 +244,12 @@ std::string admin::status(duration now) const {
     }
   }
   std::vector<std::string> notes;
-  for (const observe::finding& each : copies_.notes()) {
+  observe::node_report noted;
+  noted.findings = copies_.notes();
+  if (is_member) {
+    add_projections(noted, *core->state(), journals_);
+  }
+  for (const observe::finding& each : noted.findings) {
     notes.push_back(each.text);
   }
   std::vector<std::string> waiting;

@@ -44,7 +44,7 @@ void unused_data::report() {
     log_.warning(
         "a journal has data under names that this cluster does not use; if you have renamed a type "
         "or the cluster, restore the name, or move the data with casty cluster export and casty "
-        "cluster import (import_options::renamed); see docs/changing-storage.md",
+        "cluster import (import_options::renamed); see docs/storage.md",
         {{"found", names}, {"new_types", new_types}});
   }
 }

@@ -43,7 +43,7 @@ std::string start_refusal(const start_guard& guard) {
          (guard.is_replicated ? "it has replicas, but its file has its events without replicas"
                               : "it has no replicas, but its file was written with replicas") +
          "; run casty cluster export with the former options, and casty cluster import with new, "
-         "empty files; see \"Choosing and changing the storage\" (docs/changing-storage.md); " +
+         "empty files; see \"Choosing and changing the storage\" (docs/storage.md); " +
          (guard.services->transfers.awaits_import
               ? "with awaits_import, this node needs an empty file, too"
               : "to begin without these events, set starts_empty");
@@ -79,7 +79,7 @@ void warn_of_other_names(const streams::journal_contents& contents, const stored
       !contents.plain_samples.empty()) {
     guard.log.warning(
         "a new replicated type does not use the unreplicated events in its file; if they are its "
-        "own, move them to new files with casty cluster import; see docs/changing-storage.md",
+        "own, move them to new files with casty cluster import; see docs/storage.md",
         {{"type", guard.type}, {"found", contents.plain_samples.front()}});
   }
 }
@@ -101,7 +101,7 @@ journal_status start_guard::check(const journal& store) const {
   if (forms.has_plain && forms.has_replicated) {
     log.warning(
         "a file has events of a type both with and without replicas, and the type uses only one "
-        "form; see docs/changing-storage.md, or accept that with starts_empty",
+        "form; see docs/storage.md, or accept that with starts_empty",
         {{"type", type}, {"uses_replicas", is_replicated}});
   } else if (is_replicated && forms.has_plain) {
     services->copies.refuse(type);
