@@ -33,8 +33,8 @@ std::set<std::string> remembered_in(archive_reader& file, const entity_row& list
 }
 
 std::string text_of(const import_source& source) {
-  return source.label.empty() ? source.file->path()
-                              : source.label.substr(0, source.label.size() - 1);
+  const std::string& label = source.label;
+  return (label.empty() ? "" : label.substr(0, label.size() - 1) + " in ") + source.file->path();
 }
 
 }  // namespace

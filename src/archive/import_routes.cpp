@@ -51,6 +51,32 @@ import_routes::import_routes(const cluster_parts& target, std::vector<std::size_
   }
 }
 
+std::uint32_t import_routes::former_parts(const storage_layout& type) const {
+  std::ptrdiff_t count = 0;
+  for (const import_source& source : sources_) {
+    count += std::ranges::count(source.parts, &type, &stored_part::target);
+  }
+  return static_cast<std::uint32_t>(count);
+}
+
+std::set<std::string> import_routes::unknown_names() const {
+  std::set<std::string> names(options_->skip.begin(), options_->skip.end());
+  for (const auto& each : options_->renamed) {
+    names.insert(each.first);
+  }
+  for (const import_source& source : sources_) {
+    if (source.file->content() == nullptr) {
+      return {};  // a plain journal does not list its types
+    }
+    for (const stored_part& each : source.parts) {
+      names.erase(each.former->system);
+      names.erase(each.former->type);
+    }
+  }
+  std::erase_if(names, [this](const std::string& each) { return target_->types().contains(each); });
+  return names;
+}
+
 bool import_routes::is_skipped(std::string_view type) const {
   return std::ranges::find(options_->skip, type) != options_->skip.end();
 }

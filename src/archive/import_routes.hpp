@@ -7,6 +7,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -63,6 +64,10 @@ class import_routes {
   [[nodiscard]] std::size_t journal_of(const storage_layout& type, std::uint32_t shard) const {
     return journals_[first_parts_.at(&type) + (shard % type.parts)];
   }
+  /// Each plain journal counts as one.
+  [[nodiscard]] std::uint32_t former_parts(const storage_layout& type) const;
+  /// The values of `skip` and `renamed` that neither the archives nor the cluster have.
+  [[nodiscard]] std::set<std::string> unknown_names() const;
   [[nodiscard]] bool is_skipped(std::string_view type) const;
   [[nodiscard]] std::string new_name(std::string_view former) const;
 

@@ -46,6 +46,7 @@ task<archive_summary> importer::run(std::vector<std::string> paths) {
         is_verified || (is_filled(part) && status.import_id == id_ && !status.is_importing);
   });
   co_await reading;
+  has_reached_parts_ = true;
   if (is_verified) {
     summary_.notes.emplace_back(
         "An earlier command has imported this data, so nothing was copied, and later writes "
@@ -96,6 +97,12 @@ task<std::vector<std::size_t>> importer::find_journals() {
 }
 
 void importer::check_types() const {
+  for (const std::string& each : routes_->unknown_names()) {
+    if (!client_->places().contains(each)) {
+      throw error(errc::bad_argument, "--skip or --rename names '" + each +
+                                          "', which is neither in the archive nor in the cluster");
+    }
+  }
   for (const auto& [type, each] : parts_.types()) {
     const bool is_durable = each.layout.kind != storage_kind::none && !each.layout.is_in_memory;
     if (plan_->fills(each.layout) && !each.awaits_import) {
@@ -204,6 +211,7 @@ task<void> importer::copy() {
       status.name_prefix = layout.kind == storage_kind::shared ? std::nullopt : layout.name_prefix;
       status.descendant_separator = layout.descendant_separator;
       status.id_characters = plan_->id_characters(layout.type);
+      status.former_parts = routes_->former_parts(layout);
       status.continued = finished_projections(layout.type);
     }
   });

@@ -22,6 +22,8 @@ class importer {
       : client_(&client), options_(std::move(options)), parts_(client) {}
 
   [[nodiscard]] task<archive_summary> run(std::vector<std::string> paths);
+  /// Whether all parts have replied once.
+  [[nodiscard]] bool has_reached_parts() const noexcept { return has_reached_parts_; }
 
  private:
   [[nodiscard]] task<void> check_files(std::vector<std::string> paths);
@@ -45,6 +47,7 @@ class importer {
   std::unique_ptr<import_routes> routes_;
   std::unique_ptr<import_plan> plan_;
   std::uint64_t id_ = 0;
+  bool has_reached_parts_ = false;
   archive_summary summary_;
 };
 

@@ -51,10 +51,36 @@ task<bool> try_to_clean_up(exporter* exporting, logger log) {
   co_return true;
 }
 
+// Shards with a former state wait for their former copies.
+task<archive_summary> import_files(part_client* client, transfer_order order) {
+  importer importing(*client, std::move(order.importing));
+  const duration began = client->now();
+  try {
+    auto running = importing.run(order.paths);
+    archive_summary summary = co_await running;
+    co_return summary;
+  } catch (const error& failed) {
+    if (failed.code() == errc::corrupt && !importing.has_reached_parts()) {
+      throw error(errc::corrupt,
+                  std::string(detail::detail_of(failed)) +
+                      "; nothing was imported; use a whole, unchanged copy of the file");
+    }
+    if (failed.code() != errc::unavailable || importing.has_reached_parts() ||
+        client->now() - began < part_timeout) {
+      throw;
+    }
+    throw error(errc::unavailable,
+                "the shards do not start; before a first import, all nodes need empty journals "
+                "and an empty data_dir: " +
+                    std::string(detail::detail_of(failed)));
+  }
+}
+
 task<behavior<run_transfer>> run(actor_context<run_transfer> ctx, run_transfer request) {
   using enum transfer_order::verb;
   transfer_order& order = request.order;
   part_client client(detail::ref_access::get(ctx.self()).actor);
+  const bool is_final = order.exporting.is_final;
   exporter exporting(client, std::move(order.exporting));
   archive_summary summary;
   journal_status status;
@@ -63,8 +89,7 @@ task<behavior<run_transfer>> run(actor_context<run_transfer> ctx, run_transfer r
       auto running = exporting.run(order.paths.at(0));
       summary = co_await running;
     } else if (order.action == import_archive) {
-      importer importing(client, std::move(order.importing));
-      auto running = importing.run(order.paths);
+      auto running = import_files(&client, order);
       summary = co_await running;
     } else {
       auto running = resume_shards(client);
@@ -84,6 +109,9 @@ task<behavior<run_transfer>> run(actor_context<run_transfer> ctx, run_transfer r
   client.set_timeout(duration::seconds(5));
   auto cleaning = try_to_clean_up(&exporting, ctx.log());
   bool is_clean = co_await cleaning;
+  if (!is_clean && status.failed() && is_final) {
+    status.detail += "; shards may stay closed until casty cluster resume";
+  }
   client.services().transfers.is_running = false;
   request.done(status, std::move(summary));
   client.set_timeout(part_timeout);

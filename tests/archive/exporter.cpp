@@ -80,6 +80,11 @@ TEST_CASE("archive/exporter: a final export has each acknowledged write of a des
     CHECK(acknowledged > 10);
     CHECK(casty::archive::archive_reader(files.file("a")).entities(from, 1).at(0).range.last >=
           acknowledged);
+
+    acknowledged = 0;
+    (void)source.node().resume_after_export().get();
+    source.c.run_for(2s);
+    CHECK(acknowledged > 10);
   });
 }
 

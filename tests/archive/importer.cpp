@@ -106,6 +106,7 @@ TEST_CASE("archive/importer: a cluster with data, or without awaits_import, keep
   with_bank({},
             [&](const bank& target) { CHECK(has(first.import_into(target), "awaits_import")); });
   with_bank({.awaits_import = true}, [&](const bank& target) {
+    CHECK(has(first.import_into(target, {.skip = {"acounts"}}), "names 'acounts'"));
     REQUIRE(first.import_into(target) == "");
     target.work_for(500ms);
     const books later = target.read();
@@ -113,6 +114,28 @@ TEST_CASE("archive/importer: a cluster with data, or without awaits_import, keep
     CHECK(has(target.node().import_archive({first.path}).get().notes.at(0), "nothing was copied"));
     CHECK(target.read() == later);
   });
+}
+
+TEST_CASE("archive/importer: a node without awaits_import waits like the other members") {
+  const saved_bank saved;
+  for (std::uint64_t seed = 0; seed < 9; ++seed) {
+    CAPTURE(seed);
+    const auto forget_key = [seed](casty::simulation::node& node) {
+      casty::detail::cluster_services_of(node.system()).transfers.awaits_import =
+          node.number() != seed / 3;
+    };
+    const bank_plan plan{.seed = seed,
+                         .kind = static_cast<storage>(seed % 3),
+                         .awaits_import = true,
+                         .prepare = forget_key};
+    with_bank(plan, [&](const bank& target) {
+      for (unsigned id = 0; id < account_count; ++id) {
+        CHECK_FALSE(target.entries_of(std::to_string(id)).within(200ms).wait());
+      }
+      REQUIRE(saved.import_into(target) == "");
+      CHECK(target.read() == saved.content);
+    });
+  }
 }
 
 TEST_CASE("archive/importer: the key awaits_import sets the option") {

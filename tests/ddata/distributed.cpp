@@ -273,6 +273,8 @@ TEST_CASE("ddata/distributed: handles outlive their node, and fail after it has 
 
     (void)admin_request(nodes.c, 1, "leave");
     CHECK(waiting.wait().error() == errc::unavailable);
+    auto& sessions = casty::detail::cluster_services_of(nodes.c[1].system()).sessions;
+    nodes.c.eventually("it has left", [&] { return sessions.view()->has_left; }, 10s);
     CHECK(has(failure_of(nodes[1].counter("c").get()), "this node has left its cluster"));
     nodes.c[2].stop();
     CHECK(counter.increment().wait().error() == errc::system_terminated);

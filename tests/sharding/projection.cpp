@@ -269,13 +269,14 @@ struct ProjectedArchive {
   support::recorded_log log;
 };
 
-TEST_CASE("sharding/projection: after a final export, a projection continues behind the import") {
+TEST_CASE("sharding/projection: after a final export, a projection without on_reset continues") {
   constexpr account_storage more_streams{casty::sharding::storage_kind::replicated, false, 9};
   for (const auto& move : {std::pair(support::in_database, support::in_database),
                            std::pair(support::in_database, support::in_pinned_files),
                            std::pair(support::in_pinned_files, support::in_streams),
                            std::pair(support::in_streams, more_streams)}) {
     ProjectedArchive archive(move.first, true);
+    archive.models.has_on_reset = false;
 
     archive.import_into(move.second, true, [&](simulation::cluster& c, projected_bank& bank) {
       bank.expect_fold(c);
@@ -290,6 +291,17 @@ TEST_CASE("sharding/projection: after a final export, a projection continues beh
       CHECK(bank.models.handled == archive.models.handled + (2 * projected_bank::account_count));
     });
   }
+}
+
+TEST_CASE("sharding/projection: an import resets all former parts, also after a final export") {
+  ProjectedArchive archive(support::in_streams, true);
+  archive.models.history.erase(0);  // by a start with empty journals
+
+  archive.import_into(support::in_database, true,
+                      [&](simulation::cluster& c, projected_bank& bank) {
+                        bank.expect_fold(c);
+                        CHECK(bank.models.history.size() == 1);
+                      });
 }
 
 TEST_CASE("sharding/projection: after the import of a backup, a projection begins again") {

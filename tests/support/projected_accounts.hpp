@@ -33,6 +33,7 @@ struct read_models {
   unsigned resets = 0;
   unsigned last_node = 0;
   bool is_ordered = true;
+  bool has_on_reset = true;
   bool is_broken = false;  // the handlers of both throw at a deposit of 7 cents
 
   void check_deposit(const Deposited& event) const {
@@ -56,7 +57,7 @@ struct read_models {
         ++resets;
       };
       return casty::shard_projection{.on_event = casty::on_positioned_event<Deposited>(add),
-                                     .on_reset = reset};
+                                     .on_reset = has_on_reset ? reset : std::function<void()>()};
     });
   }
 

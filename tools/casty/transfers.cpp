@@ -163,8 +163,10 @@ int run_transfer(const arguments& asked) {
   }
   const json::value ended = follow_transfer(asked, node, begun.at("transfer"));
   if (!ended.at("failure").is_null()) {
-    throw std::runtime_error(text_at(ended, "command") +
-                             " has failed: " + text_at(ended, "failure"));
+    const std::string failure = text_at(ended, "failure");
+    const bool has_ended_node = failure == "the node terminates";
+    throw std::runtime_error(text_at(ended, "command") + " has failed: " + failure +
+                             (has_ended_node ? ". " + advice_after_loss(asked) : ""));
   }
   print(asked.is_json ? json::serialize(ended) + '\n' : summary_text(ended));
   if (asked.is_final) {

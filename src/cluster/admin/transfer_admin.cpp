@@ -66,7 +66,7 @@ struct transfer_admin::transfer {
   [[nodiscard]] std::string json() {
     const std::lock_guard lock(mutex);
     if (!status && callback.expired()) {
-      status = {errc::system_terminated, "the node terminates; repeat the command"};
+      status = {errc::system_terminated, "the node terminates"};
     }
     const bool has_failed = status && status->failed();
     return observe::json_object(

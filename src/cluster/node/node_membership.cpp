@@ -111,6 +111,9 @@ bool node_membership::start() {
       [this](const journal_mismatch& event) { system_.event_stream().publish(event); });
   driver_.set_founders(seeds_.founders());
   driver_.start();
+  if (transfers_.awaits_import) {
+    services_.write_record(awaits_import_key, "1");
+  }
   run_maintenance();
   if (!seeds_.names().empty()) {
     look_up_seeds(0);

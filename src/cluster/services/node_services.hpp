@@ -24,6 +24,11 @@ struct node_services {
   node_journals& journals;
   data_objects& data;
   node_transfers& transfers;
+
+  /// One member with the option is enough, so that a forgotten key serves no empty entities.
+  [[nodiscard]] bool awaits_import() const noexcept {
+    return transfers.awaits_import || shards.is_import_awaited();
+  }
 };
 
 }  // namespace casty::cluster

@@ -213,6 +213,14 @@ void node_shards::record_changed(member_id writer, const std::string& key,
     const std::lock_guard lock(mutex_);
     levels_[writer] = level_in_record(value);
   }
+  if (key == awaits_import_key) {
+    if (value == nullptr) {
+      awaiting_import_.erase(writer);
+    } else {
+      awaiting_import_.insert(writer);
+    }
+    is_import_awaited_ = !awaiting_import_.empty();
+  }
   if (journals_.record_changed(writer, key, value)) {
     report_obstacles();
   }
@@ -468,6 +476,8 @@ void node_shards::begin_batch() {
 
 void node_shards::member_ended(const member_ending& ending) {
   waiting_moves_.clear();
+  awaiting_import_.clear();
+  is_import_awaited_ = false;
   journals_.member_ended(ending);
   is_requiring_level_ = false;
   {

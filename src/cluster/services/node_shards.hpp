@@ -26,6 +26,9 @@
 
 namespace casty::cluster {
 
+/// The gossip record of a member with `cluster_options::awaits_import`.
+inline constexpr const char* awaits_import_key = "casty\nawaits_import";
+
 /// The addresses of the members that run a type.
 struct placed_type {
   std::vector<std::string> hosts = {};
@@ -75,6 +78,9 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   [[nodiscard]] std::uint8_t required_level() const noexcept { return required_level_.load(); }
   /// The address of an older member, or an empty text. A member counts when its record has arrived.
   [[nodiscard]] std::string member_below(std::uint8_t level);
+  /// Whether another member has `cluster_options::awaits_import`. No node owns shards of an empty
+  /// journal before it has the records of the other hosts.
+  [[nodiscard]] bool is_import_awaited() const noexcept { return is_import_awaited_; }
   /// The types that this node uses.
   [[nodiscard]] std::vector<std::string> type_names();
   /// Calls `done` on the network's thread, with all types of the cluster.
@@ -135,6 +141,8 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   node_copies& copies_;
   std::atomic<std::int64_t> acts_until_ = 0;
   std::atomic<std::uint8_t> required_level_ = 0;
+  std::set<member_id> awaiting_import_;
+  std::atomic<bool> is_import_awaited_ = false;
   node_journals& journals_;
 
   member_id self_ = 0;

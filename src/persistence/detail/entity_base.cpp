@@ -63,6 +63,16 @@ bool lacks_fields(const wire::type_label& snapshot, const wire::type_label& stat
          wire::detail::has_more_fields(state.description, snapshot.description);
 }
 
+// A descendant may have no strategy for a failed write. Its entity starts anew in the open shard.
+void stop_entity_above(const cell* descendant, const fencing_token& token) {
+  actor_handle entity = parent_of(descendant);
+  while (parent_of(parent_of(entity.actor).actor).actor != nullptr) {
+    entity = parent_of(entity.actor);
+  }
+  token.host->entity_stops(entity, entity_end::no_lease, 0);
+  request_stop(entity);
+}
+
 // A write that ends after the shard has closed may be missing in the final export.
 [[gnu::noinline]] void end_limited_write(const storage_host& storage,
                                          result<journal_status>& reply) {
@@ -92,6 +102,9 @@ Reply entity_base::settled(result<Reply>&& reply, std::string_view activity) con
   try {
     return settled_reply(std::move(reply), {settings().id, sequence_, activity});
   } catch (const error& failed) {
+    if (ancestor_token_ != nullptr && storage_of(*ancestor_token_).has(storage_limit::closed)) {
+      stop_entity_above(self_, *ancestor_token_);
+    }
     if (token_ == nullptr || failed.code() != errc::unavailable) {
       throw;
     }

@@ -176,16 +176,18 @@ class part_projector {
     handlers_ = std::move(made);
   }
 
-  // A part that has lost all its data cannot be told from a new one.
+  // A part that has lost all its data cannot be told from a new one. A read model that can be
+  // reset may have been, by another start with empty journals. So it never continues.
   [[nodiscard]] std::uint64_t first_position(const detail::untyped_projection& made) const {
     const part_status status = access_->status();
-    if (!made.offset && origin_.loss_epoch == 0 &&
+    if (!made.offset && !made.on_reset && origin_.loss_epoch == 0 &&
         std::ranges::count(status.continued, definition_.name) != 0) {
       return status.import_end;
     }
     const bool has_new_positions = origin_ != position_origin();
     if (made.on_reset) {
       made.on_reset();
+      reset_former_parts(status.former_parts);
     } else if (made.offset && (has_new_positions || made.offset() != 0)) {
       throw error(errc::bad_argument,
                   "the projection must begin again, as after an import or a loss of events; give "
@@ -199,6 +201,16 @@ class part_projector {
       throw error(errc::bad_argument, "on_reset must set the offset of the projection to 0");
     }
     return 0;
+  }
+
+  // An import into fewer parts must not leave the results of the others.
+  void reset_former_parts(std::uint32_t former_parts) const {
+    const std::uint32_t parts = type_->layout().parts;
+    for (std::uint32_t former = part_ + parts; former < former_parts; former += parts) {
+      if (const detail::untyped_projection made = definition_.factory(former); made.on_reset) {
+        made.on_reset();
+      }
+    }
   }
 
   // Pinned parts may share a database.

@@ -54,7 +54,7 @@ std::string shard_access::closure_by(const part_status& status) const {
     return "a final export has closed the shards; casty cluster resume opens them";
   }
   if (type_->awaits_import() && !status.is_released) {
-    return "the shards wait for casty cluster import, because awaits_import is set";
+    return "the shards wait for casty cluster import, because awaits_import is set on a member";
   }
   if (prefix && status.name_prefix && prefix != status.name_prefix) {
     return "name_prefix is '" + *prefix + "', but the import has placed the entities by '" +
@@ -143,6 +143,11 @@ void shard_access::check_name(detail::cell* actor, std::string_view entity) cons
   const std::optional<std::string_view> id = layout.id_in(entity);
   const bool is_descendant = detail::fencing_token_of(actor) == nullptr;
   if (!id && is_descendant) {
+    if (layout.kind != storage_kind::replicated && type_->is_first_unprefixed()) {
+      type_->node().log().warning(
+          "the name of a descendant lacks name_prefix, so projections of its type miss its events",
+          {{"type", layout.type}, {"entity", entity}});
+    }
     return;  // it cannot be taken for an entity
   }
   if (id) {

@@ -98,7 +98,7 @@ journal_status start_guard::check(const journal& store) const {
     return {};
   }
   const stored_forms forms = forms_in(contents, *this);
-  if (forms.has_plain && forms.has_replicated) {
+  if (forms.has_plain && (forms.has_replicated || (is_replicated && forms.has_peers))) {
     log.warning(
         "a file has events of a type both with and without replicas, and the type uses only one "
         "form; see docs/storage.md, or accept that with starts_empty",

@@ -76,6 +76,7 @@ struct part_status {
   std::vector<std::string> continued = {};      // projections that had handled all imported events
   std::string descendant_separator = {};        // as `name_prefix`
   std::string id_characters = {};  // of all imported ids; a new separator needs another one
+  std::uint32_t former_parts = 0;  // of the type, before the import
 
   friend bool operator==(const part_status&, const part_status&) = default;
 };

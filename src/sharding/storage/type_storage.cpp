@@ -71,7 +71,7 @@ void type_storage::stop() const {
 }
 
 type_description type_storage::describe() const {
-  type_description described{layout_, services_->transfers.awaits_import, has_other_journal_,
+  type_description described{layout_, services_->awaits_import(), has_other_journal_,
                              has_stray_descendants_};
   if (streams::stream_source* const file =
           journal_ ? detail::journal_access::streams_of(*journal_) : nullptr) {

@@ -55,7 +55,7 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   [[nodiscard]] const storage_layout& layout() const noexcept { return layout_; }
   [[nodiscard]] const cluster::node_services& services() const noexcept { return *services_; }
   [[nodiscard]] bool awaits_import() const noexcept {
-    return services_->transfers.awaits_import && layout_.kind != storage_kind::none &&
+    return services_->awaits_import() && layout_.kind != storage_kind::none &&
            !layout_.is_in_memory;
   }
   [[nodiscard]] type_description describe() const;
@@ -64,6 +64,8 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   /// An actor with a token of this type names that journal.
   void note_use(const journal& own);
   void note_descendant(const journal& own);
+  /// Call it for a descendant whose name lacks the prefix.
+  [[nodiscard]] bool is_first_unprefixed() noexcept { return !has_unprefixed_.exchange(true); }
   /// False if the type has a projection with this name already.
   [[nodiscard]] bool add_projection(const std::string& name);
 
@@ -88,6 +90,7 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   storage_layout layout_;
   std::atomic<bool> has_other_journal_ = false;
   std::atomic<bool> has_stray_descendants_ = false;
+  std::atomic<bool> has_unprefixed_ = false;
   detail::actor_handle reader_;
   detail::actor_handle server_;
 
