@@ -196,9 +196,9 @@ std::optional<import_route> import_routes::route_own(const import_source& source
     const bool is_of_type = each.former != nullptr ? name.type == each.former->type
                                                    : new_name(name.type) == each.target->type;
     if (is_of_type && !is_of_cluster && content == nullptr) {
-      const std::string former(name.system);
       refuse_import(source.file->path() + " has '" + each.target->type + "' of the cluster '" +
-                    former + "'; use --rename " + former + '=' + system_ + ", or --skip-names");
+                    std::string(name.system) + "'; use --rename " + std::string(name.system) + '=' +
+                    system_ + ", or --skip-names");
     }
     if (!is_of_type || (!is_of_cluster && !source.is_stream())) {
       continue;

@@ -74,7 +74,7 @@ struct bank_plan {
   std::string type = "accounts";
   std::optional<std::string> name_prefix = "bank/";
   std::function<void(simulation::node&, const casty::journal&)> add_actors = {};
-  std::function<void(simulation::node&)> prepare = [](simulation::node& /*node*/) {};
+  std::function<void(simulation::node&)> prepare = {};
 };
 
 /// The times count the beginnings and ends of all writes.
@@ -114,7 +114,9 @@ inline casty::task<casty::behavior<Transfer>> transfer(casty::actor_context<Tran
 }
 
 inline void start_bank(const bank_plan& plan, simulation::node& node, bank_state& state) {
-  plan.prepare(node);
+  if (plan.prepare) {
+    plan.prepare(node);
+  }
   const casty::journal journal = plan.kind == storage::shared   ? node.shared_journal("bank")
                                  : plan.kind == storage::memory ? casty::in_memory_journal()
                                                                 : node.journal("bank");

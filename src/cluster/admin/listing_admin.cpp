@@ -62,10 +62,11 @@ std::string listing_admin::take_page(const std::string& id) {
   if (found == pages_.end()) {
     refuse("the node has restarted, or later listings have replaced this one; try again");
   }
-  const std::shared_ptr<page> taken = *found;
-  if (const std::lock_guard lock(taken->mutex); !taken->has_arrived && !taken->callback.expired()) {
+  page& open = **found;
+  if (const std::lock_guard lock(open.mutex); !open.has_arrived && !open.callback.expired()) {
     return "null";
   }
+  const std::shared_ptr<page> taken = std::move(*found);
   pages_.erase(found);
   if (taken->status.failed()) {
     refuse(taken->status.detail);
