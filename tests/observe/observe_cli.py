@@ -195,7 +195,9 @@ class Journals(ObserverTest):
             file = self.replicated_file()
             [(content,)] = self.change(file, f"SELECT max(content) FROM {table}")
             changed = content[:-1] + bytes([content[-1] ^ 1])
-            self.change(file, f"UPDATE {table} SET content = ? WHERE content = ?", (changed, content))
+            self.change(
+                file, f"UPDATE {table} SET content = ? WHERE content = ?", (changed, content)
+            )
             self.assertIn(table, self.casty("journal", "check", "--file", file, status=1))
 
 

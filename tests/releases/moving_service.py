@@ -67,7 +67,8 @@ class Service:
         with open(self.folders[node] / "log", "a") as log:
             self.processes[node] = subprocess.Popen(
                 [program or self.test.program, *self.arguments], cwd=self.folders[node], text=True,
-                env=self.test.environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log,
+                env=self.test.environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                stderr=log,
             )
         self.test.addCleanup(end, self.processes[node])
 
@@ -82,11 +83,14 @@ class Service:
             self.test.assertIsNone(each.poll(), "a node has ended by itself")
         done = self.casty("cluster", "status", "--json", status=None)
         types = json.loads(done.stdout)["shards"] if done.returncode == 0 else []
-        return [len(each["hosts"]) for each in types] == [len(self.processes)] * (2 + len(self.data))
+        hosts = [len(each["hosts"]) for each in types]
+        return hosts == [len(self.processes)] * (2 + len(self.data))
 
     def is_whole(self):
         status = self.json("status")
-        copies = [row for each in status["shards"] if each["copies"] for row in each["copies"]["sets"]]
+        copies = [
+            row for each in status["shards"] if each["copies"] for row in each["copies"]["sets"]
+        ]
         return (
             not status["waiting"]
             and all(each["votes"] for each in status["members"])
@@ -142,7 +146,9 @@ class Model:
         for account, notes in self.notes.items():
             for number in range(int(account) + 1):
                 notes.append(f"{step}-{number}")
-                reply = service.ask(f"deposit {account} {notes[-1]}", number % len(service.processes))
+                reply = service.ask(
+                    f"deposit {account} {notes[-1]}", number % len(service.processes)
+                )
                 self.test.assertEqual(reply, [str(len(notes))])
         for note in (f"{step}-{number}" for number in range(5)):
             service.ask(f"remember {note}")
@@ -159,7 +165,9 @@ class Model:
             return {each for node in service.processes for each in service.ask("started", node)}
 
         equal = self.test.assertEqual
-        wait_until("the remembered entities start by themselves", lambda: started() >= self.remembered)
+        wait_until(
+            "the remembered entities start by themselves", lambda: started() >= self.remembered
+        )
         equal(started(), self.remembered)
         equal({each: service.ask(f"notes {each}") for each in ACCOUNTS}, self.notes)
         for name, notes in self.added.items():

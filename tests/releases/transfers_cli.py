@@ -29,7 +29,9 @@ class Transfers(ServiceTest):
             return remedy in reply
 
         wait_until(f"'{line}' names the remedy", names_remedy)
-        wait_until("the status names it", lambda: remedy in service.casty("cluster", "status").stdout)
+        wait_until(
+            "the status names it", lambda: remedy in service.casty("cluster", "status").stdout
+        )
 
     def exported(self):
         """Writes the file `archive`, and returns its model."""
@@ -50,13 +52,16 @@ class Transfers(ServiceTest):
     def test_wrong_usage_exits_with_2(self):
         for line in (
             "export", "export a b", "export a --skip", "export a --skip --final", "import",
-            "import a --final", "import a --rename b", "import a --rename =b", "import a --rename b=",
+            "import a --final", "import a --rename b", "import a --rename =b",
+            "import a --rename b=",
             "import a --rename b=c --rename b=d", "resume a",
         ):
             self.casty("cluster", *line.split(), status=2)
         self.casty("cluster", "import", "a", "--skip-names", "", status=2)
         for each in ("export", "import", "resume", "status"):
-            self.assertIn(f"usage: casty cluster {each}", self.casty("cluster", each, "--help").stdout)
+            self.assertIn(
+                f"usage: casty cluster {each}", self.casty("cluster", each, "--help").stdout
+            )
 
     def test_a_backup_restores_its_moment_with_greater_tokens(self):
         path = "my bank+50%?&=#ü.archive"
@@ -64,7 +69,9 @@ class Transfers(ServiceTest):
         source = Service(self, "replicated", data=("stored", "memory")).start()
         model.write(source, "first")
         done = source.casty("cluster", "export", path)
-        self.assertRegex(done.stdout, r"^exported entities: [1-9].*\nlongest pause of writes: \d+ ms\n$")
+        self.assertRegex(
+            done.stdout, r"^exported entities: [1-9].*\nlongest pause of writes: \d+ ms\n$"
+        )
         self.assertIn(done.stdout, source.casty("cluster", "status").stdout)
         self.assert_refused(source, "exists", "export", path)
         self.assert_refused(source, "No such file", "export", "missing/archive")
@@ -152,13 +159,20 @@ class Transfers(ServiceTest):
         for change, text in (
             (f"UPDATE events SET {other_note}", "checksums"),
             (f"UPDATE snapshots SET {other_note}", "checksums"),
-            ("DELETE FROM events WHERE position = (SELECT max(position) FROM events)", "incomplete"),
+            (
+                "DELETE FROM events WHERE position = (SELECT max(position) FROM events)",
+                "incomplete",
+            ),
         ):
             shutil.copy(self.folder / "archive", self.folder / "damaged")
             with contextlib.closing(sqlite3.connect(self.folder / "damaged")) as file, file:
-                file.create_function("other_note", 1, lambda old: old.replace(b"first-0", b"first-x"))
+                file.create_function(
+                    "other_note", 1, lambda old: old.replace(b"first-0", b"first-x")
+                )
                 file.execute(change)
-            self.assertIn(text, self.casty("journal", "check", "--file", "damaged", status=1).stderr)
+            self.assertIn(
+                text, self.casty("journal", "check", "--file", "damaged", status=1).stderr
+            )
             self.assert_refused(target, text, "import", "damaged")
         (self.folder / "short").write_bytes((self.folder / "archive").read_bytes()[:-4096])
         self.casty("journal", "check", "--file", "short", status=1)
@@ -190,7 +204,9 @@ class Transfers(ServiceTest):
 
         self.assertIn("repeat the command", self.finish(command, 1).stderr)
         (partial,) = self.folder.glob("archive*")
-        self.assertIn("incomplete", self.casty("journal", "check", "--file", partial, status=1).stderr)
+        self.assertIn(
+            "incomplete", self.casty("journal", "check", "--file", partial, status=1).stderr
+        )
         service.start().casty("cluster", "export", "archive")
 
     def test_a_command_fails_when_its_node_terminates(self):

@@ -27,7 +27,9 @@ BUGS = {
             "  auto saving = write(position, 1);\n",
         ),
     ],
-    "a projection runs without a lease": [("access_->has_lease()", "(BUG || access_->has_lease())")],
+    "a projection runs without a lease": [
+        ("access_->has_lease()", "(BUG || access_->has_lease())")
+    ],
 }
 
 planted_bugs.main("sharding", BUGS)
