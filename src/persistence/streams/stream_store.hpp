@@ -132,7 +132,7 @@ struct journal_contents {
   };
 
   std::vector<replicated_type> replicated = {};
-  bool has_plain_events = false;  // other than those of casty itself
+  bool has_plain_events = false;         // other than those of casty itself
   std::vector<std::string> claims = {};  // "SYSTEM/TYPE" of the types that ran without replicas
   /// Some plain entities whose names begin differently, from the time when the file was opened.
   std::vector<std::string> plain_samples = {};
