@@ -31,8 +31,9 @@ bool is_broken(const char* promise, std::uint64_t seeds) {
 }
 
 TEST_CASE("archive/transfers: each planted bug breaks its promise within 200 seeds") {
+  // Without new epochs, a `GetEntries` gets the stored reply to an imported `Book`.
   constexpr std::array promises{"confirmed before its moment", "shards delete nothing",
-                                "old requests do not match", "no shard serves",
+                                "schema_mismatch: GetEntries", "no shard serves",
                                 "confirmed before its moment"};
   REQUIRE(casty::archive::planted_bugs.size() == promises.size());
   REQUIRE_FALSE(is_broken("", 2));
