@@ -32,7 +32,10 @@ void explore_calls(support::seeded_scenario run, std::set<std::string> wanted) {
                  "job queue: reserve with a wait: unreadable"});
   const support::seed_range seeds = support::chosen_seeds();
 
-  for (std::uint64_t seed = seeds.first; seed <= seeds.last; ++seed) {
+  // A quick run continues with the seeds of a full one, until it has reached the rare states.
+  const std::uint64_t last_extra = seeds.last - seeds.first < 9 ? 0 : support::seed_range().last;
+  for (std::uint64_t seed = seeds.first;
+       seed <= seeds.last || (!wanted.empty() && seed <= last_extra); ++seed) {
     try {
       for (const auto& each : run(seed).reached) {
         wanted.erase(each.first);

@@ -45,6 +45,7 @@ TEST_CASE("ddata/queue: a reserved element returns to its place, unless it is ac
 TEST_CASE(
     "ddata/queue: consumers that wait are served in order, and get nothing after their time") {
   with_data([](data_cluster& nodes) {
+    CHECK(nodes[0].queue<int>("q").size().get() == 0);
     const casty::duration start = nodes.c.now();
     auto expiring = nodes[0].queue<int>("q").dequeue(1s);
     nodes.c.run_for(100ms);

@@ -1,5 +1,6 @@
 #include "sharding/storage/status_reader.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <exception>
@@ -24,7 +25,8 @@ constexpr duration status_interval = duration::seconds(1);
 constexpr duration opening_interval = duration::milliseconds(50);  // no operator is needed
 
 struct status_due {};
-struct status_messages : protocol<status_request, status_due> {};
+struct requests_due {};
+struct status_messages : protocol<status_request, status_due, requests_due> {};
 
 // Handles one message at a time, so an older status never replaces a newer one.
 class status_reader {
@@ -32,21 +34,34 @@ class status_reader {
   status_reader(const actor_context<status_messages>& ctx, std::shared_ptr<type_storage> type)
       : ctx_(ctx), self_(detail::ref_access::get(ctx.self()).actor), type_(std::move(type)) {}
 
-  // Shards get their owners together, so the first request reads for all of them.
-  task<behavior<status_messages>> handle(status_request request) {
-    journal_status status;
-    if (request.token == nullptr) {
-      auto reading = read(type_->tokens());
-      status = co_await reading;
-    } else if (access_of(*request.token).has(storage_limit::unread)) {
-      const bool is_polled = access_of(*request.token).has(storage_limit::closed);
-      std::vector<token_ptr> tokens = tokens_with(is_polled ? 0 : storage_limit::unread);
-      tokens.push_back(request.token);
-      auto reading = read(std::move(tokens));
-      const journal_status failure = co_await reading;
-      status = access_of(*request.token).has(storage_limit::unread) ? failure : status;
+  void add(status_request&& request) {
+    if (requests_.empty()) {
+      ctx_.self().tell(requests_due{});
     }
-    request.reply_to.tell(std::move(status));
+    requests_.push_back(std::move(request));
+  }
+
+  // The requests in the mailbox share a round of reads. No entity waits for unused streams.
+  task<behavior<status_messages>> serve() {
+    const std::vector<status_request> requests = std::exchange(requests_, {});
+    const auto is_for_all = [](const status_request& each) { return each.token == nullptr; };
+    std::vector<token_ptr> tokens;
+    if (std::ranges::any_of(requests, is_for_all)) {
+      tokens = type_->tokens();
+    } else if (type_->layout().kind != storage_kind::replicated) {
+      tokens = tokens_with(storage_limit::unread);
+    }
+    for (const status_request& each : requests) {
+      if (!is_for_all(each) && access_of(*each.token).has(storage_limit::unread)) {
+        tokens.push_back(each.token);
+      }
+    }
+    auto reading = read(std::move(tokens));
+    const journal_status failure = co_await reading;
+    for (const status_request& each : requests) {
+      const bool is_read = !is_for_all(each) && !access_of(*each.token).has(storage_limit::unread);
+      each.reply_to.tell(is_read ? journal_status() : failure);
+    }
     co_return behaviors::same;
   }
 
@@ -136,6 +151,7 @@ class status_reader {
   actor_context<status_messages> ctx_;
   detail::cell* self_;
   std::shared_ptr<type_storage> type_;
+  std::vector<status_request> requests_;
   std::string closure_;
 };
 
@@ -146,9 +162,11 @@ detail::actor_handle spawn_status_reader(actor_system& system, std::shared_ptr<t
   auto start = [type = std::move(type)](context& ctx) {
     const auto reader = std::make_shared<status_reader>(ctx, type);
     return behaviors::receive<status_messages>(
-        [reader](context& /*ctx*/, status_request&& request) {
-          return reader->handle(std::move(request));
+        [reader](status_request&& request) {
+          reader->add(std::move(request));
+          return behaviors::same;
         },
+        [reader](context& /*ctx*/, requests_due /*due*/) { return reader->serve(); },
         [reader](context& /*ctx*/, status_due /*due*/) { return reader->review(); });
   };
   return detail::spawn_own(detail::services_of(system),
