@@ -14,6 +14,7 @@
 
 namespace casty::archive {
 
+using sharding::is_journal_mark;
 using sharding::part_status;
 using sharding::type_description;
 
@@ -65,11 +66,6 @@ class cluster_parts {
   std::map<std::string, type_description> types_;
   std::vector<known_part> parts_;
 };
-
-/// Whether an entity is one of those that casty keeps about a journal itself. They never move.
-[[nodiscard]] inline bool is_journal_mark(std::string_view name) noexcept {
-  return name.starts_with(detail::status_prefix) || name.starts_with(detail::claims_prefix);
-}
 
 /// Returns the next names of a part, without such entities; none at the end.
 [[nodiscard]] task<std::vector<std::string>> names_after(part_client& client, part_ref part,

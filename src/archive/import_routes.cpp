@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "persistence/streams/content_rules.hpp"
+
 namespace casty::archive {
 
 namespace {
@@ -165,7 +167,7 @@ import_route import_routes::route(const import_source& source, std::string_view 
   }
   const stored_part* typed = nullptr;
   for (const stored_part& each : source.parts) {
-    if (!name.starts_with("casty.data/") && id_by_prefix(each, name)) {
+    if (!name.starts_with(streams::data_shard_prefix) && id_by_prefix(each, name)) {
       if (typed != nullptr && typed->target != each.target) {
         refuse_import("'" + std::string(name) + "' begins with the name_prefix of two types");
       }

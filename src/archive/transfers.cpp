@@ -11,6 +11,7 @@
 #include "archive/importer.hpp"
 #include "cluster/services/transfers.hpp"
 #include "core/error_detail.hpp"
+#include "persistence/current_failure.hpp"
 #include "runtime/services/system_services.hpp"
 
 namespace casty {
@@ -24,18 +25,6 @@ struct run_transfer {
   transfer_order order;
   cluster::transfer_callback done;
 };
-
-journal_status current_failure() {
-  try {
-    throw;
-  } catch (const error& failed) {
-    return {failed.code(), std::string(detail::detail_of(failed))};
-  } catch (const std::exception& failed) {
-    return {errc::unavailable, failed.what()};
-  } catch (...) {
-    return {errc::unavailable, "on_progress has thrown an unknown exception"};
-  }
-}
 
 // An export limits the shards as long as this node is a member. So the attempts continue until each
 // part has replied, also after the command has ended.
@@ -96,7 +85,7 @@ task<behavior<run_transfer>> run(actor_context<run_transfer> ctx, run_transfer r
       co_await running;
     }
   } catch (...) {
-    status = current_failure();
+    status = detail::current_failure();
   }
   const char* const command = order.action == resume           ? "resume"
                               : order.action == export_archive ? "export"
@@ -167,7 +156,7 @@ void cluster::start_transfer(clustered_actor_system& node, transfer_order order,
                               {}, {.mailbox = {}, .dispatcher = dispatcher::blocking});
   } catch (...) {
     is_running = false;
-    done(archive::current_failure(), {});
+    done(detail::current_failure(), {});
     return;
   }
   detail::ref_access::make<run_transfer>(actor).tell(

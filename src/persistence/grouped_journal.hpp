@@ -79,6 +79,11 @@ class group_writer {
     }
   }
 
+  void widen_next_group() {
+    const std::lock_guard lock(mutex_);
+    bulk_ = waiting_.size();
+  }
+
   // Ends the loop after all operations that were put before. The thread may destroy this object as
   // soon as the mutex is free.
   void end() {
@@ -246,7 +251,7 @@ class group_writer {
     } else {
       changed_.wait(lock, is_ready);
     }
-    const auto count = std::min(waiting_.size(), group_max_);
+    const auto count = std::min(waiting_.size(), std::max(group_max_, std::exchange(bulk_, 0)));
     const auto last = waiting_.begin() + static_cast<long>(count);
     batch taken(std::make_move_iterator(waiting_.begin()), std::make_move_iterator(last));
     waiting_.erase(waiting_.begin(), last);
@@ -328,6 +333,7 @@ class group_writer {
   std::mutex mutex_;
   std::condition_variable changed_;
   std::deque<std::unique_ptr<operation>> waiting_;
+  std::size_t bulk_ = 0;
   bool ends_ = false;
 };
 

@@ -1,5 +1,6 @@
 /// @file
-/// The interface of journals in which an entity can continue behind events that it never had there.
+/// The functions for imports, which only the journals of casty have. With them, an entity can
+/// continue behind events that it never had in the journal.
 #pragma once
 
 #include <cstdint>
@@ -17,6 +18,8 @@ class skipping_journal {
   /// Like `delete_to`, but the entity's next event is above `sequence` in any case.
   virtual void skip_to(std::string_view entity, std::uint64_t sequence,
                        reply_to<journal_status> done) = 0;
+  /// Lets all open operations share one commit, which writes each page of a file only once.
+  virtual void commit_in_bulk() {}
 };
 
 }  // namespace casty::detail

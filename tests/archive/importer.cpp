@@ -251,6 +251,29 @@ TEST_CASE("archive/importer: a prefix does not capture the entities of a type wi
   saved.check_refused({.add_actors = add_lines}, "'lines' needs the option name_prefix");
 }
 
+TEST_CASE("archive/importer: a singleton finds its events in a shared journal by its prefix") {
+  std::map<unsigned, casty::actor_ref<Account>> tills;
+  const auto add_till = [&](casty::simulation::node& node, const casty::journal& journal) {
+    const unsigned replicas = casty::detail::journal_access::streams_of(journal) == nullptr ? 0 : 2;
+    auto till = behaviors::singleton([=] { return account("till/1", journal); }, journal,
+                                     {.replicas = replicas});
+    till.name_prefix = "till/";
+    tills.insert_or_assign(node.number(), node.system().spawn(till, "till"));
+    if (replicas == 0) {  // without the prefix, the singleton would also get the second actor
+      tills.at(node.number()).tell(Book{7, casty::ignored});
+      node.system()
+          .spawn(account("local" + std::to_string(node.number()), journal))
+          .tell(Book{1, casty::ignored});
+    }
+  };
+  const saved_bank saved({.kind = storage::shared, .add_actors = add_till});
+  with_bank({.awaits_import = true, .add_actors = add_till}, [&](const bank& target) {
+    CHECK(has(saved.import_into(target), "'local0' begins with the name_prefix of no type"));
+    REQUIRE(saved.import_into(target, {.skip_names = {"local"}}) == "");
+    CHECK(target.node().ask<GetEntries>(tills.at(1)).get() == entries{7, 7, 7});
+  });
+}
+
 TEST_CASE("archive/importer: a type with the longest name moves") {
   const bank_plan plan{.kind = storage::shared, .type = std::string(125, 'a')};
   saved_bank(plan).check_imported(plan);

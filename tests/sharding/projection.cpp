@@ -15,6 +15,13 @@
 #include "support/projected_accounts.hpp"
 #include "support/recorded_log.hpp"
 
+struct EarlierDeposited {};
+
+template <>
+struct casty::schema<EarlierDeposited> {
+  static constexpr std::string_view name = wire::name_of<support::Deposited>;
+};
+
 namespace {
 
 using namespace std::chrono_literals;
@@ -342,6 +349,27 @@ TEST_CASE("sharding/projection: the offset passes the events of other types") {
     CHECK(c[0].system().export_archive(files.file("a"), {.is_final = true}).get().notes.empty());
     CHECK(bank.models.handled == projected_bank::account_count);
   });
+}
+
+TEST_CASE("sharding/projection: only ignores_new_fields lets a projection pass unknown fields") {
+  std::map<bool, unsigned> handled;
+  with_projections(support::in_database, [&](simulation::cluster& c, projected_bank& bank) {
+    bank.deposit_to_all(c);
+    for (const auto& each : bank.accounts) {
+      for (const bool ignores : {false, true}) {
+        each.second.project(ignores ? "lenient" : "strict", [&, ignores](std::uint32_t /*part*/) {
+          const auto count = [&, ignores](EarlierDeposited /*event*/) { ++handled[ignores]; };
+          return casty::shard_projection{
+              .on_event = casty::on_positioned_event<EarlierDeposited>(count),
+              .ignores_new_fields = ignores};
+        });
+      }
+    }
+    c.run_for(3s);
+  });
+
+  CHECK(handled[false] == 0);
+  CHECK(handled[true] == projected_bank::account_count);
 }
 
 TEST_CASE("sharding/projection: project refuses a wrong name, and a type without a journal") {

@@ -38,6 +38,8 @@ class file_journal final : public detail::grouped_journal<store>,
   /// Like `stream_store::backup`, but the file needs no store.
   void back_up(const std::string& path, streams::store_id new_id, reply_to<journal_status> done);
 
+  void commit_in_bulk() override { writer().widen_next_group(); }
+
  private:
   class opened_store;
 

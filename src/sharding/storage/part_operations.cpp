@@ -19,6 +19,7 @@ using streams::record_kind;
 constexpr std::size_t part_page_max = 4096;  // events or names
 constexpr std::size_t open_lookups_max = 64;
 constexpr std::size_t open_writes_max = 4096;
+constexpr std::size_t bulk_writes_max = 131'072;  // a whole request; chosen by bench_archives
 
 journal journal_of_part(const type_storage& type, std::uint32_t part, const token_ptr& token) {
   std::optional<journal> store = type.shards().journal_of(part, token.get());
@@ -97,8 +98,7 @@ task<part_values> part_operations::digest(std::uint64_t previous) {
   content_digest events;
   for (const positioned_event& each : page.events) {
     previous = each.position;
-    if (!each.entity.starts_with(detail::status_prefix) &&
-        !each.entity.starts_with(detail::claims_prefix)) {
+    if (!is_journal_mark(each.entity)) {
       events.add(each.entity, each.sequence, each.event.type, each.event.bytes);
     }
   }
@@ -126,12 +126,14 @@ pending<journal_status> part_operations::begin_write(streams::stream_record& rec
 task<part_values> part_operations::write(std::string records) {
   std::deque<streams::stream_record> waiting;
   for_each_record(records, [&](const streams::stream_record& each) { waiting.push_back(each); });
-  const bool is_own = dynamic_cast<detail::skipping_journal*>(&*store_) != nullptr;
+  auto* const own = dynamic_cast<detail::skipping_journal*>(&*store_);
+  const bool is_own = own != nullptr;
+  const std::size_t open_max = is_own && token_ == nullptr ? bulk_writes_max : open_writes_max;
   part_values conflicts;
   while (!waiting.empty()) {
     std::vector<pending<journal_status>> open;
     std::set<std::string> entities;
-    for (; !waiting.empty() && open.size() < open_writes_max &&
+    for (; !waiting.empty() && open.size() < open_max &&
            (is_own || entities.insert(waiting.front().entity).second);
          waiting.pop_front()) {
       if (!is_own && waiting.front().kind == record_kind::deletion) {
@@ -139,6 +141,9 @@ task<part_values> part_operations::write(std::string records) {
         co_await filling;
       }
       open.push_back(begin_write(waiting.front()));
+    }
+    if (is_own) {
+      own->commit_in_bulk();
     }
     if (token_ != nullptr) {  // waits for the copies, also with `min_acks = 0`
       open.push_back(

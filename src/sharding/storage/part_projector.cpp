@@ -6,7 +6,7 @@
 #include <exception>
 #include <utility>
 
-#include "core/error_detail.hpp"
+#include "persistence/current_failure.hpp"
 #include "runtime/services/printable_text.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/storage/journal_calls.hpp"
@@ -27,18 +27,6 @@ constexpr duration failure_pause_max = duration::seconds(5);
 constexpr duration stream_pause_max = duration::seconds(10);
 constexpr duration offset_interval = duration::seconds(1);
 constexpr std::size_t problem_bytes_max = 400;  // it travels in gossip
-
-std::string current_problem() {
-  try {
-    throw;
-  } catch (const error& failed) {
-    return std::string(detail::detail_of(failed));
-  } catch (const std::exception& failed) {
-    return failed.what();
-  } catch (...) {
-    return "an unknown exception";
-  }
-}
 
 bool is_full_page(const event_stream_page& page) noexcept {
   std::size_t bytes = 0;
@@ -79,7 +67,7 @@ class part_projector {
         delay = has_unsaved_position() ? std::min(delay, offset_interval) : delay;
       }
     } catch (...) {
-      report_failure(current_problem());
+      report_failure(detail::current_failure().detail);
       delay = longer_pause(failure_pause_max);
     }
     if (is_last) {
@@ -96,8 +84,8 @@ class part_projector {
     type_->projections().update(part_, definition_.name, change);
   }
   [[nodiscard]] duration longer_pause(duration limit) noexcept {
-    pause_ = pause_ + pause_;
-    pause_ = std::min(std::max(pause_ + pause_, projector_pause_min), limit);
+    const duration fourfold = duration::nanoseconds(4 * pause_.count());
+    pause_ = std::min(std::max(fourfold, projector_pause_min), limit);
     return pause_;
   }
 

@@ -4,6 +4,7 @@
 
 #include "casty/sharding/detail/shard_number.hpp"
 #include "persistence/admission.hpp"
+#include "persistence/streams/content_rules.hpp"
 
 namespace casty::sharding {
 
@@ -48,14 +49,17 @@ std::string storage_layout::offset_entity(const std::string& projection, std::ui
   return "casty.projection/" + place_of(*this, part) + '/' + projection;
 }
 
+bool is_journal_mark(std::string_view name) noexcept {
+  return name.starts_with(detail::status_prefix) || name.starts_with(detail::claims_prefix);
+}
+
 std::optional<own_name> parse_own_name(std::string_view name) {
   using enum own_name::content;
-  constexpr std::string_view data_prefix = "casty.data/";
-  if (name.starts_with(detail::status_prefix) || name.starts_with(detail::claims_prefix)) {
+  if (is_journal_mark(name)) {
     return own_name();
   }
-  if (name.starts_with(data_prefix)) {
-    name.remove_prefix(data_prefix.size());
+  if (name.starts_with(streams::data_shard_prefix)) {
+    name.remove_prefix(streams::data_shard_prefix.size());
     const std::size_t slash = name.rfind('/');
     return is_decimal(name.substr(slash + 1)) ? owned_by(name.substr(0, slash), data_shard)
                                               : owned_by(name, bookkeeping);

@@ -54,6 +54,8 @@ struct own_name {
   std::string_view type = {};
 };
 
+/// Whether an entity is one of those that casty keeps about a journal itself. They never move.
+[[nodiscard]] bool is_journal_mark(std::string_view name) noexcept;
 /// Empty for the name of a user's entity.
 [[nodiscard]] std::optional<own_name> parse_own_name(std::string_view name);
 
