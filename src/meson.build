@@ -54,6 +54,11 @@ core_sources = postgres_sources + [
   'persistence/detail/spare_records.cpp',
   'persistence/detail/unreadable_snapshot.cpp',
   'persistence/memory_journal.cpp',
+  'persistence/messages/command_draft.cpp',
+  'persistence/messages/entity_calls.cpp',
+  'persistence/messages/entity_messages.cpp',
+  'persistence/messages/message_format.cpp',
+  'persistence/messages/message_records.cpp',
   'persistence/opening_files.cpp',
   'persistence/projection.cpp',
   'persistence/sqlite/chunk_cache.cpp',
@@ -388,6 +393,11 @@ if libcrypto.found() and libssl.found()
     'sharding/storage/storage_layout.cpp',
     'sharding/storage/type_projections.cpp',
     'sharding/storage/type_storage.cpp',
+    'sharding/wake/call_parcel.cpp',
+    'sharding/wake/courier.cpp',
+    'sharding/wake/shard_wakes.cpp',
+    'sharding/wake/wake_entries.cpp',
+    'sharding/wake/wake_list.cpp',
     'simulation/cluster.cpp',
     'simulation/disk.cpp',
     'simulation/disk_log.cpp',
@@ -466,6 +476,7 @@ libraries = {
       'remote': ['net', 'remote'],
       'sharding': ['replication', 'sharding'],
       'storage': ['sharding/storage'],
+      'wake': ['sharding/wake'],
       'archive': ['archive'],
       'membership': ['cluster/membership', 'cluster/services', 'cluster/state'],
       'node': ['cluster/admin', 'cluster/driver', 'cluster/node', 'simulation'],
@@ -525,7 +536,7 @@ foreach name, sources : library_sources
     listed = []
     foreach folder : folders
       foreach source : sources
-        has_own_unit = folder == 'sharding' and source.startswith('sharding/storage/')
+        has_own_unit = folder == 'sharding' and source.split('/').length() > 2
         listed += source.startswith(folder + '/') and not has_own_unit ? source : []
       endforeach
     endforeach

@@ -477,6 +477,7 @@ compiled_alone = [
   'remote/node_golden.cpp',
   'remote/node_schemas.cpp',
   'runtime/memory.cpp',
+  'sharding/projection.cpp',
   'sharding/shard_requests_faults.cpp',
   'sharding/sharded_updates.cpp',
   'wire/codec.cpp',
@@ -683,7 +684,8 @@ if libcrypto.found() and libssl.found() and not sanitized
       'sharding/storage/journal_claims_planted_bugs.cpp',
       custom_target(
         'claims_with_bugs',
-        input: unit_files['sharding'] + unit_files['storage'],  # they replace those of the library
+        # They replace those of the library.
+        input: unit_files['sharding'] + unit_files['storage'] + unit_files['wake'],
         output: 'claims_with_bugs.cc',
         command: [python, files('support/claim_planted_bugs.py'), '@INPUT@', '@OUTPUT@'],
         depend_files: files('support/planted_bugs.py'),
@@ -722,6 +724,7 @@ if libcrypto.found() and libssl.found() and not sanitized
       objects: [
         unit_objects['remote'], unit_objects['node'], unit_objects['consensus'],
         unit_objects['storage'], unit_objects['archive'], unit_objects['ddata'],
+        unit_objects['wake'],
       ],
       dependencies: [casty_observe_dep, doctest, libcrypto, libssl],
       override_options: unoptimized,
@@ -747,6 +750,7 @@ if libcrypto.found() and libssl.found() and not sanitized
       objects: [
         unit_objects['remote'], unit_objects['sharding'], unit_objects['membership'],
         unit_objects['node'], unit_objects['consensus'], unit_objects['ddata'],
+        unit_objects['wake'],
       ],
       dependencies: [casty_observe_dep, doctest, libcrypto, libssl],
       override_options: unoptimized,

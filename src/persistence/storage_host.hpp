@@ -39,6 +39,8 @@ struct storage_limit {
   static constexpr unsigned watched = 16;
 };
 
+class wake_host;
+
 /// The `fencing_token::host` of each entity.
 ///
 /// @thread  Any.
@@ -70,6 +72,7 @@ class storage_host : public entity_host {
   /// @param requires_level  Lets the cluster agree on the level, which ends rollbacks.
   [[nodiscard]] virtual descendant_place place_of_descendant(const journal& own,
                                                              bool requires_level) const = 0;
+  [[nodiscard]] virtual const wake_host& wakes() const noexcept = 0;
 
  protected:
   void set_limits(unsigned limits, bool are_set) const noexcept {

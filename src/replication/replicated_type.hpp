@@ -58,6 +58,7 @@ class replicated_type {
   }
   [[nodiscard]] journal journal_of(std::uint32_t shard, const detail::fencing_token& token) const;
   [[nodiscard]] bool is_durable() const noexcept { return is_durable_; }
+  [[nodiscard]] bool may_lose_commits() const noexcept { return options_.rules.min_acks == 0U; }
   /// For a journal that can keep streams.
   [[nodiscard]] bool is_journal_of_type(const journal& local) const noexcept;
   /// Whether the stream of its shard replaces the journal of an entity.

@@ -10,6 +10,7 @@
 
 #include "casty/persistence/detail/spare_records.hpp"
 #include "persistence/numbers.hpp"
+#include "persistence/ordered_journal.hpp"
 #include "persistence/skipping_journal.hpp"
 #include "replication/replicator.hpp"
 
@@ -20,7 +21,9 @@ namespace {
 using streams::record_kind;
 using streams::stream_record;
 
-class journal_of_shard final : public event_journal, public detail::skipping_journal {
+class journal_of_shard final : public event_journal,
+                               public detail::ordered_journal,
+                               public detail::skipping_journal {
  public:
   journal_of_shard(const replicator_ref& to, std::uint32_t shard,
                    const detail::fencing_token& token) noexcept
@@ -38,6 +41,11 @@ class journal_of_shard final : public event_journal, public detail::skipping_jou
     write(writer.epoch,
           {.number = previous, .entity = std::string(entity), .values = std::move(events)},
           std::move(done));
+  }
+  void enqueue(std::uint64_t epoch, std::string_view entity, std::uint64_t previous,
+               std::vector<stored_value> events, reply_to<journal_status> done) override {
+    write(epoch, {.number = previous, .entity = std::string(entity), .values = std::move(events)},
+          std::move(done), true);
   }
   void save_snapshot(std::string_view entity, stored_snapshot snapshot, std::uint32_t keep,
                      reply_to<journal_status> done) override {
@@ -93,7 +101,8 @@ class journal_of_shard final : public event_journal, public detail::skipping_jou
     return {shard_, token_->epoch.load(std::memory_order_relaxed)};
   }
 
-  void write(std::uint64_t epoch, stream_record&& record, reply_to<journal_status>&& done) const {
+  void write(std::uint64_t epoch, stream_record&& record, reply_to<journal_status>&& done,
+             bool needs_only_place = false) const {
     if (const std::size_t bytes = streams::bytes_of(record); bytes > streams::record_bytes_max) {
       done.tell({errc::too_large, "the write has " + std::to_string(bytes) +
                                       " bytes; the limit of a replicated journal is " +
@@ -103,7 +112,8 @@ class journal_of_shard final : public event_journal, public detail::skipping_jou
     std::shared_ptr<stream_record> shared = streams::reused_record();
     detail::recycle_records(shared->values);  // for the next command
     *shared = std::move(record);
-    replicator_.tell(write_request{{shard_, epoch}, std::move(shared), std::move(done)});
+    replicator_.tell(write_request{
+        {shard_, epoch}, std::move(shared), std::move(done), false, needs_only_place});
   }
 
   replicator_ref replicator_;

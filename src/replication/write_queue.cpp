@@ -85,7 +85,7 @@ bool write_queue::try_append(write_request& request, std::uint64_t deadline) {
     request.record->index = tail_->end() + indexes;
     tail_->push(std::move(request.record));
   }
-  if (tail_->empty()) {
+  if (tail_->empty() || request.needs_only_place) {
     request.reply_to.tell({});
   } else {
     const bool is_early = indexes != 0 && context_->view->rules.min_acks == 0U;

@@ -52,4 +52,8 @@ class entity_places {
 [[nodiscard]] std::vector<std::string> owners_of(detail::shard_directory& directory,
                                                  const std::string& type);
 
+/// The shard actor of an entity on this node. Null if the node does not use the type.
+[[nodiscard]] detail::actor_handle find_shard_actor(detail::shard_directory& directory,
+                                                    const std::string& type, std::string_view id);
+
 }  // namespace casty::sharding

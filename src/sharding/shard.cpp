@@ -102,7 +102,7 @@ void shard::drop(parcel_ptr parcel, dead_letter_reason reason) {
 
 void shard::keep(parcel_queue& queue, parcel_ptr parcel) {
   // A load that fills the queue must not keep out the asks that a hand-off waits for.
-  const std::size_t size_max = is_blocking(*parcel) ? 2 * waiting_max : waiting_max;
+  const std::size_t size_max = is_blocking(*parcel) ? 2 * waiting_max : waiting_max_for(*parcel);
   if (queue.size() < size_max || parcel->flush != 0) {
     queue.push_back(std::move(parcel));
   } else {
@@ -517,7 +517,7 @@ void shard::entity_busy(const std::string& id, std::uint64_t run) {
 }
 
 void shard::entity_listed(const std::string& id) {
-  entities_.list(id);
+  entities_.list(id, true);
   keep_undelivered();
   continue_closing();
 }

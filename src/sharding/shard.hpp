@@ -112,6 +112,12 @@ class shard {
   void list_opened(const std::vector<std::string>& ids);
   void entity_busy(const std::string& id, std::uint64_t run);
   void passivate(const actor_handle& entity) { entities_.passivate(entity); }
+  /// Passivates an entity that has only had quiet messages.
+  void passivate_unused(const std::string& id) { entities_.passivate_unused(id); }
+  /// Null unless the actor is a running entity.
+  [[nodiscard]] const std::string* id_of(const actor_handle& entity) noexcept {
+    return entities_.id_of(entity);
+  }
   void woken(shard_timer timer);
   /// Sends a request to an entity until it has a reply.
   void repeat(std::unique_ptr<repeated_request> request) {

@@ -12,6 +12,10 @@ namespace {
 
 constexpr duration passivation_retry_delay = duration::milliseconds(20);
 
+bool are_quiet(const parcel_queue& parcels) {
+  return std::ranges::all_of(parcels, &shard_parcel::is_quiet);
+}
+
 }  // namespace
 
 bool shard_entities::entity::may_become(entity_state next) const noexcept {
@@ -82,12 +86,17 @@ void shard_entities::deliver(parcel_ptr parcel) {
     failed_.hold(std::move(parcel));
     return;
   }
-  entity& receiver = found == entities_.end() ? start(parcel->entity()) : found->second;
-  receiver.used_in = scan_;
-  if (receiver.state == entity_state::postponed) {
+  const bool is_new = found == entities_.end();
+  entity& receiver = is_new ? start(parcel->entity()) : found->second;
+  if (!parcel->is_quiet) {
+    receiver.used_in = scan_;
+  } else if (is_new && !listed_.contains(parcel->entity())) {
+    receiver.used_in = unused;
+  }
+  if (receiver.state == entity_state::postponed && !parcel->is_quiet) {
     resume(receiver);
   }
-  if (receiver.is_running()) {
+  if (receiver.is_running() || receiver.state == entity_state::postponed) {
     parcel->deliver(receiver.actor);
   } else if (receiver.waiting.size() < waiting_max) {
     receiver.waiting.push_back(std::move(parcel));
@@ -116,11 +125,15 @@ void shard_entities::unlisted(const std::string& id) {
   }
 }
 
-void shard_entities::list(const std::string& id) {
+void shard_entities::list(const std::string& id, bool is_new) {
   listed_.insert(id);
   if (auto unlisted = unlisted_.extract(id); !unlisted.empty()) {
+    const bool is_unused = is_new && are_quiet(unlisted.mapped());
     for (parcel_ptr& each : unlisted.mapped()) {
       deliver(std::move(each));
+    }
+    if (const auto started = entities_.find(id); is_unused && started != entities_.end()) {
+      started->second.used_in = unused;
     }
     if (const auto started = entities_.find(id); is_closing_ && started != entities_.end()) {
       stop(*started);
@@ -255,7 +268,7 @@ bool shard_entities::ended(const std::string& id, std::uint64_t run) {
                            state == entity_state::interrupted || state == entity_state::abandoned;
   parcel_queue waiting = std::move(found->second.waiting);
   const bool is_passivated =
-      found->second.has_asked && waiting.empty() &&
+      found->second.has_asked && are_quiet(waiting) &&
       (state == entity_state::passivated || state == entity_state::interrupted);
   const bool has_finished = is_passivated || (!was_stopped && state != entity_state::failed);
   if (found->second.failed_starts != 0) {
@@ -300,7 +313,7 @@ void shard_entities::busy(const std::string& id, std::uint64_t run) {
     return;
   }
   found->second.used_in = scan_;
-  if (!found->second.has_asked || !found->second.waiting.empty()) {
+  if (!found->second.has_asked || !are_quiet(found->second.waiting)) {
     resume(found->second);
     return;
   }
@@ -309,6 +322,9 @@ void shard_entities::busy(const std::string& id, std::uint64_t run) {
     host_.wake_after(shard_timer::retry, passivation_retry_delay);
   }
   postponed_.push_back(id);
+  for (parcel_ptr& each : std::exchange(found->second.waiting, {})) {
+    deliver(std::move(each));
+  }
 }
 
 void shard_entities::passivate(const actor_handle& entity) {
@@ -320,6 +336,17 @@ void shard_entities::passivate(const actor_handle& entity) {
   if (found->second.is_running()) {
     stop(*found);
   }
+}
+
+void shard_entities::passivate_unused(const std::string& id) {
+  if (const auto* const found = find(id); found != nullptr && found->second.used_in == unused) {
+    passivate(found->second.actor);
+  }
+}
+
+const std::string* shard_entities::id_of(const actor_handle& entity) noexcept {
+  const auto* const found = find(entity);
+  return found == nullptr ? nullptr : &found->first;
 }
 
 void shard_entities::stops(const actor_handle& entity, detail::entity_end reason,
@@ -348,7 +375,8 @@ std::vector<std::string> shard_entities::retry_failed() {
 void shard_entities::passivate_idle() {
   ++scan_;
   for (auto& each : entities_) {
-    if (each.second.is_running() && each.second.used_in + 2 <= scan_) {
+    if (each.second.is_running() &&
+        (each.second.used_in == unused || each.second.used_in + 2 <= scan_)) {
       stop(each);
     }
   }

@@ -49,7 +49,9 @@ class shard_entities {
 
   [[nodiscard]] const std::set<std::string>& listed() const noexcept { return listed_; }
   /// Lists an entity. If it has waited for that, it starts.
-  void list(const std::string& id);
+  ///
+  /// @param is_new  Its waiting messages have added it to the list.
+  void list(const std::string& id, bool is_new = false);
   /// An entity that has ended by itself is removed from the list.
   void unlisted(const std::string& id);
   [[nodiscard]] bool is_being_unlisted(const std::string& id) const { return ended_.contains(id); }
@@ -88,6 +90,9 @@ class shard_entities {
   void idle(const std::string& id, std::uint64_t run);
   void busy(const std::string& id, std::uint64_t run);
   void passivate(const actor_handle& entity);
+  // As in `shard`.
+  void passivate_unused(const std::string& id);
+  [[nodiscard]] const std::string* id_of(const actor_handle& entity) noexcept;
   /// The runtime stops the entity. Comes before `ended`.
   void stops(const actor_handle& entity, detail::entity_end reason, unsigned failed_starts);
   /// Tries to start entities again that could not. Returns them.
@@ -96,6 +101,8 @@ class shard_entities {
   void passivate_idle();
 
  private:
+  static constexpr std::uint64_t unused = UINT64_MAX;  // as `used_in`: only by quiet messages
+
   // An entity can end in each state.
   enum class entity_state : std::uint8_t {
     running,

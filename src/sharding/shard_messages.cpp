@@ -8,6 +8,7 @@ namespace casty::wire::detail {
 
 template struct message_transfer<casty::detail::shard_flush>;
 template struct message_transfer<casty::detail::shard_flushed>;
+template struct message_transfer<casty::detail::shard_call>;
 
 }  // namespace casty::wire::detail
 

@@ -39,7 +39,7 @@ void shard_peers::send(std::uint64_t member, parcel_ptr parcel) {
     parcel->drop(host_.self(), dead_letter_reason::peer_lost);
   } else if (found->second.actor.actor != nullptr) {
     parcel->send(found->second.actor);
-  } else if (found->second.waiting.size() >= waiting_max && parcel->flush == 0) {
+  } else if (found->second.waiting.size() >= waiting_max_for(*parcel) && parcel->flush == 0) {
     parcel->drop(host_.self(), dead_letter_reason::overflow);
   } else {
     found->second.waiting.push_back(std::move(parcel));

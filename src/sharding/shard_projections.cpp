@@ -55,6 +55,8 @@ void shard_runner::projector_ended(const std::string& name) {
 }
 
 void shard_runner::token_retired() {
+  close_wake_list();
+  searched_epoch_ = 0;
   runs_projections_ = false;
   releases_.clear();
   for (const auto& each : projectors_) {
@@ -64,6 +66,8 @@ void shard_runner::token_retired() {
 
 // A shard that stays here after a release gets a new token.
 void shard_runner::release(std::uint64_t epoch, std::uint64_t to) {
+  shard_.token()->is_released = true;
+  close_wake_list();
   releases_.emplace_back(epoch, to);
   const bool was_running = std::exchange(runs_projections_, false);
   if (projectors_.empty() || !was_running) {

@@ -118,13 +118,6 @@ void check_shard_type(const shard_type_options& type) {
   }
 }
 
-// The type is in the path of the shard actor, "/user/accounts:70".
-std::string type_of(const actor_handle& shard_actor) {
-  const actor_path path = any_ref(shard_actor).path();
-  const std::string_view name = path.view().substr(path.view().rfind('/') + 1);
-  return std::string(name.substr(0, name.rfind(':')));
-}
-
 // Narrows a ref from `shard_messages` to `shard_traffic`, which lacks `shard_event`.
 actor_handle seen_by_other_nodes(actor_handle shard_actor, const shard_protocol& protocol) {
   constexpr unsigned event_at = meta::index_of<messages_of<common_shard_messages>, shard_event>;
@@ -197,6 +190,13 @@ shard_actors open_region(clustered_actor_system& node, shard_type_options option
 
 }  // namespace
 
+// The type is in the path of the shard actor, "/user/accounts:70".
+std::string type_of_shard(const actor_handle& shard_actor) {
+  const actor_path path = any_ref(shard_actor).path();
+  const std::string_view name = path.view().substr(path.view().rfind('/') + 1);
+  return std::string(name.substr(0, name.rfind(':')));
+}
+
 shard_actors open_shards(clustered_actor_system& node, std::string_view name,
                          const shard_protocol& protocol, const entity_factory& make_entity,
                          const sharding_options& options) {
@@ -245,7 +245,7 @@ actor_handle spawn_forwarder(clustered_actor_system& node, std::string_view name
 
 void write_entity(wire::output_archive& to, const actor_handle& shard_actor,
                   const std::string& id) {
-  to(type_of(shard_actor), id);
+  to(type_of_shard(shard_actor), id);
 }
 
 actor_handle read_entity(wire::input_archive& from, const void* protocol, std::string& id) {
@@ -288,7 +288,7 @@ void passivate_entity(const actor_handle& entity, const void* protocol) {
   clustered_actor_system& node = node_of(facade_of(entity.actor));
   const actor_handle parent = parent_of(entity.actor);
   const std::shared_ptr<shard_observer> region =
-      parent.actor == nullptr ? nullptr : shards_of(node).find(type_of(parent));
+      parent.actor == nullptr ? nullptr : shards_of(node).find(type_of_shard(parent));
   if (region == nullptr || region->protocol() != protocol) {
     throw error(errc::bad_argument, "only an entity of behaviors::sharded can be passivated");
   }
@@ -316,4 +316,11 @@ std::shared_ptr<casty::sharding::type_storage> casty::sharding::find_storage(
     detail::shard_directory& directory, const std::string& type) {
   const auto region = std::dynamic_pointer_cast<detail::shard_region>(directory.find(type));
   return region == nullptr ? nullptr : region->storage();
+}
+
+casty::detail::actor_handle casty::sharding::find_shard_actor(detail::shard_directory& directory,
+                                                              const std::string& type,
+                                                              std::string_view id) {
+  const auto region = std::static_pointer_cast<detail::shard_region>(directory.find(type));
+  return region == nullptr ? detail::actor_handle() : region->shard_of(id);
 }

@@ -118,7 +118,7 @@ void shard_requests::ended(std::uint64_t number, errc failure, std::uint64_t epo
   const bool has_failed = failure == errc::no_reply || failure == errc::start_failed;
   open.without_reply = has_failed ? open.without_reply + 1 : 0;
   constexpr std::array final_failures{errc{}, errc::not_event_sourced, errc::schema_mismatch,
-                                      errc::too_large};
+                                      errc::too_large, errc::full};
   const bool is_final = std::ranges::find(final_failures, failure) != final_failures.end() ||
                         open.without_reply == without_reply_max;
   if (is_final) {

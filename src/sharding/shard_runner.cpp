@@ -13,6 +13,7 @@
 #include "runtime/services/system_services.hpp"
 #include "sharding/list_dealer.hpp"
 #include "sharding/traced_parcel.hpp"
+#include "sharding/wake/wake_list.hpp"
 
 namespace casty::sharding {
 
@@ -196,6 +197,14 @@ void shard_runner::open_list() {
   ask_list();
 }
 
+const actor_handle& shard_runner::open_wake_list() {
+  if (wake_list_.actor == nullptr) {
+    const auto make = [type = type_, number = number_] { return wake_list_behavior(type, number); };
+    wake_list_ = detail::spawn_own_child(self().actor, supervised_list(shard_.token(), make));
+  }
+  return wake_list_;
+}
+
 void shard_runner::close_list() {
   if (list_) {
     ctx_.stop(*list_);
@@ -343,6 +352,7 @@ step handle_shard_flushed(cell* /*self*/, void* slot, envelope* message) {
 step handle_shard_event(cell* /*self*/, void* slot, envelope* message) {
   const shard_event& event = payload_of<shard_event>(message);
   event.call(*runner_slot::stored_in(slot));
+  runner_slot::stored_in(slot)->review_wake_list();
   runner_slot::stored_in(slot)->measure();
   event.~shard_event();
   return step::same;
@@ -368,12 +378,10 @@ void receive_parcel(shard_runner& runner, parcel_ptr parcel) {
 }
 
 void start_request(const actor_handle& shard, std::unique_ptr<repeated_request> request) {
-  // The call of an event is const, but runs only once.
-  struct start {
-    mutable std::unique_ptr<repeated_request> request;
-    void operator()(shard_runner& runner) const { runner.logic().repeat(std::move(request)); }
-  };
-  sharding::tell(shard, sharding::runner_event(start{std::move(request)}));
+  sharding::tell(shard,
+                 sharding::single_event([sent = std::move(request)](shard_runner& runner) mutable {
+                   runner.logic().repeat(std::move(sent));
+                 }));
 }
 
 shard_event end_of_attempt(std::uint64_t request, errc failure) {

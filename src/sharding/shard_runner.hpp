@@ -69,6 +69,17 @@ class shard_runner final : public shard_host {
   /// Starts the projections that should run in this shard, but do not.
   void start_projections();
 
+  /// Opens the wake list if it has entries. Call it after each event that may let the shard serve.
+  void review_wake_list() {
+    if (searched_epoch_ != shard_.epoch() && has_token() && is_storage_ready()) {
+      search_wake_list();
+    }
+  }
+  /// Returns the list, which takes `wake_requests`. This node must own the shard.
+  [[nodiscard]] const actor_handle& open_wake_list();
+  /// The entity has no work in the near future.
+  void wake_up_ended(const std::string& id);
+
   // shard_host
   [[nodiscard]] actor_handle start_entity(const std::string& id, std::uint64_t run,
                                           unsigned failed_starts) override;
@@ -88,16 +99,23 @@ class shard_runner final : public shard_host {
   void release(std::uint64_t epoch, std::uint64_t to) override;
   /// Messages also wait while the storage of the shard is closed, or not ready.
   [[nodiscard]] bool has_lease() const noexcept override {
-    return directory_.has_lease() &&
-           (storage_ == nullptr || !storage_->has(detail::storage_limit::closed)) &&
-           (ready_epoch_ == nullptr ||
-            ready_epoch_->load(std::memory_order_acquire) == shard_.epoch());
+    return directory_.has_lease() && is_storage_ready();
   }
   void wake_after(shard_timer timer, duration delay) override;
   [[nodiscard]] actor_handle self() const noexcept override;
   [[nodiscard]] const std::string& address() const override;
 
  private:
+  [[nodiscard]] bool is_storage_ready() const noexcept {
+    return (storage_ == nullptr || !storage_->has(detail::storage_limit::closed)) &&
+           (ready_epoch_ == nullptr ||
+            ready_epoch_->load(std::memory_order_acquire) == shard_.epoch());
+  }
+  [[nodiscard]] bool has_token() const noexcept {
+    return shard_.token() != nullptr && !shard_.token()->is_retired && !shard_.token()->is_released;
+  }
+  void search_wake_list();
+  void close_wake_list();
   void watch_entity(const actor_handle& entity, const std::string& id, std::uint64_t run,
                     bool has_name);
   void ask_list();
@@ -131,12 +149,25 @@ class shard_runner final : public shard_host {
   std::map<std::string, actor_handle> projectors_;
   // The epochs and new owners of the releases that wait for the projectors.
   std::vector<std::pair<std::uint64_t, std::uint64_t>> releases_;
+
+  actor_handle wake_list_;
+  std::uint64_t searched_epoch_ = 0;
 };
 
 /// Returns a message that lets a shard actor run `call(shard_runner&)`.
 template <class Call>
 [[nodiscard]] detail::shard_event runner_event(Call call) {
   return {detail::shared_function<void(shard_runner&)>(std::move(call))};
+}
+
+/// The same for a mutable `call`. Such a message is sent only once.
+template <class Call>
+[[nodiscard]] detail::shard_event single_event(Call call) {
+  struct once {
+    mutable Call function;
+    void operator()(shard_runner& runner) const { function(runner); }
+  };
+  return runner_event(once{std::move(call)});
 }
 
 /// Returns a message that lets a shard actor call a function of its `shard`.

@@ -135,6 +135,8 @@ class sharded_ref;
 template <class Protocol>
 struct sharded_behavior;
 template <class Protocol>
+class entity_type;
+template <class Protocol>
 struct singleton_behavior;
 // See casty/ddata.hpp.
 class distributed_data;
@@ -232,6 +234,10 @@ class clustered_actor_system : public actor_system {
   /// `spawn(behaviors::sharded(account), "accounts")`.
   template <class Protocol>
   sharded_ref<Protocol> spawn(sharded_behavior<Protocol> entities, std::string_view name);
+  template <class Protocol>
+  sharded_ref<Protocol> spawn(sharded_behavior<Protocol> entities, entity_type<Protocol> type) {
+    return spawn(std::move(entities), type.name());
+  }
   /// Starts this node's part of a singleton: `spawn(behaviors::singleton(clock), "clock")`.
   template <class Protocol>
   actor_ref<Protocol> spawn(singleton_behavior<Protocol> single, std::string_view name);

@@ -14,6 +14,8 @@ namespace casty {
 
 template <class Protocol>
 class actor_context;
+template <class Protocol>
+class command_context;
 
 /// Takes the place of the state for handlers that do not share one.
 struct no_state {};
@@ -61,6 +63,10 @@ struct handler_takes_message_by_mutable_reference;
 /// this protocol and the state, in this order.
 template <class Message, class... Arguments>
 struct handler_must_take_context_then_state_then;
+// diagnostic
+/// Diagnostic for a handler outside of `on_command` that takes a `command_context`.
+template <class Message>
+struct command_context_is_only_for_on_command;
 // diagnostic
 /// Diagnostic for a `behaviors::otherwise` with an unsupported result type, or with none.
 template <class Result>
@@ -118,7 +124,7 @@ template <class Result, class Class, class... Arguments>
 struct signature<Result (Class::*)(Arguments...) noexcept>
     : signature<Result (Class::*)(Arguments...)> {};
 
-template <class Type, class Protocol>
+template <class Type, class Protocol, class State>
 inline constexpr bool is_context = std::is_same_v<Type, actor_context<Protocol>&>;
 
 // The state that the handlers of one kind of behavior share, and the results that they may return.
@@ -163,6 +169,7 @@ inline constexpr bool copies_state<Type, Result, State> =
 template <class Parameter, class Result, bool Context, bool State, defect Defect,
           bool CopiesState = false>
 struct shape {
+  using first = void;  // the first of several parameters
   using parameter = Parameter;
   using message = std::remove_cvref_t<Parameter>;
   using result = Result;
@@ -192,20 +199,24 @@ struct shape_from<Protocol, State, Signature, meta::type_list<Message>>
 
 template <class Protocol, class State, class Signature, class First, class Message>
 struct shape_from<Protocol, State, Signature, meta::type_list<First, Message>>
-    : shape<Message, typename Signature::result, is_context<First, Protocol>,
+    : shape<Message, typename Signature::result, is_context<First, Protocol, State>,
             is_state<First, State>,
             defect_of<Message, Signature::is_mutable,
-                      is_context<First, Protocol> || is_state<First, State>,
+                      is_context<First, Protocol, State> || is_state<First, State>,
                       is_result<typename Signature::result, Protocol, State>>,
-            copies_state<First, typename Signature::result, State>> {};
+            copies_state<First, typename Signature::result, State>> {
+  using first = First;
+};
 
 template <class Protocol, class State, class Signature, class First, class Second, class Message>
 struct shape_from<Protocol, State, Signature, meta::type_list<First, Second, Message>>
     : shape<Message, typename Signature::result, true, true,
             defect_of<Message, Signature::is_mutable,
-                      is_context<First, Protocol> && is_state<Second, State>,
+                      is_context<First, Protocol, State> && is_state<Second, State>,
                       is_result<typename Signature::result, Protocol, State>>,
-            copies_state<Second, typename Signature::result, State>> {};
+            copies_state<Second, typename Signature::result, State>> {
+  using first = First;
+};
 
 struct auto_shape : shape<void, void, false, false, defect::is_auto> {};
 

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -82,6 +83,8 @@ template <class EventProtocol, class... Handlers>
 /// The handlers of commands, one for each message of the actor's protocol:
 ///
 ///     ([ctx&,] [const State&,] Command…) -> outcome | persisted events | effect | task of these
+///
+/// `ctx` is an `actor_context`, or a `command_context`.
 template <class Protocol, class... Handlers>
 [[nodiscard]] detail::handlers_of<Protocol, Handlers...> on_command(Handlers... handlers) {
   return {{{std::move(handlers)}...}};
@@ -112,6 +115,10 @@ struct event_sourcing {
   /// the commands in its mailbox before it writes, and all their replies wait for that write. A
   /// handler may then see events that are never stored, and its other messages do not wait.
   std::uint32_t commands_per_write = 1;
+  /// Called with the state after each recovery, before the next command.
+  std::type_identity_t<
+      std::function<void(actor_context<typename OnCommand::protocol>&, const State&)>>
+      after_recovery = {};
 };
 
 namespace behaviors {

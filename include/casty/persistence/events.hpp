@@ -13,4 +13,11 @@ struct entity_unreadable {
   std::string reason;  ///< the sequence number, the type, and both schemas
 };
 
+/// An actor could not handle a reminder or a delivery. The message stays, and is tried again.
+struct stored_message_failed {
+  std::string entity;   ///< the `entity_id` of the receiver, or "TYPE/ID" if it was not reached
+  std::string message;  ///< the name of its type
+  std::string reason;
+};
+
 }  // namespace casty

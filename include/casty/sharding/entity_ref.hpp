@@ -43,6 +43,8 @@ struct exactly_once_needs_a_reply_that_can_be_stored;
 namespace detail {
 
 struct entity_access;
+template <class Receiver>
+struct outbox_route;
 
 /// @throws  `casty::error` with too_large.
 void check_entity_id(std::string_view id);
@@ -57,6 +59,8 @@ using shard_actors = std::shared_ptr<const std::vector<actor_handle>>;
 /// @throws  `casty::error` with bad_argument if there is no such shard.
 [[nodiscard]] journal events_of_shard(const shard_actors& shards, std::uint32_t shard);
 [[nodiscard]] future<id_page> list_entity_ids(const shard_actors& shards, const id_cursor& cursor);
+[[nodiscard]] future<bool> erase_entity(const actor_handle& shard, const std::string& id,
+                                        duration deadline);
 
 }  // namespace detail
 
@@ -163,6 +167,7 @@ class entity_ref {
   /// - schema_mismatch if its node cannot read the request, or its events. The same holds.
   /// - no_reply if the handler fails three times, or persists events without a reply
   /// - not_event_sourced
+  /// - full if the command exceeds a limit of `command_context`
   /// - too_large if the request or the reply exceeds the limit for sending between nodes
   ///
   /// @throws  `casty::error` with bad_argument if `deadline` is not positive.
@@ -170,6 +175,15 @@ class entity_ref {
       duration deadline = duration::seconds(15)) const {
     detail::check_deadline(deadline);
     return exactly_once_ref<Protocol>(shard_, id_, deadline);
+  }
+
+  /// Like `command_context::erase`, and waits until the events and snapshots are deleted. Gives
+  /// false if the entity has never stored anything. It survives a failover. After a timeout, whose
+  /// text has the reason, an erasure that has begun finishes by itself.
+  ///
+  /// @throws  `casty::error` with bad_argument if `deadline` is not positive.
+  [[nodiscard]] future<bool> erase(duration deadline = duration::seconds(30)) const {
+    return detail::erase_entity(shard_, id_, deadline);
   }
 
   friend bool operator==(const entity_ref& left, const entity_ref& right) noexcept {
@@ -205,6 +219,7 @@ class entity_ref {
   friend class sharded_ref<Protocol>;
   friend class clustered_actor_system;
   friend detail::entity_access;
+  friend detail::outbox_route<entity_ref>;
 
   entity_ref(const detail::actor_handle& shard, std::string id) noexcept
       : shard_(shard), id_(std::move(id)) {}
@@ -258,8 +273,9 @@ class sharded_ref {
   [[nodiscard]] journal events_of(std::uint32_t shard) const {
     return detail::events_of_shard(shards_, shard);
   }
-  /// Lists the entities that have stored events, and starts none. Pass `next` of each page until it
-  /// is at the end. An id that exists all that time is on exactly one page.
+  /// Lists the entities that have stored events since their last erasure, and starts none. Pass
+  /// `next` of each page until it is at the end. An id that exists all that time is on exactly one
+  /// page.
   ///
   /// Fails with bad_argument unless the type has `name_prefix`, and `journal` or replicas. Fails
   /// with unavailable if a shard stays absent for 15 s, or if a member runs casty 0.3.
@@ -279,8 +295,7 @@ class sharded_ref {
   /// @param name     Identifies the stored offsets: up to 100 letters, digits, '-', '_' or '.'.
   /// @param threads  With `blocking`, the parts share up to four threads, where they may block.
   /// @throws  `casty::error` with bad_name if the name is invalid or in use, with bad_argument if
-  /// the
-  ///          type has neither `journal` nor replicas, and with system_terminated.
+  ///          the type has neither `journal` nor replicas, and with system_terminated.
   template <class Factory>
   void project(std::string_view name, Factory factory,
                dispatcher threads = dispatcher::shared) const;

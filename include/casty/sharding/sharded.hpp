@@ -19,6 +19,7 @@
 #include "casty/replication/options.hpp"  // IWYU pragma: export
 #include "casty/sharding/detail/shard_region.hpp"
 #include "casty/sharding/entity_ref.hpp"  // IWYU pragma: export
+#include "casty/sharding/entity_type.hpp"
 
 namespace casty {
 

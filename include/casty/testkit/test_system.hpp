@@ -18,9 +18,13 @@ class manual_clock final : public clock {
   [[nodiscard]] duration now() const noexcept override { return now_; }
   /// Sets the time to `to`, but never moves it back.
   void set(duration to) noexcept { now_ = to > now_ ? to : now_; }
+  /// Begins with the year 2026, in UTC, and advances with `now`.
+  [[nodiscard]] duration wall_time() const noexcept override { return now_ + wall_offset_; }
+  void set_wall_time(duration since_1970) noexcept { wall_offset_ = since_1970 - now_; }
 
  private:
   duration now_ = duration::seconds(1);
+  duration wall_offset_ = duration::seconds(1'767'225'600) - now_;
 };
 
 /// A random number generator with the same results on every platform.
@@ -132,6 +136,10 @@ class test_system : private detail::seeded_platform, public actor_system {
 
   [[nodiscard]] std::uint64_t seed() const noexcept { return seed_; }
   [[nodiscard]] duration now() const noexcept { return time.now(); }
+  /// The time of reminders, since 1970.
+  [[nodiscard]] duration wall_time() const noexcept { return time.wall_time(); }
+  /// Lets the wall clock jump, in either direction. Timers do not notice that.
+  void set_wall_time(duration since_1970) noexcept { time.set_wall_time(since_1970); }
 
   /// Runs until nothing is left to do at the current time.
   ///

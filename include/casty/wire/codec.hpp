@@ -135,12 +135,14 @@ template <class Type>
 
 }  // namespace detail
 
-template <serializable Type>
+template <class Type>
+  requires serializable<Type> || sendable<Type>
 inline constexpr type_label label_of{detail::label_name_of<Type>, version_of<Type>,
                                      description_of<Type>};
 
 /// True if bytes with the name `name` contain a `Type`, in its current or an earlier version.
-template <serializable Type>
+template <class Type>
+  requires serializable<Type> || sendable<Type>
 [[nodiscard]] constexpr bool is_titled(std::string_view name) noexcept {
   if constexpr (detail::bears_a_name<Type>) {
     return wire::is_called<Type>(name);

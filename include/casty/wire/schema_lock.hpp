@@ -19,7 +19,8 @@ namespace casty::wire {
 /// Protocols, or single types, that nodes send to each other. Replies are part of their requests.
 template <class... Protocols>
 struct sent {};
-/// Protocols of events, states with snapshots, and values of distributed data.
+/// Protocols of events, states with snapshots, values of distributed data, and the messages of
+/// reminders and outboxes.
 template <class... Protocols>
 struct stored {};
 

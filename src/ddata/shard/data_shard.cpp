@@ -149,10 +149,6 @@ class data_shard final : public detail::entity_base {
   [[nodiscard]] bool begins_at_oldest_event() const noexcept override { return true; }
   [[nodiscard]] const detail::state_codec* codec() const noexcept override { return nullptr; }
   [[nodiscard]] void* state() noexcept override { return nullptr; }
-  [[nodiscard]] detail::behavior_base decide(detail::plain_command /*command*/,
-                                             std::vector<stored_value>& /*records*/) override {
-    return detail::behavior_base(outcome::same);
-  }
 
   [[nodiscard]] cluster::node_sessions& sessions() const noexcept {
     return settings_->services->sessions;

@@ -1,11 +1,15 @@
 #include "persistence/detail/command_batch.hpp"
 
 #include <iterator>
+#include <memory>
 #include <new>
+#include <optional>
 #include <utility>
 
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/persistence/event_sourcing.hpp"
+#include "persistence/current_failure.hpp"
+#include "persistence/messages/entity_messages.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
 
@@ -16,7 +20,7 @@ namespace {
 // Counted for each record, so that the limit also holds for many events without fields.
 constexpr std::size_t record_overhead_bytes = 32;
 
-[[nodiscard]] bool ends_entity(const behavior_base& next) noexcept {
+[[nodiscard]] bool is_last_behavior(const behavior_base& next) noexcept {
   return next.operations() != nullptr || next.as_outcome() == outcome::stopped ||
          next.as_outcome() == outcome::restart;
 }
@@ -32,21 +36,125 @@ command_batch::command_batch(cell* actor, std::uint32_t commands_max,
       behind_mailbox_(actor),
       before_coroutine_(actor) {}
 
-task<void> command_batch::add(entity_base& entity, plain_command command) {
+// One command, until it joins the batch. The reply to a repeated request is deferred, too: its
+// first attempt may be in this batch.
+class command_batch::decision {
+ public:
+  decision(entity_base& entity, const request_scope& request, stored_command* stored)
+      : replies(entity.self_), entity_(entity), request_(request), stored_(stored) {
+    if (stored != nullptr) {
+      draft = stored->draft;
+    } else if (entity.messages_ != nullptr) {
+      own_draft_ = std::make_unique<command_draft>(entity.messages_->new_draft());
+      draft = own_draft_.get();
+    }
+  }
+
+  // False for a repeated request.
+  [[nodiscard]] bool begin(void* message) {
+    deferred_.emplace(entity_.self_);
+    if (request_.has_id()) {
+      if (entity_.settle(request_, message)) {
+        return false;
+      }
+      asked_.emplace(request_.operations().ask_of(message));
+    }
+    publish_draft(draft);
+    return true;
+  }
+
+  // Not reached if an event handler has left the state incomplete.
+  void end() {
+    if (stored_ != nullptr && records.empty() && next.operations() == nullptr &&
+        next.as_outcome() == outcome::unhandled) {
+      throw error(errc::bad_behavior, "the handler has returned behaviors::unhandled");
+    }
+    if (asked_ && deferred_ && needs_commit()) {
+      records.push_back(entity_.record_request(request_, asked_->get(), *deferred_));
+    }
+    entity_.is_current_ = true;
+    replies.take_deferred();
+    bytes = draft == nullptr ? 0 : draft->bytes();
+    for (const stored_value& each : records) {
+      bytes += each.bytes.size() + record_overhead_bytes;
+    }
+    asked_.reset();
+    deferred_.reset();
+    publish_draft(nullptr);
+  }
+
+  // In a `catch` block.
+  void fail() {
+    has_failed = true;
+    publish_draft(nullptr);
+    try {
+      if (stored_ == nullptr) {
+        throw;
+      }
+      stored_->failure = current_failure();
+    } catch (const command_refused& refused) {
+      deferred_replies(entity_.self_).refuse(refused.code());
+      entity_.messages_->log_refusal(refused);
+    } catch (...) {
+      failure = std::current_exception();
+    }
+    asked_.reset();
+    deferred_.reset();
+  }
+
+  [[nodiscard]] bool needs_commit() const noexcept {
+    return !records.empty() || (draft != nullptr && draft->needs_commit());
+  }
+
+  std::vector<stored_value> records;
+  command_draft* draft = nullptr;
+  std::size_t bytes = 0;
+  held_replies replies;
+  behavior_base next{outcome::same};
+  bool has_failed = false;
+  std::exception_ptr failure;  // if the actor fails, too
+
+ private:
+  void publish_draft(command_draft* running) const noexcept {
+    if (draft != nullptr) {
+      entity_.messages_->running_draft() = running;
+    }
+  }
+
+  entity_base& entity_;
+  const request_scope& request_;
+  stored_command* stored_;
+  std::unique_ptr<command_draft> own_draft_;
+  std::optional<deferred_replies> deferred_;
+  std::optional<ask_reference> asked_;
+};
+
+// A coroutine may wait for long, so it shares its write with no other command.
+task<void> command_batch::add(entity_base& entity, void* message, command_handler handler,
+                              stored_command* stored) {
   const request_scope request(entity.is_sharded() ? actor_ : nullptr);
-  if (!entity.is_current()) {
+  const bool needs_recovery = stored == nullptr && !entity.is_current();
+  if (needs_recovery || handler.coroutine != nullptr) {
     auto writing = write(entity);  // the batch is open if the epoch was raised meanwhile
     co_await writing;
+  }
+  if (needs_recovery) {
     auto recovering = entity.recover();
     co_await recovering;
   }
-  decision made(actor_);
+  decision made(entity, request, stored);
   try {
-    decide(entity, request, command, made);
+    if (const bool is_new = made.begin(message); is_new && handler.coroutine == nullptr) {
+      made.next = handler.plain(entity, message, made.records);
+    } else if (is_new) {
+      auto handling = handler.coroutine(entity, message, made.records, made.next);
+      co_await handling;
+    }
+    made.end();
   } catch (...) {
-    made.failure = std::current_exception();
+    made.fail();
   }
-  if (made.failure || made.bytes >= full_bytes) {
+  if (made.has_failed || made.bytes >= full_bytes) {
     try {
       auto writing = write(entity);
       co_await writing;
@@ -58,48 +166,40 @@ task<void> command_batch::add(entity_base& entity, plain_command command) {
   if (made.failure) {
     std::rethrow_exception(made.failure);
   }
-  append(made);
+  if (made.has_failed) {
+    co_return;
+  }
+  append(entity, made);
   const std::uint64_t interval = entity.settings().snapshots.events;
-  const bool needs_snapshot = entity.is_snapshot_due(interval, records_.size());
-  if (commands_ >= commands_max_ || bytes_ >= full_bytes || needs_snapshot ||
-      ends_entity(made.next)) {
+  if (commands_ >= commands_max_ || bytes_ >= full_bytes || handler.coroutine != nullptr ||
+      entity.is_snapshot_due(interval, records_.size()) || is_last_behavior(made.next) ||
+      (made.draft != nullptr && made.draft->erases())) {
     auto writing = write(entity);
     co_await writing;
+    if (entity.is_snapshot_due(interval)) {
+      auto saving = entity.save_snapshot();
+      co_await saving;
+    }
   } else if (is_open() && !behind_mailbox_.is_queued()) {
     behind_mailbox_.queue_last(make_end());
   }
-  if (needs_snapshot) {
-    auto saving = entity.save_snapshot();
-    co_await saving;
-  }
-  if (entity.is_sharded() && made.next.operations() != nullptr) {
-    end_remembering(actor_);  // the actor is not event-sourced any more
+  if (made.draft != nullptr && made.draft->erases()) {  // the actor may stop now
+    auto finishing = entity.messages_->finish_erasure();
+    co_await finishing;
   }
   next_ = std::move(made.next);
 }
 
-// The reply to a repeated request is deferred, too: its first attempt may be in this batch.
-void command_batch::decide(entity_base& entity, const request_scope& request, plain_command command,
-                           decision& made) {
-  const deferred_replies replies(entity.self());
-  if (!request.has_id() || !entity.settle(request, command.message)) {
-    const ask_reference asked(request.has_id() ? request.operations().ask_of(command.message)
-                                               : nullptr);
-    made.next = entity.decide(command, made.records);
-    if (request.has_id() && !made.records.empty()) {
-      made.records.push_back(entity.record_request(request, asked.get(), replies));
-    }
+void command_batch::append(entity_base& entity, decision& made) {
+  const bool is_finished = !is_open() && !made.needs_commit();
+  if (made.draft != nullptr) {
+    entity.messages_->accept(*made.draft);
   }
-  entity.is_current_ = true;  // not reached if an event handler has left the state incomplete
-  made.replies.take_deferred();
-  for (const stored_value& each : made.records) {
-    made.bytes += each.bytes.size() + record_overhead_bytes;
-  }
-}
-
-void command_batch::append(decision& made) {
-  if (!is_open() && made.records.empty()) {
+  if (is_finished) {
     made.replies.release();
+    if (made.draft != nullptr) {
+      entity.messages_->run_actions();
+    }
     return;
   }
   records_.insert(records_.end(), std::make_move_iterator(made.records.begin()),
@@ -108,6 +208,11 @@ void command_batch::append(decision& made) {
   replies_.take(made.replies);
   bytes_ += made.bytes;
   ++commands_;
+}
+
+task<void> command_batch::write_messages(entity_base& entity) {
+  ++commands_;
+  return write(entity);
 }
 
 task<void> command_batch::write(entity_base& entity) {
@@ -121,11 +226,27 @@ task<void> command_batch::write(entity_base& entity) {
   replies.stop_deferring();  // on this thread, the journal may also send replies to other actors
   replies_.defer_again();
   const bool was_current = std::exchange(entity.is_current_, false);
-  auto pending_reply = entity.persist(records).outcome();
+  entity_messages* const messages = entity.messages_.get();
+  std::uint64_t epoch = 0;
+  if (messages != nullptr && messages->needs_preparation()) {
+    auto preparing = messages->prepare();
+    wake_grant grant = co_await preparing;
+    if (grant.status.failed()) {
+      entity.end_write(std::move(grant.status), replies);
+    }
+    epoch = grant.epoch;
+  }
+  if (messages != nullptr) {
+    messages->seal(records);
+  }
+  auto pending_reply = entity.persist_in(epoch, records).outcome();
   result<journal_status> reply = co_await pending_reply;
   entity.end_write(std::move(reply), replies);
   entity.is_current_ = was_current;
   replies.release();
+  if (messages != nullptr) {
+    messages->committed();
+  }
 }
 
 // The command is not a part of the batch. As a later message, it survives a failure of the write.
@@ -141,6 +262,12 @@ void command_batch::write_last(entity_base& entity) noexcept {
     return;
   }
   try {
+    if (entity.messages_ != nullptr) {
+      if (entity.messages_->needs_preparation()) {
+        throw error(errc::unavailable, "their reminders or deliveries were not announced yet");
+      }
+      entity.messages_->seal(records_);
+    }
     (void)entity.persist(records_);
   } catch (...) {
     worker::current()->system.log.write_exception("the last events of an entity were not written",
@@ -148,7 +275,12 @@ void command_batch::write_last(entity_base& entity) noexcept {
   }
 }
 
+bool command_batch::ends_entity() const noexcept { return is_last_behavior(next_); }
+
 behavior_base command_batch::take_next() noexcept {
+  if (next_.operations() != nullptr) {
+    end_remembering(actor_);  // the actor is not event-sourced any more
+  }
   return std::exchange(next_, behavior_base(outcome::same));
 }
 
@@ -156,5 +288,34 @@ envelope* command_batch::make_end() const {
   return seal_with<end_of_batch>(handle_of(actor_), end_tag_,
                                  [](void* storage) { ::new (storage) end_of_batch; });
 }
+
+// The functions through which an entity uses its batch.
+
+command_batch* entity_base::batch() const noexcept {
+  return has_batches() || messages_ == nullptr ? batch_.get() : &messages_->single_batch();
+}
+
+void entity_base::use_batches(std::uint32_t commands_max, std::uint16_t end_tag) {
+  batch_ = std::make_unique<command_batch>(self_, commands_max, end_tag);
+}
+
+bool entity_base::has_open_batch() const noexcept { return batch_->is_open(); }
+
+task<void> entity_base::add_to_batch(void* message, command_handler handler) {
+  return batch()->add(*this, message, handler);
+}
+
+behavior_base entity_base::take_next() noexcept {
+  return batch() != nullptr ? batch()->take_next() : behavior_base(outcome::same);
+}
+
+task<void> entity_base::write_batch() { return batch_->write(*this); }
+
+void entity_base::write_batch_before(envelope* command) {
+  const request_scope request(is_sharded() ? self_ : nullptr);
+  batch_->write_before(command);
+}
+
+void entity_base::write_last_batch() noexcept { batch_->write_last(*this); }
 
 }  // namespace casty::detail

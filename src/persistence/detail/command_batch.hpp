@@ -16,7 +16,7 @@
 
 namespace casty::detail {
 
-/// A batch opens with the first command that has events, and closes when its write begins.
+/// A batch opens with the first command that stores something, and closes when its write begins.
 ///
 /// Invariants, between two messages of the entity:
 ///  - The state of the entity includes the events of the batch; its sequence number does not.
@@ -30,38 +30,38 @@ class command_batch {
   /// of several commands has less than twice this size, which a replicated journal accepts.
   static constexpr std::size_t full_bytes = std::size_t{1024} * 1024;
 
+  /// A reminder or a delivery. The caller has chosen it by the current state, so no recovery may
+  /// come between.
+  struct stored_command {
+    command_draft* draft;
+    journal_status failure = {};  // of the handler; the actor continues
+  };
+
   /// @param end_tag  The position of `end_of_batch` in the protocol of the entity.
   command_batch(cell* actor, std::uint32_t commands_max, std::uint16_t end_tag) noexcept;
 
-  [[nodiscard]] bool is_open() const noexcept { return !records_.empty(); }
+  [[nodiscard]] bool is_open() const noexcept { return commands_ != 0; }
   /// Handles a command, and writes the batch if the command ends it.
-  [[nodiscard]] task<void> add(entity_base& entity, plain_command command);
+  [[nodiscard]] task<void> add(entity_base& entity, void* message, command_handler handler,
+                               stored_command* stored = nullptr);
   /// Writes an open batch, and sends its replies.
   ///
   /// @throws  `casty::error` if the journal has failed. All replies fail, too.
   [[nodiscard]] task<void> write(entity_base& entity);
+  /// Like `write`, for records of `entity_messages` that no command has added.
+  [[nodiscard]] task<void> write_messages(entity_base& entity);
   /// Makes the entity write the batch, and then handle `command`.
   void write_before(envelope* command);
   /// Begins to write an open batch for an entity that ends, and cannot wait for the journal.
   void write_last(entity_base& entity) noexcept;
   /// The behavior that the last command has returned.
   [[nodiscard]] behavior_base take_next() noexcept;
+  [[nodiscard]] bool ends_entity() const noexcept;
 
  private:
-  // The result of one command, until it joins the batch.
-  struct decision {
-    explicit decision(cell* actor) noexcept : replies(actor) {}
+  class decision;
 
-    std::vector<stored_value> records;
-    std::size_t bytes = 0;
-    held_replies replies;
-    behavior_base next{outcome::same};
-    std::exception_ptr failure;  // of a handler
-  };
-
-  static void decide(entity_base& entity, const request_scope& request, plain_command command,
-                     decision& made);
-  void append(decision& made);
+  void append(entity_base& entity, decision& made);
   [[nodiscard]] envelope* make_end() const;
 
   cell* actor_;

@@ -10,6 +10,8 @@
 #include "persistence/admission.hpp"
 #include "persistence/detail/command_batch.hpp"
 #include "persistence/detail/unreadable_snapshot.hpp"
+#include "persistence/messages/entity_messages.hpp"
+#include "persistence/ordered_journal.hpp"
 #include "persistence/storage_host.hpp"
 #include "runtime/actor/journal_times.hpp"
 #include "runtime/services/system_services.hpp"
@@ -27,8 +29,9 @@ constexpr const char* closed_text = "an export or an import has closed the shard
 
 logger log_of(cell* actor) { return actor_context<protocol<recovery>>(actor).log(); }
 
-bool has_all_events(const event_page& first_page, std::uint64_t snapshot) noexcept {
-  return first_page.first == 1 && !first_page.events.empty() && first_page.last >= snapshot;
+bool has_all_events(const event_page& first_page, std::uint64_t snapshot) {
+  return !first_page.events.empty() && first_page.last >= snapshot &&
+         (first_page.first == 1 || is_erased_event(first_page.events.front()));
 }
 
 // Times the operation. The journal's own messages do not belong to the trace of the command.
@@ -121,14 +124,14 @@ const journal& entity_base::store() const noexcept {
   return journal_of_shard_ != nullptr ? *journal_of_shard_ : settings().journal;
 }
 
-inline const storage_host* entity_base::shard_storage() const noexcept {
+const storage_host* entity_base::shard_storage() const noexcept {
   const fencing_token* const token = token_ != nullptr ? token_.get() : ancestor_token_.get();
   return token == nullptr ? nullptr : &storage_of(*token);
 }
 
-journal_writer entity_base::writer() const {
+journal_writer entity_base::writer(std::uint64_t epoch) const {
   return {journal_of_shard_ != nullptr ? std::string() : token_->group,
-          token_->epoch.load(std::memory_order_relaxed), token_->may_move};
+          epoch != 0 ? epoch : token_->epoch.load(std::memory_order_relaxed), token_->may_move};
 }
 
 // The epoch of a running entity is raised if another cluster may have written to its journal.
@@ -144,31 +147,41 @@ pending<event_page> entity_base::load(std::uint64_t previous, std::size_t count_
 }
 
 pending<journal_status> entity_base::persist(std::vector<stored_value>& records) {
+  return persist_in(0, records);
+}
+
+pending<journal_status> entity_base::persist_in(std::uint64_t epoch,
+                                                std::vector<stored_value>& records, bool is_early) {
   records_in_flight_ = records.size();
   const entity_settings entity = settings();
   return request_timed<journal_status>(
       self_, entity.journal, journal_operation::persist, [&](reply_to<journal_status> done) {
         if (const storage_host* const storage = shard_storage();
             storage != nullptr && storage->has(storage_limit::held | storage_limit::closed)) {
-          persist_later(records, std::move(done));
+          persist_later(epoch, records, std::move(done));
         } else if (token_ == nullptr) {
           entity.journal->persist(entity.id, sequence_, std::move(records), std::move(done));
+        } else if (is_early && journal_of_shard_ != nullptr) {
+          dynamic_cast<ordered_journal&>(**journal_of_shard_)
+              .enqueue(epoch, entity.id, sequence_, std::move(records), std::move(done));
         } else {
           const journal& target =
               journal_of_shard_ != nullptr ? *journal_of_shard_ : entity.journal;
-          target->persist_as(writer(), entity.id, sequence_, std::move(records), std::move(done));
+          target->persist_as(writer(epoch), entity.id, sequence_, std::move(records),
+                             std::move(done));
         }
       });
 }
 
-void entity_base::persist_later(std::vector<stored_value>& records,
+void entity_base::persist_later(std::uint64_t epoch, std::vector<stored_value>& records,
                                 reply_to<journal_status> done) const {
   const storage_host& storage = storage_of(token_ != nullptr ? *token_ : *ancestor_token_);
   if (storage.has(storage_limit::closed)) {
     done.tell({errc::unavailable, closed_text});
     return;
   }
-  storage.after_hold([target = store(), fenced = token_ == nullptr ? journal_writer() : writer(),
+  storage.after_hold([target = store(),
+                      fenced = token_ == nullptr ? journal_writer() : writer(epoch),
                       id = settings().id, previous = sequence_, events = std::move(records),
                       done = std::move(done)]() mutable {
     try {
@@ -235,6 +248,11 @@ task<void> entity_base::recover() {
       co_await pause;
     }
   }
+  recovered_sequence_ = sequence_;
+  if (messages_ != nullptr) {
+    messages_->recovered();
+  }
+  recovered();
   set_recovering(self_, false);
   note_recovery(self_, began);
 }
@@ -303,6 +321,9 @@ task<void> entity_base::wait_for_open_shard(unsigned& own_outages) {
 task<void> entity_base::replay_journal() {
   reset_state();
   requests_.clear();
+  if (messages_ != nullptr) {
+    messages_->reset();
+  }
   sequence_ = 0;
   is_partial_ = false;
   bool has_newest_snapshot = codec() != nullptr;
@@ -356,6 +377,9 @@ task<void> entity_base::replay_events(bool may_skip_gap) {
     auto loading = load(sequence_, events_a_page).outcome();
     result<event_page> reply = co_await loading;
     const event_page page = settled(std::move(reply), "loading events");
+    if (!page.events.empty() && is_erased_event(page.events.front())) {
+      sequence_ = page.first - 1;  // the earlier events may be deleted
+    }
     const bool has_gap = page.events.empty() ? page.last != sequence_ : page.first != sequence_ + 1;
     if (has_gap && may_skip_gap && !is_partial_) {
       auto checking = epoch_of_mark(gaps_mark);
@@ -383,7 +407,8 @@ bool entity_base::replay_page(const event_page& page) {
     throw_gap(id, sequence_ + 1, page.first);
   }
   for (const stored_value& each : page.events) {
-    if (!replay(each, sequence_ + 1) && !requests_.restore(each)) {
+    if (!entity_messages::replay(*this, each) && !replay(each, sequence_ + 1) &&
+        !requests_.restore(each)) {
       throw_unknown_event(id, sequence_ + 1, each.type.label().name);
     }
     ++sequence_;
@@ -394,6 +419,10 @@ bool entity_base::replay_page(const event_page& page) {
 // A snapshot with an outdated schema is ignored if all events still exist. Throws
 // `unreadable_snapshot` if decoding fails for another reason.
 task<void> entity_base::restore(const stored_snapshot& snapshot) {
+  if (is_erased_event(snapshot.state)) {
+    sequence_ = snapshot.sequence - 1;  // the replay begins with that event
+    co_return;
+  }
   const outdated_snapshot outdated{settings().id, snapshot.sequence, snapshot.state.type.label(),
                                    codec()->type().label()};
   const bool is_outdated = !codec()->is_whole_state(snapshot.state.type);
@@ -467,49 +496,49 @@ void entity_base::end_persist(result<journal_status>&& reply) {
   is_current_ = true;
 }
 
-void entity_base::use_batches(std::uint32_t commands_max, std::uint16_t end_tag) {
-  batch_ = std::make_unique<command_batch>(self_, commands_max, end_tag);
+bool entity_base::allows_snapshot(std::uint64_t new_events) const noexcept {
+  return !is_frozen() && (messages_ == nullptr || messages_->allows_snapshot(new_events));
 }
 
-bool entity_base::has_open_batch() const noexcept { return batch_->is_open(); }
-
-task<void> entity_base::add_to_batch(plain_command command) { return batch_->add(*this, command); }
-
-behavior_base entity_base::take_next() noexcept {
-  return has_batches() ? batch_->take_next() : behavior_base(outcome::same);
-}
-
-task<void> entity_base::write_batch() { return batch_->write(*this); }
-
-void entity_base::write_batch_before(envelope* command) {
-  const request_scope request(is_sharded() ? self_ : nullptr);
-  batch_->write_before(command);
-}
-
-void entity_base::write_last_batch() noexcept { batch_->write_last(*this); }
-
-// Recovery does not read records of requests before the snapshot, so they are stored again.
-task<void> entity_base::save_snapshot() {
-  if (is_frozen()) {  // a batch has decided on the snapshot before its write
-    co_return;
-  }
-  if (is_partial_) {
-    last_snapshot_ = sequence_;
-    co_return;
-  }
-  const std::uint64_t sequence = sequence_;
+// Recovery does not read records of requests and messages before a snapshot.
+task<journal_status> entity_base::store_records_again() {
   std::vector<stored_value> records =
       token_ == nullptr ? std::vector<stored_value>() : requests_.stored(*token_);
-  if (!records.empty()) {
+  std::vector<stored_value> parts =
+      messages_ == nullptr ? std::vector<stored_value>() : messages_->stored_again(records.size());
+  for (std::size_t at = 0; at < parts.size() || !records.empty(); ++at, records.clear()) {
+    if (at < parts.size()) {
+      records.push_back(std::move(parts[at]));
+    }
     auto persisting = persist(records).outcome();
     result<journal_status> reply = co_await persisting;
     end_timed(self_, reply, records_in_flight_);
     if (!reply || reply->failed()) {
       is_current_ = false;  // some records may have been written
-      after_snapshot(reply, sequence);
-      co_return;
+      if (!reply) {
+        co_return journal_status{errc::unavailable, std::string(to_string(reply.error()))};
+      }
+      co_return std::move(*reply);
     }
     sequence_ += records_in_flight_;
+  }
+  co_return journal_status();
+}
+
+task<void> entity_base::save_snapshot() {
+  if (is_partial_) {
+    last_snapshot_ = sequence_;
+    co_return;
+  }
+  const std::uint64_t sequence = sequence_;
+  auto storing = store_records_again();
+  journal_status stored = co_await storing;
+  if (stored.failed()) {
+    after_snapshot(std::move(stored), sequence);
+    co_return;
+  }
+  if (is_frozen()) {  // the export may lack these records
+    co_return;
   }
   auto saving = request_timed<journal_status>(
                     self_, settings().journal, journal_operation::snapshot,

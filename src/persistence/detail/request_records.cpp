@@ -106,8 +106,20 @@ stored_value request_records::add(const request_id& applied, reply given) {
   return record;
 }
 
+void request_records::drop_replies() noexcept {
+  for (auto& [member, known] : senders_) {
+    for (auto& [number, given] : known.replies) {
+      given.reset();
+    }
+  }
+}
+
+bool request_records::is_record(const stored_value& stored) {
+  return wire::is_called<request_record>(stored.type.label().name);
+}
+
 bool request_records::restore(const stored_value& stored) {
-  if (!wire::is_called<request_record>(stored.type.label().name)) {
+  if (!is_record(stored)) {
     return false;
   }
   auto record = wire::decode_stored<request_record>(stored.type.label(), stored.bytes);

@@ -80,7 +80,15 @@ void forget_resume(std::coroutine_handle<> handle) noexcept {
   worker->running->rare->resume.forget(handle);
 }
 
+void refuse_stashing(cell* actor, bool is_refused) noexcept {
+  actor->rare->refuses_stash = is_refused;
+}
+
 void stash(cell* actor, envelope* message) {
+  if (rare_data_of(actor).refuses_stash) [[unlikely]] {
+    discard(message);
+    throw error(errc::bad_argument, "the handler of a reminder or a delivery cannot stash");
+  }
   worker& worker = *worker::current();
   ++worker.arrived;
   ++worker.stashed;

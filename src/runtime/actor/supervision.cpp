@@ -391,6 +391,7 @@ void worker::restart_on_request(cell* actor) noexcept {
 // mailbox is kept, and stashed messages go back to it.
 void worker::end_incarnation(cell* actor) noexcept {
   rare_data& rare = *actor->rare;
+  rare.request.reset();  // the next incarnation may not be event-sourced
   do {
     cancel_timers(actor);
     abandon_piped(actor);

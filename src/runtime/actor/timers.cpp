@@ -188,20 +188,25 @@ bool cancel_timer(cell* owner, std::string_view key) noexcept {
 
 void cancel_keyed_timers(cell* owner) noexcept {
   if (owner->rare != nullptr && owner->rare->timers != nullptr) {
+    auto kept = owner->rare->timers->by_key.extract(std::string(own_timer_key));
     if (effect_sink* sink = sink_for(owner)) {
       for (const auto& [key, timer] : owner->rare->timers->by_key) {
         sink->on_timer_cancelled(key);
       }
     }
-    owner->rare->timers->by_serial.clear();
+    std::erase_if(owner->rare->timers->by_serial, [&](const auto& each) {
+      return kept.empty() || each.first != kept.mapped()->serial;
+    });
     // The table is emptied first, because the destructors of the messages may start timers.
     const auto cancelled = std::exchange(owner->rare->timers->by_key, {});
+    owner->rare->timers->by_key.insert(std::move(kept));
   }
 }
 
 void cancel_timers(cell* owner) noexcept {
   if (owner->rare != nullptr && owner->rare->timers != nullptr) {
     cancel_receive_timeout(owner);
+    (void)drop_timer(owner, own_timer_key);
     cancel_keyed_timers(owner);
     if (owner->rare->timers->by_key.empty() && owner->rare->timers->idle == nullptr) {
       owner->rare->timers.reset();

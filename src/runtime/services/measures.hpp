@@ -99,6 +99,16 @@ struct entity_meter {
   std::atomic<std::int64_t> waiting = 0;  // messages for which no owner is ready
   top_list<std::string> busiest;          // messages by id
   log_limit queue_log;
+
+  // Sums over the wake lists: see `wake_figures`.
+  std::atomic<std::int64_t> scheduled = 0;
+  std::atomic<std::int64_t> late = 0;
+  std::atomic<std::int64_t> open_deliveries = 0;
+  std::atomic<std::int64_t> poison_messages = 0;
+  std::atomic<std::int64_t> failing_lists = 0;
+  log_limit wake_log;
+  log_limit delivery_log;
+  log_limit clock_log;
 };
 
 struct journal_name {
@@ -129,6 +139,8 @@ struct system_measures {
   locked<std::optional<stall>> long_handler;
   locked<std::optional<stall>> slow_journal;
   log_limit journal_log;
+  log_limit poison_log;
+  log_limit refusal_log;                      // of commands beyond a limit of stored messages
   locked<std::set<const void*>> newer_types;  // the labels of stored types that were logged
 
   // Losses are only kept for an observer.

@@ -279,6 +279,7 @@ struct rare_data {
   bool has_group = false;       // a child has an all-for-one strategy
   bool is_unchanged = false;    // has had no turn since an idle check: see idle_stop.cpp
   bool is_recovering = false;   // see `set_recovering`
+  bool refuses_stash = false;   // see `refuse_stashing`
   bool is_unreadable = false;   // see `set_unreadable`
   bool needs_lease = false;     // see `entity_traits`
   std::uint8_t failed_starts = 0;                                // in a row; only of an entity

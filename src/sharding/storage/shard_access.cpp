@@ -17,6 +17,7 @@ shard_access::shard_access(std::shared_ptr<type_storage> type, std::uint32_t sha
       token_(token.get()),
       shared_token_(token),
       shard_actor_(shard_actor),
+      wakes_(*type_, shard_actor),
       store_(type_->shards().journal_of(shard, token.get())) {
   set_limits(storage_limit::unread, store_.has_value());
   set_limits(storage_limit::closed, type_->awaits_import());

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "sharding/storage/type_storage.hpp"
+#include "sharding/wake/shard_wakes.hpp"
 
 namespace casty::sharding {
 
@@ -64,6 +65,7 @@ class shard_access final : public detail::storage_host {
     type_->note_descendant(own);
     return type_->shards().place_of_descendant(own, requires_level);
   }
+  [[nodiscard]] const detail::wake_host& wakes() const noexcept override { return wakes_; }
 
  private:
   [[nodiscard]] std::string closure_by(const part_status& status) const;
@@ -74,6 +76,7 @@ class shard_access final : public detail::storage_host {
   const detail::shard_token* token_;  // it owns this object
   std::weak_ptr<const detail::shard_token> shared_token_;
   detail::actor_handle shard_actor_;
+  shard_wakes wakes_;
   std::optional<journal> store_;
 
   mutable std::mutex mutex_;  // also for changes of the limits

@@ -150,6 +150,9 @@ class replicated_storage final : public shared_storage {
   [[nodiscard]] bool binds_to_shards(const journal& own) const override {
     return detail::journal_access::streams_of(own) != nullptr;
   }
+  [[nodiscard]] bool may_lose_commits() const noexcept override {
+    return streams_.may_lose_commits();
+  }
   [[nodiscard]] detail::descendant_place place_of_descendant(const journal& own,
                                                              bool requires_level) const override {
     return streams_.place_of_descendant(own, requires_level);

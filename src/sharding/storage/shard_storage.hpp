@@ -57,6 +57,8 @@ class shard_storage {
   [[nodiscard]] virtual bool has_events_of(const journal& own) const = 0;
   /// Whether the events of such an actor stay with their shard, which fixes the number of shards.
   [[nodiscard]] virtual bool binds_to_shards(const journal& own) const = 0;
+  /// See `wake_host`.
+  [[nodiscard]] virtual bool may_lose_commits() const noexcept { return false; }
   /// See `storage_host`.
   [[nodiscard]] virtual detail::descendant_place place_of_descendant(const journal& own,
                                                                      bool requires_level) const = 0;

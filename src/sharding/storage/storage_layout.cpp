@@ -10,6 +10,8 @@ namespace casty::sharding {
 
 namespace {
 
+constexpr std::string_view wake_prefix = "casty.wake/";
+
 bool is_decimal(std::string_view text) noexcept {
   return !text.empty() && text.find_first_not_of("0123456789") == std::string_view::npos;
 }
@@ -45,6 +47,14 @@ std::string storage_layout::status_entity(std::uint32_t part) const {
   return std::string(detail::status_prefix) + place_of(*this, part);
 }
 
+std::string storage_layout::wake_entity(std::uint32_t shard) const {
+  return std::string(wake_prefix) + place_of(*this, shard);
+}
+
+std::string storage_layout::wake_layout_entity() const {
+  return std::string(wake_prefix) + system + '/' + type + ":num_shards";
+}
+
 std::string storage_layout::offset_entity(const std::string& projection, std::uint32_t part) const {
   return "casty.projection/" + place_of(*this, part) + '/' + projection;
 }
@@ -69,6 +79,10 @@ std::optional<own_name> parse_own_name(std::string_view name) {
     return std::nullopt;
   }
   const std::string_view numbers = name.substr(colon + 1);
+  if (name.starts_with(wake_prefix)) {
+    return owned_by(name.substr(0, colon).substr(wake_prefix.size()),
+                    is_decimal(numbers) ? wake_list : bookkeeping);
+  }
   const std::size_t word = numbers.find(" of ");
   if (word != std::string_view::npos && is_decimal(numbers.substr(0, word)) &&
       is_decimal(numbers.substr(word + 4))) {

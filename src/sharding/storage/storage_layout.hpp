@@ -37,6 +37,9 @@ struct storage_layout {
   [[nodiscard]] std::uint32_t part_of(std::string_view id) const;
   /// The entity whose events are the `part_status`.
   [[nodiscard]] std::string status_entity(std::uint32_t part) const;
+  [[nodiscard]] std::string wake_entity(std::uint32_t shard) const;
+  /// Outside of streams, it exists when any shard has a wake list.
+  [[nodiscard]] std::string wake_layout_entity() const;
   /// The number of this entity's snapshot is the offset of the projection.
   [[nodiscard]] std::string offset_entity(const std::string& projection, std::uint32_t part) const;
 };
@@ -45,6 +48,7 @@ struct storage_layout {
 struct own_name {
   enum class content : std::uint8_t {
     data_shard,
+    wake_list,
     list,        // of remembered entities
     bookkeeping  // it is only valid in its journal
   };

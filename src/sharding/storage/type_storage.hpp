@@ -58,6 +58,8 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
     return services_->awaits_import() && layout_.kind != storage_kind::none &&
            !layout_.is_in_memory;
   }
+  /// The journal that an actor names to have its events in the parts.
+  [[nodiscard]] journal named_journal() const { return journal_ ? *journal_ : in_memory_journal(); }
   [[nodiscard]] type_description describe() const;
   /// The types of this node that have the same `sharding_options::journal`, and no replicas.
   [[nodiscard]] std::vector<std::shared_ptr<type_storage>> neighbours() const;

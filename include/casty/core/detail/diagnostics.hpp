@@ -30,6 +30,9 @@ consteval auto flaw_of() {
     return complaint<otherwise_takes_nothing_or_the_context_of, Protocol>{};
   } else if constexpr (Shape::flaw == defect::rest_result) {
     return complaint<otherwise_must_return_same_or_a_behavior, typename Shape::result>{};
+  } else if constexpr (std::is_same_v<typename Shape::first, command_context<Protocol>&> &&
+                       !is_context<typename Shape::first, Protocol, State>) {
+    return complaint<command_context_is_only_for_on_command, message>{};
   } else if constexpr (Shape::flaw == defect::arguments) {
     return complaint<handler_must_take_context_then_state_then, message, Protocol>{};
   } else {

@@ -47,5 +47,7 @@ void end_remembering(cell* actor) noexcept;
 /// The id of the message that the actor handles, if it has one. A stashed message keeps its id.
 [[nodiscard]] identified_request current_request(const cell* actor) noexcept;
 void end_request(cell* actor) noexcept;
+/// While it is set, `stash` throws: a stored message cannot wait in memory.
+void refuse_stashing(cell* actor, bool is_refused) noexcept;
 
 }  // namespace casty::detail

@@ -2,6 +2,7 @@
 /// The typed shell of event-sourced actors: it calls their handlers, and encodes their events.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <new>
@@ -32,7 +33,7 @@ template <class Messages>
 struct recoverable_protocol;
 template <class... Messages>
 struct recoverable_protocol<meta::type_list<Messages...>> {
-  using type = protocol<Messages..., recovery, end_of_batch>;
+  using type = protocol<Messages..., recovery, end_of_batch, entity_call>;
 };
 
 template <class Commands, class Events, class Parts>
@@ -44,7 +45,10 @@ class entity final : public entity_base {
       served_by<Commands, command_tag, typename decltype(Parts::on_command)::types>;
   using event_plan = served_by<Events, event_tag, typename decltype(Parts::on_event)::types>;
   using effect_type = effect<Events, Commands>;
-  using plain_handler = behavior_base (*)(entity&, void*, std::vector<stored_value>&);
+  template <class Message>
+  static constexpr bool has_draft =
+      takes_command_context<Commands, command_tag,
+                            typename command_plan::template handler<Message>>;
 
  public:
   using inner = typename recoverable_protocol<messages_of<Commands>>::type;
@@ -70,10 +74,12 @@ class entity final : public entity_base {
   template <class Message>
   [[nodiscard]] task<behavior<inner>> handle(Message& message) {
     using called = decltype(call(message));
-    const auto handler = &entity::start<Message>;
+    if constexpr (has_draft<Message>) {
+      (void)messages();
+    }
     if (has_batches()) [[unlikely]] {
       if constexpr (!is_task<called>) {
-        return run_in_batch(&message, handler);
+        return run_in_batch(&message, handler_of<Message>());
       } else if (has_open_batch()) {
         write_batch_before(detail::seal_with<Message>(
             detail::self_of(self()), tag_in_protocol<Message>,
@@ -81,7 +87,11 @@ class entity final : public entity_base {
         return task_access::without_frame<behavior<inner>>();
       }
     }
-    return run(&message, handler);
+    if constexpr (has_draft<Message>) {
+      return run_in_batch(&message, handler_of<Message>());
+    } else {
+      return run(&message, &entity::start<Message>);
+    }
   }
 
   // The one coroutine for all work that is compiled in the library.
@@ -97,19 +107,54 @@ class entity final : public entity_base {
 
   // Returns the task of a handler that is a coroutine. For another one, see `apply_all`.
   template <class Message>
-  static auto start(entity& self, void* command, std::vector<stored_value>& records) {
+  static auto start(entity_base& base, void* command, std::vector<stored_value>& records) {
+    auto& self = static_cast<entity&>(base);
     Message& message = *static_cast<Message*>(command);
     if constexpr (is_task<decltype(self.call(message))>) {
       return self.call(message);
+    } else if constexpr (has_draft<Message>) {
+      auto result = self.call(message);
+      self.check_draft();
+      return self.apply_all(std::move(result), records);
     } else {
       return self.apply_all(self.call(message), records);
+    }
+  }
+  template <class Message>
+  static task<void> start_and_apply(entity_base& base, void* command,
+                                    std::vector<stored_value>& records, behavior_base& next) {
+    return static_cast<entity&>(base).apply_later(start<Message>(base, command, records), records,
+                                                  next);
+  }
+  template <class Made>
+  [[nodiscard]] task<void> apply_later(Made started, std::vector<stored_value>& records,
+                                       behavior_base& next) {
+    auto result = co_await started;
+    check_draft();
+    next = apply_all(std::move(result), records);
+  }
+  template <class Message>
+  [[nodiscard]] static constexpr command_handler handler_of() noexcept {
+    if constexpr (is_task<decltype(std::declval<entity&>().call(std::declval<Message&>()))>) {
+      return {nullptr, &entity::start_and_apply<Message>};
+    } else {
+      return {&entity::start<Message>, nullptr};
+    }
+  }
+  template <class... All>
+  [[nodiscard]] static command_table table_of(meta::type_list<All...> messages) noexcept {
+    static constexpr std::array<command_handler, sizeof...(All)> handlers{handler_of<All>()...};
+    if constexpr (command_plan::has_command_context) {
+      return {handlers, detail::reminder_readers(messages)};
+    } else {
+      return {handlers};
     }
   }
 
   // With a plain handler, the frame fits into a pooled block.
   template <class Made>
   [[nodiscard]] task<behavior<inner>> run(void* command,
-                                          Made (*handler)(entity&, void*,
+                                          Made (*handler)(entity_base&, void*,
                                                           std::vector<stored_value>&)) {
     const request_scope request(is_sharded() ? self() : nullptr);
     if (!is_current()) {
@@ -151,8 +196,8 @@ class entity final : public entity_base {
 
   // Not inlined: the path without batches needs fewer registers.
   [[nodiscard, gnu::noinline]] task<behavior<inner>> run_in_batch(void* command,
-                                                                  plain_handler handler) {
-    return conclude(add_to_batch({command, reinterpret_cast<void (*)()>(handler)}));
+                                                                  command_handler handler) {
+    return conclude(add_to_batch(command, handler));
   }
 
   template <class Message>
@@ -160,6 +205,9 @@ class entity final : public entity_base {
     using handler = typename command_plan::template handler<Message>;
     const handler& function = detail::handler_at<command_plan::template position<Message>>(
         parts_->on_command.handler_pack);
+    if constexpr (has_draft<Message>) {
+      ctx_.entity_ = this;
+    }
     return detail::call_handler<command_tag>(function, ctx_, std::as_const(state_), message);
   }
 
@@ -237,9 +285,13 @@ class entity final : public entity_base {
   [[nodiscard]] entity_settings settings() const noexcept override {
     return {parts_->entity_id, parts_->journal, parts_->snapshots};
   }
-  [[nodiscard]] behavior_base decide(plain_command command,
-                                     std::vector<stored_value>& records) override {
-    return reinterpret_cast<plain_handler>(command.handler)(*this, command.message, records);
+  [[nodiscard]] command_table commands() const noexcept override {
+    return table_of(messages_of<Commands>{});
+  }
+  void recovered() override {
+    if (parts_->after_recovery) {
+      parts_->after_recovery(ctx_, state_);
+    }
   }
   void reset_state() override { state_ = parts_->initial_state; }
   [[nodiscard]] bool replay(const stored_value& event, std::uint64_t sequence) override {
@@ -255,7 +307,7 @@ class entity final : public entity_base {
   [[nodiscard]] void* state() noexcept override { return std::addressof(state_); }
 
   const Parts* parts_;
-  actor_context<Commands> ctx_;
+  command_context<Commands> ctx_;
   state_type state_;
 };
 
@@ -280,13 +332,20 @@ struct serve_end_of_batch {
     return self.conclude(self.write_batch());
   }
 };
+template <class Entity>
+struct serve_call {
+  task<behavior<typename Entity::inner>> operator()(actor_context<typename Entity::inner>&,
+                                                    Entity& self, const entity_call& call) const {
+    return self.conclude(self.serve(call));
+  }
+};
 
 template <class Entity, class... Messages>
 [[nodiscard]] behavior<typename Entity::inner> serve_entity(Entity made,
                                                             meta::type_list<Messages...>) {
   return behaviors::with_state<typename Entity::inner>(
       std::move(made), serve_command<Entity, Messages>{}..., serve_recovery<Entity>{},
-      serve_end_of_batch<Entity>{});
+      serve_end_of_batch<Entity>{}, serve_call<Entity>{});
 }
 
 // Puts the recovery message at the front of the mailbox.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "casty/core/behaviors.hpp"
+#include "casty/persistence/command_context.hpp"
 #include "casty/persistence/effect.hpp"
 #include "casty/runtime/context.hpp"
 
@@ -47,6 +48,15 @@ struct rules<command_state<State, Events, Commands>> {
   static constexpr bool allow = is_effect<Result, Events, Commands>;
 };
 
+template <class State, class Events, class Commands>
+inline constexpr bool
+    is_context<command_context<Commands>&, Commands, command_state<State, Events, Commands>> = true;
+
+template <class Protocol, class Tag, class Handler>
+concept takes_command_context =
+    std::is_same_v<typename described<Protocol, Tag, Handler>::shape::first,
+                   command_context<Protocol>&>;
+
 // Maps each message to its handler, and to the position of the handler.
 template <class Protocol, class Tag, class Handlers>
 struct served_by;
@@ -58,6 +68,8 @@ struct served_by<Protocol, Tag, meta::type_list<Handlers...>> {
                                                                     Message>]);
   template <class Message>
   using handler = meta::at<meta::type_list<Handlers...>, position<Message>>;
+  static constexpr bool has_command_context =
+      (takes_command_context<Protocol, Tag, Handlers> || ...);
 };
 
 template <class Tag, class Protocol, class State, class Message, class... Ignored>
@@ -80,9 +92,10 @@ auto call_handler(const Handler& handler, actor_context<Protocol>& ctx, const St
   using form = typename described<Protocol, Tag, Handler>::shape;
   using parameter = typename form::parameter;
   if constexpr (form::takes_context && form::takes_state) {
-    return handler(ctx, state, static_cast<parameter&&>(message));
+    return handler(static_cast<typename form::first>(ctx), state,
+                   static_cast<parameter&&>(message));
   } else if constexpr (form::takes_context) {
-    return handler(ctx, static_cast<parameter&&>(message));
+    return handler(static_cast<typename form::first>(ctx), static_cast<parameter&&>(message));
   } else if constexpr (form::takes_state) {
     return handler(state, static_cast<parameter&&>(message));
   } else {

@@ -90,10 +90,13 @@ class request_records {
                             const fencing_token& token, const epoch_floors& floors);
   /// Returns the record for the journal.
   [[nodiscard]] stored_value add(const request_id& applied, reply given);
+  [[nodiscard]] static bool is_record(const stored_value& stored);
   /// Reads a record from the journal. False for an event of the entity.
   [[nodiscard]] bool restore(const stored_value& stored);
   /// The records of all requests that may be repeated.
   [[nodiscard]] std::vector<stored_value> stored(const fencing_token& token);
+  /// A repetition of an applied request then fails with no_reply.
+  void drop_replies() noexcept;
   void clear() noexcept;
 
  private:

@@ -117,13 +117,13 @@ struct maker<actor_ref<Protocol>> {
 template <class Reply>
 struct maker<reply_to<Reply>> {
   static reply_to<Reply> make(input_archive& from) {
-    ref_resolver& refs = checked(from.refs());
     switch (read_reply_kind(from.bytes())) {
       case reply_kind::ignored:
         return ignored;
       case reply_kind::actor:
         return maker<actor_ref<Reply>>::make(from);
       default:
+        ref_resolver& refs = checked(from.refs());
         return detail::make_remote_reply_to<Reply>(refs, refs.read_reply_to(from.bytes()));
     }
   }
@@ -144,15 +144,18 @@ template <class Reply>
 void save(output_archive& archive, const reply_to<Reply>& to) {
   using casty::detail::reply_access;
   using detail::reply_kind;
-  message_writer& message = detail::checked(archive.message());
   const casty::detail::actor_handle actor = reply_access::actor_of(to);
   const reply_kind kind = actor.actor != nullptr         ? reply_kind::actor
                           : reply_access::is_ignored(to) ? reply_kind::ignored
                                                          : reply_kind::ask;
   archive.bytes().append_number(static_cast<std::uint8_t>(kind));
+  if (kind == reply_kind::ignored) {
+    return;  // an outbox can store it
+  }
+  message_writer& message = detail::checked(archive.message());
   if (kind == reply_kind::actor) {
     message.refs().write_ref(archive.bytes(), actor, detail::descriptor_of<Reply>());
-  } else if (kind == reply_kind::ask) {
+  } else {
     message.refs().write_reply_to(message, detail::keep_reply_to(to));
   }
 }

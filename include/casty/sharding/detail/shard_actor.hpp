@@ -11,6 +11,7 @@
 
 #include "casty/actor.hpp"
 #include "casty/cluster/system.hpp"
+#include "casty/sharding/detail/delivery_codec.hpp"
 #include "casty/sharding/detail/shard_messages.hpp"
 
 namespace casty::detail {
@@ -22,6 +23,7 @@ void destroy_runner(void* slot) noexcept;
 // The handlers of `common_shard_messages`.
 [[nodiscard]] step handle_shard_flush(cell* self, void* slot, envelope* message);
 [[nodiscard]] step handle_shard_flushed(cell* self, void* slot, envelope* message);
+[[nodiscard]] step handle_shard_call(cell* self, void* slot, envelope* message);
 [[nodiscard]] step handle_shard_event(cell* self, void* slot, envelope* message);
 
 // See the functions of `shard` with these names.
@@ -62,7 +64,7 @@ template <class Protocol, class... Messages>
 struct shard_handlers<Protocol, meta::type_list<Messages...>> {
   static constexpr behavior_table<messages_of<shard_messages<Protocol>>::size> table{
       {nullptr, &destroy_runner, nullptr, nullptr},
-      {&handle_shard_flush, &handle_shard_flushed, &handle_shard_event,
+      {&handle_shard_flush, &handle_shard_flushed, &handle_shard_call, &handle_shard_event,
        &handle_routed<Protocol, Messages>...}};
 };
 
@@ -73,14 +75,19 @@ struct shard_protocol {
   const void* traffic_key;  // the same for its `shard_traffic`
   const wire::protocol_descriptor* traffic;
   const behavior_operations* operations;  // of a shard actor
+  message_readers readers;
 };
 
 template <class Protocol>
 [[nodiscard]] shard_protocol shard_protocol_of() noexcept {
   using traffic = shard_traffic<Protocol>;
   detail::register_protocol(protocol_tag<traffic>{});
-  return {meta::type_name<Protocol>, &protocol_key<Protocol>, &protocol_key<traffic>,
-          &wire::detail::descriptor_of<traffic>(), &shard_handlers<Protocol>::table.operations};
+  return {meta::type_name<Protocol>,
+          &protocol_key<Protocol>,
+          &protocol_key<traffic>,
+          &wire::detail::descriptor_of<traffic>(),
+          &shard_handlers<Protocol>::table.operations,
+          detail::delivery_readers(messages_of<Protocol>{})};
 }
 
 }  // namespace casty::detail

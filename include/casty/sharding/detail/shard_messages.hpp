@@ -36,7 +36,7 @@ template <class Protocol, class Messages = messages_of<Protocol>>
 struct shard_traffic;
 template <class Protocol, class... Messages>
 struct shard_traffic<Protocol, meta::type_list<Messages...>>
-    : protocol<shard_flush, shard_flushed, routed<Messages>...> {};
+    : protocol<shard_flush, shard_flushed, shard_call, routed<Messages>...> {};
 
 // The name of a type between nodes, from the name of `Type`.
 template <class Type>
@@ -55,14 +55,14 @@ struct shard_schema {
 
 /// The first messages of a shard actor. Their positions do not depend on the protocol, so compiled
 /// code can send and handle them.
-struct common_shard_messages : protocol<shard_flush, shard_flushed, shard_event> {};
+struct common_shard_messages : protocol<shard_flush, shard_flushed, shard_call, shard_event> {};
 
 /// All messages of a shard actor.
 template <class Protocol, class Messages = messages_of<Protocol>>
 struct shard_messages;
 template <class Protocol, class... Messages>
 struct shard_messages<Protocol, meta::type_list<Messages...>>
-    : protocol<shard_flush, shard_flushed, shard_event, routed<Messages>...> {};
+    : protocol<shard_flush, shard_flushed, shard_call, shard_event, routed<Messages>...> {};
 
 /// Write and read the beginning of a `routed`: all but its message.
 void begin_routed(wire::output_archive& to, const shard_header& header, const std::string& entity);
@@ -81,6 +81,7 @@ namespace wire::detail {
 
 extern template struct message_transfer<casty::detail::shard_flush>;
 extern template struct message_transfer<casty::detail::shard_flushed>;
+extern template struct message_transfer<casty::detail::shard_call>;
 
 template <class Message>
 struct writer<casty::detail::routed<Message>> {

@@ -10,6 +10,8 @@
 #include "casty/core/detail/envelope.hpp"
 #include "casty/core/protocol.hpp"
 #include "casty/core/ref.hpp"
+#include "casty/core/reply_to.hpp"
+#include "casty/persistence/detail/stored_message.hpp"
 #include "casty/runtime/events.hpp"
 
 namespace casty::detail {
@@ -62,8 +64,16 @@ struct shard_flush {
 struct shard_flushed {
   std::uint64_t number = 0;
 };
+/// A delivery or an erasure between two nodes.
+struct shard_call {
+  shard_header header;
+  std::string entity;
+  std::string content;  // an encoded `call_content`
+  casty::reply_to<call_result> reply_to;
+};
+
 /// The first messages of the protocol of each shard actor.
-struct shard_control : protocol<shard_flush, shard_flushed> {};
+struct shard_control : protocol<shard_flush, shard_flushed, shard_call> {};
 
 /// A message that waits in a shard actor, or takes a longer way through it.
 class shard_parcel {
@@ -82,6 +92,8 @@ class shard_parcel {
 
   shard_header header;
   std::uint64_t flush = 0;  // the number of a `shard_flush`; 0: a message
+  bool is_repeated = false;  // by its sender, so it need not wait in a long queue
+  bool is_quiet = false;     // it does not count as a use of the entity
 };
 using parcel_ptr = std::unique_ptr<shard_parcel>;
 

@@ -1,0 +1,74 @@
+/// @file
+/// Encodes and decodes the messages of outboxes, which may be requests.
+///
+/// Includes cereal.
+#pragma once
+
+#include <array>
+#include <type_traits>
+
+#include "casty/persistence/detail/stored_message.hpp"
+#include "casty/remote/detail/protocol_descriptor.hpp"
+#include "casty/sharding/detail/entity_ask.hpp"
+
+namespace casty::detail {
+
+template <class Field>
+inline constexpr bool is_deliverable_field = wire::serializable<Field>;
+template <class Reply>
+inline constexpr bool is_deliverable_field<reply_to<Reply>> = true;
+template <class... Fields>
+inline constexpr bool is_deliverable_field<meta::type_list<Fields...>> =
+    (is_deliverable_field<Fields> && ...);
+
+struct delivery_writer {
+  template <class Message>
+  [[nodiscard]] static consteval bool can_store() {
+    if constexpr (request<Message> && wire::sendable<Message> && wire::derived_layout<Message>) {
+      return is_deliverable_field<wire::members<Message>>;
+    } else {
+      return wire::detail::storable<Message>;
+    }
+  }
+
+  template <class Message, class... Fields>
+  [[nodiscard]] static stored_message store(Fields&&... fields) {
+    if constexpr (std::is_same_v<meta::type_list<Message>,
+                                 meta::type_list<std::remove_cvref_t<Fields>...>>) {
+      return detail::store_message(fields...);
+    } else if constexpr (request<Message>) {
+      reply_to<reply_of<Message>> nobody = ignored;
+      return detail::store_message(
+          detail::entity_request<Message>(nobody, std::forward<Fields>(fields)...));
+    } else {
+      return detail::store_message(detail::built<Message>([&](void* storage) {
+        detail::build_message<Message>(storage, std::forward<Fields>(fields)...);
+      }));
+    }
+  }
+};
+
+/// Like `wire::decode_stored`, with the decoder that the message has for other nodes.
+[[nodiscard]] void* read_sendable(const stored_message& stored, const wire::type_label& local,
+                                  void* (*make)(wire::input_archive& from));
+
+template <class Message>
+[[nodiscard]] void* read_delivery(const stored_message& stored) {
+  if constexpr (wire::upcasted<Message> && wire::serializable<Message>) {
+    return detail::read_storable<Message>(stored);
+  } else {
+    return detail::read_sendable(stored, wire::label_of<Message>,
+                                 [](wire::input_archive& from) -> void* {
+                                   return new Message(wire::detail::maker<Message>::make(from));
+                                 });
+  }
+}
+
+template <class... Messages>
+[[nodiscard]] message_readers delivery_readers(meta::type_list<Messages...> /*all*/) noexcept {
+  static constexpr std::array<message_reader, sizeof...(Messages)> readers{
+      detail::reader_with<Messages>(&read_delivery<Messages>)...};
+  return readers;
+}
+
+}  // namespace casty::detail

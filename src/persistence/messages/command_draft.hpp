@@ -1,0 +1,73 @@
+/// @file
+/// The calls of one command on its `command_context`, until the entity accepts them.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "casty/core/detail/shared_function.hpp"
+#include "persistence/messages/message_records.hpp"
+
+namespace casty::detail {
+
+class entity_base;
+
+/// Ends a command before its events are applied. Its asks fail, and the actor continues.
+class command_refused : public error {
+ public:
+  using error::error;
+};
+
+/// The functions throw like those of `command_context`.
+class command_draft {
+ public:
+  command_draft(entity_base& entity, const message_records& records) noexcept
+      : entity_(&entity), records_(&records) {}
+
+  /// Checks that the entity has a wake list, if it needs one.
+  void check_wake_ups() const;
+  void check_outbox() const;
+
+  void set(stored_reminder reminder);
+  bool cancel(std::string_view key);
+  [[nodiscard]] bool is_set(std::string_view key) const;
+  void add(stored_delivery delivery);
+  [[nodiscard]] std::size_t deliveries() const noexcept {
+    return records_->deliveries().size() + record_.deliveries.size();
+  }
+  void add(const received_mark& mark) { record_.marks.push_back(mark); }
+  void add(shared_function<void()> action) { actions_.push_back(std::move(action)); }
+  /// @param id  See `messages_record::erasure_id`.
+  void erase(std::uint64_t id) noexcept {
+    erases_ = true;
+    record_.erasure_id = id;
+  }
+
+  [[nodiscard]] bool erases() const noexcept { return erases_; }
+  [[nodiscard]] bool needs_commit() const noexcept {
+    return erases_ || !reminders_.empty() || !record_.deliveries.empty() || !record_.marks.empty();
+  }
+  /// Of its record.
+  [[nodiscard]] std::size_t bytes() const noexcept;
+  /// @throws  `command_refused`.
+  void check() const;
+
+  [[nodiscard]] messages_record take_record();
+  [[nodiscard]] std::vector<shared_function<void()>>& actions() noexcept { return actions_; }
+
+ private:
+  entity_base* entity_;
+  const message_records* records_;
+  std::map<std::string, std::optional<stored_reminder>, std::less<>> reminders_;  // empty: ended
+  messages_record record_;                                                        // without these
+  std::vector<shared_function<void()>> actions_;
+  bool erases_ = false;
+};
+
+}  // namespace casty::detail

@@ -1,0 +1,63 @@
+#include "persistence/messages/message_format.hpp"
+
+#include "casty/persistence/command_context.hpp"
+
+namespace casty::detail {
+
+namespace {
+
+constexpr std::size_t numbers_bytes_max = 80;  // of one reminder, delivery or mark
+
+std::size_t bytes_with_numbers(const stored_message& message) noexcept {
+  return numbers_bytes_max + message.name.size() + message.description.size() +
+         message.bytes.size();
+}
+
+}  // namespace
+
+std::size_t bytes_of(const stored_reminder& reminder) noexcept {
+  return reminder.key.size() + bytes_with_numbers(reminder.message);
+}
+
+std::size_t bytes_of(const stored_delivery& delivery) noexcept {
+  return delivery.type.size() + delivery.id.size() + bytes_with_numbers(delivery.message);
+}
+
+std::size_t bytes_of(const received_mark& mark) noexcept {
+  return numbers_bytes_max + mark.sender.size();
+}
+
+stored_message stored_message_of(const wire::type_label& label, byte_view bytes) {
+  return {std::string(label.name), label.version, std::string(label.description),
+          std::string(reinterpret_cast<const char*>(bytes.data()), bytes.size())};
+}
+
+stored_value messages_event(const messages_record& record) { return stored_value::of(record); }
+
+std::optional<messages_record> messages_in(const stored_value& event) {
+  if (event.type.label().name != wire::name_of<messages_record>) {
+    return std::nullopt;
+  }
+  return wire::decode_stored<messages_record>(event.type.label(), event.bytes);
+}
+
+stored_value erased_event() { return stored_value::of(entity_erased()); }
+
+bool is_erased_event(const stored_value& event) {
+  return event.type.label().name == wire::name_of<entity_erased>;
+}
+
+decoded_message read_message(message_readers readers, const stored_message& stored) {
+  for (const auto test : {&message_reader::is_titled, &message_reader::accept_title}) {
+    for (std::size_t at = 0; at < readers.size(); ++at) {
+      if (readers[at].read != nullptr && (readers[at].*test)(stored.name)) {
+        return {at, {readers[at].read(stored), readers[at].destroy}};
+      }
+    }
+  }
+  throw error(errc::unknown_type,
+              readers.empty() ? "an actor with reminders needs a handler with a command_context"
+                              : "the protocol of the receiver has no message " + stored.name);
+}
+
+}  // namespace casty::detail

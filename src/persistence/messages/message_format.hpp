@@ -1,0 +1,142 @@
+/// @file
+/// The event `casty.messages`: changes of the reminders, the outbox and the received marks of an
+/// entity. Journals contain these structs, so new fields come last.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "casty/persistence/detail/stored_message.hpp"
+#include "casty/persistence/journal.hpp"
+
+namespace casty::detail {
+
+/// Milliseconds since 1970, in UTC.
+using wall_ms = std::int64_t;
+inline constexpr wall_ms never_due = INT64_MAX;
+inline constexpr wall_ms retry_pause_min = 1000;
+inline constexpr wall_ms retry_pause_max = 600'000;
+
+[[nodiscard]] constexpr wall_ms whole_ms(duration span) noexcept {
+  return span.count() / 1'000'000;
+}
+/// The next attempt waits for a quarter of the time since the first one.
+[[nodiscard]] constexpr wall_ms time_of_retry(wall_ms first, wall_ms now) noexcept {
+  return now + std::clamp((now - first) / 4, retry_pause_min, retry_pause_max);
+}
+/// The delay of a timer. It ends within 10 s, because the wall clock may jump.
+[[nodiscard]] constexpr duration delay_until(wall_ms due, duration wall_time) noexcept {
+  return std::clamp(duration::milliseconds(due) - wall_time, duration(), duration::seconds(10));
+}
+
+/// The number of an announcement in a wake list. Later ones are greater. All zero: none.
+struct wake_ticket {
+  std::uint64_t epoch = 0;
+  std::uint64_t count = 0;
+
+  friend auto operator<=>(const wake_ticket&, const wake_ticket&) = default;
+};
+[[nodiscard]] constexpr wake_ticket older_ticket(wake_ticket one, wake_ticket other) noexcept {
+  return one == wake_ticket() || other == wake_ticket() ? std::max(one, other)
+                                                        : std::min(one, other);
+}
+
+/// Grows with the deliveries of one sender in one wake list.
+struct delivery_number {
+  std::uint64_t list = 0;  // the id of the list; 0 until the delivery is written
+  wake_ticket ticket = {};
+  std::uint64_t index = 0;  // orders the open deliveries of the sender
+
+  friend auto operator<=>(const delivery_number&, const delivery_number&) = default;
+};
+
+struct stored_reminder {
+  std::string key = {};
+  stored_message message = {};
+  wall_ms due = 0;
+  wall_ms interval = 0;  // 0: it fires once
+  wall_ms retry_at = 0;  // 0: its handler has not failed
+
+  [[nodiscard]] wall_ms fires_at() const noexcept { return std::max(due, retry_at); }
+};
+
+struct stored_delivery {
+  std::string type = {};  // of the receiver
+  std::string id = {};
+  stored_message message = {};
+  delivery_number number = {};
+  wall_ms added_at = 0;
+};
+
+/// The last delivery of a sender that the entity has applied.
+struct received_mark {
+  std::string sender = {};
+  delivery_number number = {};
+  wake_ticket floor = {};  // all senders of the list have stored the receipts for lower tickets
+};
+
+/// Applying it again changes nothing.
+struct messages_record {
+  std::vector<stored_reminder> reminders = {};
+  std::vector<std::string> ended_reminders = {};
+  std::vector<stored_delivery> deliveries = {};
+  std::vector<std::uint64_t> confirmed = {};  // indexes of deliveries
+  std::vector<received_mark> marks = {};
+  std::uint64_t erasure_id = 0;  // of the last request to erase the entity
+  bool ends_erasure = false;     // all data before the last `casty.erased` is deleted
+  bool is_blank = false;         // the entity has no events of its own, or only erased ones
+};
+
+// The sizes that count for limits.
+[[nodiscard]] std::size_t bytes_of(const stored_reminder& reminder) noexcept;
+[[nodiscard]] std::size_t bytes_of(const stored_delivery& delivery) noexcept;
+[[nodiscard]] std::size_t bytes_of(const received_mark& mark) noexcept;
+
+[[nodiscard]] stored_value messages_event(const messages_record& record);
+/// Empty for another event.
+///
+/// @throws  `casty::error` with corrupt or schema_mismatch.
+[[nodiscard]] std::optional<messages_record> messages_in(const stored_value& event);
+/// The event `casty.erased`. As a snapshot, it replaces the snapshots before that event.
+[[nodiscard]] stored_value erased_event();
+[[nodiscard]] bool is_erased_event(const stored_value& event);
+
+struct decoded_message {
+  std::size_t position;  // in the protocol
+  std::unique_ptr<void, void (*)(void*)> message;
+};
+/// @throws  `casty::error` with unknown_type, schema_mismatch or corrupt.
+[[nodiscard]] decoded_message read_message(message_readers readers, const stored_message& stored);
+
+}  // namespace casty::detail
+
+template <>
+struct casty::schema<casty::detail::wake_ticket> {
+  static constexpr std::string_view name = "casty.ticket";
+};
+template <>
+struct casty::schema<casty::detail::delivery_number> {
+  static constexpr std::string_view name = "casty.delivery_number";
+};
+template <>
+struct casty::schema<casty::detail::stored_reminder> {
+  static constexpr std::string_view name = "casty.reminder";
+};
+template <>
+struct casty::schema<casty::detail::stored_delivery> {
+  static constexpr std::string_view name = "casty.delivery";
+};
+template <>
+struct casty::schema<casty::detail::received_mark> {
+  static constexpr std::string_view name = "casty.received";
+};
+template <>
+struct casty::schema<casty::detail::messages_record> {
+  static constexpr std::string_view name = "casty.messages";
+};

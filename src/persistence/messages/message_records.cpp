@@ -1,0 +1,179 @@
+#include "persistence/messages/message_records.hpp"
+
+#include <algorithm>
+
+namespace casty::detail {
+
+void message_records::end_reminder(const std::string& key) {
+  if (const auto ended = reminders_.extract(key); !ended.empty()) {
+    bytes_ -= bytes_of(ended.mapped());
+  }
+}
+
+void message_records::add(const stored_delivery& delivery) {
+  const std::uint64_t index = delivery.number.index;
+  if (!deliveries_.emplace(index, delivery).second) {
+    return;  // it was stored again for a snapshot
+  }
+  bytes_ += bytes_of(delivery);
+  last_index_ = std::max(last_index_, index);
+  lane& queue = lanes_[{delivery.type, delivery.id}];
+  if (!queue.indexes.empty()) {
+    attempts_.erase({queue.next_attempt, *queue.indexes.begin()});
+  }
+  queue.indexes.insert(index);
+  if (*queue.indexes.begin() == index) {
+    queue.first_attempt = delivery.added_at;
+  }
+  attempts_.emplace(queue.next_attempt, *queue.indexes.begin());
+}
+
+void message_records::remove_delivery(std::uint64_t index, wall_ms now) {
+  const auto removed = deliveries_.extract(index);
+  if (removed.empty()) {
+    return;
+  }
+  bytes_ -= bytes_of(removed.mapped());
+  const auto found = lanes_.find({removed.mapped().type, removed.mapped().id});
+  lane& queue = found->second;
+  attempts_.erase({std::exchange(queue.next_attempt, 0), *queue.indexes.begin()});
+  queue.indexes.erase(index);
+  if (queue.indexes.empty()) {
+    lanes_.erase(found);
+    return;
+  }
+  queue.first_attempt = std::max(now, deliveries_.at(*queue.indexes.begin()).added_at);
+  attempts_.emplace(0, *queue.indexes.begin());
+}
+
+// Marks are never dropped by age, because a delivery can be delayed for any time.
+void message_records::add(const received_mark& mark) {
+  marks_of_list& known = marks_[mark.number.list];
+  if (mark.floor > known.floor) {
+    known.floor = mark.floor;
+    std::erase_if(known.senders, [&](const auto& each) { return each.second.ticket < mark.floor; });
+  }
+  delivery_number& last = known.senders[mark.sender];
+  last = std::max(last, mark.number);
+}
+
+void message_records::apply(const messages_record& record) {
+  for (const std::string& key : record.ended_reminders) {
+    end_reminder(key);
+  }
+  for (const stored_reminder& each : record.reminders) {
+    end_reminder(each.key);
+    bytes_ += bytes_of(each);
+    reminders_.emplace(each.key, each);
+  }
+  for (const std::uint64_t index : record.confirmed) {
+    remove_delivery(index, 0);
+  }
+  for (const stored_delivery& each : record.deliveries) {
+    add(each);
+  }
+  for (const received_mark& each : record.marks) {
+    add(each);
+  }
+  erasure_id_ = record.erasure_id == 0 ? erasure_id_ : record.erasure_id;
+  erased_at_ = record.ends_erasure ? 0 : erased_at_;
+}
+
+// The marks stay, so that a late repetition is not applied to the next life of the entity.
+void message_records::erase(std::uint64_t sequence) {
+  for (const auto& [key, each] : std::exchange(reminders_, {})) {
+    bytes_ -= bytes_of(each);
+  }
+  erased_at_ = sequence;
+  last_erased_index_ = deliveries_.empty() ? 0 : deliveries_.rbegin()->first;
+}
+
+std::vector<messages_record> message_records::parts() const {
+  constexpr std::size_t part_bytes_max = std::size_t{4} << 20U;
+  std::vector<messages_record> made(1, {.erasure_id = erasure_id_});
+  std::size_t part_bytes = 0;
+  const auto append = [&](auto field, const auto& item) {
+    if (part_bytes += bytes_of(item); part_bytes > part_bytes_max) {
+      made.emplace_back();
+      part_bytes = bytes_of(item);
+    }
+    (made.back().*field).push_back(item);
+  };
+  for (const auto& [key, each] : reminders_) {
+    append(&messages_record::reminders, each);
+  }
+  for (const auto& [index, each] : deliveries_) {
+    append(&messages_record::deliveries, each);
+  }
+  for (const auto& [list, known] : marks_) {
+    for (const auto& [sender, number] : known.senders) {
+      append(&messages_record::marks, received_mark{sender, number, known.floor});
+    }
+  }
+  return made;
+}
+
+std::size_t message_records::size() const noexcept {
+  std::size_t count = reminders_.size() + deliveries_.size();
+  for (const auto& [list, known] : marks_) {
+    count += known.senders.size();
+  }
+  return count;
+}
+
+wall_ms message_records::earliest_reminder() const noexcept {
+  wall_ms earliest = never_due;
+  for (const auto& [key, each] : reminders_) {
+    earliest = std::min(earliest, each.fires_at());
+  }
+  return earliest;
+}
+
+bool message_records::is_repetition(const received_mark& received) const {
+  const auto known = marks_.find(received.number.list);
+  if (known == marks_.end()) {
+    return false;
+  }
+  const auto last = known->second.senders.find(received.sender);
+  return received.number.ticket < known->second.floor ||
+         (last != known->second.senders.end() && received.number <= last->second);
+}
+
+bool message_records::confirm(const delivery_number& number, wall_ms now) {
+  const auto open = deliveries_.find(number.index);
+  if (open == deliveries_.end() || open->second.number != number) {
+    return false;
+  }
+  remove_delivery(number.index, now);
+  return true;
+}
+
+// An attempt that is further ahead than any pause shows that the clock has jumped back.
+std::vector<const stored_delivery*> message_records::take_attempts(wall_ms now) {
+  const bool has_jumped = !attempts_.empty() && attempts_.rbegin()->first > now + retry_pause_max;
+  const std::vector due(attempts_.begin(),
+                        has_jumped ? attempts_.end() : attempts_.lower_bound({now + 1, 0}));
+  std::vector<const stored_delivery*> taken;
+  for (const auto& each : due) {
+    if (const stored_delivery& first = deliveries_.at(each.second); first.number.list != 0) {
+      lane& queue = lanes_.at({first.type, first.id});
+      queue.next_attempt = time_of_retry(queue.first_attempt, now);
+      attempts_.erase(each);
+      attempts_.emplace(queue.next_attempt, each.second);
+      taken.push_back(&first);
+    }
+  }
+  return taken;
+}
+
+wall_ms message_records::next_attempt() const noexcept {
+  return attempts_.empty() ? never_due : attempts_.begin()->first;
+}
+
+wake_ticket message_records::oldest_ticket(std::uint64_t list) const noexcept {
+  const auto oldest = std::ranges::find_if(
+      deliveries_, [&](const auto& each) { return each.second.number.list == list; });
+  return oldest == deliveries_.end() ? wake_ticket() : oldest->second.number.ticket;
+}
+
+}  // namespace casty::detail

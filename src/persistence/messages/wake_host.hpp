@@ -1,0 +1,97 @@
+/// @file
+/// The calls between an entity and the wake list of its shard.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "persistence/messages/message_format.hpp"
+
+namespace casty::detail {
+
+/// The work of an entity, as its wake list keeps it. Journals contain it, so new fields come last.
+struct entity_work {
+  wall_ms due = never_due;
+  wake_ticket open_ticket = {};  // no open or future delivery has a lower one
+  // For operators.
+  std::uint32_t deliveries = 0;
+  std::uint32_t poison_reminders = 0;
+
+  friend bool operator==(const entity_work&, const entity_work&) = default;
+};
+
+struct wake_grant {
+  journal_status status = {};
+  std::uint64_t list = 0;
+  wake_ticket ticket = {};
+  /// In a stream, the announcement may be lost with this epoch. So the commit must be in it, too.
+  std::uint64_t epoch = 0;
+};
+
+/// Precedes a commit that gives an entity earlier work.
+struct announcement {
+  wall_ms due = never_due;
+  bool has_deliveries = false;
+  casty::reply_to<wake_grant> reply_to;
+};
+
+/// Nodes exchange the first two.
+enum class call_kind : std::uint8_t { delivery = 1, erasure = 2, wake_up, receipt };
+
+/// Nodes exchange it, so new fields come last.
+struct call_content {
+  call_kind kind = call_kind::delivery;
+  /// A receipt has only the number, and a wake-up only the id of the list.
+  received_mark mark = {};
+  stored_message message = {};
+  std::uint64_t erasure_id = 0;  // random; an erasure with the same id only waits for the first
+};
+
+struct open_call {
+  call_content content;
+  message_readers readers = {};  // the shard actor adds them
+  casty::reply_to<call_result> reply_to = ignored;
+  casty::reply_to<entity_work> report_to = ignored;  // of a wake-up
+
+  void fail(errc failure) const noexcept {
+    reply_access::fail(reply_to, failure);
+    reply_access::fail(report_to, failure);
+  }
+};
+
+/// Sends a call to an entity. It fails with not_event_sourced, unless the entity is.
+void post_call(const actor_handle& entity, std::shared_ptr<const open_call> call);
+
+/// The shard, for the stored messages of its entities.
+///
+/// @thread  Any.
+class wake_host {
+ public:
+  /// @throws  `casty::error` with bad_argument if the list is not in the same place as `own`.
+  virtual void check_journal(const journal& own) const = 0;
+  /// True with `min_acks = 0`.
+  [[nodiscard]] virtual bool may_lose_commits() const noexcept = 0;
+  /// Whether the cluster refuses the releases that cannot read stored messages. Proposes that.
+  [[nodiscard]] virtual bool require_level() const = 0;
+  /// The address of a member with such a release, or an empty text.
+  [[nodiscard]] virtual std::string older_member() const = 0;
+
+  virtual void announce(const actor_handle& entity, announcement&& announced) const = 0;
+  /// The entity has recovered with work. A list that has lost its entry wakes it.
+  virtual void found_work(const actor_handle& entity) const = 0;
+  virtual void send(const actor_handle& entity, const stored_delivery& delivery) const = 0;
+  /// The entity has no state any more, and may stop.
+  virtual void erased(const actor_handle& entity) const = 0;
+
+ protected:
+  ~wake_host() = default;
+};
+
+}  // namespace casty::detail
+
+template <>
+struct casty::schema<casty::detail::entity_work> {
+  static constexpr std::string_view name = "casty.work";
+};

@@ -1,0 +1,117 @@
+#include "sharding/wake/call_parcel.hpp"
+
+#include <memory>
+#include <span>
+#include <utility>
+
+#include "sharding/shard_runner.hpp"
+
+namespace casty::sharding {
+
+namespace {
+
+using detail::call_content;
+using detail::call_kind;
+
+bool is_for_any_node(call_kind kind) noexcept {
+  return kind == call_kind::delivery || kind == call_kind::erasure;
+}
+
+class call_parcel final : public shard_parcel {
+ public:
+  call_parcel(shard_header route, std::string entity, detail::open_call&& call)
+      : shard_parcel(route),
+        entity_(std::move(entity)),
+        call_(std::make_shared<const detail::open_call>(std::move(call))) {
+    is_repeated = true;
+    is_quiet = call_->content.kind != call_kind::delivery;
+  }
+
+  [[nodiscard]] const std::string& entity() const noexcept override { return entity_; }
+  void deliver(const actor_handle& entity) override { detail::post_call(entity, std::move(call_)); }
+  void send(const actor_handle& peer) override {
+    if (!is_for_any_node(call_->content.kind)) {
+      return;
+    }
+    wire::byte_buffer bytes;
+    wire::encode(bytes, call_->content);
+    detail::ref_access::make<detail::shard_control>(peer).tell(detail::shard_call{
+        header, std::move(entity_),
+        std::string(reinterpret_cast<const char*>(bytes.view().data()), bytes.size()),
+        call_->reply_to});
+  }
+  void drop(const actor_handle& /*shard*/, dead_letter_reason reason) override {
+    const bool cannot_start =
+        reason == dead_letter_reason::start_failed || reason == dead_letter_reason::unreadable;
+    call_->fail(cannot_start ? errc::start_failed : errc::unavailable);
+  }
+
+ private:
+  std::string entity_;
+  std::shared_ptr<const detail::open_call> call_;
+};
+
+void route_call(shard_runner& runner, shard_header header, std::string entity,
+                detail::open_call&& call) {
+  call.readers = runner.type().protocol.readers;
+  runner.logic().receive(std::make_unique<call_parcel>(header, std::move(entity), std::move(call)));
+}
+
+void receive_call(shard_runner& runner, detail::shard_call& call) {
+  call_content content;
+  try {
+    content = wire::detail::decode_with<call_content>(std::as_bytes(std::span(call.content)),
+                                                      wire::missing_fields::defaulted,
+                                                      wire::detail::origin::peer);
+  } catch (const error&) {
+    content.kind = call_kind::wake_up;
+  }
+  if (!is_for_any_node(content.kind)) {
+    detail::reply_access::fail(call.reply_to, errc::schema_mismatch);
+    return;
+  }
+  route_call(runner, call.header, std::move(call.entity),
+             {std::move(content), {}, std::move(call.reply_to)});
+  runner.measure();
+}
+
+}  // namespace
+
+void send_call(const actor_handle& shard_actor, std::string entity, detail::open_call call) {
+  tell(shard_actor, single_event([entity = std::move(entity),
+                                  call = std::move(call)](shard_runner& runner) mutable {
+         route_call(runner, detail::unaddressed(sender_kind::not_an_entity), std::move(entity),
+                    std::move(call));
+       }));
+}
+
+}  // namespace casty::sharding
+
+namespace casty::detail {
+
+step handle_shard_call(cell* /*self*/, void* slot, envelope* message) {
+  auto& call = payload_of<shard_call>(message);
+  sharding::receive_call(*runner_slot::stored_in(slot), call);
+  call.~shard_call();
+  return step::same;
+}
+
+void* read_sendable(const stored_message& stored, const wire::type_label& local,
+                    void* (*make)(wire::input_archive& from)) {
+  const bool is_same = stored.description == local.description;
+  std::shared_ptr<const wire::field_plan> plan;
+  if (!is_same && !wire::extends(local.description, stored.description)) {
+    plan = wire::detail::plan_for_stored(local.description, stored.description, nullptr);
+    if (plan == nullptr) {
+      wire::detail::throw_unreadable(stored.label(), local);
+    }
+  }
+  wire::input_archive archive;
+  archive.begin(stored.view(),
+                is_same ? wire::missing_fields::refused : wire::missing_fields::defaulted);
+  archive.value().is_stored = true;
+  archive.value().plan = plan.get();
+  return make(archive);
+}
+
+}  // namespace casty::detail

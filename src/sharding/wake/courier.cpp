@@ -1,0 +1,56 @@
+#include "sharding/wake/courier.hpp"
+
+namespace casty::sharding {
+
+namespace {
+
+constexpr std::size_t open_attempts_max = 8;  // for one receiver
+constexpr std::size_t waiting_attempts_bytes_max = std::size_t{4} << 20U;
+
+}  // namespace
+
+std::optional<courier::attempt> courier::add(attempt&& added) {
+  const auto [known, is_new] = known_.emplace(added.sender, added.delivery.number);
+  if (!is_new) {
+    return std::nullopt;
+  }
+  receiver& to = receivers_[{added.delivery.type, added.delivery.id}];
+  if (to.open < open_attempts_max) {
+    ++to.open;
+    return std::move(added);
+  }
+  if (waiting_bytes_ < waiting_attempts_bytes_max) {
+    waiting_bytes_ += detail::bytes_of(added.delivery);
+    to.waiting.push_back(std::move(added));
+  } else {
+    known_.erase(known);
+  }
+  return std::nullopt;
+}
+
+courier::attempt courier::take_waiting(receiver& from) {
+  attempt first = std::move(from.waiting.front());
+  from.waiting.pop_front();
+  waiting_bytes_ -= detail::bytes_of(first.delivery);
+  return first;
+}
+
+std::optional<courier::attempt> courier::end(const attempt& ended, ending kind) {
+  const delivery_key key(ended.sender, ended.delivery.number);
+  known_.erase(key);
+  if (kind == ending::poison) {
+    poison_.insert(key);
+  } else if (kind == ending::applied) {
+    poison_.erase(key);
+  }
+  const auto to = receivers_.find({ended.delivery.type, ended.delivery.id});
+  if (!to->second.waiting.empty()) {
+    return take_waiting(to->second);
+  }
+  if (--to->second.open == 0) {
+    receivers_.erase(to);
+  }
+  return std::nullopt;
+}
+
+}  // namespace casty::sharding

@@ -1,0 +1,116 @@
+#include "sharding/wake/shard_wakes.hpp"
+
+#include <cstdint>
+#include <utility>
+
+#include "cluster/services/node_services.hpp"
+#include "sharding/shard_runner.hpp"
+#include "sharding/storage/journal_calls.hpp"
+#include "sharding/storage/shard_access.hpp"
+#include "sharding/wake/wake_list.hpp"
+
+namespace casty::sharding {
+
+namespace {
+
+constexpr std::uint8_t level_of_stored_messages = 7;
+constexpr duration list_search_pause = duration::milliseconds(500);
+
+// Only the shard actor has the id of an entity. It forgets the entities of an earlier token.
+template <class Request, class... Fields>
+void tell_list(const actor_handle& shard_actor, const actor_handle& entity, Fields... fields) {
+  tell(shard_actor,
+       single_event([entity, ... fields = std::move(fields)](shard_runner& runner) mutable {
+         if (const std::string* const id = runner.logic().id_of(entity)) {
+           detail::ref_access::make<wake_requests>(runner.open_wake_list())
+               .tell(Request{*id, std::move(fields)...});
+         }
+       }));
+}
+
+}  // namespace
+
+void shard_wakes::check_journal(const journal& own) const {
+  if (!type_->shards().has_events_of(own)) {
+    throw error(errc::bad_argument,
+                "reminders, outboxes and erasure need the journal of the entities of '" +
+                    type_->layout().type + "' in sharding_options::journal, as the same object");
+  }
+}
+
+bool shard_wakes::may_lose_commits() const noexcept { return type_->shards().may_lose_commits(); }
+
+bool shard_wakes::require_level() const {
+  cluster::node_shards& shards = type_->services().shards;
+  const bool has_level = shards.required_level() >= level_of_stored_messages;
+  if (!has_level) {
+    shards.require_level(level_of_stored_messages);
+  }
+  return has_level;
+}
+
+std::string shard_wakes::older_member() const {
+  return type_->services().shards.member_below(level_of_stored_messages);
+}
+
+void shard_wakes::announce(const actor_handle& entity, detail::announcement&& announced) const {
+  tell_list<work_announced>(shard_actor_, entity, std::move(announced));
+}
+
+void shard_wakes::found_work(const actor_handle& entity) const {
+  tell_list<work_found>(shard_actor_, entity);
+}
+
+void shard_wakes::send(const actor_handle& entity, const detail::stored_delivery& delivery) const {
+  tell_list<courier::attempt>(shard_actor_, entity, delivery);
+}
+
+void shard_wakes::erased(const actor_handle& entity) const {
+  if (!type_->layout().is_singleton) {
+    tell(shard_actor_, event_for(&shard::passivate, entity));
+  }
+}
+
+// A type that never had such work gets no list, and calls `admit` only for its entities. Each epoch
+// needs a new search, because an import or another cluster may have written meanwhile.
+void shard_runner::search_wake_list() {
+  const storage_layout& layout = type_->storage->layout();
+  const std::uint64_t epoch = searched_epoch_ = shard_.epoch();
+  if (layout.is_data || layout.kind == storage_kind::none) {
+    return;
+  }
+  if (wake_list_.actor != nullptr) {
+    detail::ref_access::make<wake_requests>(wake_list_).tell(wake_review{});
+    return;
+  }
+  const std::string name = layout.kind == storage_kind::replicated ? layout.wake_entity(number_)
+                                                                   : layout.wake_layout_entity();
+  ctx_.pipe_to_self(
+      begin_load(self().actor, *storage_->store(), name, 0, 1), [epoch](result<event_page> page) {
+        const bool has_failed = !page || page->status.failure == errc::unavailable;
+        const bool may_exist = !has_failed && (page->status.failed() || page->last != 0);
+        return runner_event([=](shard_runner& runner) {
+          if (has_failed) {
+            runner.ctx_.timers().once(
+                "wake list", runner_event([](shard_runner& later) { later.searched_epoch_ = 0; }),
+                list_search_pause);
+          } else if (may_exist && runner.has_token() && epoch == runner.shard_.epoch()) {
+            (void)runner.open_wake_list();
+          }
+        });
+      });
+}
+
+void shard_runner::close_wake_list() {
+  if (wake_list_.actor != nullptr) {
+    detail::request_stop(std::exchange(wake_list_, {}));
+  }
+}
+
+void shard_runner::wake_up_ended(const std::string& id) {
+  if (type_->passivate_after != duration() || keeps_list()) {
+    shard_.passivate_unused(id);
+  }
+}
+
+}  // namespace casty::sharding

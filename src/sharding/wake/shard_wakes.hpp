@@ -1,0 +1,35 @@
+/// @file
+/// The way from the entities of a shard to its wake list, which the shard actor opens on demand.
+#pragma once
+
+#include <string>
+
+#include "persistence/messages/wake_host.hpp"
+
+namespace casty::sharding {
+
+class type_storage;
+
+/// @thread  Any.
+class shard_wakes final : public detail::wake_host {
+ public:
+  shard_wakes(const type_storage& type, const detail::actor_handle& shard_actor) noexcept
+      : type_(&type), shard_actor_(shard_actor) {}
+
+  void check_journal(const journal& own) const override;
+  [[nodiscard]] bool may_lose_commits() const noexcept override;
+  [[nodiscard]] bool require_level() const override;
+  [[nodiscard]] std::string older_member() const override;
+  void announce(const detail::actor_handle& entity,
+                detail::announcement&& announced) const override;
+  void found_work(const detail::actor_handle& entity) const override;
+  void send(const detail::actor_handle& entity,
+            const detail::stored_delivery& delivery) const override;
+  void erased(const detail::actor_handle& entity) const override;
+
+ private:
+  const type_storage* type_;
+  detail::actor_handle shard_actor_;
+};
+
+}  // namespace casty::sharding

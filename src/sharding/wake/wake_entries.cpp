@@ -1,0 +1,182 @@
+#include "sharding/wake/wake_entries.hpp"
+
+#include <algorithm>
+
+namespace casty::sharding {
+
+namespace {
+
+constexpr wall_ms late_after = 1000;
+constexpr wall_ms clock_jump_min = 60'000;
+constexpr wall_ms correction_spacing = 10;  // leaves room for reminders that are due
+constexpr std::size_t checkpoint_entries_min = 1000;
+
+entity_work merged(entity_work known, const entity_work& added) noexcept {
+  known.due = std::min(known.due, added.due);
+  known.open_ticket = detail::older_ticket(known.open_ticket, added.open_ticket);
+  return known;
+}
+
+}  // namespace
+
+entity_work wake_entries::work_of(const std::string& entity) const {
+  const auto found = entries_.find(entity);
+  return found == entries_.end() ? entity_work() : found->second.work;
+}
+
+void wake_entries::set(const std::string& entity, const entity_work& work, wall_ms wakes_at) {
+  const auto known = entries_.try_emplace(entity).first;
+  const entry former = std::exchange(known->second, {work, wakes_at});
+  queue_.erase({former.wakes_at, known->first});
+  if (former.work.open_ticket != wake_ticket()) {
+    open_tickets_.erase(open_tickets_.find(former.work.open_ticket));
+  }
+  sums_.open_deliveries -= former.work.deliveries;
+  sums_.poison_messages -= former.work.poison_reminders;
+  if (work.due == never_due) {
+    entries_.erase(known);
+    return;
+  }
+  sums_.open_deliveries += work.deliveries;
+  sums_.poison_messages += work.poison_reminders;
+  if (work.open_ticket != wake_ticket()) {
+    open_tickets_.insert(work.open_ticket);
+  }
+  if (!open_.contains(entity)) {
+    queue_.emplace(wakes_at, known->first);
+  }
+}
+
+void wake_entries::lower(const std::string& entity, const entity_work& added) {
+  if (const auto woken = open_.find(entity); woken != open_.end()) {
+    woken->second = merged(woken->second, added);
+  }
+  const entry known = entries_[entity];
+  set(entity, merged(known.work, added), std::min(known.wakes_at, added.due));
+}
+
+void wake_entries::replay(const wake_record& record) {
+  id_ = record.list;
+  last_ticket_ = record.last_ticket;
+  latest_time_ = record.latest_time;
+  stored_entries_ += record.entries.size();
+  for (const auto& [entity, work] : record.entries) {
+    set(entity, work, work.due);
+  }
+}
+
+// A stream may have lost the last tickets with their epoch.
+void wake_entries::open(std::uint64_t epoch, std::uint64_t new_id) {
+  id_ = id_ == 0 ? new_id : id_;
+  last_ticket_.epoch = std::max(last_ticket_.epoch, epoch);
+  written_ticket_ = last_ticket_;
+}
+
+wake_ticket wake_entries::floor() const noexcept {
+  const wake_ticket next{written_ticket_.epoch, written_ticket_.count + 1};
+  return open_tickets_.empty() ? next : std::min(next, *open_tickets_.begin());
+}
+
+wake_figures wake_entries::figures(wall_ms now) const {
+  wake_figures sums = sums_;
+  sums.scheduled = std::ssize(entries_);
+  sums.late = std::distance(queue_.begin(), queue_.lower_bound({now - late_after, {}}));
+  for (const auto& [entity, added] : open_) {
+    sums.late += work_of(entity).due < now - late_after ? 1 : 0;
+  }
+  for (const auto& [entity, since] : failing_since_) {
+    sums.late +=
+        !open_.contains(entity) && entries_.at(entity).wakes_at >= now - late_after ? 1 : 0;
+  }
+  return sums;
+}
+
+wake_ticket wake_entries::announce(const std::string& entity, wall_ms due, bool has_deliveries) {
+  ++last_ticket_.count;
+  lower(entity, {due, has_deliveries ? last_ticket_ : wake_ticket()});
+  announced_.push_back(entity);
+  return last_ticket_;
+}
+
+void wake_entries::hasten(const std::string& entity, wall_ms due) {
+  if (due < work_of(entity).due) {
+    changed_.insert(entity);
+  }
+  lower(entity, {due});
+}
+
+void wake_entries::see_time(wall_ms now) {
+  if (now >= latest_time_ - clock_jump_min) {
+    latest_time_ = std::max(latest_time_, now);
+    return;
+  }
+  latest_time_ = now;
+  for (const auto& [entity, each] : entries_) {
+    hasten(entity, now += correction_spacing);
+  }
+}
+
+wall_ms wake_entries::next_wake_up() const noexcept {
+  return queue_.empty() || open_.size() >= open_max ? never_due : queue_.begin()->first;
+}
+
+std::string wake_entries::begin_wake_up() {
+  std::string entity(queue_.extract(queue_.begin()).value().second);
+  open_.try_emplace(entity);
+  return entity;
+}
+
+wall_ms wake_entries::reported(const std::string& entity, const entity_work& work) {
+  const entity_work next = merged(work, open_.at(entity));
+  open_.erase(entity);
+  failing_since_.erase(entity);
+  if (next != work_of(entity)) {
+    changed_.insert(entity);
+  }
+  set(entity, next, next.due);
+  return next.due;
+}
+
+void wake_entries::failed(const std::string& entity, wall_ms now) {
+  open_.erase(entity);
+  const wall_ms since = failing_since_.try_emplace(entity, now).first->second;
+  set(entity, work_of(entity), detail::time_of_retry(since, now));
+}
+
+// So a list stores about three times its entries.
+wake_record wake_entries::take_record(std::uint64_t previous) {
+  wake_record record{id_, last_ticket_, latest_time_};
+  const auto add = [&](const std::string& entity) {
+    record.entries.emplace_back(entity, work_of(entity));
+  };
+  const auto has_space = [&] { return record.entries.size() < wake_record::entries_max; };
+  std::ranges::for_each(std::exchange(announced_, {}), add);
+  while (!changed_.empty() && has_space()) {
+    add(changed_.extract(changed_.begin()).value());
+  }
+  if (!checkpoint_ && stored_entries_ > (2 * entries_.size()) + checkpoint_entries_min) {
+    checkpoint_ = checkpoint{previous};
+    stored_entries_ = 0;
+  }
+  if (checkpoint_) {
+    auto each = entries_.lower_bound(checkpoint_->next_entity);
+    for (; each != entries_.end() && has_space(); ++each) {
+      record.entries.emplace_back(each->first, each->second.work);
+    }
+    if (each == entries_.end()) {
+      replaced_ = checkpoint_->previous;
+      checkpoint_.reset();
+    } else {
+      checkpoint_->next_entity = each->first;
+    }
+  }
+  stored_entries_ += record.entries.size();
+  return record;
+}
+
+std::uint64_t wake_entries::written() noexcept {
+  written_ticket_ = last_ticket_;
+  return std::exchange(replaced_, 0);
+}
+
+}  // namespace casty::sharding

@@ -1,0 +1,431 @@
+#include "sharding/wake/wake_list.hpp"
+
+#include <algorithm>
+#include <array>
+#include <deque>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "casty/persistence/event_sourcing.hpp"
+#include "persistence/current_failure.hpp"
+#include "runtime/services/system_services.hpp"
+#include "sharding/entity_places.hpp"
+#include "sharding/shard_runner.hpp"
+#include "sharding/storage/journal_calls.hpp"
+#include "sharding/storage/shard_access.hpp"
+#include "sharding/wake/call_parcel.hpp"
+#include "sharding/wake/wake_entries.hpp"
+
+namespace casty::sharding {
+
+namespace {
+
+constexpr duration call_timeout = duration::seconds(5);
+constexpr duration wake_tick = duration::seconds(1);  // for reports, figures and failures
+constexpr duration closed_list_pause = duration::milliseconds(100);
+constexpr wall_ms due_soon = 5000;  // a woken entity keeps running for that
+
+struct wake_up_ended {
+  std::uint64_t recovery;
+  std::string entity;
+  result<entity_work> report;
+};
+struct attempt_ended {
+  courier::attempt attempt;
+  result<detail::call_result> reply;
+};
+// Begins like `wake_requests`.
+struct wake_inputs : protocol<work_announced, work_found, courier::attempt, wake_review,
+                              wake_up_ended, attempt_ended> {};
+
+// The messages that arrive during a write share the next one.
+class wake_list final : public detail::entity_base {
+ public:
+  wake_list(const actor_context<wake_inputs>& ctx, std::shared_ptr<const shard_type> type,
+            std::uint32_t shard)
+      : entity_base(detail::ref_access::get(ctx.self()).actor),
+        ctx_(ctx),
+        system_(detail::system_of(self())),
+        type_(std::move(type)),
+        shard_actor_((*type_->shards)[shard]),
+        name_(layout().wake_entity(shard)),
+        journal_(type_->storage->named_journal()),
+        token_(
+            std::static_pointer_cast<const detail::shard_token>(detail::fencing_token_of(self()))),
+        clock_offset_(wall_time() - system_->now()) {
+    review_soon();
+  }
+  wake_list(const wake_list&) = delete;
+  wake_list& operator=(const wake_list&) = delete;
+  ~wake_list() override {
+    publish({});
+    set_failing(false);
+  }
+
+  void take(work_announced&& announced) {
+    waiting_.push_back(std::move(announced));
+    review_soon();
+  }
+
+  void take(work_found&& found) {
+    if (!is_current() || !entries_.contains(found.entity)) {
+      found_.insert(std::move(found.entity));
+      review_soon();
+    }
+  }
+
+  void take(courier::attempt&& attempt) { begin(courier_.add(std::move(attempt))); }
+
+  void take(wake_up_ended&& ended) {
+    if (ended.recovery != recoveries_) {
+      return;
+    }
+    if (!ended.report) {
+      entries_.failed(ended.entity, now());
+      if (may_wake() && allows_log(type_->meter->wake_log)) {
+        ctx_.log().warning("an entity has not finished its wake-up, which is repeated",
+                           {{"type", type_->name},
+                            {"id", ended.entity},
+                            {"reason", to_string(ended.report.error())}});
+      }
+    } else if (entries_.reported(ended.entity, *ended.report) > now() + due_soon) {
+      tell(shard_actor_, runner_event([id = std::move(ended.entity)](shard_runner& runner) {
+             runner.wake_up_ended(id);
+           }));
+    }
+    review_soon();
+  }
+
+  // A sleeping sender starts for its receipt, and stores it at its next wake-up.
+  void take(attempt_ended&& ended) {
+    const courier::attempt& attempt = ended.attempt;
+    if (!ended.reply || ended.reply->failure != errc{}) {
+      begin(courier_.end(attempt, report_failure(attempt, ended.reply)));
+    } else {
+      send_call(shard_actor_, attempt.sender,
+                {{detail::call_kind::receipt, {.number = attempt.delivery.number}}});
+      entries_.hasten(attempt.sender, now() + detail::retry_pause_min);
+      begin(courier_.end(attempt, courier::ending::applied));
+    }
+    review_soon();
+  }
+
+  task<behavior<wake_inputs>> review() {
+    is_review_queued_ = false;
+    try {
+      if (access().has(detail::storage_limit::closed)) {
+        refuse_all({errc::unavailable, "an export or an import has closed the shard"});
+      } else {
+        auto working = work();
+        co_await working;
+      }
+    } catch (...) {
+      fail(detail::current_failure());
+    }
+    schedule();
+    co_return behaviors::same;
+  }
+
+ private:
+  // entity_base
+  [[nodiscard]] detail::entity_settings settings() const noexcept override {
+    static constexpr snapshot_policy no_snapshots;
+    return {name_, journal_, no_snapshots};
+  }
+  void reset_state() override {
+    entries_ = {};
+    ++recoveries_;
+  }
+  [[nodiscard]] bool replay(const stored_value& event, std::uint64_t number) override {
+    entries_.replay(detail::decode_event<wake_record>(event, name_, number));
+    return true;
+  }
+  void recovered() override {
+    entries_.open(admitted_epoch(),
+                  (system_->platform.random->next() + (2 * admitted_epoch())) | 1U);
+  }
+  [[nodiscard]] bool begins_at_oldest_event() const noexcept override { return true; }
+  [[nodiscard]] const detail::state_codec* codec() const noexcept override { return nullptr; }
+  [[nodiscard]] void* state() noexcept override { return nullptr; }
+
+  [[nodiscard]] const storage_layout& layout() const noexcept { return type_->storage->layout(); }
+  [[nodiscard]] const shard_access& access() const noexcept { return access_of(*token_); }
+  [[nodiscard]] bool is_stream() const noexcept {
+    return layout().kind == storage_kind::replicated;
+  }
+  [[nodiscard]] duration wall_time() const noexcept { return system_->platform.clock->wall_time(); }
+  [[nodiscard]] wall_ms now() const noexcept { return detail::whole_ms(wall_time()); }
+  [[nodiscard]] bool allows_log(detail::log_limit& limit) const noexcept {
+    return limit.allows(system_->now().count());
+  }
+  // No later owner has read the list.
+  [[nodiscard]] bool is_only_owner() const noexcept {
+    return !token_->is_released && !token_->is_retired && access().has_lease();
+  }
+  [[nodiscard]] bool may_wake() const {
+    return is_current() && is_only_owner() && !token_->is_closing &&
+           !access().has(detail::storage_limit::closed) && access().wakes().require_level();
+  }
+
+  void review_soon() {
+    if (!std::exchange(is_review_queued_, true)) {
+      ctx_.self().tell(wake_review{});
+    }
+  }
+
+  task<void> work() {
+    if (!is_current()) {
+      if (!is_stream()) {
+        auto checking = check_layout();
+        co_await checking;
+      }
+      auto recovering = recover();
+      co_await recovering;
+    }
+    for (const std::string& each : std::exchange(found_, {})) {
+      if (!entries_.contains(each)) {
+        entries_.hasten(each, now());
+      }
+    }
+    watch_clock();
+    while (entries_.next_wake_up() <= now() && may_wake()) {
+      wake(entries_.begin_wake_up());
+    }
+    const bool may_write = is_only_owner() && system_->now() >= writes_at_;
+    if (!waiting_.empty() || (entries_.has_changes() && may_write)) {
+      auto writing = write();
+      co_await writing;
+    }
+    set_failing(false);
+  }
+
+  // With another number of shards, the entries would be in the wrong lists.
+  task<void> check_layout() {
+    const std::string entity = layout().wake_layout_entity();
+    auto loading = reply_of_journal(begin_load(self(), journal_, entity, 0, 1));
+    const event_page page = co_await loading;
+    if (page.events.empty()) {
+      auto storing = reply_of_journal(
+          detail::request_journal<journal_status>(self(), [&](reply_to<journal_status> done) {
+            journal_->persist(entity, 0, {stored_value::of(wake_layout{layout().num_shards})},
+                              std::move(done));
+          }));
+      (void)co_await storing;
+    } else if (const std::uint32_t stored = decode_own<wake_layout>(page.events.front()).num_shards;
+               stored != layout().num_shards) {
+      throw error(errc::bad_argument,
+                  "the journal has the reminders and deliveries of '" + layout().type + "' in " +
+                      std::to_string(stored) + " shards, but num_shards is " +
+                      std::to_string(layout().num_shards) +
+                      "; set it back, and change it with an export and an import");
+    }
+  }
+
+  // A journal without fencing takes the write of a former owner, so the grants need the lease.
+  task<void> write() {
+    std::vector<wake_ticket> tickets;
+    while (tickets.size() < std::min(waiting_.size(), wake_record::entries_max / 2)) {
+      const work_announced& each = waiting_[tickets.size()];
+      tickets.push_back(
+          entries_.announce(each.entity, each.announced.due, each.announced.has_deliveries));
+    }
+    std::vector<stored_value> events;
+    events.push_back(stored_value::of(entries_.take_record(sequence())));
+    auto writing = persist_in(admitted_epoch(), events, true).outcome();
+    result<journal_status> reply = co_await writing;
+    end_persist(std::move(reply));
+    if (const std::uint64_t replaced = entries_.written(); replaced != 0) {
+      delete_events(replaced);
+    }
+    writes_at_ = entries_.has_changes() ? duration() : system_->now() + wake_tick;
+    if (!is_stream() && !is_only_owner()) {
+      refuse_all({errc::unavailable, "the shard may have another owner"});
+      co_return;
+    }
+    for (const wake_ticket& ticket : tickets) {
+      waiting_.front().announced.reply_to.tell(
+          {{}, entries_.id(), ticket, is_stream() ? admitted_epoch() : 0});
+      waiting_.pop_front();
+    }
+  }
+
+  void refuse_all(const journal_status& status) {
+    for (const work_announced& each : std::exchange(waiting_, {})) {
+      each.announced.reply_to.tell({status});
+    }
+  }
+
+  // A first conflict is usual: another shard has stored the layout, or a late write has arrived.
+  void fail(const journal_status& status) {
+    begin_change();
+    if (status.failure == errc::conflict && !is_failing_) {
+      review_soon();
+    } else {
+      refuse_all(status);
+      if (status.failure != errc::unavailable && allows_log(type_->meter->wake_log)) {
+        ctx_.log().error("reminders and deliveries wait, because a wake list has failed",
+                         {{"type", type_->name}, {"reason", status.detail}});
+      }
+    }
+    set_failing(true);
+  }
+
+  void watch_clock() {
+    const duration offset = wall_time() - system_->now();
+    const wall_ms jump = detail::whole_ms(offset - std::exchange(clock_offset_, offset));
+    if (std::abs(jump) > detail::whole_ms(wake_tick) && allows_log(type_->meter->clock_log)) {
+      ctx_.log().warning("the wall clock has jumped, and reminders follow it",
+                         {{"type", type_->name}, {"seconds", jump / 1000}});
+    }
+    entries_.see_time(now());
+  }
+
+  void schedule() {
+    const duration steady = system_->now();
+    const bool are_figures_due = steady >= publishes_at_;
+    if (are_figures_due) {
+      publishes_at_ = steady + wake_tick;
+      wake_figures figures = entries_.figures(now());
+      figures.poison_messages += static_cast<std::int64_t>(courier_.poison());
+      publish(figures);
+    }
+    duration delay =
+        are_figures_due && !entries_.is_waking() ? duration::max() : publishes_at_ - steady;
+    if (!is_current()) {
+      delay = wake_tick;
+    } else if (!waiting_.empty()) {
+      review_soon();
+    } else if (!entries_.empty() || entries_.has_changes()) {
+      delay = std::min({delay, detail::delay_until(entries_.next_wake_up(), wall_time()),
+                        entries_.has_changes() ? writes_at_ - steady : delay});
+      delay = std::max(delay, may_wake() ? duration() : closed_list_pause);
+    }
+    if (delay != duration::max()) {
+      ctx_.timers().once("review", wake_review{}, delay);
+    }
+  }
+
+  void wake(std::string entity) {
+    pending<entity_work> report = ctx_.await<entity_work>([&](reply_to<entity_work> done) {
+      send_call(shard_actor_, entity,
+                {.content = {detail::call_kind::wake_up, {.number = {entries_.id()}}},
+                 .report_to = std::move(done)});
+    });
+    ctx_.pipe_to_self(
+        std::move(report).within(call_timeout),
+        [recovery = recoveries_, id = std::move(entity)](result<entity_work> ended) mutable {
+          return wake_up_ended{recovery, std::move(id), std::move(ended)};
+        });
+  }
+
+  // The floor of this list says nothing about a delivery from before an import.
+  void begin(std::optional<courier::attempt>&& attempt) {
+    using detail::call_result;
+    if (!attempt) {
+      return;
+    }
+    detail::stored_delivery& delivery = attempt->delivery;
+    const bool has_floor = is_current() && delivery.number.list == entries_.id();
+    detail::call_content content{
+        .mark = {attempt->sender, delivery.number, has_floor ? entries_.floor() : wake_ticket()},
+        .message = std::exchange(delivery.message, {delivery.message.name})};
+    const actor_handle to = find_shard_actor(*type_->directory, delivery.type, delivery.id);
+    pending<call_result> receipt = ctx_.await<call_result>([&](reply_to<call_result> done) {
+      if (to.actor == nullptr) {
+        detail::reply_access::fail(done, errc::unknown_type);
+      } else {
+        send_call(to, delivery.id, {std::move(content), {}, std::move(done)});
+      }
+    });
+    ctx_.pipe_to_self(std::move(receipt).within(call_timeout),
+                      [sent = std::move(*attempt)](result<call_result> reply) mutable {
+                        return attempt_ended{std::move(sent), std::move(reply)};
+                      });
+  }
+
+  // A receiver that has replied has also published its failure.
+  courier::ending report_failure(const courier::attempt& attempt,
+                                 const result<detail::call_result>& reply) {
+    constexpr std::array lasting{errc::not_event_sourced, errc::start_failed, errc::too_large,
+                                 errc::schema_mismatch, errc::unknown_type};
+    const bool is_poison = reply || std::ranges::find(lasting, reply.error()) != lasting.end();
+    stored_message_failed failed{attempt.delivery.type + '/' + attempt.delivery.id,
+                                 attempt.delivery.message.name,
+                                 reply ? reply->reason : std::string(to_string(reply.error()))};
+    if (!reply && reply.error() == errc::unknown_type) {
+      failed.reason = "the node of the sender has not spawned the type of the receiver";
+    }
+    if (allows_log(type_->meter->delivery_log)) {
+      ctx_.log().warning("a delivery has failed, and stays in the outbox",
+                         {{"from", type_->name + '/' + attempt.sender},
+                          {"to", failed.entity},
+                          {"message", failed.message},
+                          {"reason", failed.reason}});
+    }
+    if (is_poison && !reply) {
+      ctx_.system().event_stream().publish(failed);
+    }
+    return is_poison ? courier::ending::poison : courier::ending::not_reached;
+  }
+
+  void publish(const wake_figures& figures) noexcept {
+    const wake_figures former = std::exchange(published_, figures);
+    detail::entity_meter& meter = *type_->meter;
+    meter.scheduled += figures.scheduled - former.scheduled;
+    meter.late += figures.late - former.late;
+    meter.open_deliveries += figures.open_deliveries - former.open_deliveries;
+    meter.poison_messages += figures.poison_messages - former.poison_messages;
+  }
+
+  void set_failing(bool is_failing) noexcept {
+    if (std::exchange(is_failing_, is_failing) != is_failing) {
+      type_->meter->failing_lists += is_failing ? 1 : -1;
+    }
+  }
+
+  actor_context<wake_inputs> ctx_;
+  detail::system_services* system_;
+  std::shared_ptr<const shard_type> type_;
+  actor_handle shard_actor_;
+  std::string name_;
+  journal journal_;
+  token_ptr token_;
+  wake_entries entries_;
+  courier courier_;
+  std::deque<work_announced> waiting_;
+  std::set<std::string> found_;
+  std::uint64_t recoveries_ = 0;
+  duration clock_offset_;
+  duration writes_at_;  // the reports, unless an announcement comes first
+  duration publishes_at_;
+  wake_figures published_;
+  bool is_review_queued_ = false;
+  bool is_failing_ = false;
+};
+
+template <class Message>
+auto taken_by(std::shared_ptr<wake_list> list) {
+  return [list = std::move(list)](Message&& message) {
+    list->take(std::move(message));
+    return behaviors::same;
+  };
+}
+
+}  // namespace
+
+detail::behavior_base wake_list_behavior(std::shared_ptr<const shard_type> type,
+                                         std::uint32_t shard) {
+  using context = actor_context<wake_inputs>;
+  return behaviors::setup<wake_inputs>([type = std::move(type), shard](context& ctx) {
+    const auto list = std::make_shared<wake_list>(ctx, type, shard);
+    return behaviors::receive<wake_inputs>(
+        taken_by<work_announced>(list), taken_by<work_found>(list),
+        taken_by<courier::attempt>(list), taken_by<wake_up_ended>(list),
+        taken_by<attempt_ended>(list),
+        [list](context& /*ctx*/, wake_review /*due*/) { return list->review(); });
+  });
+}
+
+}  // namespace casty::sharding
