@@ -114,6 +114,8 @@ class shard {
   void passivate(const actor_handle& entity) { entities_.passivate(entity); }
   /// Passivates an entity that has only had quiet messages.
   void passivate_unused(const std::string& id) { entities_.passivate_unused(id); }
+  /// Unlike `passivate`, it leaves the entity remembered.
+  void stop_when_idle(const std::string& id) { entities_.stop_when_idle(id); }
   /// Null unless the actor is a running entity.
   [[nodiscard]] const std::string* id_of(const actor_handle& entity) noexcept {
     return entities_.id_of(entity);

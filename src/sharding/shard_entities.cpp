@@ -338,6 +338,12 @@ void shard_entities::passivate(const actor_handle& entity) {
   }
 }
 
+void shard_entities::stop_when_idle(const std::string& id) {
+  if (auto* const found = find(id); found != nullptr && found->second.is_running()) {
+    stop(*found);
+  }
+}
+
 void shard_entities::passivate_unused(const std::string& id) {
   if (const auto* const found = find(id); found != nullptr && found->second.used_in == unused) {
     passivate(found->second.actor);

@@ -91,6 +91,7 @@ class shard_entities {
   void busy(const std::string& id, std::uint64_t run);
   void passivate(const actor_handle& entity);
   // As in `shard`.
+  void stop_when_idle(const std::string& id);
   void passivate_unused(const std::string& id);
   [[nodiscard]] const std::string* id_of(const actor_handle& entity) noexcept;
   /// The runtime stops the entity. Comes before `ended`.

@@ -25,6 +25,16 @@ constexpr std::size_t record_overhead_bytes = 32;
          next.as_outcome() == outcome::restart;
 }
 
+// The command has succeeded. After a failure, the next wake-up tries again, and reports it.
+task<void> finish_erasure_early(entity_messages& messages) {
+  try {
+    auto finishing = messages.finish_erasure();
+    co_await finishing;
+  } catch (const error&) {
+    co_return;
+  }
+}
+
 }  // namespace
 
 command_batch::command_batch(cell* actor, std::uint32_t commands_max,
@@ -184,7 +194,7 @@ task<void> command_batch::add(entity_base& entity, void* message, command_handle
     behind_mailbox_.queue_last(make_end());
   }
   if (made.draft != nullptr && made.draft->erases()) {  // the actor may stop now
-    auto finishing = entity.messages_->finish_erasure();
+    auto finishing = finish_erasure_early(*entity.messages_);
     co_await finishing;
   }
   next_ = std::move(made.next);

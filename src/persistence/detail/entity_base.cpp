@@ -252,7 +252,9 @@ task<void> entity_base::recover() {
   if (messages_ != nullptr) {
     messages_->recovered();
   }
+  is_current_ = false;  // the hook may throw
   recovered();
+  is_current_ = true;
   set_recovering(self_, false);
   note_recovery(self_, began);
 }

@@ -63,6 +63,11 @@ task<void> entity_messages::serve(const open_call* call) {
   } else if (state_.records.confirm(call->content.mark.number, now())) {
     state_.receipts.push_back(call->content.mark.number.index);
     send_deliveries();
+    // An entity that stops before each wake-up would lose this receipt again and again.
+    if (state_.receipts.back() <= state_.recovered_index) {
+      auto storing = commit({});
+      co_await storing;
+    }
   }
 }
 
@@ -178,6 +183,12 @@ task<void> entity_messages::wake_up(const open_call* call) {
         fire(call == nullptr ? entity_.commands().reminders : call->readers, first->second);
     co_await firing;
   }
+  if (batch().ends_entity()) {  // all is written, and no failure may cancel the end
+    if (call != nullptr && entity_.is_current()) {
+      report(*call);
+    }
+    co_return;
+  }
   auto writing = make_current();
   co_await writing;
   // Outside of a stream, a write with an unknown outcome may still arrive, until a later one has.
@@ -190,6 +201,7 @@ task<void> entity_messages::wake_up(const open_call* call) {
   auto finishing = finish_erasure();
   co_await finishing;
   if (call == nullptr) {
+    set_own_timer(never_due);
     set_own_timer(next_work());
   } else {
     report(*call);

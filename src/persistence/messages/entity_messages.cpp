@@ -100,6 +100,7 @@ void entity_messages::apply_erasure(std::uint64_t sequence) {
 }
 
 void entity_messages::recovered() {
+  state_.recovered_index = state_.records.last_index();
   state_.announced = state_.records.earliest_reminder();
   if (list_ == nullptr) {
     set_own_timer(next_work());
@@ -247,14 +248,21 @@ wall_ms entity_messages::next_work() const noexcept {
                               : due;
 }
 
+// An earlier timer stays. Otherwise each write of a busy actor would cancel an expired one.
 void entity_messages::set_own_timer(wall_ms due) {
   if (due == never_due) {
     (void)cancel_timer(self_, own_timer_key);
     return;
   }
+  const duration delay = std::max(duration::milliseconds(due) - wall_time_of(entity_), duration());
+  const duration deadline = system_of(self_)->now() + delay;
+  if (has_timer(self_, own_timer_key) && timer_expires_at_ <= deadline) {
+    return;
+  }
+  timer_expires_at_ = deadline;
   const actor_handle self = self_of(self_);
   set_timer(self_, {own_timer_key, self, seal_call(self, entity_.commands().handlers.size(), {}),
-                    nullptr, delay_until(due, wall_time_of(entity_))});
+                    nullptr, delay});
 }
 
 // Each snapshot stores all records again, so it waits until it saves more than it costs.

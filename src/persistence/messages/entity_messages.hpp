@@ -80,7 +80,8 @@ class entity_messages {
     wall_ms announced = never_due;  // the entry in the list is not later
     std::uint64_t list = 0;         // 0: the entity has no ticket for its deliveries
     wake_ticket ticket;
-    std::uint64_t blank_until = 0;  // a sequence number: see `messages_record::is_blank`
+    std::uint64_t recovered_index = 0;  // of the deliveries
+    std::uint64_t blank_until = 0;      // a sequence number: see `messages_record::is_blank`
   };
 
   [[nodiscard]] wall_ms now() const noexcept { return whole_ms(wall_time_of(entity_)); }
@@ -113,6 +114,7 @@ class entity_messages {
   const wake_host* list_;  // null: the actor has a timer
   command_batch single_batch_;
   command_draft* running_draft_ = nullptr;
+  duration timer_expires_at_;
   recovered_state state_;
 };
 

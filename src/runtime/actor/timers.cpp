@@ -1,5 +1,6 @@
 #include "runtime/actor/timers.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "casty/core/error.hpp"
@@ -13,6 +14,8 @@ namespace casty::detail {
 namespace {
 
 constexpr std::int64_t interval_min = 1000;
+constexpr duration wall_check_interval = duration::seconds(10);
+constexpr duration wall_jump_min = duration::milliseconds(100);
 
 void check(const timer_plan& plan) {
   if (plan.copy != nullptr && plan.delay.count() < interval_min) {
@@ -101,6 +104,23 @@ void on_actor_timer(worker& worker, worker_timer& expired) noexcept {
   }
 }
 
+duration wall_offset_of(const system_services& system) noexcept {
+  return system.platform.clock->wall_time() - system.now();
+}
+
+// The timer of durable reminders also expires when the wall clock has jumped. It checks that
+// without a message, which would count against a receive timeout.
+void on_wall_timer(worker& worker, worker_timer& expired) noexcept {
+  auto& timer = static_cast<keyed_timer&>(expired);
+  const duration jump = wall_offset_of(worker.system) - timer.wall_offset;
+  if (timer.due >= timer.deadline || std::max(jump, duration() - jump) > wall_jump_min) {
+    on_actor_timer(worker, timer);
+    return;
+  }
+  timer.due = std::min(timer.deadline, worker.now + wall_check_interval.count());
+  worker.timers.set(timer);
+}
+
 void on_system_timer(worker& worker, worker_timer& expired) noexcept {
   auto& timer = static_cast<keyed_timer&>(expired);
   const bool lives = load(timer.to.actor->generation) == timer.to.generation;
@@ -166,6 +186,12 @@ void set_timer(cell* owner, const timer_plan& plan) {
   (void)drop_timer(owner, plan.key);
   made->actor = owner;
   made->on_expired = &on_actor_timer;
+  if (plan.key == own_timer_key) [[unlikely]] {
+    made->on_expired = &on_wall_timer;
+    made->wall_offset = wall_offset_of(worker.system);
+    made->deadline = made->due;
+    made->due = std::min(made->due, (worker.system.now() + wall_check_interval).count());
+  }
   made->serial = ++worker.last_timer;
   keyed_timer& set = *made;
   timers.by_serial.emplace(set.serial, &set);

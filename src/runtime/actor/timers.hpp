@@ -31,6 +31,9 @@ struct keyed_timer : worker_timer {
   envelope* message;
   envelope* (*copy)(const envelope* original);
   std::int64_t interval;
+  // For `own_timer_key`.
+  std::int64_t deadline = 0;
+  duration wall_offset;  // from the monotonic clock
 };
 
 // Threads: the worker of the actor.

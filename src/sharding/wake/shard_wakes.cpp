@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/services/node_services.hpp"
+#include "runtime/services/system_services.hpp"
 #include "sharding/shard_runner.hpp"
 #include "sharding/storage/journal_calls.hpp"
 #include "sharding/storage/shard_access.hpp"
@@ -26,6 +27,16 @@ void tell_list(const actor_handle& shard_actor, const actor_handle& entity, Fiel
                .tell(Request{*id, std::move(fields)...});
          }
        }));
+}
+
+// An outage has its own lines in the log.
+void log_failed_search(const shard_runner& runner, const journal_status& status) {
+  detail::system_services* const system = detail::system_of(runner.self().actor);
+  if (status.failure != errc::unavailable &&
+      runner.type().meter->wake_log.allows(system->now().count())) {
+    logger(system).error("a shard cannot look for reminders and deliveries",
+                         {{"type", runner.type().name}, {"reason", status.detail}});
+  }
 }
 
 }  // namespace
@@ -87,14 +98,15 @@ void shard_runner::search_wake_list() {
                                                                    : layout.wake_layout_entity();
   ctx_.pipe_to_self(
       begin_load(self().actor, *storage_->store(), name, 0, 1), [epoch](result<event_page> page) {
-        const bool has_failed = !page || page->status.failure == errc::unavailable;
-        const bool may_exist = !has_failed && (page->status.failed() || page->last != 0);
+        const journal_status status = page ? page->status : journal_status{errc::unavailable};
+        const bool exists = page && page->last != 0;
         return runner_event([=](shard_runner& runner) {
-          if (has_failed) {
+          if (status.failed()) {
+            log_failed_search(runner, status);
             runner.ctx_.timers().once(
                 "wake list", runner_event([](shard_runner& later) { later.searched_epoch_ = 0; }),
                 list_search_pause);
-          } else if (may_exist && runner.has_token() && epoch == runner.shard_.epoch()) {
+          } else if (exists && runner.has_token() && epoch == runner.shard_.epoch()) {
             (void)runner.open_wake_list();
           }
         });

@@ -138,9 +138,14 @@ wall_ms wake_entries::reported(const std::string& entity, const entity_work& wor
 }
 
 void wake_entries::failed(const std::string& entity, wall_ms now) {
-  open_.erase(entity);
+  const wall_ms announced = open_.extract(entity).mapped().due;
   const wall_ms since = failing_since_.try_emplace(entity, now).first->second;
-  set(entity, work_of(entity), detail::time_of_retry(since, now));
+  set(entity, work_of(entity), std::min(announced, detail::time_of_retry(since, now)));
+}
+
+duration wake_entries::failing_for(const std::string& entity, wall_ms now) const {
+  const auto since = failing_since_.find(entity);
+  return since == failing_since_.end() ? duration() : duration::milliseconds(now - since->second);
 }
 
 // So a list stores about three times its entries.

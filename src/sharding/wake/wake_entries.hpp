@@ -79,6 +79,8 @@ class wake_entries {
   /// Returns the next time of the entity.
   wall_ms reported(const std::string& entity, const entity_work& work);
   void failed(const std::string& entity, wall_ms now);
+  /// Since the first of the wake-ups that have failed in a row.
+  [[nodiscard]] duration failing_for(const std::string& entity, wall_ms now) const;
 
   [[nodiscard]] bool has_changes() const noexcept { return !changed_.empty() || checkpoint_; }
   /// @param previous  The sequence number of the last event.

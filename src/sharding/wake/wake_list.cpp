@@ -23,6 +23,7 @@ namespace casty::sharding {
 namespace {
 
 constexpr duration call_timeout = duration::seconds(5);
+constexpr duration wake_up_timeout_max = duration::seconds(60);
 constexpr duration wake_tick = duration::seconds(1);  // for reports, figures and failures
 constexpr duration closed_list_pause = duration::milliseconds(100);
 constexpr wall_ms due_soon = 5000;  // a woken entity keeps running for that
@@ -84,6 +85,11 @@ class wake_list final : public detail::entity_base {
     }
     if (!ended.report) {
       entries_.failed(ended.entity, now());
+      // It has changed to another behavior, and is event-sourced again at its next start.
+      if (ended.report.error() == errc::not_event_sourced &&
+          entries_.failing_for(ended.entity, now()) >= call_timeout) {
+        tell(shard_actor_, event_for(&shard::stop_when_idle, ended.entity));
+      }
       if (may_wake() && allows_log(type_->meter->wake_log)) {
         ctx_.log().warning("an entity has not finished its wake-up, which is repeated",
                            {{"type", type_->name},
@@ -117,6 +123,8 @@ class wake_list final : public detail::entity_base {
     try {
       if (access().has(detail::storage_limit::closed)) {
         refuse_all({errc::unavailable, "an export or an import has closed the shard"});
+      } else if (system_->now() < recovers_at_) {
+        refuse_all(failure_);
       } else {
         auto working = work();
         co_await working;
@@ -197,8 +205,10 @@ class wake_list final : public detail::entity_base {
     if (!waiting_.empty() || (entries_.has_changes() && may_write)) {
       auto writing = write();
       co_await writing;
+      set_failing(false);
+    } else if (!entries_.is_waking()) {
+      set_failing(false);
     }
-    set_failing(false);
   }
 
   // With another number of shards, the entries would be in the wrong lists.
@@ -257,12 +267,16 @@ class wake_list final : public detail::entity_base {
     }
   }
 
-  // A first conflict is usual: another shard has stored the layout, or a late write has arrived.
+  // A new epoch is usual, and so is one conflict: another shard has stored the layout, or a late
+  // write has arrived.
   void fail(const journal_status& status) {
     begin_change();
-    if (status.failure == errc::conflict && !is_failing_) {
+    ++recoveries_;
+    if ((status.failure == errc::conflict || admitted_epoch() != token_->epoch) && !is_failing_) {
       review_soon();
     } else {
+      failure_ = status;
+      recovers_at_ = system_->now() + (is_failing_ ? wake_tick : duration());
       refuse_all(status);
       if (status.failure != errc::unavailable && allows_log(type_->meter->wake_log)) {
         ctx_.log().error("reminders and deliveries wait, because a wake list has failed",
@@ -307,14 +321,17 @@ class wake_list final : public detail::entity_base {
     }
   }
 
+  // The timeout grows, because the mailbox of the entity may be long.
   void wake(std::string entity) {
+    const duration timeout = std::clamp(call_timeout + entries_.failing_for(entity, now()),
+                                        call_timeout, wake_up_timeout_max);
     pending<entity_work> report = ctx_.await<entity_work>([&](reply_to<entity_work> done) {
       send_call(shard_actor_, entity,
                 {.content = {detail::call_kind::wake_up, {.number = {entries_.id()}}},
                  .report_to = std::move(done)});
     });
     ctx_.pipe_to_self(
-        std::move(report).within(call_timeout),
+        std::move(report).within(timeout),
         [recovery = recoveries_, id = std::move(entity)](result<entity_work> ended) mutable {
           return wake_up_ended{recovery, std::move(id), std::move(ended)};
         });
@@ -399,6 +416,8 @@ class wake_list final : public detail::entity_base {
   std::uint64_t recoveries_ = 0;
   duration clock_offset_;
   duration writes_at_;  // the reports, unless an announcement comes first
+  duration recovers_at_;
+  journal_status failure_;
   duration publishes_at_;
   wake_figures published_;
   bool is_review_queued_ = false;
