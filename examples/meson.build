@@ -33,7 +33,7 @@ endforeach
 if libcrypto.found() and libssl.found()
   foreach program : ['20_simulation.cpp', '22_cluster.cpp', '23_cluster_services.cpp',
                      '24_sharding.cpp', '25_task_queue.cpp', '27_replication.cpp',
-                     '28_replicated_files.cpp']
+                     '28_replicated_files.cpp', 'shop/main.cpp']
     example_dependencies += {program: casty_cluster_dep}
   endforeach
   example_dependencies += {
@@ -45,7 +45,7 @@ endif
 
 foreach program, dependency : example_dependencies
   example = executable(
-    program.split('.')[0],
+    program.split('.')[0].split('/')[0],
     program,
     cpp_args: casty_warnings,
     dependencies: dependency,
@@ -53,7 +53,7 @@ foreach program, dependency : example_dependencies
   )
   if get_option('tests').allowed()
     test(
-      program.split('.')[0],
+      program.split('.')[0].split('/')[0],
       python,
       args: [files('../tests/support/check_output.py', program), example],
       suite: 'example',
@@ -93,7 +93,8 @@ endif
 # tests/install/tutorial.py builds and runs these. The targets give the linter its commands.
 if libcrypto.found() and libssl.found()
   foreach program : ['getting_started/day.cpp', 'getting_started/museum_test.cpp',
-                     'getting_started/stored.cpp', 'getting_started/node.cpp']
+                     'getting_started/stored.cpp', 'getting_started/node.cpp',
+                     'getting_started/ticket.cpp']
     executable(
       program.underscorify(),
       program,
