@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "casty/runtime/platform.hpp"
 #include "simulation/world.hpp"
@@ -22,8 +23,10 @@ class drifting_clock final : public clock {
     return is_detached_ ? base_ : base_ + scaled(world_.now() - since_, drift_);
   }
   [[nodiscard]] duration wall_time() const noexcept override {
-    return wall_time_at_start + world_.now() + wall_error_;
+    return held_wall_time_.value_or(wall_time_at_start + world_.now() + wall_error_);
   }
+  /// The wall clock shows this time until the next call.
+  void hold_wall_time(duration since_1970) noexcept { held_wall_time_ = since_1970; }
   void set_wall_error(duration ahead) noexcept { wall_error_ = ahead; }
   /// The first time of the world at which this clock shows `local`.
   [[nodiscard]] duration in_world(duration local) const noexcept {
@@ -66,6 +69,7 @@ class drifting_clock final : public clock {
   duration since_;
   duration base_;
   duration wall_error_;
+  std::optional<duration> held_wall_time_;
   std::int32_t drift_ = 0;
   bool is_detached_ = false;
 };

@@ -60,10 +60,14 @@ class effect_recorder final : public casty::detail::effect_sink {
     note(effects::told_to_stop{known(other)});
   }
   void on_timer_set(std::string_view key, duration delay, bool repeated) noexcept override {
-    note(effects::timer_set{std::string(key), delay, repeated});
+    if (key != casty::detail::own_timer_key) {
+      note(effects::timer_set{std::string(key), delay, repeated});
+    }
   }
   void on_timer_cancelled(std::string_view key) noexcept override {
-    note(effects::timer_cancelled{std::string(key)});
+    if (key != casty::detail::own_timer_key) {
+      note(effects::timer_cancelled{std::string(key)});
+    }
   }
   void on_receive_timeout_set(duration span) noexcept override {
     note(effects::receive_timeout_set{span});
