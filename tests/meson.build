@@ -382,6 +382,8 @@ unit_tests = {
     'persistence/streams/stream_copy.cpp',
   ],
   'persistence': [
+    'persistence/command_context.cpp',
+    'persistence/command_context_failures.cpp',
     'persistence/detail/entity_base_versions.cpp',
     'persistence/detail/unreadable_snapshot.cpp',
     'persistence/effect.cpp',
