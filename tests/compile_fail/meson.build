@@ -47,6 +47,7 @@ compile_fail_programs = [
   'ddata/map_float_key.cpp',
   'ddata/queue_pointer_in_element.cpp',
   'ddata/set_unordered_element.cpp',
+  'persistence/command_context_in_on_event.cpp',
   'persistence/command_context_in_receive.cpp',
   'persistence/command_context_reminder_foreign.cpp',
   'persistence/command_context_reminder_request.cpp',

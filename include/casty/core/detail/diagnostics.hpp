@@ -17,6 +17,12 @@ struct complaint {};
 template <template <class...> class Diagnostic, class... Types>
 Diagnostic<Types...> explain(complaint<Diagnostic, Types...>);
 
+// For any protocol, because the protocol of an event handler lists the events.
+template <class Type>
+inline constexpr bool is_command_context = false;
+template <class Protocol>
+inline constexpr bool is_command_context<command_context<Protocol>&> = true;
+
 template <class Protocol, class State, class Shape>
 consteval auto flaw_of() {
   using message = typename Shape::message;
@@ -30,8 +36,8 @@ consteval auto flaw_of() {
     return complaint<otherwise_takes_nothing_or_the_context_of, Protocol>{};
   } else if constexpr (Shape::flaw == defect::rest_result) {
     return complaint<otherwise_must_return_same_or_a_behavior, typename Shape::result>{};
-  } else if constexpr (std::is_same_v<typename Shape::first, command_context<Protocol>&> &&
-                       !is_context<typename Shape::first, Protocol, State>) {
+  } else if constexpr (is_command_context<typename Shape::first> &&
+                       !is_context<command_context<Protocol>&, Protocol, State>) {
     return complaint<command_context_is_only_for_on_command, message>{};
   } else if constexpr (Shape::flaw == defect::arguments) {
     return complaint<handler_must_take_context_then_state_then, message, Protocol>{};
