@@ -2,8 +2,8 @@
 #include <chrono>
 #include <cstdio>
 #include <exception>
+#include <future>
 #include <string>
-#include <thread>
 
 #include <casty/persistence.hpp>
 
@@ -19,7 +19,7 @@ struct Changed {
   bool is_valid;
 };
 
-casty::behavior<Ticket> ticket(const casty::journal& journal) {
+casty::behavior<Ticket> ticket(const casty::journal& journal, std::promise<void>& expired) {
   return casty::behaviors::event_sourced(casty::event_sourcing{
       .entity_id = "ticket",
       .journal = journal,
@@ -31,22 +31,24 @@ casty::behavior<Ticket> ticket(const casty::journal& journal) {
             m.reply_to.tell(true);
             return casty::behaviors::persisted(Changed{true});
           },
-          [](casty::command_context<Ticket>& ctx, Expire) {
-            ctx.after_commit([] { std::puts("the ticket has expired"); });
+          [&expired](casty::command_context<Ticket>& ctx, Expire) {
+            ctx.after_commit([&expired] { expired.set_value(); });
             return casty::behaviors::persisted(Changed{false});
           }),
   });
 }
 
 int main(int argument_count, char** arguments) try {
+  std::promise<void> expired;
   casty::actor_system system("museum");
-  const auto actor = system.spawn(ticket(casty::sqlite_journal("tickets.db")));
+  const auto actor = system.spawn(ticket(casty::sqlite_journal("tickets.db"), expired));
   if (argument_count == 2 && std::string(arguments[1]) == "sell") {
     system.ask<Sell>(actor).get();
     std::puts("sold");
+  } else if (expired.get_future().wait_for(3s) == std::future_status::ready) {
+    std::puts("the ticket has expired");
   } else {
-    std::this_thread::sleep_for(3s);
-    std::puts("three seconds have passed");
+    std::puts("nothing has happened");
   }
 } catch (const std::exception& failure) {
   std::fprintf(stderr, "%s\n", failure.what());

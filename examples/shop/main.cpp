@@ -2,7 +2,6 @@
 // or expires exactly once. Then a customer is erased.
 #include <array>
 #include <iostream>
-#include <thread>
 
 #include "../three_processes.hpp"
 #include "shop.hpp"
@@ -18,8 +17,7 @@ struct Shop {
   casty::sharded_ref<List> lists;
 };
 
-// Each node has a copy of all events. With `sqlite_journal`, they also survive the end of all
-// nodes.
+// Each node has a copy of all events. With `sqlite_journal`, they outlive all nodes.
 Shop open_shop(casty::clustered_actor_system& node) {
   // part: the types
   const casty::journal journal = casty::in_memory_journal();
@@ -32,38 +30,45 @@ Shop open_shop(casty::clustered_actor_system& node) {
   // end of part
 }
 
-// A list follows its orders after a moment.
-void await_open_orders(casty::actor_system& node, const Shop& shop, const Ids& expected) {
-  for (int reads = 0;
-       node.ask<GetOrders>(shop.lists["open"].exactly_once(60s)).get() != expected;) {
-    if (++reads == 600) {
-      throw casty::error(casty::errc::timeout, "the list has other orders");
-    }
-    std::this_thread::sleep_for(100ms);
-  }
-  std::cout << "open orders: " << expected.size() << '\n';
+// A list follows its orders after a moment. This actor waits until it has so many, and prints them.
+casty::behavior<PrintOpen> printer(const casty::exactly_once_ref<List>& open) {
+  using task = casty::task<casty::behavior<PrintOpen>>;
+  return behaviors::receive<PrintOpen>(
+      [open](casty::actor_context<PrintOpen>& ctx, PrintOpen m) -> task {
+        Ids ids;
+        while (ids.size() != m.count) {
+          co_await ctx.sleep(100ms);
+          ids = co_await ctx.ask<GetOrders>(open);
+        }
+        for (const std::string& id : ids) {
+          std::cout << id << (id == *ids.rbegin() ? ": open\n" : ", ");
+        }
+        m.reply_to.tell(true);
+        co_return behaviors::same;
+      });
 }
 
 void run(casty::clustered_actor_system& node, pid_t other_process) {
   const Shop shop = open_shop(node);
   const auto order = [&](const char* id) { return shop.orders[id].exactly_once(60s); };
   const auto customer = shop.wallets["4711"].exactly_once(60s);
+  const auto open = node.spawn(printer(shop.lists["open"].exactly_once(60s)));
 
   node.ask<TopUp>(customer, 5'000).get();
   node.ask<Place>(order("book"), 2'000, 1h).get();
   node.ask<Place>(order("piano"), 900'000, 1h).get();
   node.ask<Place>(order("lamp"), 3'000, 1h).get();
   node.ask<Place>(order("ticket"), 1'000, 5s).get();
-  await_open_orders(node, shop, {"book", "piano", "lamp", "ticket"});
+  node.ask<PrintOpen>(open, 4).within(60s).get();
 
   node.ask<Pay>(order("book"), "4711").get();
   node.ask<Pay>(order("piano"), "4711").get();
   kill(other_process, SIGKILL);
   std::cout << "a node was killed\n";
 
-  await_open_orders(node, shop, {"lamp"});
+  node.ask<PrintOpen>(open, 1).within(60s).get();
   constexpr std::array names{"none", "open", "paying", "paid", "declined", "expired"};
-  for (const char* id : {"book", "piano", "ticket", "lamp"}) {
+  for (const char* id : {"book", "piano", "ticket"}) {
     const Status status = node.ask<GetStatus>(order(id)).get();
     std::cout << id << ": " << names.at(static_cast<std::size_t>(status)) << '\n';
   }
@@ -77,12 +82,11 @@ void run(casty::clustered_actor_system& node, pid_t other_process) {
 }  // namespace shop
 
 int main() { return run_three_processes(shop::run, shop::open_shop, shop::open_shop); }
-// open orders: 4
+// book, lamp, piano, ticket: open
 // a node was killed
-// open orders: 1
+// lamp: open
 // book: paid
 // piano: declined
 // ticket: expired
-// lamp: open
 // balance: 3000
 // after the erasure: 0

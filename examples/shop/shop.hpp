@@ -34,6 +34,7 @@ struct Add { std::string order; };
 struct Remove { std::string order; };
 struct GetOrders { casty::reply_to<Ids> reply_to; };
 struct List : casty::protocol<Add, Remove, GetOrders> {};
+struct PrintOpen { std::size_t count; casty::reply_to<bool> reply_to; };
 
 struct OrderState { Status status = Status::none; Cents price = 0; };
 struct Placed { Cents price; };
