@@ -235,6 +235,7 @@ if libcrypto.found() and libssl.found()
     'archive/import_writer.cpp',
     'archive/importer.cpp',
     'archive/listing.cpp',
+    'archive/merged_wakes.cpp',
     'archive/part_client.cpp',
     'archive/source_copier.cpp',
     'archive/transfers.cpp',

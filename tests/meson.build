@@ -280,6 +280,7 @@ unit_tests = {
     'archive/exporter.cpp',
     'archive/importer.cpp',
     'archive/listing.cpp',
+    'archive/merged_wakes.cpp',
     'archive/transfers.cpp',
   ],
   'ddata': [
@@ -743,7 +744,7 @@ if libcrypto.found() and libssl.found() and not sanitized
       'archive/transfers_planted_bugs.cpp',
       custom_target(
         'archive_with_bugs',
-        input: unit_files['storage'] + unit_files['archive'],
+        input: unit_files['storage'] + unit_files['archive'] + unit_files['wake'],
         output: 'archive_with_bugs.cc',
         command: [python, files('support/archive_planted_bugs.py'), '@INPUT@', '@OUTPUT@'],
         depend_files: files('support/planted_bugs.py'),
@@ -754,7 +755,6 @@ if libcrypto.found() and libssl.found() and not sanitized
       objects: [
         unit_objects['remote'], unit_objects['sharding'], unit_objects['membership'],
         unit_objects['node'], unit_objects['consensus'], unit_objects['ddata'],
-        unit_objects['wake'],
       ],
       dependencies: [casty_observe_dep, doctest, libcrypto, libssl],
       override_options: unoptimized,

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/error_detail.hpp"
+#include "persistence/messages/message_format.hpp"
 #include "persistence/numbers.hpp"
 #include "persistence/page_budget.hpp"
 #include "persistence/sqlite/stream_catalog.hpp"
@@ -183,11 +184,36 @@ void archive_reader::note_size(std::string_view entity, std::size_t bytes) {
   }
 }
 
+// An entity stores its open deliveries again before it deletes events.
+void archive_reader::note_deliveries(const event_row& event) {
+  if (event.type.label().name != wire::name_of<detail::messages_record>) {
+    return;
+  }
+  detail::messages_record record;
+  try {
+    record = wire::decode_stored<detail::messages_record>(event.type.label(), event.bytes);
+  } catch (const error& failed) {
+    fail("an event of '" + std::string(event.entity) +
+         "' is damaged, or from a later release: " + std::string(detail::detail_of(failed)));
+  }
+  const auto open = outboxes_.try_emplace(std::string(event.entity)).first;
+  for (const std::uint64_t index : record.confirmed) {
+    open->second.erase(index);
+  }
+  for (detail::stored_delivery& each : record.deliveries) {
+    open->second[each.number.index] = std::move(each.type);
+  }
+  if (open->second.empty()) {
+    outboxes_.erase(open);
+  }
+}
+
 bool archive_reader::continue_check() {
   const std::uint64_t previous = checked_position_;
   checked_position_ = scan(previous, [this](const event_row& event) {
     digests_.add_event(event.position, event.entity, event.sequence, event.type, event.bytes);
     note_size(event.entity, event.bytes.size());
+    note_deliveries(event);
   });
   if (checked_position_ != previous) {
     return true;

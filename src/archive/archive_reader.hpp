@@ -35,6 +35,9 @@ struct entity_row {
 /// All functions block, and throw `casty::error` with the path.
 class archive_reader {
  public:
+  /// The types of the receivers of open deliveries, by the indexes of the deliveries.
+  using outbox = std::map<std::uint64_t, std::string>;
+
   /// @throws  With corrupt for another kind of file, and for an unfinished archive.
   explicit archive_reader(const std::string& path);
 
@@ -52,6 +55,8 @@ class archive_reader {
   [[nodiscard]] const archive_digests& digests() const noexcept { return digests_; }
   /// The entities with a value that is too large for a stream.
   [[nodiscard]] const std::set<std::string>& oversized() const noexcept { return oversized_; }
+  /// By entity. None is empty.
+  [[nodiscard]] const std::map<std::string, outbox>& outboxes() const noexcept { return outboxes_; }
 
   /// Visits a few megabytes of events. Returns the last position; `previous` at the end.
   [[nodiscard]] std::uint64_t scan(std::uint64_t previous,
@@ -70,6 +75,7 @@ class archive_reader {
   void read_manifest();
   [[nodiscard]] const stored_type& type_at(std::int64_t id) const;
   void note_size(std::string_view entity, std::size_t bytes);
+  void note_deliveries(const event_row& event);
 
   sqlite::database file_;
   sqlite::statement snapshot_;
@@ -78,6 +84,7 @@ class archive_reader {
 
   archive_digests digests_;
   std::set<std::string> oversized_;
+  std::map<std::string, outbox> outboxes_;
   std::uint64_t checked_position_ = 0;
   std::string unchecked_from_;
   std::uint64_t ranged_events_ = 0;  // by the ranges of the checked entities

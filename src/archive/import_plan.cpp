@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <iterator>
 #include <optional>
 
 #include "sharding/list_dealer.hpp"
@@ -99,6 +100,10 @@ void import_plan::take(const import_source& source, const entity_row& row) {
   gathered.layout = route.type;
   if (route.next == merge_list) {
     gathered.remembered.merge(remembered_in(*source.file, row));
+  } else if (route.next == merge_wakes) {
+    merged_wakes list;
+    for_each_event(*source.file, row, 0, [&](const stored_value& event) { list.replay(event); });
+    gathered.wakes.merge(list);
   } else if (gathered.file == nullptr || gathered.file == source.file) {
     gathered.file = source.file;
     gathered.shards.emplace_back(std::bind_front(&archive_reader::load, source.file, row));
@@ -118,6 +123,15 @@ void import_plan::take_copied(const import_source& source, const entity_row& row
     throw error(errc::too_large, "'" + last_name_ +
                                      "' has an event or a snapshot above the 8 MiB " +
                                      "that a replicated journal takes");
+  }
+  if (const auto open = source.file->outboxes().find(row.name);
+      open != source.file->outboxes().end()) {
+    routes_->check_sender(source, route, last_name_);
+    for (const auto& [index, type] : open->second) {
+      if (std::optional<std::string> note = routes_->check_receiver(last_name_, type)) {
+        notes_.insert(std::move(*note));
+      }
+    }
   }
   std::string& characters = id_characters_[route.type->type];
   for (const char each : route.type->id_in(last_name_).value_or("")) {
@@ -154,6 +168,7 @@ void import_plan::convert(cluster::data_objects& objects) {
       const sharding::list_place place{layout.system + '/' + type, shard, layout.num_shards};
       data.entities.push_back({shard, place.name(), 0, std::move(events)});
     }
+    std::ranges::move(gathered.wakes.split(layout), std::back_inserter(data.entities));
     for (cluster::converted_data::entity& each : data.entities) {
       const std::size_t part = routes_->journal_of(layout, each.shard);
       converted_.emplace_back(part, std::move(each));

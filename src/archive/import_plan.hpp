@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "archive/import_routes.hpp"
+#include "archive/merged_wakes.hpp"
 
 namespace casty::archive {
 
@@ -24,7 +25,8 @@ class import_plan {
   /// Routes the next names. False when all are done.
   [[nodiscard]] bool continue_routing();
   [[nodiscard]] std::uint64_t routed() const noexcept { return routed_; }
-  /// Splits the remembered ids and the distributed data by the shards of the cluster.
+  /// Splits the remembered ids, the wake lists and the distributed data by the shards of the
+  /// cluster.
   void convert(cluster::data_objects& objects);
 
   /// The types for which the files have data, also if it is empty.
@@ -40,6 +42,7 @@ class import_plan {
   }
   /// No epoch in the files is greater.
   [[nodiscard]] std::uint64_t epoch() const noexcept { return epoch_; }
+  [[nodiscard]] const std::set<std::string>& notes() const noexcept { return notes_; }
 
  private:
   struct cursor {
@@ -50,6 +53,7 @@ class import_plan {
   struct gathered_type {
     const storage_layout* layout = nullptr;
     std::set<std::string> remembered = {};
+    merged_wakes wakes = {};
     std::vector<cluster::archived_shard> shards = {};
     const archive_reader* file = nullptr;  // of these shards
   };
@@ -66,6 +70,7 @@ class import_plan {
   std::uint64_t routed_ = 0;
 
   std::set<std::string> filled_;
+  std::set<std::string> notes_;
   std::map<std::string, std::string> id_characters_;
   std::map<std::string, gathered_type> gathered_;
   std::vector<std::pair<std::size_t, cluster::converted_data::entity>> converted_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "persistence/messages/message_format.hpp"
 #include "persistence/streams/content_rules.hpp"
 
 namespace casty::archive {
@@ -88,6 +89,53 @@ std::string import_routes::new_name(std::string_view former) const {
   return found == options_->renamed.end() ? std::string(former) : found->second;
 }
 
+stored_value import_routes::with_new_names(stored_value event) const {
+  if (auto record = options_->renamed.empty() ? std::nullopt : detail::messages_in(event)) {
+    for (detail::stored_delivery& each : record->deliveries) {
+      const std::string former = std::exchange(each.type, new_name(each.type));
+      const auto found = target_->types().find(each.type);
+      if (found != target_->types().end() && found->second.layout.is_singleton &&
+          each.id == former) {
+        each.id = each.type;
+      }
+    }
+    return detail::messages_event(*record);
+  }
+  return event;
+}
+
+// Receivers detect a repetition by the id of its sender, and the id of a singleton is its name.
+void import_routes::check_sender(const import_source& source, const import_route& route,
+                                 const std::string& name) const {
+  for (const stored_part& each : source.parts) {
+    const auto renames_it = [&](const auto& names) { return names.second == each.target->type; };
+    if ((route.is_untyped ? may_own_any_name(each) : each.target == route.type) &&
+        each.target->is_singleton && std::ranges::any_of(options_->renamed, renames_it)) {
+      refuse_import("a singleton with open deliveries cannot become '" + each.target->type +
+                    "'; keep its name, or export again when '" + name + "' has an empty outbox");
+    }
+  }
+}
+
+// The exporting cluster may have lacked the type, too. That must not prevent its restore.
+std::optional<std::string> import_routes::check_receiver(const std::string& sender,
+                                                         const std::string& former) const {
+  const std::string type = new_name(former);
+  const bool is_missing = !target_->types().contains(type);
+  if (is_skipped(former) || is_skipped(type)) {
+    if (is_missing) {
+      refuse_import("'" + sender + "' has an open delivery to the skipped type '" + type +
+                    "'; start that type, skip the sender, or export again after the delivery");
+    }
+    return "Open deliveries go to the skipped type '" + type +
+           "'. Its former entities may have applied them, too.";
+  }
+  if (is_missing) {
+    return "Open deliveries to '" + type + "' wait until the cluster has that type.";
+  }
+  return std::nullopt;
+}
+
 const storage_layout* import_routes::target_of(const storage_layout& former) const {
   const std::string type = new_name(former.type);
   if (is_skipped(former.type) || is_skipped(type)) {
@@ -154,7 +202,12 @@ const import_source& import_routes::source_of(const archive_reader& file,
 }
 
 import_route import_routes::route(const import_source& source, std::string_view name) const {
-  const auto begins_name = [&](const std::string& prefix) { return name.starts_with(prefix); };
+  // A prefix such as "ca" is not meant for these names.
+  const bool is_reserved =
+      name.starts_with(streams::data_shard_prefix) || name.starts_with(streams::wake_prefix);
+  const auto begins_name = [&](const std::string& prefix) {
+    return name.starts_with(prefix) && (!is_reserved || prefix.starts_with("casty."));
+  };
   if (is_journal_mark(name) || std::ranges::any_of(options_->skip_names, begins_name)) {
     return {};
   }
@@ -167,7 +220,7 @@ import_route import_routes::route(const import_source& source, std::string_view 
   }
   const stored_part* typed = nullptr;
   for (const stored_part& each : source.parts) {
-    if (!name.starts_with(streams::data_shard_prefix) && id_by_prefix(each, name)) {
+    if (!is_reserved && id_by_prefix(each, name)) {
       if (typed != nullptr && typed->target != each.target) {
         refuse_import("'" + std::string(name) + "' begins with the name_prefix of two types");
       }
@@ -207,6 +260,9 @@ std::optional<import_route> import_routes::route_own(const import_source& source
     }
     if (each.target == nullptr || name.has == bookkeeping) {
       return import_route();
+    }
+    if (name.has == wake_list) {
+      return import_route{route_action::merge_wakes, each.target};
     }
     return import_route{name.has == list ? route_action::merge_list : route_action::convert_data,
                         each.target};

@@ -38,7 +38,7 @@ struct import_source {
 };
 
 struct import_route {
-  enum class action : std::uint8_t { drop, copy, merge_list, convert_data };
+  enum class action : std::uint8_t { drop, copy, merge_list, merge_wakes, convert_data };
 
   action next = action::drop;
   const storage_layout* type = nullptr;  // of the cluster
@@ -70,6 +70,14 @@ class import_routes {
   [[nodiscard]] std::set<std::string> unknown_names() const;
   [[nodiscard]] bool is_skipped(std::string_view type) const;
   [[nodiscard]] std::string new_name(std::string_view former) const;
+  /// Gives the receivers of the deliveries in an event their new types.
+  [[nodiscard]] stored_value with_new_names(stored_value event) const;
+  /// Checks an entity that has open deliveries.
+  void check_sender(const import_source& source, const import_route& route,
+                    const std::string& name) const;
+  /// Checks the type of the receiver of an open delivery. Returns a note for the user.
+  [[nodiscard]] std::optional<std::string> check_receiver(const std::string& sender,
+                                                          const std::string& former) const;
 
  private:
   [[nodiscard]] const storage_layout* target_of(const storage_layout& former) const;

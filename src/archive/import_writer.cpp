@@ -1,6 +1,7 @@
 #include "archive/import_writer.hpp"
 
 #include <optional>
+#include <set>
 #include <unordered_map>
 
 namespace casty::archive {
@@ -114,7 +115,7 @@ task<void> import_writer::write_events(archive_reader* file) {
       }
       if (met.is_copied) {
         add_event(met.append, event.entity.substr(met.label_size), event.sequence,
-                  {event.type, {event.bytes.begin(), event.bytes.end()}});
+                  routes_->with_new_names({event.type, {event.bytes.begin(), event.bytes.end()}}));
       }
       ++done;
     });
@@ -129,10 +130,15 @@ task<void> import_writer::write_events(archive_reader* file) {
   }
 }
 
-task<void> import_writer::write_converted(import_plan* plan) {
+task<void> import_writer::write_converted(import_plan* plan,
+                                          const std::map<std::size_t, std::size_t>* journals) {
   auto entities = plan->take_converted();
+  std::set<std::pair<std::size_t, std::string>> names;
   for (auto& each : entities) {
     cluster::converted_data::entity& entity = each.second;
+    if (!names.emplace(journals->at(each.first), entity.name).second) {
+      continue;  // pinned parts that share a database have one layout of their wake lists
+    }
     add_entity(each.first, entity.name, entity.previous);
     open_append append{each.first};
     for (stored_value& event : entity.events) {

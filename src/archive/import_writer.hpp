@@ -32,7 +32,9 @@ class import_writer {
   /// Writes the snapshots, and lets the entities begin behind their deleted events.
   [[nodiscard]] task<void> write_entities(archive_reader* file);
   [[nodiscard]] task<void> write_events(archive_reader* file);
-  [[nodiscard]] task<void> write_converted(import_plan* plan);
+  /// @param journals  For each part, a number that is equal for those with the same journal.
+  [[nodiscard]] task<void> write_converted(import_plan* plan,
+                                           const std::map<std::size_t, std::size_t>* journals);
 
   /// Reads these parts back, which all have different journals. Returns their last positions.
   ///

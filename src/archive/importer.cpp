@@ -38,6 +38,7 @@ task<archive_summary> importer::run(std::vector<std::string> paths) {
   check_types();
   plan_->convert(client_->services().data);
   id_ = choose_id();
+  summary_.notes.assign(plan_->notes().begin(), plan_->notes().end());
 
   // No part opens before all are verified.
   bool is_verified = false;
@@ -181,8 +182,6 @@ task<void> importer::copy() {
     auto writing = writer.write_events(&each);
     co_await writing;
   }
-  auto completing = writer.write_converted(plan_.get());
-  co_await completing;
 
   auto grouping = parts_.journals(&part_status::import_id, id_);
   const std::vector<std::vector<std::size_t>> groups = co_await grouping;
@@ -194,6 +193,8 @@ task<void> importer::copy() {
     }
     journals.push_back(parts_.parts()[group.front()]);
   }
+  auto completing = writer.write_converted(plan_.get(), &group_of);
+  co_await completing;
   auto verifying = writer.verify(std::move(journals));
   const std::vector<std::uint64_t> ends = co_await verifying;
 

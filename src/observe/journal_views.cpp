@@ -52,7 +52,8 @@ std::string event_json(const std::string& entity, std::uint64_t sequence,
 // each name.
 bool needs_no_snapshot(std::string_view entity) {
   const auto is_own = [](std::string_view name) {
-    return name.starts_with(streams::data_shard_prefix) || name.starts_with(detail::status_prefix);
+    return name.starts_with(streams::data_shard_prefix) ||
+           name.starts_with(detail::status_prefix) || name.starts_with(streams::wake_prefix);
   };
   const std::size_t slash = entity.find('/');
   const std::size_t colon = entity.substr(0, slash).find_last_not_of("0123456789");

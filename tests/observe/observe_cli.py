@@ -160,6 +160,7 @@ class Journals(ObserverTest):
         file = program.journal
         self.change(file, "DELETE FROM events WHERE position = 1")
         for name, status in (("casty.data/bank/d/3", 0), ("casty.status/bank/a:0", 0),
+                             ("casty.wake/bank/a:0", 0), ("a:3/casty.wake/a:3", 0),
                              ("d:12/casty.data/d/12", 0), ("a/casty.data/d", 1), ("a:1/b", 1)):
             self.change(file, "UPDATE entities SET name = ?", (name,))
             self.casty("journal", "check", "--file", file, status=status)

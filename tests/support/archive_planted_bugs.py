@@ -22,6 +22,20 @@ BUGS = {
     "a final export leaves the shards open": [
         ("  if (status.is_closed) {", "  if (status.is_closed && !BUG) {"),
     ],
+    "an imported delivery gets the new floor": [
+        ("delivery.number.list == entries_.id()", "(BUG || delivery.number.list == entries_.id())"),
+    ],
+    # Receivers keep them by the shard of the sender instead, which is right until an import.
+    "floors ignore the list id": [
+        (
+            "const actor_handle to = find_shard_actor(",
+            "if (BUG) { content.mark.number.list = std::hash<std::string>()(name_); }"
+            "const actor_handle to = find_shard_actor(",
+        ),
+    ],
+    "an import drops the wake lists": [
+        ("gathered.wakes.merge(list);", "if (!BUG) { gathered.wakes.merge(list); }"),
+    ],
 }
 
 planted_bugs.main("archive", BUGS)

@@ -62,7 +62,7 @@ inline casty::behavior<Account> account(const std::string& name, const casty::jo
       .snapshots = {.events = 3, .keep = 1, .deletes_events = name.back() % 2 == 0}});
 }
 
-enum class storage : std::uint8_t { pinned, replicated, shared, memory };
+enum class storage : std::uint8_t { pinned, replicated, shared, memory, pinned_in_database };
 
 struct bank_plan {
   std::uint64_t seed = 1;
@@ -113,22 +113,27 @@ inline casty::task<casty::behavior<Transfer>> transfer(casty::actor_context<Tran
   co_return behaviors::same;
 }
 
-inline void start_bank(const bank_plan& plan, simulation::node& node, bank_state& state) {
-  if (plan.prepare) {
-    plan.prepare(node);
-  }
-  const casty::journal journal = plan.kind == storage::shared   ? node.shared_journal("bank")
-                                 : plan.kind == storage::memory ? casty::in_memory_journal()
-                                                                : node.journal("bank");
-  casty::sharding_options options{.num_shards = plan.num_shards,
-                                  .remember_in = journal,
-                                  .journal = journal,
-                                  .name_prefix = plan.name_prefix};
-  if (plan.kind == storage::pinned) {
+inline casty::sharding_options options_for(const bank_plan& plan, const casty::journal& journal) {
+  casty::sharding_options options{
+      .num_shards = plan.num_shards, .journal = journal, .name_prefix = plan.name_prefix};
+  if (plan.kind == storage::pinned || plan.kind == storage::pinned_in_database) {
     options.pinned_to = {simulation::address_of(0), simulation::address_of(2)};
   } else if (plan.kind != storage::shared) {
     options.replication.replicas = 2;
   }
+  return options;
+}
+
+inline void start_bank(const bank_plan& plan, simulation::node& node, bank_state& state) {
+  if (plan.prepare) {
+    plan.prepare(node);
+  }
+  const bool is_shared = plan.kind == storage::shared || plan.kind == storage::pinned_in_database;
+  const casty::journal journal = is_shared                      ? node.shared_journal("bank")
+                                 : plan.kind == storage::memory ? casty::in_memory_journal()
+                                                                : node.journal("bank");
+  casty::sharding_options options = options_for(plan, journal);
+  options.remember_in = journal;
   const auto factory = [journal, &state](const std::string& id) {
     state.started.insert(id);
     return account("bank/" + id, journal);

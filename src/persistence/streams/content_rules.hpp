@@ -13,6 +13,8 @@ namespace casty::streams {
 
 /// The names of the shards of distributed data begin with this text.
 inline constexpr std::string_view data_shard_prefix = "casty.data/";
+/// The names of wake lists begin with this text.
+inline constexpr std::string_view wake_prefix = "casty.wake/";
 
 /// Returns the next plain entity that has or had events, also one with claims.
 using name_finder = std::function<std::optional<std::string>(const std::string& previous)>;

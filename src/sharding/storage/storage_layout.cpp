@@ -10,7 +10,7 @@ namespace casty::sharding {
 
 namespace {
 
-constexpr std::string_view wake_prefix = "casty.wake/";
+using streams::wake_prefix;
 
 bool is_decimal(std::string_view text) noexcept {
   return !text.empty() && text.find_first_not_of("0123456789") == std::string_view::npos;
