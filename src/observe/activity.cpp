@@ -132,6 +132,23 @@ std::string entity_types_json(const detail::system_measures& measures, std::int6
   return json_array(rows);
 }
 
+// Only the types that have any.
+std::string stored_work_json(const detail::system_measures& measures) {
+  std::vector<std::string> rows;
+  for (const auto& each : living(measures.entity_types)) {
+    if (each->scheduled != 0 || each->late != 0 || each->open_deliveries != 0 ||
+        each->poison_messages != 0 || each->failing_lists != 0) {
+      rows.push_back(json_object({{"name", json_string(each->type)},
+                                  {"scheduled", std::to_string(each->scheduled)},
+                                  {"late", std::to_string(each->late)},
+                                  {"open_deliveries", std::to_string(each->open_deliveries)},
+                                  {"poison_messages", std::to_string(each->poison_messages)},
+                                  {"failing_lists", std::to_string(each->failing_lists)}}));
+    }
+  }
+  return json_array(rows);
+}
+
 std::string json_of(const detail::loss_log& log, std::int64_t now) {
   std::vector<std::string> rows;
   for (const auto& each : log.entries()) {
@@ -171,6 +188,7 @@ std::string activity_json(detail::worker_pool& system, const reading& earlier,
        {"workers", workers_json(system, span)},
        {"messages", messages_json(span)},
        {"actors", actors_json(system, later.taken_at)},
+       {"stored_work", stored_work_json(system.measures)},
        {"entity_types", entity_types_json(system.measures, later.taken_at)}});
 }
 

@@ -15,8 +15,8 @@ struct reading {
   std::int64_t taken_at = 0;
 };
 
-/// Has the members `interval_seconds`, `rates`, `totals`, `times`, `workers`, `messages`, `actors`
-/// and `entity_types`.
+/// Has the members `interval_seconds`, `rates`, `totals`, `times`, `workers`, `messages`, `actors`,
+/// `stored_work` and `entity_types`.
 [[nodiscard]] std::string activity_json(detail::worker_pool& system, const reading& earlier,
                                         const reading& later);
 

@@ -129,6 +129,18 @@ void add_entity_findings(std::vector<finding>& to, const detail::entity_meter& m
     to.push_back({"shard_queue", std::to_string(waiting) + " messages to '" + meter.type +
                                      "' wait for the owners of their shards."});
   }
+  if (meter.failing_lists > 0) {
+    to.push_back(
+        {"wake_list", "A wake list of '" + meter.type +
+                          "' cannot be read or written, so reminders and deliveries wait."});
+  }
+  if (meter.poison_messages > 0) {
+    to.push_back({"poison_message", "Reminders or deliveries of '" + meter.type +
+                                        "' cannot be handled. The log has the reason."});
+  }
+  if (meter.late > 0) {
+    to.push_back({"late_work", "Reminders or deliveries of '" + meter.type + "' are late."});
+  }
   const auto ranking = meter.busiest.read(now);
   if (meter.is_singleton || ranking.items.empty()) {
     return;

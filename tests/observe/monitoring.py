@@ -128,6 +128,15 @@ class Page(Troubles, ObserverTest):
         self.shows(f"which {node.name} owns", "awaits Ping to entity 'right'", "in a cycle")
         self.check_layouts("search")
 
+    def test_reminders_and_deliveries_have_a_table_until_they_end(self):
+        [node] = self.start_nodes(1)
+        node.run("poison")
+        self.browser.get(node.url + "#entities")
+        self.shows("Reminders and deliveries", "wallets\t3\t0\t7\t4\t0")
+        self.check_layouts("deliveries")
+        node.run("repair")
+        self.eventually(lambda: "deliveries" not in self.shows("Entities of"))
+
     def test_the_token_leaves_the_address(self):
         (self.folder / "token").write_text("0123456789abcdef+/=")
         program = self.start(f'token_file = "{self.folder}/token"')

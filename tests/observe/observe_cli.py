@@ -32,6 +32,14 @@ class Top(Troubles, ObserverTest):
         self.assertEqual(overview["findings"], [])
         self.assertEqual(len(overview["activity"]["workers"]), 2)
 
+    def test_reminders_and_deliveries_have_a_table_until_they_end(self):
+        [node] = self.start_nodes(1)
+        node.run("poison")
+        self.await_finding(node, "of 'wallets' cannot be handled", "OPEN DELIVERIES")
+        self.await_text(lambda: " ".join(self.casty("top").split()), "LISTS wallets 3 0 7 4 0")
+        node.run("repair")
+        self.eventually(lambda: "deliveries" not in self.casty("top").lower())
+
     def test_a_terminal_gets_one_screen_after_the_other(self):
         self.start()
         ours, theirs = pty.openpty()

@@ -5,6 +5,7 @@
 // in percent-encoding.
 #include "casty/observe/observer.hpp"
 
+#include <atomic>
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
@@ -24,6 +25,7 @@
 #include "casty/ddata.hpp"
 #include "casty/persistence/sqlite_journal.hpp"
 #include "observe/query.hpp"
+#include "support/counting_wallet.hpp"
 #include "support/observed_account.hpp"
 
 namespace trouble {
@@ -187,6 +189,10 @@ class program {
     } else if (command == "entity-cycle") {
       agents["left"].tell(Call{text});
       agents[text].tell(Call{"left"});
+    } else if (command == "poison") {
+      pay_broken_wallet();
+    } else if (command == "repair") {
+      is_broken_ = false;
     } else if (command == "million") {
       for (int number = 0; number < std::stoi(text); ++number) {
         auto reply = system_.ask<Ping>(agents[std::to_string(number)]);
@@ -197,6 +203,19 @@ class program {
     } else {
       use_data(text);
     }
+  }
+
+  void pay_broken_wallet() {
+    namespace counting = support::counting;
+    const auto wallet = [this, journal = casty::in_memory_journal()](const std::string& id) {
+      return counting::wallet(id, journal, [this] { return is_broken_.load(); });
+    };
+    const casty::sharding_options options{.num_shards = 2, .replication = {.replicas = 1}};
+    const auto wallets = node_->spawn(behaviors::sharded(wallet, options), counting::wallets);
+    wallets["alice"].tell(counting::Pay{"broken", 3});
+    wallets["bob"].tell(counting::Pay{"broken", 4});
+    wallets["broken"].tell(counting::Remind{"soon", 1});
+    wallets["broken"].tell(counting::Remind{"again", 1});
   }
 
   void use_data(const std::string& name) {
@@ -214,6 +233,7 @@ class program {
   std::optional<casty::sharded_ref<Deposit>> accounts_;
   std::vector<casty::sharded_ref<Trouble>> agents_;
   std::vector<casty::distributed_lock> locks_;
+  std::atomic<bool> is_broken_ = true;
   int repeaters_ = 0;
   int deposits_ = 0;
 };

@@ -8,6 +8,7 @@
 
 #include "casty/runtime/metrics.hpp"
 #include "casty/simulation.hpp"
+#include "support/counting_wallet.hpp"
 #include "support/observed_account.hpp"
 #include "support/recorded_log.hpp"
 #include "support/recorded_spans.hpp"
@@ -94,6 +95,55 @@ TEST_CASE("sharding/shard_meter: the log reports a queue that grows without an o
                    CHECK(log.count("the queue of a shard keeps growing") == 1);
                    CHECK(sum_of(c, "casty_shard_messages_waiting") == 5000);
                  });
+}
+
+TEST_CASE("sharding/shard_meter: each figure of reminders and deliveries rises and falls again") {
+  namespace counting = support::counting;
+  using refs = std::map<unsigned, casty::sharded_ref<counting::Wallet>>;
+  using figures = std::vector<double>;
+  static constexpr casty::entity_type<counting::Wallet> type("accounts");
+  bool is_broken = true;
+  const auto program = [&](simulation::node& node, refs& wallets) {
+    const casty::journal journal = node.shared_journal("wallets");
+    const auto entity = [journal, &is_broken](const std::string& id) {
+      return counting::wallet(id, journal, [&] { return is_broken; }, type);
+    };
+    wallets.insert_or_assign(
+        node.number(),
+        node.system().spawn(behaviors::sharded(entity, {.num_shards = 6, .journal = journal}),
+                            type));
+  };
+  const auto scenario = [&](simulation::cluster& c, refs& wallets) {
+    const auto after = [&](int seconds) {
+      c.run_for(duration::seconds(seconds));
+      return figures{sum_of(c, "casty_entities_scheduled"), sum_of(c, "casty_entities_late"),
+                     sum_of(c, "casty_deliveries_open"), sum_of(c, "casty_poison_messages"),
+                     sum_of(c, "casty_wake_lists_failing")};
+    };
+    CHECK(after(10) == figures(5));
+
+    wallets.at(0)["a"].tell(counting::Pay{"broken", 3});
+    wallets.at(0)["broken"].tell(counting::Remind{"soon", 100});
+    CHECK(after(5) == figures{2, 0, 3, 2, 0});
+    c[2].stop();
+    c.run_for(duration::seconds(10));
+    c.heal();
+    CHECK(after(20) == figures{2, 0, 3, 2, 0});
+    is_broken = false;
+    CHECK(after(20) == figures(5));
+
+    wallets.at(0)["a"].tell(counting::Remind{"soon", 3000});
+    (void)c[0].system().ask<counting::GetCounts>(wallets.at(0)["broken"]).get();
+    CHECK(after(2) == figures{1, 0, 0, 0, 0});
+    c.set_database(simulation::database_state::down);
+    wallets.at(0)["broken"].tell(counting::Remind{"refused", 60'000});
+    const figures in_outage = after(20);
+    CHECK(in_outage.at(1) == 1);
+    CHECK(in_outage.at(4) >= 1);
+    c.heal();
+    CHECK(after(20) == figures(5));
+  };
+  (void)simulation::run<refs>(support::three_founders(1), program, scenario);
 }
 
 TEST_CASE("sharding/shard_meter: a trace reaches entities on all nodes, with their journals") {

@@ -125,6 +125,23 @@ row entity_type_row(const json::value& type) {
               : text_at(busiest[0], "id") + " (" + amount_at(busiest[0], "rate") + "/s)"};
 }
 
+std::string stored_work_text(const json::value& activity) {
+  const json::value* const types = activity.as_object().if_contains("stored_work");
+  if (types == nullptr) {
+    return "";  // release 0.3
+  }
+  const auto row_of = [](const json::value& type) -> row {
+    return {text_at(type, "name"),
+            amount_at(type, "scheduled"),
+            amount_at(type, "late"),
+            amount_at(type, "open_deliveries"),
+            amount_at(type, "poison_messages"),
+            amount_at(type, "failing_lists")};
+  };
+  return section({"ENTITY TYPE", "SCHEDULED", "LATE", "OPEN DELIVERIES", "POISON", "FAILING LISTS"},
+                 *types, SIZE_MAX, row_of);
+}
+
 row queue_row(const json::value& actor) {
   return {text_at(actor, "shown_path"), queue_at(actor, "mailbox"), activity_of(actor)};
 }
@@ -179,6 +196,7 @@ std::string top_text(const json::object& overview) {
                  queue_row) +
          section({"ENTITY TYPE", "RUNNING", "WAITING", "MESSAGES/S", "BUSIEST"},
                  activity.at("entity_types"), SIZE_MAX, entity_type_row) +
+         stored_work_text(activity) +
          (overview.at("is_complete").as_bool() ? "" : std::string("\n") + incomplete);
 }
 

@@ -97,6 +97,38 @@ groups:
         annotations:
           summary: "A replica of {{ $labels.entity_type }} does not catch up."
 
+      - alert: CastyRemindersLate
+        expr: >-
+          casty_entities_late > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Reminders or deliveries of {{ $labels.entity_type }} are late. See casty top."
+
+      - alert: CastyDeliveriesPileUp
+        expr: >-
+          casty_deliveries_open > 1000
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than 1,000 messages wait in the outboxes of {{ $labels.entity_type }}."
+
+      - alert: CastyPoisonMessages
+        expr: >-
+          casty_poison_messages > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Reminders or deliveries of {{ $labels.entity_type }} cannot be handled. The log has the reason."
+
+      - alert: CastyWakeListFails
+        expr: >-
+          casty_wake_lists_failing > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A wake list of {{ $labels.entity_type }} cannot be read or written, so reminders and deliveries wait."
+
       - alert: CastyDataOperationsPileUp
         expr: >-
           casty_data_operations_open > 50000

@@ -194,7 +194,7 @@ function placeText(place) {
 }
 
 async function entities(state, get) {
-  const types = state.overview.activity.entity_types;
+  const { entity_types: types, stored_work: work } = state.overview.activity;
   if (types.length === 0) return card("Entities", "", soft("This program uses no entities."));
   const { type, id } = state.search;
   const [found, place] = await Promise.all([get("entities", { type, prefix: id }), id && get("entity", { type, id })]);
@@ -204,6 +204,10 @@ async function entities(state, get) {
       place.actor && actorTable("Entity", [place.actor], (each) => each.shown_path)),
     !id && card("Types", "on this node; rates are sampled", table(["Type", "#Running", "#Waiting for an owner", "#Messages a second", "Busiest"],
       types.map((each) => [mono(each.name), whole(each.entities), whole(each.waiting), amount(each.rate), busiest(each)]))),
+    !id && work.length > 0 && card("Reminders and deliveries", "in the shards of this node",
+      table(["Type", "#Scheduled entities", "#Late", "#Open deliveries", "#Poison messages", "#Failing lists"],
+        work.map((each) => [mono(each.name), whole(each.scheduled), whole(each.late), whole(each.open_deliveries),
+          whole(each.poison_messages), whole(each.failing_lists)]))),
     card(`Entities of ${type}`, `${whole(found.count)} on this node${id ? " begin like that" : ""}`,
       actorTable("Id", found.entities, (each) => each.name, "None runs here."),
       found.count > found.entities.length && soft("Type the beginning of an id to see the others."),

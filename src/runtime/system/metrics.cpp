@@ -140,6 +140,16 @@ void add_entity_metrics(metric_list& to, const detail::system_measures& measures
     to.add({"entity_starts_total", "Entities that this node has started."}, labels, each->starts);
     to.add({"shard_messages_waiting", "Messages that wait for the owner of their shard."}, labels,
            each->waiting);
+    to.add({"entities_scheduled", "Entities with reminders, open deliveries or an erasure."},
+           labels, each->scheduled);
+    to.add({"entities_late", "Scheduled entities whose work is more than a second late."}, labels,
+           each->late);
+    to.add({"deliveries_open", "Messages in outboxes that their receivers have not confirmed."},
+           labels, each->open_deliveries);
+    to.add({"poison_messages", "Reminders and deliveries that cannot be handled."}, labels,
+           each->poison_messages);
+    to.add({"wake_lists_failing", "Shards that cannot read or write their wake list."}, labels,
+           each->failing_lists);
   }
 }
 
