@@ -91,6 +91,7 @@ class replicator final : stream_host {
   void refuse_reads(std::uint32_t shard) override;
   void raise_epochs(std::uint64_t floor) override;
   void schedule(std::uint32_t shard) override;
+  void activate(std::uint32_t shard) override { active_.insert(shard); }
 
   void store_opened(streams::store_description& description);
   void store_failed(const journal_status& status);

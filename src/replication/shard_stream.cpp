@@ -137,8 +137,12 @@ void shard_stream::promote() {
 void shard_stream::write(write_request&& request) {
   if (primary* const current = established();
       current != nullptr && current->epoch() == request.stream.epoch) {
+    if (request.needs_only_place) {  // it shares the commit of the next write, or of the next tick
+      context_->host->activate(shard_);
+    } else {
+      context_->host->schedule(shard_);
+    }
     current->writes().add(std::move(request));
-    context_->host->schedule(shard_);
   } else if (request.record == nullptr) {
     early_admits_.push_back(std::move(request));
     pass_early_admits();

@@ -51,7 +51,7 @@ class shard_stream {
   void flush();
   void tick();
   /// The stream has no open timeout, and nothing to send or report. An event that ends this state
-  /// must schedule the stream.
+  /// must schedule or activate the stream.
   [[nodiscard]] bool is_idle() const;
   /// Empty if there is nothing to report.
   [[nodiscard]] std::optional<cluster::shard_report> report() const;

@@ -95,6 +95,8 @@ class stream_host {
   virtual void raise_epochs(std::uint64_t floor) = 0;
   /// The stream gets a call of `flush` before the outbox is emptied, and ticks until it is idle.
   virtual void schedule(std::uint32_t shard) = 0;
+  /// The stream only gets the ticks. Each tick of a primary schedules it.
+  virtual void activate(std::uint32_t shard) = 0;
 
  protected:
   ~stream_host() = default;

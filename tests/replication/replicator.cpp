@@ -7,17 +7,35 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include <doctest/doctest.h>
 
 #include "cluster/services/node_copies.hpp"
 #include "persistence/admission.hpp"
+#include "persistence/ordered_journal.hpp"
+#include "persistence/storage_host.hpp"
 #include "support/faulty_journal.hpp"
 #include "support/spawned_lists.hpp"
+
+namespace announcing {
+
+// Stores an event. It also sets a reminder, unless `days` is 0.
+struct Plan {
+  std::int64_t days;
+  casty::reply_to<bool> reply_to;
+};
+struct Due {};
+struct Planner : casty::protocol<Plan, Due> {};
+
+}  // namespace announcing
 
 namespace {
 
 using namespace support::replicated;
+using announcing::Due;
+using announcing::Plan;
+using announcing::Planner;
 
 void show_view(simulation::node& node, const copy_view& view) {
   dynamic_cast<casty::cluster::node_copies&>(
@@ -112,27 +130,43 @@ TEST_CASE("replication/replicator: all copies store the last confirmation before
   });
 }
 
-// Its check in the background has found damage, which the next read of a snapshot reports.
-class damaged_store final : public casty::streams::stream_store {
+struct store_probe {
+  // Its check in the background has found damage, which the next read of a snapshot reports.
+  bool is_damaged = false;
+  std::size_t commits = 0;
+};
+
+class probed_store final : public casty::streams::stream_store {
  public:
-  explicit damaged_store(std::shared_ptr<stream_store> inner) : inner_(std::move(inner)) {}
+  probed_store(std::shared_ptr<stream_store> inner, store_probe& probe)
+      : inner_(std::move(inner)), probe_(&probe) {}
 
   void describe(store_id new_id, casty::reply_to<casty::streams::store_description> done) override {
     inner_->describe(new_id, done);
   }
   void write(casty::streams::store_write changes,
              casty::reply_to<casty::journal_status> done) override {
+    ++probe_->commits;
     inner_->write(std::move(changes), done);
   }
-  void load_snapshot(std::uint32_t /*shard*/, std::string_view /*entity*/,
+  void load_snapshot(std::uint32_t shard, std::string_view entity,
                      casty::reply_to<casty::snapshot_result> done) override {
-    done.tell(casty::detail::refusal<casty::snapshot_result>({casty::errc::corrupt, "a bad page"}));
+    if (probe_->is_damaged) {
+      done.tell(
+          casty::detail::refusal<casty::snapshot_result>({casty::errc::corrupt, "a bad page"}));
+    } else {
+      inner_->load_snapshot(shard, entity, done);
+    }
   }
-  // An idle node calls none of these.
-  void read(std::uint32_t /*shard*/, std::uint64_t /*previous*/, std::size_t /*bytes_max*/,
-            casty::reply_to<casty::streams::stream_page> /*done*/) override {}
-  void load(std::uint32_t /*shard*/, std::string_view /*entity*/, std::uint64_t /*previous*/,
-            std::size_t /*count_max*/, casty::reply_to<casty::event_page> /*done*/) override {}
+  void read(std::uint32_t shard, std::uint64_t previous, std::size_t bytes_max,
+            casty::reply_to<casty::streams::stream_page> done) override {
+    inner_->read(shard, previous, bytes_max, done);
+  }
+  void load(std::uint32_t shard, std::string_view entity, std::uint64_t previous,
+            std::size_t count_max, casty::reply_to<casty::event_page> done) override {
+    inner_->load(shard, entity, previous, count_max, done);
+  }
+  // The tests call none of these.
   void entities(std::uint32_t /*shard*/, std::string_view /*previous*/, std::size_t /*count_max*/,
                 casty::reply_to<casty::entity_page> /*done*/) override {}
   void events(std::uint32_t /*shard*/, std::uint64_t /*previous*/, std::size_t /*count_max*/,
@@ -142,31 +176,36 @@ class damaged_store final : public casty::streams::stream_store {
 
  private:
   std::shared_ptr<stream_store> inner_;
+  store_probe* probe_;
 };
 
-class damaged_file final : public faulty_journal, public casty::streams::stream_source {
+class probed_file final : public faulty_journal, public casty::streams::stream_source {
  public:
-  explicit damaged_file(const casty::journal& file)
-      : faulty_journal(file), source_(casty::detail::journal_access::streams_of(file)) {}
+  probed_file(const casty::journal& file, store_probe& probe)
+      : faulty_journal(file),
+        source_(casty::detail::journal_access::streams_of(file)),
+        probe_(&probe) {}
 
   [[nodiscard]] casty::streams::store_medium medium() const noexcept override {
     return source_->medium();
   }
   [[nodiscard]] std::shared_ptr<casty::streams::stream_store> open(
       std::string_view type, std::uint32_t num_shards) override {
-    return std::make_shared<damaged_store>(source_->open(type, num_shards));
+    return std::make_shared<probed_store>(source_->open(type, num_shards), *probe_);
   }
 
  private:
   [[nodiscard]] stream_source* source_of_streams() noexcept override { return this; }
 
   stream_source* source_;
+  store_probe* probe_;
 };
 
 TEST_CASE("replication/replicator: an idle node finds the damage of its file, and closes it") {
-  with_spawned_lists(1, {}, [](spawned_lists& lists) {
+  store_probe probe{.is_damaged = true};
+  with_spawned_lists(1, {}, [&probe](spawned_lists& lists) {
     simulation::node& node = (*lists.c)[0];
-    const casty::journal file = std::make_shared<damaged_file>(node.journal("lists.db"));
+    const casty::journal file = std::make_shared<probed_file>(node.journal("lists.db"), probe);
     const auto entity = [file, &lists](const std::string& id) {
       return list(id, file, {}, lists.seen);
     };
@@ -180,6 +219,92 @@ TEST_CASE("replication/replicator: an idle node finds the damage of its file, an
 
     CHECK(lists.shows(0, "a bad page"));
     CHECK(view_of(node)->stores.front().member == 0);
+  });
+}
+
+// One entity in a shard with three copies.
+struct planner_shard {
+  casty::behavior<Planner> planner(const casty::journal& file) {
+    return behaviors::event_sourced(casty::event_sourcing{
+        .entity_id = "planner",
+        .journal = file,
+        .initial_state = 0,
+        .on_event = casty::on_event<Due>([](int count, Due /*event*/) { return count + 1; }),
+        .on_command = casty::on_command<Planner>(
+            [this](casty::command_context<Planner>& ctx, const Plan& m) {
+              token =
+                  casty::detail::fencing_token_of(casty::detail::ref_access::get(ctx.self()).actor)
+                      .get();
+              if (m.days != 0) {
+                ctx.reminders().once("due", Due{}, duration::seconds(m.days * 86'400));
+              }
+              m.reply_to.tell(true);
+              return behaviors::persisted(Due{});
+            },
+            [](Due /*reminder*/) { return behaviors::same; })});
+  }
+  casty::entity_ref<Planner> spawn(const spawned_lists& lists) {
+    std::vector<casty::sharded_ref<Planner>> refs;
+    for (unsigned each = 0; each < 3; ++each) {
+      simulation::node& node = (*lists.c)[each];
+      const casty::journal file =
+          std::make_shared<probed_file>(node.journal(lists.seen.program.file), probe);
+      const auto entity = [this, file](const std::string& /*id*/) { return planner(file); };
+      const casty::sharding_options options{
+          .num_shards = 1, .journal = file, .replication = {.replicas = 2}};
+      refs.push_back(node.system().spawn(behaviors::sharded(entity, options), type_name));
+    }
+    lists.wait(10);
+    REQUIRE((*lists.c)[0].system().ask<Plan>(refs[0]["one"], 1000).get());
+    return refs[0]["one"];
+  }
+
+  store_probe probe;
+  const casty::detail::fencing_token* token = nullptr;
+};
+
+// A tick adds a commit at times.
+TEST_CASE("replication/replicator: an announcement shares the commits of its command") {
+  planner_shard shard;
+  with_spawned_lists(3, support::three_founders(1).node, [&shard](spawned_lists& lists) {
+    const casty::entity_ref<Planner> entity = shard.spawn(lists);
+    const auto commits_of = [&](bool announces) {
+      shard.probe.commits = 0;
+      for (std::int64_t days = 100; days > 0; --days) {
+        REQUIRE((*lists.c)[0].system().ask<Plan>(entity, announces ? days : 0).get());
+      }
+      return shard.probe.commits;
+    };
+
+    const std::size_t plain = commits_of(false);
+    const std::size_t announced = commits_of(true);
+
+    CHECK(plain >= 300);
+    CHECK(announced <= plain + (plain / 10));
+  });
+}
+
+TEST_CASE("replication/replicator: the next tick stores a lone write that needs only a place") {
+  planner_shard shard;
+  with_spawned_lists(3, support::three_founders(1).node, [&shard](spawned_lists& lists) {
+    (void)shard.spawn(lists);
+    auto& stream = dynamic_cast<casty::detail::ordered_journal&>(
+        **casty::detail::storage_of(*shard.token).store());
+    const auto end_at = [&](unsigned node) {
+      return store_of(*lists.c, lists.seen, node)->copy(0).state().end;
+    };
+    for (std::uint64_t previous = 0; previous < 4; ++previous) {
+      lists.wait(2);  // the shard becomes idle
+      const std::uint64_t end = end_at(0);
+
+      stream.enqueue(shard.token->epoch, "lone", previous, {casty::stored_value::of(Due{})},
+                     casty::ignored);
+      lists.c->run_for(casty::replication::tick_interval + duration::milliseconds(30));
+
+      for (unsigned node = 0; node < 3; ++node) {
+        CHECK(end_at(node) == end + 1);
+      }
+    }
   });
 }
 
