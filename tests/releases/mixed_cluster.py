@@ -60,6 +60,7 @@ class Setup(typing.NamedTuple):
     log: str  # the engine of the agreed log
     journal: str  # "postgres", or "files", which are replicated
     has_data: bool = True  # distributed data
+    has_diaries: bool = False  # only without distributed data
 
     def __str__(self):
         return f"{self.log}_{self.journal}"
@@ -97,6 +98,7 @@ class Node:
         config.write_text(cluster.config_of(address, self.folder))
         journal = "copies.sqlite" if cluster.setup.journal == "files" else cluster.postgres.conninfo
         command = [version.program, config, journal, *(["data"] if cluster.objects else [])]
+        command += ["diaries"] if cluster.setup.has_diaries else []
         with open(cluster.folder / f"{self.name}.log", "w") as log:
             self.process = subprocess.Popen(
                 command, cwd=self.folder, env=cluster.environment, bufsize=0,
@@ -224,6 +226,17 @@ class Cluster:
     def sql(self, text):
         return run(self.postgres.client("--set=ON_ERROR_STOP=1"), input=text).strip()
 
+    def has_stored(self, name):
+        """Whether the bytes of any journal contain a name."""
+        if self.setup.journal == "files":
+            files = self.folder.glob("*/copies.sqlite*")
+            return any(name.encode() in each.read_bytes() for each in files)
+        dump = run([self.postgres.programs / "pg_dump", "--data-only", self.postgres.conninfo])
+        return name in dump or name.encode().hex() in dump
+
+    def count_in_logs(self, text):
+        return sum(log.read_text().count(text) for log in self.folder.glob("*.log"))
+
     def delete_log(self):
         if self.setup.log == "postgres":
             self.sql("DELETE FROM casty_cluster.heads WHERE name = 'mixed'")
@@ -282,7 +295,7 @@ class Cluster:
         needs_voters = self.setup.log == "raft" and len(self.nodes) == 3
         is_whole = (
             len(status["members"]) == len(self.nodes)
-            and len(status["shards"]) == 2 + len(self.objects)
+            and len(status["shards"]) == 2 + len(self.objects) + self.setup.has_diaries
             and all(each == sorted(self.nodes) for each in [sorted(up), *owners])
             and len(copies) == (len(status["shards"]) if self.setup.journal == "files" else 0)
             and all(len(row["stores"]) >= len(up) for each in copies for row in each["sets"])

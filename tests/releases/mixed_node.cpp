@@ -1,4 +1,4 @@
-// A member of the clusters of mixed_cluster.py: mixed_node CASTY_TOML JOURNAL [data]
+// A member of the clusters of mixed_cluster.py: mixed_node CASTY_TOML JOURNAL [data | diaries]
 // It uses the API of release 94109b0, and the additions of 49a5c924 where they exist. JOURNAL is a
 // connection string, or a SQLite file that is replicated. `data` opens the distributed data.
 //
@@ -10,11 +10,13 @@
 //   services      prints the names of all nodes and remembered entities that the receptionist lists
 //   logged VERB [NOTE], checkpointed VERB [NOTE]
 //                 uses the distributed data of that name, see data_commands.hpp
+//   diaries VERB  uses each diary, see diary_commands.hpp
 //   concurrent    turns on `concurrent_appends` in PostgreSQL
 #include <cstdint>
 #include <exception>
 #include <iostream>
 #include <map>
+#include <optional>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -27,6 +29,7 @@
 #include "casty/persistence/postgres_journal.hpp"
 #include "casty/runtime/trace.hpp"
 #include "data_commands.hpp"
+#include "diary_commands.hpp"
 #endif
 
 namespace bank {
@@ -61,7 +64,7 @@ casty::behavior<Service> service(const std::string& name) {
 class program {
  public:
   program(casty::clustered_actor_system& node, const std::string& place,
-          [[maybe_unused]] bool has_data)
+          [[maybe_unused]] const std::string& extra)
       : node_(node),
         place_(place),
         journal_(bank::open_journal(place)),
@@ -77,7 +80,15 @@ class program {
             "remembered")) {
     node.spawn(service(node.address()), "service");
 #ifdef CASTY_SINCE_49A5C924
-    if (has_data) {
+    if (extra == "diaries") {
+      const auto diary = [journal = journal_](const std::string& id) {
+        return bank::diary(id, journal);
+      };
+      diaries_ = node.spawn(
+          behaviors::sharded(diary, with_replicas({.num_shards = 6, .journal = journal_})),
+          "diaries");
+    }
+    if (extra == "data") {
       data_.emplace("logged",
                     node.distributed({.name = "logged", .journal = journal_, .num_shards = 6}));
       data_.emplace(
@@ -100,6 +111,9 @@ class program {
         std::cerr << line << ": " << failed.what() << '\n';
         return std::string(to_string(failed.code()));
       }
+    }
+    if (command == "diaries" && diaries_) {
+      return bank::use_diaries(node_, *diaries_, argument);
     }
     if (command == "concurrent") {
       (void)casty::postgres_journal(place_, {.concurrent_appends = true});
@@ -171,6 +185,7 @@ class program {
   casty::sharded_ref<Service> remembered_;
 #ifdef CASTY_SINCE_49A5C924
   std::map<std::string, bank::data_commands> data_;
+  std::optional<casty::sharded_ref<bank::Diary>> diaries_;
 #endif
 };
 
@@ -179,7 +194,7 @@ void run(const std::vector<std::string>& arguments) {
 #ifdef CASTY_SINCE_49A5C924
   casty::set_tracing(node, {.share = 1});  // nodes of 94109b0 must not get the traces
 #endif
-  program commands(node, arguments[1], arguments.size() > 2);
+  program commands(node, arguments[1], arguments.size() > 2 ? arguments[2] : "");
   for (std::string line; std::getline(std::cin, line);) {
     std::cout << commands.run(line) << '\n' << std::flush;
   }
@@ -189,7 +204,7 @@ void run(const std::vector<std::string>& arguments) {
 
 int main(int count, char** words) {
   if (count < 3) {
-    std::cerr << "usage: mixed_node CASTY_TOML JOURNAL [data]\n";
+    std::cerr << "usage: mixed_node CASTY_TOML JOURNAL [data | diaries]\n";
     return 2;
   }
   try {

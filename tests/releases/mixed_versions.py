@@ -47,6 +47,18 @@ def mix(cluster, earlier, current):
         cluster.check_all()
 
 
+def check_refusal(cluster, address, earlier, current):
+    """A node that returns with the earlier release is refused, and joins after its update."""
+    text = "a node is not admitted"
+    cluster.nodes.pop(address).leave()
+    refusals = cluster.count_in_logs(text)
+    cluster.start(address, earlier)
+    cluster.wait_until("the node of 0.3 is refused", lambda: cluster.count_in_logs(text) > refusals)
+    cluster.nodes.pop(address).kill()
+    cluster.start(address, current)
+    cluster.settle()
+
+
 def use_terms(cluster, earlier, current):
     """A rollback to 0.3 is possible until the first use of a lifetime or an option of a queue."""
     def terms():
@@ -78,13 +90,61 @@ def use_terms(cluster, earlier, current):
         cluster.restart_all(current)
         results = terms()
         check(set(results) == {"done"}, f"after the update, the results are {results}")
-        cluster.nodes.pop(last).leave()
-        cluster.start(last, earlier)
-        cluster.wait_until("the node of 0.3 is refused", lambda: any(
-            "a node is not admitted" in log.read_text() for log in cluster.folder.glob("*.log")))
-        cluster.nodes.pop(last).kill()
-        cluster.start(last, current)
-        cluster.settle()
+        check_refusal(cluster, last, earlier, current)
+
+
+def use_messages(cluster, earlier, current):
+    """A rollback to 0.3 is possible until the first use of a reminder, an outbox or an erasure."""
+    notes = ["begin"]
+    reserved = "casty.messages", "casty.wake", "casty.erased"
+
+    def expect(verb, replies, node=None):
+        found = set((node or cluster.any_node()).ask(f"diaries {verb}"))
+        check(found == replies, f"the replies to {verb} are {found} instead of {replies}")
+
+    def write():
+        for each in cluster.nodes.values():
+            expect("write", {"done"}, each)
+            notes.append("write")
+        expect("read", {",".join(notes)})
+
+    def have_all_notes():
+        diaries = cluster.any_node().ask("diaries read")
+        return all(sorted(each.split(",")) == sorted(notes) for each in diaries)
+
+    with cluster:
+        *others, last = cluster.addresses
+        cluster.start_all(current)
+        write()
+        cluster.restart_all(earlier)
+        write()
+
+        for address in others:
+            cluster.replace(cluster.nodes[address], current)
+        for node in cluster.nodes.values():
+            for verb in ("remind", "send", "erase"):
+                expect(verb, {"unavailable", "earlier"}, node)
+        cluster.wait_until("the log names the member of 0.3",
+                           lambda: cluster.count_in_logs(f"need casty 0.4; update {last}"))
+        write()
+        check(not any(map(cluster.has_stored, reserved)), "a refused command has stored a record")
+        cluster.restart_all(earlier)
+        write()
+
+        for address in cluster.addresses:
+            cluster.replace(cluster.nodes[address], current)
+        expect("remind", {"done"})
+        expect("send", {"done"})
+        notes += ["remind", "reminded", "send", "received"]
+        cluster.wait_until("each reminder and delivery is applied once", have_all_notes)
+        check_refusal(cluster, last, earlier, current)
+        cluster.form_again(current)  # the new cluster finds the first use in the journal
+        check(have_all_notes(), "the new cluster has other notes")
+        check_refusal(cluster, last, earlier, current)
+        expect("erase", {"done"})
+        expect("read", {"begin"})
+        check(all(map(cluster.has_stored, reserved)), "the search does not find stored records")
+        cluster.check_logs()
 
 
 def main():
@@ -106,6 +166,10 @@ def main():
             if (commit, str(setup)) == ("49a5c924", "raft_files"):
                 cluster = Cluster(setup, casty, programs)
                 cases[f"{commit}/{setup}/terms"] = functools.partial(use_terms, cluster, *versions)
+            if (commit, setup.log) == ("49a5c924", "raft"):
+                cluster = Cluster(setup._replace(has_data=False, has_diaries=True), casty, programs)
+                case = functools.partial(use_messages, cluster, *versions)
+                cases[f"{commit}/{setup}/messages"] = case
     return run_together(cases)
 
 
