@@ -242,8 +242,18 @@ if libcrypto.found() and libssl.found()
     include_directories: [include_directories('../tests'), private],
     dependencies: casty_cluster_dep,
   )
+  bench_messages = executable(
+    'bench_messages',
+    'replication/messages.cpp',
+    cpp_args: [casty_warnings, libpq.found() ? '-DCASTY_HAS_POSTGRES' : []],
+    include_directories: [include_directories('../tests'), private],
+    dependencies: casty_cluster_dep,
+  )
   if get_option('tests').allowed()
     test('archives', bench_archives, args: ['3', '10000'], suite: 'bench', timeout: 300)
+    foreach mode : ['speed', 'memory']
+      test('messages ' + mode, bench_messages, args: [mode, '200'], suite: 'bench', timeout: 300)
+    endforeach
     test('data instructions', bench_data_instructions, args: ['pipelined', '1000'], suite: 'bench')
     foreach scenario : ['tell', 'ask']
       test(
