@@ -229,6 +229,7 @@ if libcrypto.found() and libssl.found()
     'archive/archive_reader.cpp',
     'archive/archive_writer.cpp',
     'archive/cluster_parts.cpp',
+    'archive/erasure.cpp',
     'archive/exporter.cpp',
     'archive/import_plan.cpp',
     'archive/import_routes.cpp',

@@ -277,6 +277,7 @@ unit_tests = {
     'sharding/storage/shard_access_names.cpp',
   ],
   'archive': [
+    'archive/erasure.cpp',
     'archive/exporter.cpp',
     'archive/importer.cpp',
     'archive/listing.cpp',

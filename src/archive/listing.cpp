@@ -96,19 +96,24 @@ task<void> add_ids(part_client* client, part_ref source, std::string prefix, std
   for (std::string previous = prefix + last_id; ids->size() < page_ids_max;) {
     auto listing = client->call(source.call(part_operation::list, {page_ids_max, {previous}}));
     const part_values page = co_await listing;
-    if (page.names.empty()) {
-      co_return;
-    }
+    part_values candidates;
     for (const std::string& name : page.names) {
       const std::optional<std::string_view> id = source.layout->id_in(name);
-      if (!id || ids->size() == page_ids_max) {
-        co_return;
-      }
-      const bool is_descendant = prefix.size() + id->size() != name.size();
-      if (!is_descendant && !is_of_casty(*client, *source.layout, name) &&
+      if (id && prefix.size() + id->size() == name.size() &&  // it is not a descendant
+          !is_of_casty(*client, *source.layout, name) &&
           source.layout->part_of(*id) == source.part) {
-        ids->emplace_back(*id);
+        candidates.names.push_back(name);
       }
+    }
+    if (!candidates.names.empty()) {
+      auto checking = client->call(source.call(part_operation::omit_blank, std::move(candidates)));
+      const part_values kept = co_await checking;
+      for (std::size_t at = 0; at < kept.names.size() && ids->size() < page_ids_max; ++at) {
+        ids->push_back(kept.names[at].substr(prefix.size()));
+      }
+    }
+    if (page.names.empty() || !page.names.back().starts_with(prefix)) {
+      co_return;
     }
     previous = page.names.back();
   }
@@ -126,9 +131,9 @@ task<std::vector<std::string>> ids_after(part_client* client, const storage_layo
   part_ref source{layout, 0};
   if (cursor.empty()) {  // the name of the empty id is not above the prefix
     const part_ref home{layout, layout->part_of("")};
-    auto asking = client->call(home.call(part_operation::last_events, {.names = {prefix}}));
+    auto asking = client->call(home.call(part_operation::omit_blank, {.names = {prefix}}));
     const part_values found = co_await asking;
-    ids.resize(found.records.empty() ? 0 : 1);
+    ids.resize(found.names.size());
   } else {
     last_id = id_in_cursor(*layout, cursor);
     source.part = layout->part_of(last_id);

@@ -40,6 +40,10 @@ enum class part_operation : std::uint8_t {
   last_events = 9,
   snapshots = 10,
   deletions = 11,  // up to the oldest event
+
+  // These reply with `names`.
+  omit_blank = 12,     // the request's names that have events of their own since their last erasure
+  find_unerased = 13,  // the first entity with data whose name begins with the one of the request
 };
 
 /// The arguments of a request, or its results.

@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "persistence/messages/message_format.hpp"
 #include "persistence/skipping_journal.hpp"
 #include "sharding/storage/journal_calls.hpp"
 
@@ -27,6 +28,16 @@ journal journal_of_part(const type_storage& type, std::uint32_t part, const toke
     throw error(errc::unavailable, "the node does not own the shard");
   }
   return std::move(*store);
+}
+
+bool leaves_entity_blank(const stored_value& event) {
+  const std::optional<detail::messages_record> record = detail::messages_in(event);
+  return record ? record->is_blank : detail::is_erased_event(event);
+}
+
+bool has_data_of_user(const stored_value& event) {
+  const std::optional<detail::messages_record> record = detail::messages_in(event);
+  return record ? !record->is_blank || !record->reminders.empty() : !detail::is_erased_event(event);
 }
 
 }  // namespace
@@ -54,6 +65,10 @@ task<part_values> part_operations::run(part_operation operation, part_values arg
       return snapshots(std::move(arguments.names));
     case part_operation::deletions:
       return deletions(std::move(arguments.names));
+    case part_operation::omit_blank:
+      return omit_blank(std::move(arguments.names));
+    case part_operation::find_unerased:
+      return find_unerased(arguments.names.empty() ? "" : arguments.names.front());
     default:
       throw error(errc::unknown_type, "the node runs an older casty; update all nodes");
   }
@@ -239,6 +254,65 @@ task<part_values> part_operations::deletions(std::vector<std::string> names) {
     records.add(record_kind::deletion, name, page.events.empty() ? page.last : page.first - 1);
   }
   co_return part_values{.number = names.size(), .records = records.text()};
+}
+
+// The first load of an entity gives the number of its last event. A damaged entity is not blank.
+task<part_values> part_operations::omit_blank(std::vector<std::string> names) {
+  struct open_load {
+    const std::string* name;
+    bool is_first;
+    pending<event_page> reply;
+  };
+  std::deque<open_load> open;
+  std::set<std::string> blank;
+  for (auto next = names.begin(); next != names.end() || !open.empty(); open.pop_front()) {
+    for (; next != names.end() && open.size() < open_lookups_max; ++next) {
+      open.push_back({&*next, true, begin_load(self_, store_, *next, 0, 1)});
+    }
+    const std::string& name = *open.front().name;
+    try {
+      auto loading = reply_of_journal(std::move(open.front().reply));
+      const event_page page = co_await loading;
+      if (open.front().is_first && !page.events.empty() && page.first < page.last) {
+        open.push_back({&name, false, begin_load(self_, store_, name, page.last - 1, 1)});
+      } else if (page.events.empty() ? page.last == 0 : leaves_entity_blank(page.events.back())) {
+        blank.insert(name);
+      }
+    } catch (const error& failed) {
+      if (failed.code() == errc::unavailable) {
+        throw;
+      }
+    }
+  }
+  std::erase_if(names, [&](const std::string& name) { return blank.contains(name); });
+  co_return part_values{.names = std::move(names)};
+}
+
+// A finished erasure leaves a few events without data. An entity without events has a snapshot.
+task<part_values> part_operations::find_unerased(std::string prefix) {
+  part_values listed{.names = std::vector(1, prefix)};
+  while (!listed.names.empty()) {
+    std::erase_if(listed.names, [&](const std::string& name) { return !name.starts_with(prefix); });
+    std::deque<pending<event_page>> open;
+    for (const std::string& name : listed.names) {
+      open.push_back(begin_load(self_, store_, name, 0, detail::events_a_page));
+    }
+    for (const std::string& name : listed.names) {
+      auto loading = reply_of_journal(std::move(open.front()));
+      open.pop_front();
+      const event_page page = co_await loading;
+      const bool is_whole =
+          page.events.empty() ? page.last == 0 : page.first + page.events.size() > page.last;
+      if (!is_whole || std::ranges::any_of(page.events, has_data_of_user)) {
+        co_return part_values{.names = std::vector(1, name)};
+      }
+    }
+    if (!listed.names.empty()) {
+      auto listing = list(listed.names.back(), open_lookups_max);
+      listed = co_await listing;
+    }
+  }
+  co_return listed;
 }
 
 }  // namespace casty::sharding

@@ -31,6 +31,8 @@ class part_operations {
   [[nodiscard]] task<part_values> last_events(std::vector<std::string> names);
   [[nodiscard]] task<part_values> snapshots(std::vector<std::string> names);
   [[nodiscard]] task<part_values> deletions(std::vector<std::string> names);
+  [[nodiscard]] task<part_values> omit_blank(std::vector<std::string> names);
+  [[nodiscard]] task<part_values> find_unerased(std::string prefix);
 
   detail::cell* self_;
   token_ptr token_;  // only for a stream

@@ -1,0 +1,260 @@
+// The actor that asks an entity to erase itself, until the entity has deleted its data.
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <exception>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "archive/explained_future.hpp"
+#include "archive/part_client.hpp"
+#include "casty/sharding/entity_type.hpp"
+#include "cluster/services/entity_erasure.hpp"
+#include "core/error_detail.hpp"
+#include "runtime/messaging/inflight_sends.hpp"
+#include "runtime/services/system_services.hpp"
+#include "runtime/system/own_actors.hpp"
+#include "sharding/entity_places.hpp"
+#include "sharding/wake/call_parcel.hpp"
+
+namespace casty {
+
+namespace archive {
+namespace {
+
+using cluster::erasure_order;
+
+constexpr duration erasure_attempt_timeout = duration::seconds(5);  // a failover may lose a call
+constexpr duration erasure_pause = duration::milliseconds(200);
+
+storage_layout erasable_layout(const part_client& client, const std::string& type) {
+  const auto storage = sharding::find_storage(client.services().shards, type);
+  if (storage == nullptr) {
+    throw error(errc::bad_argument, "this node has not spawned the type '" + type + "'");
+  }
+  if (storage->layout().is_data || storage->layout().is_singleton) {
+    throw error(errc::bad_argument,
+                "'" + type + "' is a singleton or distributed data, so it has no ids");
+  }
+  return storage->layout();
+}
+
+class eraser {
+ public:
+  eraser(detail::cell* self, const erasure_order& order)
+      : self_(self),
+        order_(&order),
+        client_(self),
+        layout_(erasable_layout(client_, order.type)),
+        began_(client_.now()) {}
+
+  task<bool> run() {
+    detail::check_entity_id(order_->id);
+    auto checking = check_descendants("nothing was erased, because");
+    co_await checking;
+    auto erasing = call_entity();
+    const bool has_existed = co_await erasing;
+    // A descendant may have written meanwhile.
+    auto rechecking = check_descendants("the entity is erased, but");
+    co_await rechecking;
+    check_histories();
+    co_return has_existed;
+  }
+
+ private:
+  [[nodiscard]] duration time_left() const noexcept {
+    return order_->timeout - (client_.now() - began_);
+  }
+  [[nodiscard]] duration attempt_timeout() const noexcept {
+    return std::clamp(time_left(), duration::milliseconds(1), erasure_attempt_timeout);
+  }
+
+  // The survey throws if a member runs a release that cannot read the call.
+  task<void> prepare_attempt() {
+    if (detail::system_of(self_)->has_run_hooks) {
+      throw error(errc::system_terminated, "the node terminates; repeat the erasure on another");
+    }
+    return client_.survey();
+  }
+
+  task<void> pause_or_give_up(std::string reason) {
+    auto pausing = client_.pause(std::min(attempt_timeout(), erasure_pause));
+    co_await pausing;
+    if (time_left() <= duration()) {
+      throw error(errc::timeout, reason);
+    }
+  }
+
+  [[nodiscard]] pending<detail::call_result> send(std::uint64_t erasure_id) const {
+    const detail::actor_handle shard =
+        sharding::find_shard_actor(client_.services().shards, order_->type, order_->id);
+    if (shard.actor == nullptr) {
+      throw error(errc::system_terminated, "the node terminates; repeat the erasure on another");
+    }
+    actor_context<erasure_order> ctx(self_);
+    return ctx.await<detail::call_result>([&](reply_to<detail::call_result> done) {
+      sharding::send_call(
+          shard, order_->id,
+          {{.kind = detail::call_kind::erasure, .erasure_id = erasure_id}, {}, std::move(done)});
+    });
+  }
+
+  static void throw_if_lasting(errc failure) {
+    constexpr std::array lasting{
+        std::pair(errc::not_event_sourced, "only an event-sourced entity can be erased"),
+        std::pair(errc::start_failed, "the entity cannot start; see the log of its owner"),
+        std::pair(errc::schema_mismatch, "the owner cannot read the request; see its log")};
+    for (const auto& [code, reason] : lasting) {
+      if (failure == code) {
+        throw error(code, reason);
+      }
+    }
+  }
+
+  // All attempts have one id, so that a repetition does not erase what the entity has stored since.
+  task<bool> call_entity() {
+    const std::uint64_t erasure_id = client_.random_id();
+    std::string reason = "the entity has not replied; see: casty entity TYPE ID";
+    for (;;) {
+      auto preparing = prepare_attempt();
+      co_await preparing;
+      auto asking = send(erasure_id).within(attempt_timeout()).outcome();
+      const result<detail::call_result> reply = co_await asking;
+      if (!reply) {
+        throw_if_lasting(reply.error());
+      } else if (reply->failure == errc{}) {
+        co_return reply->has_existed;
+      } else if (reply->failure == errc::would_block) {
+        reason = "the entity is reset, and deletes its data later, because " + reply->reason;
+      } else {
+        throw error(reply->failure, reply->reason);
+      }
+      auto waiting = pause_or_give_up(reason);
+      co_await waiting;
+    }
+  }
+
+  task<void> check_descendants(std::string outcome) {
+    if (layout_.descendant_separator.empty() || layout_.kind == storage_kind::none) {
+      co_return;
+    }
+    const part_ref home{&layout_, layout_.part_of(order_->id)};
+    const std::string prefix =
+        layout_.name_prefix.value_or("") + order_->id + layout_.descendant_separator;
+    const std::vector calls(1, home.call(part_operation::find_unerased, {.names = {prefix}}));
+    for (;;) {
+      auto preparing = prepare_attempt();
+      co_await preparing;
+      auto asking = client_.try_all(calls, attempt_timeout());
+      const std::vector<part_reply> replies = co_await asking;
+      const part_reply& reply = replies.front();
+      if (!reply.values.names.empty()) {
+        throw error(errc::conflict, outcome + " its descendant '" + reply.values.names.front() +
+                                        "' has data; call ctx.erase() in the descendant");
+      }
+      if (reply.failure == 0) {
+        co_return;
+      }
+      const std::string reason = outcome + " its descendants cannot be checked: " + reply.detail;
+      if (errc{reply.failure} != errc::unavailable) {
+        throw error(errc{reply.failure}, reason);
+      }
+      auto waiting = pause_or_give_up(reason);
+      co_await waiting;
+    }
+  }
+
+  // Only an operator may delete a history that is set aside.
+  void check_histories() const {
+    const auto view = client_.services().copies.view_of(order_->type);
+    if (view == nullptr) {
+      return;
+    }
+    for (const auto& [member, record] : view->records) {
+      for (const cluster::side_history& each : record->histories) {
+        if (cluster::has_shard_bit(each.shards, layout_.part_of(order_->id))) {
+          throw error(errc::conflict,
+                      "the entity is erased, except in the history " + std::to_string(each.number) +
+                          " of its shard, which is set aside; see: casty cluster discard --help");
+        }
+      }
+    }
+  }
+
+  detail::cell* self_;
+  const erasure_order* order_;
+  part_client client_;
+  storage_layout layout_;
+  duration began_;
+};
+
+task<behavior<erasure_order>> erase_and_stop(detail::cell* self, erasure_order order) {
+  journal_status status;
+  bool has_existed = false;
+  try {
+    eraser steps(self, order);
+    auto running = steps.run();
+    has_existed = co_await running;
+  } catch (const error& failed) {
+    status = {failed.code(), std::string(detail::detail_of(failed))};
+  }
+  order.done(status, has_existed);
+  co_return behaviors::stopped;
+}
+
+future<bool> erase_on(detail::system_services* node, std::string type, const std::string& id,
+                      duration timeout) {
+  constexpr std::size_t shown_bytes_max = 64;  // the text must have space for the reason
+  const explained_reply<bool> reply(node, " erasure of '" + id.substr(0, shown_bytes_max) +
+                                              "' of " + type.substr(0, shown_bytes_max));
+  future<bool> erased = reply.take_future();
+  const auto done = [reply](const journal_status& status, bool has_existed) {
+    reply.complete(status, has_existed);
+  };
+  cluster::start_erasure(node, {std::move(type), id, timeout, done});
+  return erased;
+}
+
+}  // namespace
+}  // namespace archive
+
+void cluster::start_erasure(detail::system_services* node, erasure_order order) {
+  const auto handler = [](actor_context<erasure_order>& ctx, erasure_order&& received) {
+    return archive::erase_and_stop(detail::ref_access::get(ctx.self()).actor, std::move(received));
+  };
+  const detail::actor_handle actor =
+      detail::spawn_own(node, behaviors::receive<erasure_order>(handler));
+  detail::ref_access::make<erasure_order>(actor).tell(std::move(order));
+}
+
+// The ref may outlive its node, and another system may use the cell of its shard actor by then.
+future<bool> detail::erase_entity(const actor_handle& shard, const std::string& id,
+                                  duration deadline) {
+  if (deadline <= duration()) {
+    throw error(errc::bad_argument, "the deadline of erase must be positive");
+  }
+  std::optional<future<bool>> erased;
+  std::exception_ptr failure;
+  use_system_of(*home_of(shard.actor), [&](system_services& node) {
+    try {
+      std::string type = type_of_shard(shard);
+      if (any_ref(shard).path().view() != "/dead") {
+        erased.emplace(archive::erase_on(&node, std::move(type), id, deadline));
+      }
+    } catch (...) {
+      failure = std::current_exception();
+    }
+  });
+  if (failure) {
+    std::rethrow_exception(failure);
+  }
+  if (!erased) {
+    throw error(errc::system_terminated, "the node of this entity_ref has terminated");
+  }
+  return std::move(*erased);
+}
+
+}  // namespace casty
