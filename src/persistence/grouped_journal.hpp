@@ -113,7 +113,7 @@ class group_writer {
       progress.begin_step();
       if (!taken.empty()) {
         run_transactions(taken);
-      } else if (!is_busy && is_ending) {
+      } else if (!is_busy && is_ending && !work_in_background()) {  // the end can make work due
         return;
       }
     }

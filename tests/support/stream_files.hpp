@@ -24,7 +24,8 @@ inline constexpr casty::sqlite::stream_limits tiny_limits{.inbox_weight = 12'000
                                                           .cache_bytes = 8'000,
                                                           .lag_weight = 5'000,
                                                           .purge_delay = std::chrono::hours(1),
-                                                          .quiet_time = std::chrono::hours(1)};
+                                                          .quiet_time = std::chrono::hours(1),
+                                                          .purges_at_end = false};
 
 struct stream_files {
   /// Without syncs, which only cost time unless the power fails.

@@ -29,7 +29,7 @@ void file_purge::note_write(bool has_deleted) noexcept {
 }
 
 std::optional<file_purge::clock::time_point> file_purge::purge_deadline() const noexcept {
-  if (phase_ != phase::waiting) {
+  if (phase_ != phase::waiting || (has_deletions_ && is_ending_)) {
     return clock::time_point();
   }
   return has_deletions_ || was_busy_ ? std::min(start_at_.value_or(quiet_at_), quiet_at_)

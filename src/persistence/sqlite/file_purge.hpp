@@ -3,6 +3,7 @@
 /// file. Decision 85 has the reasons.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <optional>
@@ -29,6 +30,12 @@ class file_purge {
   void start_within(clock::duration delay) noexcept;
   /// Call it after each commit with writes.
   void note_write(bool has_deleted) noexcept;
+  /// The journal closes, so each deletion is due at once.
+  /// @thread  Any.
+  void end() noexcept { is_ending_ = limits_.purges_at_end; }
+  [[nodiscard]] bool delays_end() const noexcept {
+    return is_ending_ && (has_deletions_ || phase_ != phase::waiting);
+  }
   /// Of the next step of either kind. Nothing if there is no work.
   [[nodiscard]] std::optional<clock::time_point> deadline() const noexcept;
 
@@ -59,6 +66,7 @@ class file_purge {
   bool has_deletions_ = false;         // that no purge covers yet
   bool has_failed_ = false;
   bool was_busy_ = false;  // at the last purge; a quiet file shrinks with less free space
+  std::atomic<bool> is_ending_ = false;
   clock::time_point quiet_at_;
   std::optional<clock::time_point> start_at_;
   std::optional<clock::time_point> shrink_at_;

@@ -223,7 +223,7 @@ void store::work_in_background() {
     if (!purge_.is_due() && !streams_.has_erased_rows()) {
       return streams_.continue_backup(!purge_.has_failed());
     }
-  } else if (check_.is_due()) {
+  } else if (check_.is_due() && !purge_.delays_end()) {
     if (const std::optional<error> damage = check_.step()) {
       streams_.set_damaged(*damage);
     }

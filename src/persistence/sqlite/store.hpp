@@ -76,9 +76,10 @@ class store {
     return streams_.num_shards_of(type);
   }
 
-  /// Backups, purges, the deletion of erased streams, and the check. Only backups delay the end.
+  /// Backups, purges, the deletion of erased streams, and the check. Only backups, and the purge
+  /// of this process's deletions, delay the end.
   [[nodiscard]] bool has_background_work(bool is_ending) const noexcept {
-    return streams_.has_backups() ||
+    return streams_.has_backups() || purge_.delays_end() ||
            (!is_ending && (streams_.has_erased_rows() || check_.is_due() || purge_.is_due() ||
                            purge_.is_shrink_due()));
   }
@@ -87,6 +88,8 @@ class store {
     const auto purge_at = purge_.deadline();
     return check_at && (!purge_at || check_at < purge_at) ? check_at : purge_at;
   }
+  /// @thread  Any.
+  void end() noexcept { purge_.end(); }
   void work_in_background();
   void give_up_background_work(const journal_status& status) { streams_.fail_backups(status); }
 

@@ -177,6 +177,16 @@ TEST_CASE_FIXTURE(purged_file, "persistence/sqlite/file_purge: a busy file is pu
       [&] { return !client.write(events_after(1, end++)).failed() && !has_secret(path); }));
 }
 
+TEST_CASE_FIXTURE(purged_file, "persistence/sqlite/file_purge: a journal purges when it closes") {
+  write_secret(described(purges_late));
+  REQUIRE(has_secret(path));
+
+  delete_secret(described(purges_late));
+
+  CHECK(!has_secret(path));
+  CHECK(described().load(0, "bob").events.size() == 1);
+}
+
 TEST_CASE_FIXTURE(purged_file, "persistence/sqlite/file_purge: the next process makes the purge") {
   {
     blocking_journal plain(journal(purges_late));
