@@ -892,6 +892,27 @@ if not sanitized
   )
 endif
 
+if libpq.found() and postgres_tools.found()
+  test(
+    'erasure_files',
+    python,
+    args: [
+      files('archive/erasure_files.py'),
+      casty_tool,
+      executable(
+        'erasure_node',
+        'archive/erasure_node.cpp',
+        cpp_args: casty_warnings,
+        dependencies: casty_cluster_dep,
+        override_options: unoptimized,
+      ),
+      fs.parent(postgres_tools.full_path()),
+    ],
+    suite: 'slow',
+    timeout: 900,
+  )
+endif
+
 # Replicated entities in SQLite files. Sanitizers are too slow for the profile fast.
 if not sanitized
   test(

@@ -36,6 +36,7 @@ class Service:
     """
 
     ports = itertools.count(25520)
+    types = 2  # of entities
 
     def __init__(self, test, storage, nodes=1, shards=4, data=(), awaits_import=False, name="bank"):
         self.test = test
@@ -84,7 +85,7 @@ class Service:
         done = self.casty("cluster", "status", "--json", status=None)
         types = json.loads(done.stdout)["shards"] if done.returncode == 0 else []
         hosts = [len(each["hosts"]) for each in types]
-        return hosts == [len(self.processes)] * (2 + len(self.data))
+        return hosts == [len(self.processes)] * (self.types + len(self.data))
 
     def is_whole(self):
         status = self.json("status")

@@ -98,6 +98,8 @@ class parser {
     CLI::App& entity = add_command(program_, "entity", command::entity);
     add_text(entity, "TYPE", result_.type)->required();
     entity.add_option("ID", result_.id)->required();
+    CLI::Option* const erase = entity.add_flag("--erase", result_.erases);
+    entity.add_flag("--yes", result_.is_confirmed)->needs(erase);
     add_text(add_command(program_, "entities", command::entities), "TYPE", result_.type)
         ->required();
   }

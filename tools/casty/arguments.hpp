@@ -61,6 +61,7 @@ struct arguments {
   unsigned depth = 3;
   unsigned count = 20;  // of `tail`
   bool is_final = false;
+  bool erases = false;
   bool is_once = false;
   bool is_cancelled = false;               // --cancel
   bool is_json = false;

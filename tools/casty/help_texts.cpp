@@ -22,7 +22,7 @@ of the program. The program is a node, or has a casty::observer.
 
   top              what is wrong, and where the time goes
   tree [PATH]      the actors, their mailboxes, and what they await
-  entity TYPE ID   where an entity is, and what it awaits
+  entity TYPE ID   where an entity is, and what it awaits; --erase deletes its data
   entities TYPE    the ids of the stored entities of a type
   journal COMMAND  the entities and events of a journal
   cluster COMMAND  members, shards and distributed data; changes, export and import
@@ -62,21 +62,27 @@ example:
   casty tree /user/orders --depth 1
 )"},
     help_text{"entity",
-              R"(usage: casty entity TYPE ID [--node HOST:PORT] [--json]
+              R"(usage: casty entity TYPE ID [--erase [--yes]] [--node HOST:PORT] [--json]
 
 Prints the shard of an entity, and its owner. If the owner runs on this machine, it adds
 whether the entity runs, its mailbox, and what it awaits. The command does not start the
 entity. Put -- before an ID that begins with a dash.
 
+  --erase  delete the events, snapshots and reminders of the entity, for good. Its next
+           message finds the initial state. Waits for up to 30 s, and can be repeated. Exits
+           with 1 if the entity has never stored anything, or if its data is not deleted yet.
+  --yes    do not ask for a confirmation
+
 example:
   casty entity accounts alice
+  casty entity accounts alice --erase
 )"},
     help_text{"entities",
               R"(usage: casty entities TYPE [--node HOST:PORT] [--json]
 
 Prints the id of each entity that has stored events, from all shards, in no particular order.
-It starts no entity. The type needs name_prefix, and a journal or replicas. Exits with 1 if a
-shard does not reply; the list is incomplete then.
+It omits erased entities, and starts none. The type needs name_prefix, and a journal or
+replicas. Exits with 1 if a shard does not reply; the list is incomplete then.
 
 Control characters, and bytes that are not UTF-8, appear as escapes such as \x1B. With --json,
 each line is an object, whose key is the exact id in percent-encoding.

@@ -25,6 +25,7 @@
 #include "net/transport/host_and_port.hpp"
 #include "node_client.hpp"
 #include "observe/local_server.hpp"
+#include "observe/query.hpp"
 #include "output.hpp"
 #include "report.hpp"
 #include "transfers.hpp"
@@ -338,6 +339,37 @@ int backup(const arguments& asked, const tool::node_client& node) {
   }
 }
 
+// The node ends the erasure after its timeout. It has replaced the control characters of the id.
+int erase_entity(const arguments& asked) {
+  using casty::observe::percent_encoded;
+  const tool::node_client node(asked.node, false);
+  const std::string query =
+      "?type=" + percent_encoded(asked.type) + "&id=" + percent_encoded(asked.id);
+  const auto id = json::value_to<std::string>(node.get("/api/entity" + query).at("id"));
+  const std::string name = "'" + id + "' of " + asked.type;
+  confirm(asked, "The entity " + name + " loses its events, snapshots and reminders for good.");
+  const auto listing = json::value_to<std::string>(node.send("erase " + query).at("listing"));
+  json::value page;
+  while (page.is_null()) {
+    std::this_thread::sleep_for(poll_interval);
+    page = node.send("entities-page " + listing).at("page");
+  }
+  if (page.at("entities").as_array().empty()) {
+    throw std::runtime_error("nothing was erased, because " + name +
+                             " has never stored anything; see casty entities " + asked.type);
+  }
+  const json::object erased{{"type", asked.type}, {"id", id}, {"is_erased", true}};
+  print((asked.is_json ? json::serialize(erased) : "Erased " + name + '.') + '\n');
+  const json::object status = node.status();
+  const json::object* const copies = tool::find_copies(status, asked.type);
+  if ((copies != nullptr && !copies->at("absent_hosts").as_array().empty()) ||
+      tool::lists(status, asked.type, "stores", "is_present", false) ||
+      tool::lists(status, asked.type, "stores", "is_draining", true)) {
+    std::cerr << "An absent or drained store may still have its data; see casty cluster shards.\n";
+  }
+  return exit_done;
+}
+
 int execute_in_cluster(const arguments& asked) {
   const bool only_shows =
       asked.asked == tool::command::members || asked.asked == tool::command::leader ||
@@ -384,7 +416,7 @@ int execute(const arguments& asked) {
     case tool::command::tree:
       return tool::show_tree(asked);
     case tool::command::entity:
-      return tool::show_entity(asked);
+      return asked.erases ? erase_entity(asked) : tool::show_entity(asked);
     case tool::command::entities:
       return tool::show_entity_ids(asked);
     case tool::command::journal_entities:

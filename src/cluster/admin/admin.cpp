@@ -215,8 +215,11 @@ std::string admin::execute(duration now, const std::vector<std::string>& words) 
   } else if (words[0] == "transfer-state" && words.size() == 2) {
     return json_object(
         {{"version", std::string(version)}, {"transfer", transfers_.describe(words[1])}});
-  } else if (words[0] == "entities" && words.size() == 2) {
-    const std::string id = listings_.begin(now, observe::query(words[1]).text("type"));
+  } else if ((words[0] == "entities" || words[0] == "erase") && words.size() == 2) {
+    const observe::query asked(words[1]);
+    const std::string id = words[0] == "erase"
+                               ? listings_.erase(now, asked.text("type"), asked.text("id"))
+                               : listings_.begin(now, asked.text("type"));
     return json_object({{"version", std::string(version)}, {"listing", json_string(id)}});
   } else if (words[0] == "entities-page" && words.size() == 2) {
     return json_object(

@@ -32,6 +32,8 @@
 ///                the reply describes that `transfer` again
 ///   entities ?type=TYPE
 ///                begins to list the ids of a type; the reply has the id of that `listing`
+///   erase ?type=TYPE&id=ID
+///                begins to erase an entity; that `listing` has the entity if it has existed
 ///   entities-page LISTING
 ///                the reply has the next `page`, or null until it has arrived
 ///

@@ -7,7 +7,7 @@
 
 #include "casty/cluster/system.hpp"
 #include "cluster/admin/refusal.hpp"
-#include "cluster/services/entity_listing.hpp"
+#include "cluster/services/entity_erasure.hpp"
 #include "observe/json_text.hpp"
 #include "observe/local_server.hpp"
 #include "observe/query.hpp"
@@ -26,13 +26,29 @@ struct listing_admin::page {
   std::string next_cursor;
 };
 
-std::string listing_admin::begin(duration now, std::string type) {
+std::string listing_admin::new_id(duration now) {
   last_id_ = std::max(last_id_ + 1, now.count());
-  read_page(std::to_string(last_id_), std::move(type), "");
   return std::to_string(last_id_);
 }
 
-void listing_admin::read_page(std::string id, std::string type, std::string cursor) {
+std::string listing_admin::begin(duration now, const std::string& type) {
+  std::string id = new_id(now);
+  start_listing(node_of(node_), type, "", expect_page(id, type));
+  return id;
+}
+
+std::string listing_admin::erase(duration now, const std::string& type, const std::string& entity) {
+  constexpr duration erasure_timeout = duration::seconds(30);
+  std::string id = new_id(now);
+  const auto done = [entity, store = expect_page(id, type)](const journal_status& status,
+                                                            bool has_existed) {
+    store(status, std::vector(has_existed ? 1U : 0U, entity), "");
+  };
+  start_erasure(casty::detail::services_of(node_), {type, entity, erasure_timeout, done});
+  return id;
+}
+
+listing_callback listing_admin::expect_page(std::string id, std::string type) {
   const auto next = std::make_shared<page>();
   const auto lifetime = std::make_shared<bool>();
   next->id = std::move(id);
@@ -42,8 +58,8 @@ void listing_admin::read_page(std::string id, std::string type, std::string curs
     pages_.pop_front();
   }
   pages_.push_back(next);
-  const auto store = [next, lifetime](const journal_status& status, std::vector<std::string> ids,
-                                      std::string next_cursor) {
+  return [next, lifetime](const journal_status& status, std::vector<std::string> ids,
+                          std::string next_cursor) {
     for (std::string& each : ids) {
       each = observe::json_object({{"id", observe::json_string(each)},
                                    {"key", observe::json_string(observe::percent_encoded(each))}});
@@ -54,7 +70,6 @@ void listing_admin::read_page(std::string id, std::string type, std::string curs
     next->entities = observe::json_array(ids);
     next->next_cursor = std::move(next_cursor);
   };
-  start_listing(node_of(node_), next->type, std::move(cursor), store);
 }
 
 std::string listing_admin::take_page(const std::string& id) {
@@ -72,7 +87,7 @@ std::string listing_admin::take_page(const std::string& id) {
     refuse(taken->status.detail);
   }
   if (!taken->next_cursor.empty()) {
-    read_page(id, taken->type, taken->next_cursor);
+    start_listing(node_of(node_), taken->type, taken->next_cursor, expect_page(id, taken->type));
   }
   return observe::json_object(
       {{"entities", taken->entities}, {"is_last", observe::json_bool(taken->next_cursor.empty())}});

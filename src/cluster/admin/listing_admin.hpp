@@ -1,5 +1,6 @@
 /// @file
-/// Carries out `casty entities`. The node keeps the cursors, which may be too long for a request.
+/// Carries out `casty entities` and `casty entity --erase`. The node keeps the cursors, which may
+/// be too long for a request.
 #pragma once
 
 #include <cstdint>
@@ -8,6 +9,7 @@
 #include <string>
 
 #include "casty/actor.hpp"
+#include "cluster/services/entity_listing.hpp"
 
 namespace casty::cluster {
 
@@ -17,7 +19,9 @@ class listing_admin {
   explicit listing_admin(actor_system& node) noexcept : node_(node) {}
 
   /// Begins to read the first page, and returns the id of the listing.
-  [[nodiscard]] std::string begin(duration now, std::string type);
+  [[nodiscard]] std::string begin(duration now, const std::string& type);
+  /// Begins an erasure, and returns the id of a listing. Its page has the entity if it has existed.
+  [[nodiscard]] std::string erase(duration now, const std::string& type, const std::string& entity);
   /// A JSON object with `entities` and `is_last`; `null` until the page has arrived. Then the
   /// listing continues with the next page.
   ///
@@ -27,7 +31,8 @@ class listing_admin {
  private:
   struct page;
 
-  void read_page(std::string id, std::string type, std::string cursor);
+  [[nodiscard]] std::string new_id(duration now);
+  [[nodiscard]] listing_callback expect_page(std::string id, std::string type);
 
   actor_system& node_;
   std::deque<std::shared_ptr<page>> pages_;  // one for each of the last unfinished listings
