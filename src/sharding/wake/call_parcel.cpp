@@ -51,8 +51,13 @@ class call_parcel final : public shard_parcel {
   std::shared_ptr<const detail::open_call> call_;
 };
 
+// Another id would start a singleton for a second time.
 void route_call(shard_runner& runner, shard_header header, std::string entity,
                 detail::open_call&& call) {
+  if (runner.type().is_singleton && entity != runner.type().name) {
+    call.fail(errc::bad_argument);
+    return;
+  }
   call.readers = runner.type().protocol.readers;
   runner.logic().receive(std::make_unique<call_parcel>(header, std::move(entity), std::move(call)));
 }

@@ -366,13 +366,15 @@ class wake_list final : public detail::entity_base {
   courier::ending report_failure(const courier::attempt& attempt,
                                  const result<detail::call_result>& reply) {
     constexpr std::array lasting{errc::not_event_sourced, errc::start_failed, errc::too_large,
-                                 errc::schema_mismatch, errc::unknown_type};
+                                 errc::schema_mismatch,   errc::unknown_type, errc::bad_argument};
     const bool is_poison = reply || std::ranges::find(lasting, reply.error()) != lasting.end();
     stored_message_failed failed{attempt.delivery.type + '/' + attempt.delivery.id,
                                  attempt.delivery.message.name,
                                  reply ? reply->reason : std::string(to_string(reply.error()))};
     if (!reply && reply.error() == errc::unknown_type) {
       failed.reason = "the node of the sender has not spawned the type of the receiver";
+    } else if (!reply && reply.error() == errc::bad_argument) {
+      failed.reason = "the receiver is a singleton, whose id is '" + attempt.delivery.type + "'";
     }
     if (allows_log(type_->meter->delivery_log)) {
       ctx_.log().warning("a delivery has failed, and stays in the outbox",
