@@ -30,6 +30,17 @@ void fail_call(const void* message, errc failure) {
   static_cast<const entity_call*>(message)->call->fail(failure);
 }
 
+// Due times are rounded up, and the result is not.
+wall_ms latest_interval_start(const std::vector<messages_record>& records) noexcept {
+  wall_ms latest = 0;
+  for (const messages_record& record : records) {
+    for (const stored_reminder& each : record.reminders) {
+      latest = each.interval == 0 ? latest : std::max(latest, each.due - each.interval - 1);
+    }
+  }
+  return latest;
+}
+
 }  // namespace
 
 void post_call(const actor_handle& entity, std::shared_ptr<const open_call> call) {
@@ -174,13 +185,14 @@ task<wake_grant> entity_messages::prepare() {
     auto pause = sleeping(self_, level_pause);
     co_await pause;
   }
+  const wall_ms made_at = std::max(now(), latest_interval_start(state_.unwritten));
   const wall_ms due = list_ == nullptr ? never_due : unannounced_time();
   if (due == never_due) {
     co_return wake_grant();
   }
   const bool has_deliveries = needs_ticket();
   auto announcing = ask_journal<wake_grant>(self_, [&](reply_to<wake_grant> done) {
-    list_->announce(self_of(self_), {due, has_deliveries, std::move(done)});
+    list_->announce(self_of(self_), {due, has_deliveries, std::move(done), made_at});
   });
   result<wake_grant> grant = co_await announcing;
   if (!grant) {

@@ -35,6 +35,7 @@ struct announcement {
   wall_ms due = never_due;
   bool has_deliveries = false;
   casty::reply_to<wake_grant> reply_to;
+  wall_ms made_at = 0;  // if the clock is behind it, the entity must correct its times
 };
 
 /// Nodes exchange the first two.

@@ -240,6 +240,9 @@ class wake_list final : public detail::entity_base {
       const work_announced& each = waiting_[tickets.size()];
       tickets.push_back(
           entries_.announce(each.entity, each.announced.due, each.announced.has_deliveries));
+      if (each.announced.made_at > now()) {
+        entries_.hasten(each.entity, now());
+      }
     }
     std::vector<stored_value> events;
     events.push_back(stored_value::of(entries_.take_record(sequence())));
