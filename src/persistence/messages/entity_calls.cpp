@@ -133,13 +133,16 @@ task<void> entity_messages::receive(const open_call& call) {
   }
 }
 
-// After the clock has jumped back, intervals and retries would last as long as the jump.
+// After the clock has jumped back, intervals and retries would last as long as the jump. Returns
+// as many of them as fit into one write.
 messages_record entity_messages::corrected_times() const {
   messages_record record;
+  std::size_t bytes = 0;
   const wall_ms time = now();
   for (const auto& [key, each] : state_.records.reminders()) {
     const bool is_ahead = each.interval != 0 && each.due - time > 2 * each.interval;
-    if (is_ahead || each.retry_at - time > retry_pause_max) {
+    if ((is_ahead || each.retry_at - time > retry_pause_max) && bytes < command_batch::full_bytes) {
+      bytes += bytes_of(each);
       stored_reminder& moved = record.reminders.emplace_back(each);
       moved.due = is_ahead ? time + each.interval + ((each.due - time) % each.interval) : each.due;
       moved.retry_at = 0;
@@ -168,7 +171,8 @@ task<void> entity_messages::fire(message_readers readers, stored_reminder remind
 }
 
 task<void> entity_messages::wake_up(const open_call* call) {
-  if (messages_record corrected = corrected_times(); !corrected.reminders.empty()) {
+  for (messages_record corrected = corrected_times(); !corrected.reminders.empty();
+       corrected = corrected_times()) {
     auto correcting = commit(std::move(corrected));
     co_await correcting;
   }
