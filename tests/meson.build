@@ -276,6 +276,11 @@ unit_tests = {
     'sharding/projection_threads.cpp',
     'sharding/storage/shard_access_names.cpp',
   ],
+  'messages': [
+    'sharding/wake/courier.cpp',
+    'sharding/wake/wake_list.cpp',
+    'sharding/wake/wake_list_faults.cpp',
+  ],
   'archive': [
     'archive/erasure.cpp',
     'archive/exporter.cpp',
@@ -468,8 +473,20 @@ doctest_main = static_library(
 )
 cluster_suites = [
   'cluster', 'consensus', 'membership', 'net', 'observe', 'remote', 'replication', 'sharding',
-  'archive', 'engines', 'simulation', 'stores',
+  'archive', 'engines', 'messages', 'simulation', 'stores',
 ]
+# The suite messages shares it with its planted bugs.
+messages_support = static_library(
+  'messages_support',
+  'support/messages_faults.cpp',
+  'support/messages_journals.cpp',
+  'support/messages_program.cpp',
+  'support/messages_races.cpp',
+  cpp_args: test_args,
+  include_directories: [public, private, include_directories('.')],
+  dependencies: [public_dependencies, doctest],
+  override_options: simulation_level,
+)
 # These tests cannot be in a namespace of tools/unity.py: they specialize templates, replace
 # functions of the C library, depend on the full names of their types, or repeat a name of support/.
 compiled_alone = [
@@ -486,6 +503,7 @@ compiled_alone = [
   'sharding/projection.cpp',
   'sharding/shard_requests_faults.cpp',
   'sharding/sharded_updates.cpp',
+  'sharding/wake/courier.cpp',
   'wire/codec.cpp',
   'wire/codec_evolution.cpp',
   'wire/codec_golden.cpp',
@@ -515,7 +533,7 @@ foreach suite, listed : unit_tests
     )
   endif
   is_simulation = suite in [
-    'archive', 'consensus', 'ddata', 'engines', 'membership', 'replication', 'sharding',
+    'archive', 'consensus', 'ddata', 'engines', 'membership', 'messages', 'replication', 'sharding',
   ]
   program = executable(
     'test_' + suite,
@@ -526,10 +544,10 @@ foreach suite, listed : unit_tests
       suite == 'core' ? '-Wno-psabi' : [],  # g++ has a note for each over-aligned parameter
     ],
     include_directories: [private, include_directories('.')],
-    link_with: doctest_main,
+    link_with: [doctest_main, suite == 'messages' ? messages_support : []],
     dependencies: [
       suite in cluster_suites ? casty_cluster_dep : casty_core_dep,
-      suite in ['archive', 'ddata', 'replication'] ? casty_ddata_dep : [],
+      suite in ['archive', 'ddata', 'messages', 'replication'] ? casty_ddata_dep : [],
       doctest,
       rapidcheck,
       suite == 'journal' ? sqlite : [],
@@ -756,6 +774,39 @@ if libcrypto.found() and libssl.found() and not sanitized
       objects: [
         unit_objects['remote'], unit_objects['sharding'], unit_objects['membership'],
         unit_objects['node'], unit_objects['consensus'], unit_objects['ddata'],
+      ],
+      dependencies: [casty_observe_dep, doctest, libcrypto, libssl],
+      override_options: unoptimized,
+    ),
+    suite: 'planted_bugs',
+    timeout: 600,
+  )
+  test(
+    'messages_planted_bugs',
+    executable(
+      'test_messages_planted_bugs',
+      'sharding/wake/wake_list_planted_bugs.cpp',
+      custom_target(
+        'messages_with_bugs',
+        input: [
+          '../src/persistence/detail/command_batch.cpp',
+          '../src/persistence/detail/entity_base.cpp',
+          '../src/persistence/messages/entity_calls.cpp',
+          '../src/persistence/messages/entity_messages.cpp',
+          '../src/persistence/messages/message_records.cpp',
+          unit_files['wake'],
+        ],
+        output: 'messages_with_bugs.cc',
+        command: [python, files('support/messages_planted_bugs.py'), '@INPUT@', '@OUTPUT@'],
+        depend_files: files('support/planted_bugs.py'),
+      ),
+      cpp_args: '-w',
+      include_directories: [private, include_directories('.')],
+      link_with: [doctest_main, messages_support],
+      objects: [
+        unit_objects['remote'], unit_objects['sharding'], unit_objects['membership'],
+        unit_objects['node'], unit_objects['consensus'], unit_objects['ddata'],
+        unit_objects['storage'], unit_objects['archive'],
       ],
       dependencies: [casty_observe_dep, doctest, libcrypto, libssl],
       override_options: unoptimized,

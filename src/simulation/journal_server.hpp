@@ -27,6 +27,11 @@ class journal_server {
 
   /// Opens the journal with this name, for as long as the process lives.
   [[nodiscard]] journal open(std::string_view name, process_number process);
+  /// The stored content of a journal, for tests. Null if no process has opened it.
+  [[nodiscard]] const journal* find(std::string_view name) const {
+    const auto found = journals_.find(name);
+    return found == journals_.end() ? nullptr : &found->second;
+  }
   void set(database_state to) noexcept { state_ = to; }
   /// Called when the process has ended. None of its calls gets a reply.
   void end_process(process_number process);

@@ -52,6 +52,9 @@ inline void follow_advice(promise_run& run, unsigned node, duration waited) {
   if (run.accepts_loss || !run.gone.empty()) {
     run.has_recovered |= follows("recover " + type_name);
     run.has_recovered |= follows("recover data");
+    for (const std::string& each : run.other_types) {
+      run.has_recovered |= follows("recover " + each);
+    }
   }
 }
 

@@ -7,6 +7,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -95,6 +96,9 @@ class promise_run {
           .name = "data", .journal = seen.journals.at(node), .num_shards = 1, .role = "worker"};
       data.insert_or_assign(node, c[node].system().distributed(options));
     }
+    if (spawn_others) {
+      spawn_others(node);
+    }
     c[node].system().started();
   }
   void crash(unsigned node) {
@@ -176,6 +180,8 @@ class promise_run {
   bool counts_copies = false;                        // promise 1 applies
   bool accepts_loss = false;                         // the faults exceed the promise
   bool has_recovered = false;
+  std::function<void(unsigned node)> spawn_others;  // a further part of the program
+  std::vector<std::string> other_types;
 
  private:
   void fail(const std::string& promise) {
