@@ -181,7 +181,8 @@ class entity_ref {
   /// false if the entity has never stored anything. It survives a failover. After a timeout, whose
   /// text has the reason, an erasure that has begun finishes by itself.
   ///
-  /// @throws  `casty::error` with bad_argument if `deadline` is not positive.
+  /// @throws  `casty::error` with bad_argument if `deadline` is not positive, and with
+  ///          system_terminated.
   [[nodiscard]] future<bool> erase(duration deadline = duration::seconds(30)) const {
     return detail::erase_entity(shard_, id_, deadline);
   }

@@ -50,7 +50,8 @@ command_batch::command_batch(cell* actor, std::uint32_t commands_max,
 // first attempt may be in this batch.
 class command_batch::decision {
  public:
-  decision(entity_base& entity, const request_scope& request, stored_command* stored)
+  [[gnu::always_inline]] decision(entity_base& entity, const request_scope& request,
+                                  stored_command* stored)
       : replies(entity.self_), entity_(entity), request_(request), stored_(stored) {
     if (stored != nullptr) {
       draft = stored->draft;
@@ -59,6 +60,9 @@ class command_batch::decision {
       draft = own_draft_.get();
     }
   }
+  decision(const decision&) = delete;
+  decision& operator=(const decision&) = delete;
+  [[gnu::always_inline]] ~decision() = default;
 
   // False for a repeated request.
   [[nodiscard]] bool begin(void* message) {
@@ -74,7 +78,7 @@ class command_batch::decision {
   }
 
   // Not reached if an event handler has left the state incomplete.
-  void end() {
+  [[gnu::always_inline]] void end() {
     if (stored_ != nullptr && records.empty() && next.operations() == nullptr &&
         next.as_outcome() == outcome::unhandled) {
       throw error(errc::bad_behavior, "the handler has returned behaviors::unhandled");
@@ -140,6 +144,7 @@ class command_batch::decision {
 };
 
 // A coroutine may wait for long, so it shares its write with no other command.
+// The frame just fits into a pooled block. Further awaits belong into `close`.
 task<void> command_batch::add(entity_base& entity, void* message, command_handler handler,
                               stored_command* stored) {
   const request_scope request(entity.is_sharded() ? actor_ : nullptr);
@@ -180,27 +185,32 @@ task<void> command_batch::add(entity_base& entity, void* message, command_handle
     co_return;
   }
   append(entity, made);
-  const std::uint64_t interval = entity.settings().snapshots.events;
+  const bool erases = made.draft != nullptr && made.draft->erases();
   if (commands_ >= commands_max_ || bytes_ >= full_bytes || handler.coroutine != nullptr ||
-      entity.is_snapshot_due(interval, records_.size()) || is_last_behavior(made.next) ||
-      (made.draft != nullptr && made.draft->erases())) {
-    auto writing = write(entity);
-    co_await writing;
-    if (entity.is_snapshot_due(interval)) {
-      auto saving = entity.save_snapshot();
-      co_await saving;
-    }
+      entity.is_snapshot_due(entity.settings().snapshots.events, records_.size()) ||
+      is_last_behavior(made.next) || erases) {
+    auto closing = close(entity, erases);
+    co_await closing;
   } else if (is_open() && !behind_mailbox_.is_queued()) {
     behind_mailbox_.queue_last(make_end());
-  }
-  if (made.draft != nullptr && made.draft->erases()) {  // the actor may stop now
-    auto finishing = finish_erasure_early(*entity.messages_);
-    co_await finishing;
   }
   next_ = std::move(made.next);
 }
 
-void command_batch::append(entity_base& entity, decision& made) {
+task<void> command_batch::close(entity_base& entity, bool erases) {
+  auto writing = write(entity);
+  co_await writing;
+  if (entity.is_snapshot_due(entity.settings().snapshots.events)) {
+    auto saving = entity.save_snapshot();
+    co_await saving;
+  }
+  if (erases) {  // the actor may stop now
+    auto finishing = finish_erasure_early(*entity.messages_);
+    co_await finishing;
+  }
+}
+
+[[gnu::always_inline]] inline void command_batch::append(entity_base& entity, decision& made) {
   const bool is_finished = !is_open() && !made.needs_commit();
   if (made.draft != nullptr) {
     entity.messages_->accept(*made.draft);
@@ -288,6 +298,9 @@ void command_batch::write_last(entity_base& entity) noexcept {
 bool command_batch::ends_entity() const noexcept { return is_last_behavior(next_); }
 
 behavior_base command_batch::take_next() noexcept {
+  if (next_.operations() == nullptr && next_.as_outcome() == outcome::same) [[likely]] {
+    return behavior_base(outcome::same);
+  }
   if (next_.operations() != nullptr) {
     end_remembering(actor_);  // the actor is not event-sourced any more
   }

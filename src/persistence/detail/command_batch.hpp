@@ -62,6 +62,8 @@ class command_batch {
   class decision;
 
   void append(entity_base& entity, decision& made);
+  /// Writes the batch, and then a snapshot or an erasure that is due.
+  [[nodiscard]] task<void> close(entity_base& entity, bool erases);
   [[nodiscard]] envelope* make_end() const;
 
   cell* actor_;
