@@ -88,7 +88,7 @@ BUGS = {
         ),
     ],
     "a read in a batch replies before the write": [
-        ("if (!is_open() && made.records", "if ((BUG || !is_open()) && made.records"),
+        ("is_finished = !is_open() &&", "is_finished = (BUG || !is_open()) &&"),
     ],
     "the floor never rises": [
         ("settings.wants_floor && eligible", "!BUG && settings.wants_floor && eligible"),
