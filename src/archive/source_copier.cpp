@@ -4,6 +4,8 @@
 #include <cstddef>
 #include <map>
 
+#include "persistence/messages/message_format.hpp"
+
 namespace casty::archive {
 
 namespace {
@@ -148,7 +150,12 @@ void source_copier::take_entity(const export_source& source, const std::string& 
       refuse_gap(source, name);
     }
     late_ = late_.value_or(name);
-    archive_->restart_at(name_, saved == 0 ? deleted : saved);
+    if (snapshot && detail::is_erased_event(snapshot->state)) {  // a recovery needs that event
+      archive_->restart_at(name_, saved - 1);
+      (void)archive_->append(name_, saved, snapshot->state);
+    } else {
+      archive_->restart_at(name_, saved == 0 ? deleted : saved);
+    }
   }
   archive_->finish_entity(name_, snapshot);
 }

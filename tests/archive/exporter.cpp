@@ -7,7 +7,9 @@
 #include <doctest/doctest.h>
 
 #include "archive/archive_reader.hpp"
+#include "persistence/messages/message_format.hpp"
 #include "sharding/storage/shard_access.hpp"
+#include "support/alarm_clock.hpp"
 #include "support/archived_bank.hpp"
 
 namespace {
@@ -181,6 +183,35 @@ TEST_CASE("archive/exporter: an export names the shards that stay without an own
     const support::folder files;
     source.c[2].kill();
     CHECK(has(failure_of(source.node().export_archive(files.file("a"))), "shards of 'accounts'"));
+  });
+}
+
+TEST_CASE("archive/exporter: an actor that erases itself during the export keeps that event") {
+  alarm_clock::alarm_hooks hooks;
+  hooks.on_ring = [](alarm_clock::context& ctx, const std::string& text) {
+    ctx.erase();
+    return alarm_clock::rang(text);
+  };
+  const auto add_actor = [&](casty::simulation::node& node, const casty::journal& journal) {
+    if (node.number() == 0) {
+      const auto actor = node.system().spawn(alarm_clock::alarm_in(journal, hooks));
+      node.system().tick("erase", actor, alarm_clock::Ring{"a"}, 10ms);
+    }
+  };
+  with_bank({.kind = storage::shared, .add_actors = add_actor}, [](const bank& source) {
+    const support::folder files;
+    std::size_t notes = 0;
+    for (int each = 0; each < 8; ++each) {
+      const std::string path = files.file(std::to_string(each));
+      notes += source.node().export_archive(path).get().notes.size();
+      casty::archive::archive_reader archive(path);
+      while (archive.continue_check()) {
+      }
+      std::string from = "accounts:0/alarm";
+      const casty::event_page page = archive.load(archive.entities(from, 1).at(0), 0);
+      CHECK(casty::detail::is_erased_event(page.events.at(0)));
+    }
+    CHECK(notes != 0);
   });
 }
 

@@ -462,8 +462,26 @@ TEST_CASE("persistence/command_context: the next incarnation finishes an interru
   alarm.journal->fail_snapshots = false;
   alarm.respawn();
 
+  CHECK(alarm.has_logged("ends before its data is deleted"));
   CHECK_FALSE(has_stored(alarm, "secret"));
   CHECK(alarm.state_after(0s).empty());
+}
+
+TEST_CASE("persistence/command_context: after an erasure, an unreadable snapshot keeps events") {
+  running_alarm alarm({.snapshots = {.events = 10, .keep = 1, .deletes_events = true}});
+  alarm.run([](context& ctx) { ctx.erase(); }, "secret");
+  alarm.run([](context& /*ctx*/) {}, "a");
+  const casty::event_page page = alarm.events();
+  alarm.stored->save_snapshot("alarm", {page.last, {casty::stored_type::of<std::string>(), {}}}, 1,
+                              casty::ignored);
+
+  alarm.respawn();
+  for (int each = 0; each < 20; ++each) {
+    alarm.actor.tell(Ring{"a"});
+  }
+
+  CHECK(alarm.state_after(1s) == std::string(21, 'a'));
+  CHECK(alarm.events().first == page.first);
 }
 
 TEST_CASE("persistence/command_context: a schema lock takes a request as a stored message") {

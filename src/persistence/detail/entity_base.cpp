@@ -329,6 +329,7 @@ task<void> entity_base::replay_journal() {
   sequence_ = 0;
   is_partial_ = false;
   bool has_newest_snapshot = codec() != nullptr;
+  std::uint64_t newest_snapshot = UINT64_MAX;  // unknown
   if (codec() != nullptr) {
     auto loading =
         request_timed<snapshot_result>(self_, settings().journal, journal_operation::load,
@@ -343,10 +344,11 @@ task<void> entity_base::replay_journal() {
       unreadable = unreadable_snapshot{.reason = reply->status.detail};
     } else if (const snapshot_result found = settled(std::move(reply), "loading a snapshot");
                found.newest) {
+      newest_snapshot = found.newest->sequence;
       try {
         auto restoring = restore(*found.newest);
         co_await restoring;
-        has_newest_snapshot = sequence_ == found.newest->sequence;
+        has_newest_snapshot = sequence_ == newest_snapshot || is_erased_event(found.newest->state);
       } catch (const unreadable_snapshot& failed) {
         unreadable = failed;
       }
@@ -368,8 +370,17 @@ task<void> entity_base::replay_journal() {
     snapshots_.assign(sequence_ != 0 ? 1 : 0, sequence_);
   }
   last_snapshot_ = sequence_;
+  const bool has_newer_snapshot = is_partial_;
+  const bool has_unreadable_snapshot =
+      !snapshots_.empty() && snapshots_.front() == initial_state_only;
   auto replaying = replay_events(has_newest_snapshot);
   co_await replaying;
+  if (last_snapshot_ < newest_snapshot) {  // only an erasure after the snapshot ends its protection
+    is_partial_ = is_partial_ || has_newer_snapshot;
+    if (has_unreadable_snapshot) {
+      snapshots_.assign(1, initial_state_only);
+    }
+  }
   is_current_ = true;
 }
 

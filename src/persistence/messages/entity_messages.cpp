@@ -81,7 +81,13 @@ entity_messages::entity_messages(entity_base& entity)
       single_batch_(self_, 1, 0) {}
 
 // A later behavior of the actor has no handler for the timer.
-entity_messages::~entity_messages() { (void)cancel_timer(self_, own_timer_key); }
+entity_messages::~entity_messages() {
+  (void)cancel_timer(self_, own_timer_key);
+  if (list_ == nullptr && state_.records.erased_at() != 0) {
+    logger(system_of(self_), self_)
+        .warning("an erased actor ends before its data is deleted; its next start does that");
+  }
+}
 
 void entity_messages::reset() { state_ = {}; }
 
