@@ -117,7 +117,7 @@ class eraser {
   // All attempts have one id, so that a repetition does not erase what the entity has stored since.
   task<bool> call_entity() {
     const std::uint64_t erasure_id = client_.random_id();
-    std::string reason = "the entity has not replied; see: casty entity TYPE ID";
+    std::string reason = "the entity has not replied, and may still be erased; see: casty top";
     for (;;) {
       auto preparing = prepare_attempt();
       co_await preparing;

@@ -88,6 +88,20 @@ alarm_effect throw_broken(context& /*ctx*/) { throw std::runtime_error("broken")
 
 }  // namespace
 
+TEST_CASE("persistence/command_context: the log names each poison reminder") {
+  running_alarm alarm;
+  alarm.on_ring = [](context& /*ctx*/, const std::string& text) -> alarm_effect {
+    throw std::runtime_error(text);
+  };
+  alarm.once("the first problem", 1s);
+  alarm.once("the second problem", 1s);
+
+  alarm.system.advance(1s);
+
+  CHECK(alarm.has_logged("the first problem"));
+  CHECK(alarm.has_logged("the second problem"));
+}
+
 TEST_CASE("persistence/command_context: an actor has 1,000 reminders, and refuses one more") {
   running_alarm alarm;
   alarm.run([](context& ctx) {

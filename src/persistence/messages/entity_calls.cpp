@@ -31,8 +31,10 @@ class stash_refusal {
   cell* actor_;
 };
 
-void report_poison(system_services& system, const stored_message_failed& failed) {
-  if (system.measures.poison_log.allows(system.now().count())) {
+// The sender's node logs each new poison delivery.
+void report_poison(system_services& system, const stored_message_failed& failed,
+                   bool is_new = false) {
+  if (system.measures.poison_log.allows(system.now().count()) || is_new) {
     logger(&system).error(
         "a stored message cannot be handled; it stays, and is tried again",
         {{"entity", failed.entity}, {"message", failed.message}, {"reason", failed.reason}});
@@ -101,9 +103,6 @@ task<journal_status> entity_messages::handle(message_readers readers, const stor
                               entity_.commands().handlers[decoded->position], &stored);
     co_await adding;
   }
-  if (stored.failure.failed()) {
-    report_poison(*system_of(self_), {entity_.settings().id, message.name, stored.failure.detail});
-  }
   co_return std::move(stored.failure);
 }
 
@@ -122,6 +121,8 @@ task<void> entity_messages::receive(const open_call& call) {
     auto handling = handle(call.readers, call.content.message, draft);
     const journal_status status = co_await handling;
     if (status.failed()) {
+      report_poison(*system_of(self_),
+                    {entity_.settings().id, call.content.message.name, status.detail});
       call.reply_to.tell({status.failure, status.detail});
       co_return;
     }
@@ -164,6 +165,8 @@ task<void> entity_messages::fire(message_readers readers, stored_reminder remind
   auto handling = handle(readers, reminder.message, draft);
   const journal_status status = co_await handling;
   if (status.failed()) {
+    report_poison(*system_of(self_), {entity_.settings().id, reminder.message.name, status.detail},
+                  reminder.retry_at == 0);
     reminder.retry_at = time_of_retry(reminder.due, now());
     auto postponing = commit({.reminders = std::vector(1, reminder)});
     co_await postponing;

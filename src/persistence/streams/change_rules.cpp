@@ -160,7 +160,8 @@ store_id id_in_backup(store_id new_id, std::string_view type) noexcept {
 journal_status other_num_shards(std::string_view type, std::uint32_t stored, std::uint32_t wanted) {
   return {errc::bad_argument, "the journal has the events of '" + std::string(type) + "' in " +
                                   std::to_string(stored) + " shards, but num_shards is " +
-                                  std::to_string(wanted) + "; set it to " + std::to_string(stored)};
+                                  std::to_string(wanted) + "; set it to " + std::to_string(stored) +
+                                  ", or move the data with an export and an import"};
 }
 
 journal_status store_in_use(std::string_view type) {

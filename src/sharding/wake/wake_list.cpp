@@ -108,7 +108,7 @@ class wake_list final : public detail::entity_base {
   void take(attempt_ended&& ended) {
     const courier::attempt& attempt = ended.attempt;
     if (!ended.reply || ended.reply->failure != errc{}) {
-      begin(courier_.end(attempt, report_failure(attempt, ended.reply)));
+      end_failed(attempt, ended.reply);
     } else {
       send_call(shard_actor_, attempt.sender,
                 {{detail::call_kind::receipt, {.number = attempt.delivery.number}}});
@@ -366,8 +366,7 @@ class wake_list final : public detail::entity_base {
   }
 
   // A receiver that has replied has also published its failure.
-  courier::ending report_failure(const courier::attempt& attempt,
-                                 const result<detail::call_result>& reply) {
+  void end_failed(const courier::attempt& attempt, const result<detail::call_result>& reply) {
     constexpr std::array lasting{errc::not_event_sourced, errc::start_failed, errc::too_large,
                                  errc::schema_mismatch,   errc::unknown_type, errc::bad_argument};
     const bool is_poison = reply || std::ranges::find(lasting, reply.error()) != lasting.end();
@@ -379,7 +378,10 @@ class wake_list final : public detail::entity_base {
     } else if (!reply && reply.error() == errc::bad_argument) {
       failed.reason = "the receiver is a singleton, whose id is '" + attempt.delivery.type + "'";
     }
-    if (allows_log(type_->meter->delivery_log)) {
+    const std::size_t known_poison = courier_.poison();
+    begin(
+        courier_.end(attempt, is_poison ? courier::ending::poison : courier::ending::not_reached));
+    if (allows_log(type_->meter->delivery_log) || courier_.poison() > known_poison) {
       ctx_.log().warning("a delivery has failed, and stays in the outbox",
                          {{"from", type_->name + '/' + attempt.sender},
                           {"to", failed.entity},
@@ -389,7 +391,6 @@ class wake_list final : public detail::entity_base {
     if (is_poison && !reply) {
       ctx_.system().event_stream().publish(failed);
     }
-    return is_poison ? courier::ending::poison : courier::ending::not_reached;
   }
 
   void publish(const wake_figures& figures) noexcept {
