@@ -19,8 +19,8 @@ from typing import NamedTuple
 ISOLATED_FILES_MAX = 12
 PLAIN_FILES_MAX = 60
 # What works only in the global namespace.
-GLOBAL_CODE = re.compile(r'^(template <>|namespace (casty|std|cereal)\b|#\s*(define|if)|extern "C"'
-                         r"|CEREAL_|void\* operator new)", re.MULTILINE)
+GLOBAL_CODE = re.compile(r'^(template <>|namespace (casty|std|cereal|support)\b|#\s*(define|if)'
+                         r'|extern "C"|CEREAL_|void\* operator new)', re.MULTILINE)
 ERROR = re.compile(r"^(\S+?):\d+:\d+: error: ", re.MULTILINE)
 
 

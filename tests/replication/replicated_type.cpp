@@ -319,6 +319,7 @@ TEST_CASE("replication/replicated_type: a log that is restored while no node run
   (void)run_drawn(drawn, [&](checked_run& run) {
     run.expect_all_copies();
     REQUIRE(append(run.c[0], run.seen.list_at(0, 0), 1));
+    run.c.run_for(duration::seconds(10));  // during a move, the backup would list a third copy
     const simulation::log_store_image backup = run.c.save_log_store();
     for (const unsigned node : run.in_sync(shard_of_first_list(run))) {
       run.c[node].kill();
