@@ -321,6 +321,7 @@ unit_tests = {
     'consensus/sqlite_storage.cpp',
     'consensus/sqlite_storage_crash.cpp',
     'consensus/store_log.cpp',
+    'consensus/store_election.cpp',
     'consensus/voter_changes.cpp',
     'consensus/sqlite_storage_write_ahead_log.cpp',
   ],

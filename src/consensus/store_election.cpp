@@ -38,6 +38,7 @@ void store_election::leader_changed(duration now) {
   acts_until_ = {};
   beat_seen_at_ = now;
   leader_replied_at_ = now;
+  undisputed_since_ = now;
   complaints_.clear();
 }
 
@@ -81,6 +82,16 @@ void store_election::extend(duration sent_at) noexcept {
 void store_election::resign(duration now) noexcept {
   acts_until_ = {};
   resigned_at_ = now;
+}
+
+// A complaint after a calm time belongs to another partition. If earlier resignations counted, the
+// larger side could have no candidate that comes before the leader that has just given way.
+void store_election::complaint_received(duration now, log_id member) {
+  if (now - undisputed_since_ > timing_.complaint_delay + timing_.lease) {
+    resigned_at_.reset();
+  }
+  undisputed_since_ = now;
+  complaints_[member] = now;
 }
 
 bool store_election::should_resign(duration now) const noexcept {

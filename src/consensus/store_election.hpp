@@ -60,7 +60,7 @@ class store_election {
   void renewed(duration now, duration sent_at) noexcept;
   /// Ends the lease. Other nodes get the time to win the next term.
   void resign(duration now) noexcept;
-  void complaint_received(duration now, log_id member) { complaints_[member] = now; }
+  void complaint_received(duration now, log_id member);
   /// True if this leader leaves, or if most members do not reach it. It gives way only once in a
   /// while, because the next leader may be no better.
   [[nodiscard]] bool should_resign(duration now) const noexcept;
@@ -89,6 +89,7 @@ class store_election {
   duration renews_at_ = {};
   std::optional<duration> resigned_at_;
   std::map<log_id, duration> complaints_;  // in this term
+  duration undisputed_since_ = {};         // the last of them, or the start of the term
   duration leader_replied_at_ = {};
 };
 
