@@ -49,7 +49,8 @@ task<void> entity_messages::serve(const open_call* call) {
     set_own_timer(now() + retry_pause_min);  // the actor may resume after a failure
   }
   const call_kind kind = call == nullptr ? call_kind::wake_up : call->content.kind;
-  if (!entity_.is_current() || kind == call_kind::wake_up || kind == call_kind::erasure) {
+  const bool ends_batch = kind == call_kind::wake_up || kind == call_kind::erasure;
+  if (!entity_.is_current() || (ends_batch && batch().is_open())) {
     auto recovering = make_current();
     co_await recovering;
   }
@@ -67,7 +68,7 @@ task<void> entity_messages::serve(const open_call* call) {
     send_deliveries();
     // An entity that stops before each wake-up would lose this receipt again and again.
     if (state_.receipts.back() <= state_.recovered_index) {
-      auto storing = commit({});
+      auto storing = commit_receipts();
       co_await storing;
     }
   }
@@ -134,9 +135,9 @@ task<void> entity_messages::receive(const open_call& call) {
   }
 }
 
-// After the clock has jumped back, intervals and retries would last as long as the jump. Returns
-// as many of them as fit into one write.
-messages_record entity_messages::corrected_times() const {
+// After the clock has jumped back, intervals and retries would last as long as the jump. Corrects
+// as many of them as fit into one write. False if there are none.
+bool entity_messages::stage_corrections() {
   messages_record record;
   std::size_t bytes = 0;
   const wall_ms time = now();
@@ -149,7 +150,11 @@ messages_record entity_messages::corrected_times() const {
       moved.retry_at = 0;
     }
   }
-  return record;
+  if (record.reminders.empty()) {
+    return false;
+  }
+  state_.records.apply(state_.unwritten.emplace_back(std::move(record)));
+  return true;
 }
 
 // The end of the reminder, or its next time, is a part of the commit of its handler.
@@ -174,9 +179,8 @@ task<void> entity_messages::fire(message_readers readers, stored_reminder remind
 }
 
 task<void> entity_messages::wake_up(const open_call* call) {
-  for (messages_record corrected = corrected_times(); !corrected.reminders.empty();
-       corrected = corrected_times()) {
-    auto correcting = commit(std::move(corrected));
+  while (stage_corrections()) {
+    auto correcting = batch().write_messages(entity_);
     co_await correcting;
   }
   for (std::size_t fired = 0;
@@ -196,17 +200,21 @@ task<void> entity_messages::wake_up(const open_call* call) {
     }
     co_return;
   }
-  auto writing = make_current();
-  co_await writing;
+  if (batch().is_open() || !entity_.is_current()) {
+    auto writing = make_current();
+    co_await writing;
+  }
   // Outside of a stream, a write with an unknown outcome may still arrive, until a later one has.
   const bool needs_fence = call != nullptr && entity_.journal_of_shard_ == nullptr &&
                            entity_.sequence_ == entity_.recovered_sequence_;
   if (needs_fence || !state_.receipts.empty()) {
-    auto storing = commit({});
+    auto storing = commit_receipts();
     co_await storing;
   }
-  auto finishing = finish_erasure();
-  co_await finishing;
+  if (can_finish_erasure()) {
+    auto finishing = finish_erasure();
+    co_await finishing;
+  }
   if (call == nullptr) {
     set_own_timer(never_due);
     set_own_timer(next_work());

@@ -100,11 +100,13 @@ class entity_messages {
   // In entity_calls.cpp.
   [[nodiscard]] task<void> make_current();
   [[nodiscard]] task<void> commit(messages_record record);
+  // A record in the frame of the caller would not fit into a pooled block.
+  [[nodiscard]] task<void> commit_receipts() { return commit({}); }
   [[nodiscard]] task<journal_status> handle(message_readers readers, const stored_message& message,
                                             command_draft& draft);
   [[nodiscard]] task<void> receive(const open_call& call);
   [[nodiscard]] task<void> wake_up(const open_call* call);
-  [[nodiscard]] messages_record corrected_times() const;
+  [[nodiscard]] bool stage_corrections();
   [[nodiscard]] task<void> fire(message_readers readers, stored_reminder reminder);
   void report(const open_call& call);
   [[nodiscard]] task<void> erase(const open_call& call);

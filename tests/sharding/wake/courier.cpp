@@ -47,6 +47,7 @@ const std::string sender = account(0);
 const std::string receiver = account(1);
 const std::string vault = "vaults/0";
 
+// NOLINTNEXTLINE(concurrency-mt-unsafe)
 bool has_full_size() { return std::getenv("CASTY_FULL_SIZE") != nullptr; }
 
 // Sends a message of another version of the program.
