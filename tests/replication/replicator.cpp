@@ -246,7 +246,7 @@ struct planner_shard {
   casty::entity_ref<Planner> spawn(const spawned_lists& lists) {
     std::vector<casty::sharded_ref<Planner>> refs;
     for (unsigned each = 0; each < 3; ++each) {
-      simulation::node& node = (*lists.c)[each];
+      const simulation::node& node = (*lists.c)[each];
       const casty::journal file =
           std::make_shared<probed_file>(node.journal(lists.seen.program.file), probe);
       const auto entity = [this, file](const std::string& /*id*/) { return planner(file); };
