@@ -159,7 +159,8 @@ class Erasure(ServiceTest):
 
         shop.erase("alice", "--yes")
 
-        command = [f"{self.postgres_programs}/pg_dump", server.conninfo]
+        initdb = pathlib.Path(self.postgres_programs, "initdb").resolve()  # it may be a link
+        command = [initdb.with_name("pg_dump"), server.conninfo]
         dump = subprocess.check_output(command, text=True)
         self.assertIn(b"PUBLIC".hex(), dump)
         self.assertNotIn(b"SECRET".hex(), dump)
