@@ -23,6 +23,7 @@
 #include "sharding/shard_host.hpp"
 #include "sharding/shard_meter.hpp"
 #include "sharding/storage/type_storage.hpp"
+#include "sharding/wake/list_searches.hpp"
 
 namespace casty::sharding {
 
@@ -41,6 +42,7 @@ struct shard_type {
   std::shared_ptr<const entity_options> entities = {};
   std::shared_ptr<type_storage> storage = {};
   std::shared_ptr<detail::entity_meter> meter = {};
+  std::shared_ptr<list_searches> searches = std::make_shared<list_searches>();
 };
 
 [[nodiscard]] std::string shard_actor_name(const std::string& type, std::uint32_t number);
@@ -115,6 +117,8 @@ class shard_runner final : public shard_host {
     return shard_.token() != nullptr && !shard_.token()->is_retired && !shard_.token()->is_released;
   }
   void search_wake_list();
+  void begin_search();
+  void end_search();
   void close_wake_list();
   void watch_entity(const actor_handle& entity, const std::string& id, std::uint64_t run,
                     bool has_name);

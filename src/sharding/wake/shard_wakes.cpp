@@ -86,14 +86,31 @@ void shard_wakes::erased(const actor_handle& entity) const {
 // needs a new search, because an import or another cluster may have written meanwhile.
 void shard_runner::search_wake_list() {
   const storage_layout& layout = type_->storage->layout();
-  const std::uint64_t epoch = searched_epoch_ = shard_.epoch();
+  searched_epoch_ = shard_.epoch();
   if (layout.is_data || layout.kind == storage_kind::none) {
     return;
   }
   if (wake_list_.actor != nullptr) {
     detail::ref_access::make<wake_requests>(wake_list_).tell(wake_review{});
+  } else if (type_->searches->begin(self())) {
+    begin_search();
+  }
+}
+
+void shard_runner::end_search() {
+  if (const std::optional<actor_handle> next = type_->searches->end()) {
+    tell(*next, runner_event([](shard_runner& runner) { runner.begin_search(); }));
+  }
+}
+
+void shard_runner::begin_search() {
+  if (!has_token() || !is_storage_ready()) {  // that has changed while the shard has waited
+    searched_epoch_ = 0;
+    end_search();
     return;
   }
+  const storage_layout& layout = type_->storage->layout();
+  const std::uint64_t epoch = shard_.epoch();
   const std::string name = layout.kind == storage_kind::replicated ? layout.wake_entity(number_)
                                                                    : layout.wake_layout_entity();
   ctx_.pipe_to_self(
@@ -101,6 +118,7 @@ void shard_runner::search_wake_list() {
         const journal_status status = page ? page->status : journal_status{errc::unavailable};
         const bool exists = page && page->last != 0;
         return runner_event([=](shard_runner& runner) {
+          runner.end_search();
           if (status.failed()) {
             log_failed_search(runner, status);
             runner.ctx_.timers().once(

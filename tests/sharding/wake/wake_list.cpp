@@ -152,6 +152,20 @@ TEST_CASE("sharding/wake/wake_list: a checkpoint over several events keeps all e
   }
 }
 
+TEST_CASE("sharding/wake/wake_list: shards that wait for their search find their lists") {
+  for (const storage kind : {storage::shared, storage::replicated}) {
+    with_bank({.kind = kind, .num_shards = 150}, [](bank& all) {
+      all.perform_in_many(300, {{action::once, "key", hour_ms}});
+
+      all.kill_all();
+      all.start_all();
+      all.set_clocks(2h);
+
+      all.journals.expect_all_done();
+    });
+  }
+}
+
 TEST_CASE("sharding/wake/wake_list: an entity in another journal cannot store messages") {
   with_bank({.has_other_journal = true}, [](bank& all) {
     all.seen.script = [](context& ctx) {
