@@ -339,7 +339,7 @@ int backup(const arguments& asked, const tool::node_client& node) {
   }
 }
 
-// The node ends the erasure after its timeout. It has replaced the control characters of the id.
+// The node stops waiting at its timeout. It has replaced the control characters of the id.
 int erase_entity(const arguments& asked) {
   using casty::observe::percent_encoded;
   const tool::node_client node(asked.node, false);

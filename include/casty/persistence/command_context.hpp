@@ -133,8 +133,8 @@ class actor_reminders {
 /// The messages of a sharded entity to other event-sourced entities. The receiver applies each one
 /// exactly once, and those of one sender in their order. An outbox keeps up to 10,000.
 ///
-/// @throws  `casty::error` with bad_argument: as `actor_reminders`, for an actor that is not a
-///          sharded entity, and with `min_acks = 0`.
+/// @throws  `casty::error` with bad_argument: as `actor_reminders`, for an actor that is neither
+///          a sharded entity nor a singleton, and with `min_acks = 0`.
 class entity_outbox {
  public:
   /// Adds a `Message` that is constructed from `fields`. Leave out the `reply_to` of a request, as

@@ -31,7 +31,7 @@ struct timer_plan {
 // actor itself was sent, but before the actor has taken the message, the message is dropped.
 void set_timer(cell* owner, const timer_plan& plan);
 bool cancel_timer(cell* owner, std::string_view key) noexcept;
-// Keeps the timer of durable reminders, which has this key.
+// The key of the timer for durable reminders. `cancel_keyed_timers` keeps that timer.
 inline constexpr std::string_view own_timer_key = "$reminders";
 void cancel_keyed_timers(cell* owner) noexcept;
 // Includes the receive timeout.

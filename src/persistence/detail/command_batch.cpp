@@ -144,7 +144,7 @@ class command_batch::decision {
 };
 
 // A coroutine may wait for long, so it shares its write with no other command.
-// The frame just fits into a pooled block. Further awaits belong into `close`.
+// The frame just fits into a pooled block. Further awaits belong in `close`.
 task<void> command_batch::add(entity_base& entity, void* message, command_handler handler,
                               stored_command* stored) {
   const request_scope request(entity.is_sharded() ? actor_ : nullptr);

@@ -21,7 +21,7 @@
 
 namespace casty::detail {
 
-/// Its entity does not move any more. All changes are written by a `command_batch`.
+/// The entity must keep its address. A `command_batch` writes all changes.
 ///
 /// @thread  The thread of the actor.
 class entity_messages {

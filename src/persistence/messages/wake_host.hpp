@@ -62,7 +62,7 @@ struct open_call {
   }
 };
 
-/// Sends a call to an entity. It fails with not_event_sourced, unless the entity is.
+/// Sends a call to an entity. An entity that is not event-sourced fails it with not_event_sourced.
 void post_call(const actor_handle& entity, std::shared_ptr<const open_call> call);
 
 /// The shard, for the stored messages of its entities.

@@ -26,7 +26,7 @@ constexpr duration call_timeout = duration::seconds(5);
 constexpr duration wake_up_timeout_max = duration::seconds(60);
 constexpr duration wake_tick = duration::seconds(1);  // for reports, figures and failures
 constexpr duration closed_list_pause = duration::milliseconds(100);
-constexpr wall_ms due_soon = 5000;  // a woken entity keeps running for that
+constexpr wall_ms due_soon = 5000;  // a woken entity keeps running for work within this time
 
 struct wake_up_ended {
   std::uint64_t recovery;
