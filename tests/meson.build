@@ -749,7 +749,7 @@ if libcrypto.found() and libssl.found() and not sanitized
       objects: [
         unit_objects['remote'], unit_objects['node'], unit_objects['consensus'],
         unit_objects['storage'], unit_objects['archive'], unit_objects['ddata'],
-        unit_objects['wake'],
+        unit_objects['wake'], unit_objects['clients'],
       ],
       dependencies: [casty_observe_dep, doctest, libcrypto, libssl],
       override_options: unoptimized,
@@ -774,7 +774,7 @@ if libcrypto.found() and libssl.found() and not sanitized
       link_with: doctest_main,
       objects: [
         unit_objects['remote'], unit_objects['sharding'], unit_objects['membership'],
-        unit_objects['node'], unit_objects['consensus'], unit_objects['ddata'],
+        unit_objects['node'], unit_objects['clients'], unit_objects['consensus'], unit_objects['ddata'],
       ],
       dependencies: [casty_observe_dep, doctest, libcrypto, libssl],
       override_options: unoptimized,
@@ -806,7 +806,7 @@ if libcrypto.found() and libssl.found() and not sanitized
       link_with: [doctest_main, messages_support],
       objects: [
         unit_objects['remote'], unit_objects['sharding'], unit_objects['membership'],
-        unit_objects['node'], unit_objects['consensus'], unit_objects['ddata'],
+        unit_objects['node'], unit_objects['clients'], unit_objects['consensus'], unit_objects['ddata'],
         unit_objects['storage'], unit_objects['archive'],
       ],
       dependencies: [casty_observe_dep, doctest, libcrypto, libssl],

@@ -8,9 +8,11 @@
 
 #include "casty/actor.hpp"              // IWYU pragma: export
 #include "casty/cluster/broadcast.hpp"  // IWYU pragma: export
+#include "casty/cluster/client.hpp"     // IWYU pragma: export
 #include "casty/cluster/members.hpp"    // IWYU pragma: export
 #include "casty/cluster/system.hpp"     // IWYU pragma: export
 #include "casty/remote/events.hpp"      // IWYU pragma: export
+#include "casty/sharding/client_types.hpp"  // IWYU pragma: export
 #include "casty/sharding/sharded.hpp"   // IWYU pragma: export
 
 #endif

@@ -136,6 +136,7 @@ future<Reply> start_for_future(clustered_actor_system& node, std::string_view su
 void cluster::start_transfer(clustered_actor_system& node, transfer_order order,
                              transfer_callback done) {
   using archive::run_transfer;
+  detail::cluster_services_of(node).require_member("an export or import");
   std::atomic<bool>& is_running = detail::cluster_services_of(node).transfers.is_running;
   if (is_running.exchange(true)) {
     done({errc::conflict, "an export or an import is running on this node"}, {});

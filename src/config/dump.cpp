@@ -91,6 +91,8 @@ std::string to_toml(const configuration& from) {
   detail::join_names(shown);
   shown.cluster.secret.reset();  // the text ends up in logs and bug reports
   shown.cluster.previous_secret.reset();
+  shown.cluster.client_secret.reset();
+  shown.cluster.previous_client_secret.reset();
   shown.cluster.log.conninfo.clear();
   shown.cluster.log.password.clear();
   std::erase_if(shown.cluster.log.endpoints,

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "casty/runtime/detail/explained_reply.hpp"
 #include "casty/sharding/sharded.hpp"
 #include "config/resolving.hpp"
 #include "ddata/client/client.hpp"
@@ -17,6 +18,7 @@
 #include "persistence/admission.hpp"
 #include "persistence/streams/stream_store.hpp"
 #include "runtime/services/system_services.hpp"
+#include "sharding/client_shards.hpp"
 #include "sharding/shard_count.hpp"
 
 namespace casty {
@@ -118,6 +120,42 @@ std::shared_ptr<ddata::client_port> open_object(clustered_actor_system& node,
   return port;
 }
 
+// A client only reads `copy_directory::view_of`, to learn of lost shards.
+class no_copies final : public cluster::copy_observer {
+ public:
+  void view_changed(std::shared_ptr<const cluster::copy_view> /*view*/) override {}
+  void proposal_ended(std::uint64_t /*token*/) override {}
+  void backup(const std::string& /*path*/, std::function<void(std::string)> done) override {
+    done("a client has no copies");
+  }
+};
+
+std::shared_ptr<ddata::client_port> open_remote_object(cluster_client& client,
+                                                       const std::string& name,
+                                                       const cluster::remote_type& found) {
+  detail::system_services* const system = detail::services_of(client);
+  const cluster::node_services& services = detail::cluster_services_of(client);
+  const bool is_replicated = found.definition.protocol != protocol_of_shards(false).name;
+  const detail::shard_actors shard_actors =
+      detail::open_client_shards(client, name, protocol_of_shards(is_replicated), found.definition);
+  if (is_replicated && !found.rules) {
+    throw error(errc::unavailable, "no member has a store of '" + name + "'");
+  }
+  services.copies.open(name, {}, std::make_shared<no_copies>());
+  ddata::port_settings settings{};
+  settings.type = name;
+  settings.address = client.address();
+  settings.num_shards = found.definition.num_shards;
+  settings.allows_claims = !found.rules || found.rules->min_acks != 0U;
+  settings.home = system->first_inbox;
+  auto port = std::make_shared<ddata::client_port>(std::move(settings), services);
+  enlist(system->measures.sources, port);
+  ddata::spawn_client(client, {port, shard_actors, &services});
+  ddata::spawn_surveyor(client, {port, shard_actors, &services},
+                        std::make_shared<ddata::data_metrics>(name, services));
+  return port;
+}
+
 // An option with its default value does not count, so a name alone finds the object.
 void check_same(const ddata::port_settings& open, const distributed_options& options) {
   const auto differs = [](const auto& wanted, const auto& used) {
@@ -162,10 +200,25 @@ distributed_data clustered_actor_system::distributed(const distributed_options& 
                            : options.journal     ? "journaled-data"
                                                  : "data";
   const cluster::node_services& services = detail::cluster_services_of(*this);
+  services.require_member("distributed() with options");
   auto port = std::static_pointer_cast<ddata::client_port>(services.data.find_or_open(
       name, [&] { return open_object(*this, services, name, options); }));
   check_same(port->settings(), options);
   return distributed_data(std::move(port));
+}
+
+future<distributed_data> cluster_client::distributed(std::string_view name) {
+  const detail::explained_reply<distributed_data> reply(inside(), " opening of distributed data");
+  auto opened = reply.take_future();
+  const auto open = [&facade = client_of(*this), reply,
+                     type = std::string(name)](const cluster::remote_type& found) {
+    const auto object = detail::cluster_services_of(facade).data.find_or_open(
+        type, [&] { return open_remote_object(facade, type, found); });
+    reply.tell(distributed_data(std::static_pointer_cast<ddata::client_port>(object)));
+  };
+  detail::cluster_services_of(*this).client->find(
+      {std::string(name), open, [reply](const error& failure) { reply.fail(failure); }});
+  return opened;
 }
 
 }  // namespace casty

@@ -41,6 +41,7 @@ node::node(actor_system& system, net::transport& transport, const node_settings&
       self_(settings.credentials.self),
       unreachable_timeout_(settings.unreachable_timeout),
       limits_(settings.limits),
+      requests_max_(settings.requests_max),
       watcher_(detail::ref_access::make<WatcherMessages>(detail::spawn_own(
           detail::services_of(system),
           watcher([this](const any_ref& gone) { actor_ended(detail::actor_handle(gone)); })))),

@@ -53,6 +53,12 @@ class cluster_messages {
   virtual void refs_ended(const std::string& address) = 0;
   /// The node that was called advertises another spelling of that address.
   virtual void respelled(const std::string& called, const std::string& advertised) = 0;
+  /// Best-effort messages to the address are sent from now on.
+  virtual void reached(const std::string& /*address*/) {}
+  /// Only on a client: one side has refused the handshake. `missed` follows.
+  virtual void refused(const std::string& /*address*/, const net::refusal& /*refusal*/) {}
+  /// A connection for best-effort messages has broken, or could not be opened.
+  virtual void missed(const std::string& /*address*/, std::string_view /*reason*/) {}
 
  protected:
   ~cluster_messages() = default;
@@ -65,6 +71,7 @@ struct node_settings {
   /// A node that is unreachable for this time is lost.
   duration unreachable_timeout = duration::seconds(10);
   peer_limits limits = {};
+  std::uint32_t requests_max = 0;  ///< see `client_options`; 0: no limit
 };
 
 /// Returns `count` if the protocol has no message with this fingerprint.
@@ -75,6 +82,11 @@ struct node_settings {
     ++at;
   }
   return at;
+}
+
+/// The name comes from `detail::shard_schema`.
+[[nodiscard]] inline bool is_of_shard_actor(const wire::protocol_descriptor& descriptor) noexcept {
+  return descriptor.name.starts_with("shard:");
 }
 
 struct watch_export {
@@ -116,6 +128,16 @@ class node final : public detail::remote_node,
   void end_best_effort(const std::string& address) {
     endpoint_.forget(address, net::lane::control);
     endpoint_.forget(address, net::lane::bulk);
+  }
+
+  /// Opens the connection for messages of actors, because that node cannot call this one.
+  void connect(const std::string& address) { endpoint_.connect(address, net::lane::user); }
+  /// The session of a silent client lasts for this time. Its connections can be continued
+  /// meanwhile.
+  void set_client_session_timeout(duration timeout) noexcept { client_session_timeout_ = timeout; }
+  /// See `endpoint::source_of`.
+  [[nodiscard]] std::string source_of(const net::node_identity& peer) const {
+    return endpoint_.source_of(peer);
   }
 
   /// True if all sent messages have arrived. On the network's thread.
@@ -196,6 +218,7 @@ class node final : public detail::remote_node,
     std::uint64_t incarnation = 0;
     duration asked_at;
     std::unique_ptr<wire::pending_reply> asker;
+    std::shared_ptr<void> permit = {};  // a copy of `request_permits_`
   };
   // A lookup, and its message: it is sent again to the next incarnation of the node.
   struct pending_lookup {
@@ -297,6 +320,12 @@ class node final : public detail::remote_node,
   // forgotten. This happens only once in many calls, so that the cost of a call is constant on
   // average.
   void forget_gone_peers();
+  void erase_gone_peers();
+  // Clients come and go, and never return after a restart. So nothing of them may stay.
+  void note_client(const std::string& address);
+  void erase_gone_clients();
+  // Counts the asks in a message towards `requests_max`. False if they do not fit.
+  [[nodiscard]] bool take_permits(byte_view message);
   // `asks` are the asks in the message. They fail if the message cannot be delivered.
   void dispatch(const net::node_identity& from, byte_view bytes, byte_view asks);
   // Logs an invalid message, at most once a second, because a peer can send any number of them.
@@ -362,7 +391,13 @@ class node final : public detail::remote_node,
   [[nodiscard]] std::optional<Entry> take_pending(pending_table<Entry>& from, std::uint64_t number,
                                                   const Sender&... sender) {
     const std::lock_guard lock(mutex_);
-    return from.take(number, sender...);
+    std::optional<Entry> taken = from.take(number, sender...);
+    if constexpr (std::is_same_v<Entry, pending_ask>) {
+      if (taken) {
+        taken->permit.reset();  // before the asker can send its next request
+      }
+    }
+    return taken;
   }
   [[nodiscard]] std::shared_ptr<outbound_queue> channel_to(const std::string& address);
   void actor_ended(const detail::actor_handle& actor);
@@ -387,6 +422,7 @@ class node final : public detail::remote_node,
   net::node_identity self_;
   duration unreachable_timeout_;
   peer_limits limits_;
+  std::uint32_t requests_max_;
   actor_ref<WatcherMessages> watcher_;
   detail::actor_handle dead_ref_;
 
@@ -412,6 +448,8 @@ class node final : public detail::remote_node,
   pending_table<pending_ask> pending_asks_;
   static constexpr std::size_t pending_asks_min = 1000;
   std::size_t pending_asks_max_ = pending_asks_min;  // then those that have timed out are removed
+  std::shared_ptr<void> request_permits_ = std::make_shared<bool>();
+  duration expires_requests_at_ = {};
   pending_table<pending_lookup> pending_lookups_;
   std::size_t pending_lookups_max_ = pending_asks_min;
   std::map<std::string, std::string> spellings_;  // as advertised, by the address of a lookup
@@ -440,6 +478,13 @@ class node final : public detail::remote_node,
   inbound inbound_{*this};
   refusal_log refusals_;
   std::map<std::string, std::unique_ptr<net::operation>> unreachable_;
+  struct known_client {
+    duration noted_at = {};
+    bool has_terminated = false;
+  };
+  std::map<std::string, known_client> clients_;
+  duration client_session_timeout_ = {};
+  std::unique_ptr<net::operation> erasing_clients_;
   std::set<std::string> members_;
   std::set<std::string> lost_;       // nodes that were not reached again since their loss
   std::set<std::string> departing_;  // nodes that have said goodbye, until their connection ends

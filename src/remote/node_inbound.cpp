@@ -194,7 +194,9 @@ void node::on_peer_lost(const net::node_identity& from, wire::byte_reader& reade
   end_incarnations(from.address, 0);
   if (!std::exchange(peers_.at(from.address).has_reported_loss, true)) {
     repeat_lookups(from.address);
-    system_.event_stream().publish(node_lost{from.address});
+    if (!net::is_client_address(from.address)) {
+      system_.event_stream().publish(node_lost{from.address});
+    }
   }
 }
 
@@ -204,7 +206,11 @@ void node::on_goodbye(const net::node_identity& from, wire::byte_reader& reader)
   if (!is_for_this_incarnation(reader)) {
     return;
   }
-  if (departing_.insert(from.address).second) {
+  const bool is_client = net::is_client_address(from.address);
+  if (is_client) {
+    clients_[from.address].has_terminated = true;
+  }
+  if (departing_.insert(from.address).second && !is_client) {
     system_.log().info("a node has terminated", {{"address", from.address}});
   }
   {
@@ -293,7 +299,7 @@ void node::on_lookup(const net::node_identity& from, wire::byte_reader& reader) 
     bytes.append_varint(asker);
   };
   const std::optional<published> found = published_at(path);
-  if (!found) {
+  if (!found || (net::is_client_address(from.address) && !is_of_shard_actor(*found->descriptor))) {
     if (detail::services_of(system_)->terminated.load(std::memory_order_acquire)) {
       return;  // the asking node repeats the lookup when this node has started again
     }

@@ -89,7 +89,7 @@ void node::lost(const std::string& address, net::lane lane, const net::lost_mess
   repeat_lookups(address);
   // A lookup or a ref from another node can open a connection to a lost node, and fail again.
   const bool is_first_loss = losses.incarnation != 0 || lost_.insert(address).second;
-  if (is_first_loss || lost.unsent + lost.unknown != 0) {
+  if ((is_first_loss || lost.unsent + lost.unknown != 0) && !net::is_client_address(address)) {
     system_.event_stream().publish(node_lost{address, lost.unsent, lost.unknown});
   }
   forget_gone_peers();
@@ -173,9 +173,12 @@ std::size_t node::known_peers() {
 
 void node::forget_gone_peers() {
   constexpr std::size_t changes_min = 256;
-  if (++peer_changes_ < std::max(changes_min, known_peers() / 2)) {
-    return;
+  if (++peer_changes_ >= std::max(changes_min, known_peers() / 2)) {
+    erase_gone_peers();
   }
+}
+
+void node::erase_gone_peers() {
   peer_changes_ = 0;
   const std::lock_guard lock(mutex_);
   const auto is_gone = [this](const std::string& address) { return !endpoint_.is_known(address); };
@@ -267,6 +270,9 @@ void node::fail_last_calls(const std::string& address) {
 // A node that was paused has not lost this node. Without a notice, it would wait for replies and
 // notifications that this node has dropped.
 void node::authenticated(const net::node_identity& peer, net::lane lane) {
+  if (net::is_client_address(peer.address)) {
+    note_client(peer.address);
+  }
   if (lane != net::lane::user) {
     return;
   }
@@ -282,10 +288,16 @@ void node::authenticated(const net::node_identity& peer, net::lane lane) {
 
 void node::refused(const std::string& address, const net::refusal& refusal) {
   if (refusal.advertised.empty()) {
-    refusals_.add(address, refusal.detail);
+    if (receiver_ != nullptr && net::is_client_address(self_.address)) {
+      receiver_->refused(address, refusal);
+    } else {
+      refusals_.add(address, refusal.detail);
+    }
     return;
   }
-  redirect_lookups(address, refusal.advertised);
+  if (net::is_same_address(address, refusal.advertised)) {
+    redirect_lookups(address, refusal.advertised);
+  }
   if (receiver_ != nullptr) {
     receiver_->respelled(address, refusal.advertised);
   }
@@ -293,13 +305,16 @@ void node::refused(const std::string& address, const net::refusal& refusal) {
 
 void node::connected(const std::string& address, net::lane lane) {
   if (lane != net::lane::user) {
+    if (receiver_ != nullptr) {
+      receiver_->reached(address);
+    }
     return;
   }
   channel_to(address)->set_version(endpoint_.version_of(address, lane));
   detail::note_unreachable(address, {});
   lost_.erase(address);
   departing_.erase(address);
-  if (unreachable_.erase(address) != 0) {
+  if (unreachable_.erase(address) != 0 && !net::is_client_address(address)) {
     system_.log().info("a node is reached again", {{"address", address}});
   }
 }
@@ -309,6 +324,9 @@ void node::disconnected(const std::string& address, net::lane lane, std::string_
     if (receiver_ != nullptr && reason == net::connection_refused) {
       receiver_->connection_refused(address);
     }
+    if (receiver_ != nullptr) {
+      receiver_->missed(address, reason);
+    }
     return;
   }
   detail::note_unreachable(address, reason);
@@ -317,7 +335,9 @@ void node::disconnected(const std::string& address, net::lane lane, std::string_
     return;
   }
   const bool has_terminated = departing_.contains(address);
-  if (!has_terminated) {
+  if (net::is_client_address(address)) {
+    note_client(address);
+  } else if (!has_terminated) {
     system_.log().info("a node cannot be reached", {{"address", address}, {"reason", reason}});
   }
   const duration grace = has_terminated ? duration() : unreachable_timeout_;

@@ -22,11 +22,14 @@ constexpr std::size_t path_bytes_max = 1024;
 class node::remote_actor_link final : public wire::remote_actor {
  public:
   remote_actor_link(node& node, std::shared_ptr<outbound_queue> queue, std::uint64_t incarnation,
-                    std::uint64_t number)
+                    std::uint64_t number, const wire::protocol_descriptor& protocol)
       : node_(node),
         queue_(std::move(queue)),
         addressee_(queue_->addressee_for(incarnation)),
-        number_(number) {}
+        number_(number),
+        // Distributed data has its own limits.
+        needs_permits_(node.requests_max_ != 0 && is_of_shard_actor(protocol) &&
+                       protocol.name != "shard:casty.data_shard") {}
 
   bool begin(wire::message_writer& to, const wire::message_descriptor& descriptor) override {
     to.begin(node_, queue_->address(), addressee_.incarnation);
@@ -46,6 +49,10 @@ class node::remote_actor_link final : public wire::remote_actor {
   }
   wire::send_result send(byte_view message) override {
     wire::send_result is_sent = wire::send_result::unreachable;
+    if (needs_permits_ && !node_.take_permits(message)) {
+      node_.drop_message(message, errc::mailbox_full);
+      return is_sent;
+    }
     try {
       is_sent = queue_->enqueue(message, addressee_);
     } catch (...) {
@@ -66,6 +73,7 @@ class node::remote_actor_link final : public wire::remote_actor {
   std::shared_ptr<outbound_queue> queue_;
   outbound_queue::addressee addressee_;
   std::uint64_t number_;
+  bool needs_permits_;
   // The schema that was announced last, because most proxies send one type.
   std::uint64_t announced_ = 0;
   std::uint64_t epoch_ = UINT64_MAX;
@@ -235,6 +243,9 @@ detail::actor_handle node::resolve_ref(const actor_address& address,
     return address.incarnation == self_.incarnation ? resolve_local_ref(address.number, descriptor)
                                                     : dead_ref_;
   }
+  if (net::is_client_address(self_.address) && net::is_client_address(address.node)) {
+    return dead_ref_;  // neither of them listens
+  }
   const std::lock_guard lock(mutex_);
   if (const auto home = incarnations_.find(address.node);
       home != incarnations_.end() && address.incarnation == home->second.ended) {
@@ -257,7 +268,7 @@ detail::actor_handle node::resolve_ref(const actor_address& address,
   const detail::actor_handle made = descriptor.spawn_proxy(
       *this,
       std::make_shared<remote_actor_link>(*this, channel_to(address.node), address.incarnation,
-                                          address.number),
+                                          address.number, descriptor),
       address.node + std::string(path));
   if (known == remote_actors_.end()) {
     known = remote_actors_.emplace(address, remote_actor{std::string(path)}).first;

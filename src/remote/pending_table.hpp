@@ -26,6 +26,11 @@ class pending_table {
     const auto [added, is_new] = entries_.emplace(number, std::move(entry));
     counts_[added->second.node] += is_new ? 1U : 0U;
   }
+  [[nodiscard]] Entry* find(std::uint64_t number) noexcept {
+    const auto found = entries_.find(number);
+    return found == entries_.end() ? nullptr : &found->second;
+  }
+
   /// Removes an entry. Returns nothing if there is none, or if another node owes the reply.
   [[nodiscard]] std::optional<Entry> take(std::uint64_t number, const std::string& sender) {
     const auto found = entries_.find(number);

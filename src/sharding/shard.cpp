@@ -222,7 +222,11 @@ void shard::forward(parcel_ptr parcel) {
 }
 
 void shard::deliver(parcel_ptr parcel) {
-  if (parcel->flush == 0) {
+  if (parcel->flush == 0 && permanent_entity_ != nullptr &&
+      parcel->entity() != *permanent_entity_) {
+    drop(std::move(parcel),
+         dead_letter_reason::no_such_actor);  // a singleton was taken for entities
+  } else if (parcel->flush == 0) {
     entities_.deliver(std::move(parcel));
     keep_undelivered();
   } else if (parcel->header.origin == self_) {
@@ -259,6 +263,9 @@ void shard::send_held() {
     for (parcel_ptr& each : std::exchange(held_, {})) {
       receive_local(std::move(each));
     }
+  }
+  if (flush_hold_ != nullptr) {
+    flush(std::exchange(flush_hold_, nullptr));
   }
 }
 
@@ -386,6 +393,8 @@ void shard::begin_epoch(const shard_owner& owner) {
     }
   } else if (had_sent && flushing_ == 0 && former_owner != 0 && former_owner != owner_) {
     switch_path(former_owner, former_epoch);
+  } else if (former_owner == owner_) {
+    has_sent_ = had_sent;
   }
   for (parcel_ptr& each : std::exchange(kept_, {})) {
     route(std::move(each), true);
@@ -462,6 +471,7 @@ bool shard::is_removed(std::uint64_t member) const noexcept {
 void shard::member_removed(std::uint64_t member) {
   for (auto& [epoch, owner] : owners_) {
     owner = owner == member ? 0 : owner;
+    direct_.erase({epoch, member});
   }
   peers_.member_removed(member);
   if (flushing_ != 0 && former_owner_ == member) {
@@ -534,6 +544,7 @@ void shard::woken(shard_timer timer) {
       start_listed();
       break;
     case shard_timer::flush_timeout:
+      has_sent_ |= flush_hold_ != nullptr;  // the last flush of a client is repeated
       flushed(flushing_);
       break;
     case shard_timer::newer_table:

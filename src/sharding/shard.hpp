@@ -76,7 +76,9 @@ class shard {
       if (sender.second > newest_member_) {
         return nullptr;
       }
-      direct_.insert(sender);
+      if (!is_removed(sender.second)) {
+        direct_.insert(sender);
+      }
       last_direct_ = sender;
     }
     return entities_.find_running(id);
@@ -87,6 +89,8 @@ class shard {
   void receive(parcel_ptr parcel);
   void receive(const shard_flush& flush);
   void flushed(std::uint64_t number);
+  /// See `shard_observer::flush`. Only for a node that owns no shards.
+  void flush(std::shared_ptr<void> hold);
 
   /// @param self  0: this node is not a member.
   void self_changed(std::uint64_t self);
@@ -211,6 +215,7 @@ class shard {
   bool has_sent_ = false;                          // to the current owner
   std::uint64_t flushing_ = 0;                     // the number of the open flush; 0: none
   std::uint64_t former_owner_ = 0;                 // which receives that flush
+  std::shared_ptr<void> flush_hold_;
   // Epochs and senders of direct messages. Forwarded ones of the same sender come too late.
   std::set<std::pair<std::uint64_t, std::uint64_t>> direct_;
   std::pair<std::uint64_t, std::uint64_t> last_direct_;  // one of them, which saves a search

@@ -65,6 +65,7 @@ class events_of_one_shard final : public event_journal {
 }  // namespace
 
 journal events_of_shard(const shard_actors& shards, std::uint32_t shard) {
+  (void)sharding::storage_behind(shards);  // throws on a client
   if (shard >= shards->size()) {
     throw error(errc::bad_argument, "events_of: the shard is " + std::to_string(shard) +
                                         ", but the type has the shards 0 to " +

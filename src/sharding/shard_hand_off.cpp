@@ -1,4 +1,5 @@
 // The hand-off of a shard on its owner: it closes the shard, stops the entities, and releases it.
+// Also the last flush of a client.
 #include "sharding/shard.hpp"
 
 #include <algorithm>
@@ -23,6 +24,15 @@ sender_kind kind_of_asker(const cell* asker) noexcept {
 }  // namespace casty::detail
 
 namespace casty::sharding {
+
+void shard::flush(std::shared_ptr<void> hold) {
+  if (flushing_ == 0 && owner_ != 0 && std::exchange(has_sent_, false)) {
+    switch_path(owner_, epoch_);
+  }
+  if (flushing_ != 0 || !held_.empty()) {
+    flush_hold_ = std::move(hold);
+  }
+}
 
 void shard::update_token() {
   if (token_ != nullptr) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "casty/core/error.hpp"
+#include "casty/sharding/client_types.hpp"
 #include "casty/sharding/sharded.hpp"
 #include "cluster/services/node_shards.hpp"
 #include "cluster/state/shard_table.hpp"
@@ -17,6 +18,7 @@
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
 #include "runtime/system/own_actors.hpp"
+#include "sharding/client_shards.hpp"
 #include "sharding/entity_places.hpp"
 #include "sharding/shard_count.hpp"
 #include "sharding/shard_runner.hpp"
@@ -85,6 +87,13 @@ class shard_region final : public shard_observer {
     sharding::tell(shards_->at(number), event_for(&shard::release_refused, epoch));
   }
   void obstacle_changed(const std::string& obstacle) override { places_.set_obstacle(obstacle); }
+  void flush(const std::shared_ptr<void>& hold) override {
+    tell_all(event_for(&shard::flush, hold));
+  }
+
+  [[nodiscard]] const shard_actors& shards() const noexcept { return shards_; }
+  /// Of a singleton that a client has opened.
+  [[nodiscard]] actor_handle& forwarder() noexcept { return forwarder_; }
 
  private:
   void tell_all(const shard_event& event) const {
@@ -97,6 +106,7 @@ class shard_region final : public shard_observer {
   const void* protocol_;
   std::weak_ptr<sharding::type_storage> storage_;  // its journal closes with the actors
   sharding::entity_places places_;
+  actor_handle forwarder_;
 };
 
 void check_shard_type(const shard_type_options& type) {
@@ -200,6 +210,7 @@ std::string type_of_shard(const actor_handle& shard_actor) {
 shard_actors open_shards(clustered_actor_system& node, std::string_view name,
                          const shard_protocol& protocol, const entity_factory& make_entity,
                          const sharding_options& options) {
+  cluster_services_of(node).require_member("the spawn of entities");
   // Distributed data has another default, and has applied the configuration itself.
   const bool is_chosen = protocol.name.starts_with("distributed data ");
   const std::uint32_t num_shards =
@@ -225,6 +236,7 @@ shard_actors open_shards(clustered_actor_system& node, std::string_view name,
 actor_handle open_singleton(clustered_actor_system& node, std::string_view name,
                             const shard_protocol& protocol, const entity_factory& make_entity,
                             const sharding_options& options) {
+  cluster_services_of(node).require_member("the spawn of a singleton");
   const shard_actors shards =
       open_region(node,
                   {.name = std::string(name),
@@ -241,6 +253,49 @@ actor_handle spawn_forwarder(clustered_actor_system& node, std::string_view name
   const actor_handle made = spawn_own(services_of(node), std::move(forwarder));
   static_cast<shard_region&>(*shards_of(node).find(name)).places().describe(made, 0, "singleton ");
   return made;
+}
+
+shard_actors open_client_shards(cluster_client& client, const std::string& name,
+                                const shard_protocol& protocol,
+                                const cluster::shard_definition& definition) {
+  const auto open = std::static_pointer_cast<shard_region>(shards_of(client).find(name));
+  if (definition.protocol != protocol.name ||
+      (open != nullptr && open->protocol() != protocol.key)) {
+    throw error(errc::schema_mismatch, "the members use '" + name + "' for " + definition.protocol +
+                                           ", not for " + std::string(protocol.name));
+  }
+  if (open != nullptr && open->shards()->size() != definition.num_shards) {
+    throw error(errc::schema_mismatch,
+                "num_shards of '" + name + "' has changed; restart this client");
+  }
+  if (open != nullptr) {
+    return open->shards();
+  }
+  return open_region(client,
+                     {.name = name,
+                      .num_shards = definition.num_shards,
+                      .protocol = definition.protocol,
+                      .pinned_to = definition.pinned_to},
+                     {.protocol = protocol}, {.spawn = {.dispatcher = dispatcher::shared}},
+                     {.replication = {.replicas = 0, .min_acks = 0}});
+}
+
+void open_client_type(cluster_client& client, client_type_request request) {
+  const auto open = [&facade = client_of(client), request](const cluster::remote_type& found) {
+    if (request.make_forwarder != nullptr && found.definition.num_shards != 1) {
+      throw error(errc::schema_mismatch, "'" + request.name + "' is not a singleton; use sharded");
+    }
+    const shard_actors shards =
+        open_client_shards(facade, request.name, request.protocol, found.definition);
+    actor_handle& forwarder =
+        static_cast<shard_region&>(*shards_of(facade).find(request.name)).forwarder();
+    if (request.make_forwarder != nullptr && forwarder.actor == nullptr) {
+      forwarder = spawn_forwarder(facade, request.name,
+                                  request.make_forwarder(shards->front(), request.name));
+    }
+    request.on_open(shards, forwarder);
+  };
+  cluster_services_of(client).client->find({request.name, open, std::move(request.on_failure)});
 }
 
 void write_entity(wire::output_archive& to, const actor_handle& shard_actor,
@@ -303,6 +358,7 @@ std::shared_ptr<casty::sharding::type_storage> casty::sharding::storage_behind(
   if (storage == nullptr) {
     throw error(errc::system_terminated, "the node of this sharded_ref has terminated");
   }
+  storage->services().require_member("access to the journal of a type");
   return storage;
 }
 

@@ -26,6 +26,24 @@ std::uint64_t new_incarnation(detail::run_state& run, duration clock_error) {
   return static_cast<std::uint64_t>(year_2026_us + since_2026_us) + ++run.last_run;
 }
 
+client_options options_of_clients(const options& run, log_level log) {
+  client_options settled = run.client;
+  settled.workers = 0;
+  settled.log = settled.log == log_level::as_configured ? log : settled.log;
+  if (settled.seed_nodes.empty()) {
+    settled.name = run.node.name;
+    settled.secret = settled.secret.empty() ? run.node.client_secret : settled.secret;
+    for (unsigned number = 0; number < run.nodes - run.clients; ++number) {
+      settled.seed_nodes.push_back(address_of(number));
+    }
+  }
+  return settled;
+}
+
+bool runs_client(const node::run_state& machine) noexcept {
+  return machine.number >= machine.run.settings.nodes - machine.run.settings.clients;
+}
+
 }  // namespace
 
 node_process::node_process(detail::run_state& run, node::run_state& machine)
@@ -43,10 +61,12 @@ node_process::node_process(detail::run_state& run, node::run_state& machine)
   if (settled.log == log_level::as_configured) {
     settled.log = run.is_verbose ? log_level::warning : log_level::off;
   }
-  system = std::make_unique<simulated_system>(
-      settled, runs,
-      std::make_unique<simulated_platform>(run.clockwork, runs, net, machine.address, incarnation,
-                                           request, log, &store));
+  auto node_side = std::make_unique<simulated_platform>(run.clockwork, runs, net, machine.address,
+                                                        incarnation, request, log, &store);
+  system = runs_client(machine)
+               ? std::make_unique<simulated_system>(options_of_clients(run.settings, settled.log),
+                                                    runs, std::move(node_side), std::in_place)
+               : std::make_unique<simulated_system>(settled, runs, std::move(node_side));
 }
 
 node::run_state::run_state(detail::run_state& shared, unsigned node_number)
@@ -68,6 +88,8 @@ void node::set_version(std::string version) { parts_->version = std::move(versio
 const std::string& node::version() const noexcept {
   return parts_->version ? *parts_->version : parts_->run.settings.node.version;
 }
+bool node::is_client() const noexcept { return runs_client(*parts_); }
+
 bool node::is_up() const noexcept { return parts_->is_up; }
 bool node::is_paused() const noexcept { return parts_->is_paused; }
 

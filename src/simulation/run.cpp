@@ -283,6 +283,10 @@ report perform(const options& options, std::optional<std::uint64_t> count,
   if (options.nodes == 0) {
     throw error(errc::bad_argument, "a simulation needs at least one node");
   }
+  if (options.clients >= options.nodes || options.client.tls) {
+    throw error(errc::bad_argument,
+                "a simulation needs more nodes than clients, and client.tls must be empty");
+  }
   if (options.node.tls) {
     throw error(errc::bad_argument, "a simulation does not support TLS: leave node.tls empty");
   }

@@ -74,6 +74,11 @@ class simulated_system final : public clustered_actor_system {
                    std::unique_ptr<casty::remote::node_platform> node_side)
       : clustered_actor_system(options, platform{&runs.time(), &runs, &runs.random()},
                                std::move(node_side)) {}
+  simulated_system(const client_options& options, node_scheduler& runs,
+                   std::unique_ptr<casty::remote::node_platform> node_side,
+                   std::in_place_t as_client)
+      : clustered_actor_system(options, platform{&runs.time(), &runs, &runs.random()},
+                               std::move(node_side), as_client) {}
   using clustered_actor_system::terminate_and_flush;
   [[nodiscard]] casty::detail::system_services& engine() const noexcept { return *inside(); }
 };

@@ -34,7 +34,7 @@ LAYERS["ddata"] = ["sharding", *LAYERS["sharding"]]
 # The folders of src/runtime, from top to bottom. Each may include the ones after it.
 RUNTIME = ["routing", "system", "scheduler", "actor", "messaging", "services", "state", "memory"]
 # The same for src/cluster.
-CLUSTER = ["node", "admin", "services", "driver", "membership", "state"]
+CLUSTER = ["node", "admin", "clients", "services", "driver", "membership", "state"]
 
 LINES_MAX = {"include": 400, "src": 600, "tests": 600, "examples": 600, "bench": 600}
 FUNCTION_LINES_MAX = 70

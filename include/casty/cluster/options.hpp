@@ -105,6 +105,14 @@ struct cluster_options {
   /// Types with a journal serve only after `clustered_actor_system::import_archive` has filled it.
   /// Set it on all nodes. It may stay set afterwards. Data in memory does not wait.
   bool awaits_import = false;
+
+  /// The secret of a `cluster_client`, which does not admit a member. A node with `secret` takes no
+  /// clients without it. It has the same minimum length, and needs `secret` or `tls` beside it.
+  std::string client_secret = {};
+  /// The `client_secret` before a change. Clients that still have it can connect meanwhile.
+  std::string previous_client_secret = {};
+  /// The most clients of the cluster at a time, up to 1,000. The value of the leader applies.
+  std::uint32_t clients_max = 1000;
 };
 #pragma GCC diagnostic pop
 

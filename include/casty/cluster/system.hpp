@@ -138,6 +138,9 @@ template <class Protocol>
 class entity_type;
 template <class Protocol>
 struct singleton_behavior;
+// See casty/cluster/client.hpp.
+class cluster_client;
+struct client_options;
 // See casty/ddata.hpp.
 class distributed_data;
 struct distributed_options;
@@ -304,6 +307,8 @@ class clustered_actor_system : public actor_system {
   // For simulations, which provide their own platform.
   clustered_actor_system(const cluster_options& options, const platform& platform,
                          std::unique_ptr<remote::node_platform> network);
+  clustered_actor_system(const client_options& options, const platform& platform,
+                         std::unique_ptr<remote::node_platform> network, std::in_place_t as_client);
   // Terminates the actors. Then waits until the other nodes have acknowledged all sent messages,
   // for at most one second.
   //
@@ -317,6 +322,7 @@ class clustered_actor_system : public actor_system {
   friend detail::shard_directory& detail::shards_of(detail::system_services* system);
   friend const cluster::node_services& detail::cluster_services_of(clustered_actor_system& node);
   friend sharding::shard_runner;
+  friend cluster_client;
 
   // The messages of `Protocol` are the first ones of `descriptor`.
   template <class Protocol>
@@ -338,6 +344,7 @@ class clustered_actor_system : public actor_system {
   void wait_for_members(const cluster_options& options);
   void end();
 
+  clustered_actor_system(const client_options& options, std::in_place_t as_client);
   // A second facade of the same system, for actors.
   clustered_actor_system(detail::system_services* inside, parts* known) noexcept;
 

@@ -188,6 +188,10 @@ struct cluster_settings {
   double started_after_seconds = 60;  ///< likewise
   bool awaits_import = false;         ///< likewise
 
+  std::optional<std::string> client_secret = {};           ///< admits clients, but no members
+  std::optional<std::string> previous_client_secret = {};  ///< also accepted, while it changes
+  std::uint32_t clients_max = 1000;                        ///< see `cluster_options`
+
   friend bool operator==(const cluster_settings&, const cluster_settings&);
 };
 

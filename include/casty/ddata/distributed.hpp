@@ -97,6 +97,7 @@ class distributed_data {
 
  private:
   friend clustered_actor_system;
+  friend cluster_client;
 
   explicit distributed_data(std::shared_ptr<ddata::client_port> port) noexcept
       : port_(std::move(port)) {}

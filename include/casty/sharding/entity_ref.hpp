@@ -328,6 +328,7 @@ class sharded_ref {
 
  private:
   friend class clustered_actor_system;
+  friend class cluster_client;
 
   explicit sharded_ref(detail::shard_actors shards) noexcept : shards_(std::move(shards)) {}
 

@@ -67,6 +67,12 @@ class node {
   ///
   /// @throws  `casty::error` with unavailable if the node is down.
   [[nodiscard]] clustered_actor_system& system() const;
+  /// See `options::clients`.
+  [[nodiscard]] bool is_client() const noexcept;
+  /// The same system, as a client. The program of a node must not wait for its futures.
+  ///
+  /// @throws  Like `system`, and with bad_argument unless the node `is_client`.
+  [[nodiscard]] cluster_client& client() const { return client_of(system()); }
   /// Opens a journal on the disk of this machine. Later processes of the node that open the same
   /// name get the stored data. Each operation takes up to 2 ms, and operations are executed in
   /// order. If the process is killed during a write, a prefix of the data is written. For SQLite

@@ -37,6 +37,11 @@ struct options {
   /// Runs each seed twice, and fails if the two runs differ. A difference means that a decision in
   /// the program does not depend on the seed.
   bool twice = false;
+  /// So many of the `nodes`, the last ones, run a `cluster_client`: see `node::client`.
+  unsigned clients = 0;
+  /// Their options. Without `seed_nodes`, they get the addresses of the other nodes, and the name
+  /// and `client_secret` of `node`. `start_timeout` does not delay the start.
+  client_options client = {};
 };
 
 /// The results of one or more runs.

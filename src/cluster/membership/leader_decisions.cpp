@@ -19,9 +19,6 @@ duration without_renewal_max(const cluster_timing& timing) noexcept {
 }
 constexpr duration removal_delay_max = duration::seconds(3);
 
-// Clocks run within 2 % of true time: 1.02 / 0.98.
-duration lengthened(std::chrono::nanoseconds time) noexcept { return time * 1041 / 1000; }
-
 }  // namespace
 
 const leader_decisions::report* leader_decisions::find(member_id id) const noexcept {

@@ -47,6 +47,10 @@ class leader_duty {
       duration now, const cluster_state& state) = 0;
   /// The latest time for the next decision; `duration::max()` if the usual interval is enough.
   [[nodiscard]] virtual duration next_deadline(duration now) const noexcept = 0;
+  /// Limits `applied_by_all`, for a duty that passes the state on to others than members.
+  [[nodiscard]] virtual std::uint64_t applied_by_others(const cluster_state& state) const {
+    return state.get().index;
+  }
 };
 
 using leader_duties = std::vector<std::shared_ptr<leader_duty>>;

@@ -206,6 +206,10 @@ class membership {
   /// All members have applied the log up to this index.
   [[nodiscard]] std::uint64_t applied_by_all() const noexcept { return applied_by_all_; }
   [[nodiscard]] bool has_leader() const noexcept;
+  /// This node has the leader lease, and its duties have begun the term.
+  [[nodiscard]] bool leads_at(duration now) const noexcept {
+    return now < log_.acts_until && decisions_;
+  }
   /// There has been no leader for a while. False shortly after the start of the agreed log.
   [[nodiscard]] bool lacks_leader() const noexcept;
   [[nodiscard]] const log_changed& log() const noexcept { return log_; }
@@ -328,7 +332,7 @@ class membership {
   void receive(const node_incarnation& from, const gossip_records& received);
 
   [[nodiscard]] bool is_running() const noexcept { return cluster_id_ != 0; }
-  [[nodiscard]] bool acts() const noexcept { return now_ < log_.acts_until && decisions_; }
+  [[nodiscard]] bool acts() const noexcept { return leads_at(now_); }
   [[nodiscard]] bool is_voter() const noexcept;
   void send(const std::string& to, message_content content, std::uint64_t to_incarnation = 0);
   void send(member_id to, message_content content);

@@ -79,7 +79,13 @@ void membership::receive(const node_incarnation& from, const lease_renewal& rece
   if (sender == nullptr || !acts() || !decisions_->renew(now_, sender->id, received)) {
     return;
   }
-  const lease_confirmation confirmation{received.sent_at, decisions_->applied_by_all(*state_)};
+  lease_confirmation confirmation{received.sent_at, decisions_->applied_by_all(*state_)};
+  for (const std::shared_ptr<leader_duty>& each : settings_.duties) {
+    if (each->is_used(*state_)) {
+      confirmation.applied_by_all =
+          std::min(confirmation.applied_by_all, each->applied_by_others(*state_));
+    }
+  }
   if (sender->id == self_) {
     receive(from, confirmation);
   } else {

@@ -108,8 +108,10 @@ void member_events::begin(std::uint64_t token, const std::vector<cluster_event>&
 
 void member_events::publish(const member_event& event) {
   if (const std::optional<detail::member_change> change = change_of(event)) {
-    system_.log().info(log_text_of(event.kind),
-                       {{"address", event.subject.node.address}, {"id", event.subject.id}});
+    if (logs_) {
+      system_.log().info(log_text_of(event.kind),
+                         {{"address", event.subject.node.address}, {"id", event.subject.id}});
+    }
     publish_to_all(system_.event_stream(), *change);
   }
 }

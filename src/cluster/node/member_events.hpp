@@ -22,7 +22,8 @@ class member_events {
     std::uint64_t token = 0;  // for `begin`
   };
 
-  explicit member_events(actor_system& system) noexcept : system_(system) {}
+  explicit member_events(actor_system& system, bool logs = true) noexcept
+      : system_(system), logs_(logs) {}
 
   /// The subscriber receives nothing before `begin`.
   ///
@@ -40,6 +41,7 @@ class member_events {
 
  private:
   actor_system& system_;
+  bool logs_;
   std::atomic<std::uint64_t> last_token_ = 0;
 };
 

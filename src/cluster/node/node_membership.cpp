@@ -22,8 +22,9 @@ constexpr duration lookup_interval = duration::seconds(1);
 constexpr duration unused_max = duration::seconds(30);  // then a connection is closed
 
 membership_driver_settings with_duties(membership_driver_settings settings,
-                                       const shard_strategies& strategies) {
-  settings.duties = {std::make_shared<shard_allocator>(&strategies)};
+                                       const shard_strategies& strategies,
+                                       const client_service& clients) {
+  settings.duties = {std::make_shared<shard_allocator>(&strategies), clients.duty()};
   return settings;
 }
 
@@ -78,13 +79,14 @@ node_membership::node_membership(actor_system& system, remote::node& node,
       journals_(system.log(), transport, services_),
       sessions_(transport, services_),
       shards_(system.log(), transport, settings.roles, services_, copies_, journals_),
+      clients_(node, transport, services_, [this] { return driver_.core(); }),
       seeds_(std::move(seeds)),
       admin_({.cluster = std::string(system.name()),
               .address = settings.address,
               .required_quorum = settings.first.required_quorum},
              seeds_, driver_, journals_, shards_.strategies(), copy_admin(services_, copies_),
              data_admin(data_), transfer_admin(system, transfers_), listing_admin(system)),
-      driver_(with_duties(std::move(settings), shards_.strategies()), *this) {}
+      driver_(with_duties(std::move(settings), shards_.strategies(), clients_), *this) {}
 
 bool node_membership::start() {
   if (is_terminating_) {
@@ -103,6 +105,7 @@ bool node_membership::start() {
   services_.attach(sessions_);  // before the shards deliver messages of a new member
   services_.attach(shards_);
   services_.attach(barriers_);
+  services_.attach(clients_);
   if (const std::string problem = seeds_.loopback_problem(true); !problem.empty()) {
     system_.log().warning("no cluster can form yet", {{"reason", problem}});
   }
@@ -433,6 +436,10 @@ void node_membership::respelled(const std::string& called, const std::string& ad
 }
 
 void node_membership::received(const net::node_identity& from, byte_view message) {
+  if (net::is_client_address(from.address)) {
+    clients_.receive(from, message);
+    return;
+  }
   founder_met(from.address);
   admin_.message_received(now(), from.address);
   driver_.receive(from.address, message);

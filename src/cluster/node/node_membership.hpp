@@ -15,6 +15,7 @@
 #include "casty/cluster/members.hpp"
 #include "casty/runtime/system.hpp"
 #include "cluster/admin/admin.hpp"
+#include "cluster/clients/client_service.hpp"
 #include "cluster/driver/attached_services.hpp"
 #include "cluster/driver/membership_driver.hpp"
 #include "cluster/driver/seed_names.hpp"
@@ -76,6 +77,7 @@ class node_membership final : private membership_host, private remote::cluster_m
   [[nodiscard]] std::string reply(std::string_view request) { return admin_.reply(now(), request); }
   [[nodiscard]] admin& administration() noexcept { return admin_; }
 
+  [[nodiscard]] client_service& clients() noexcept { return clients_; }
   void program_started() { copies_.started(); }
   /// This node terminates, since that time.
   void leave(duration since) {
@@ -162,6 +164,7 @@ class node_membership final : private membership_host, private remote::cluster_m
   node_transfers transfers_;
   node_shards shards_;
   node_services named_services_{shards_, copies_, sessions_, journals_, data_, transfers_};
+  client_service clients_;
   seed_names seeds_;
   admin admin_;
   membership_driver driver_;

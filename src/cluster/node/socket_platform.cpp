@@ -59,14 +59,14 @@ struct socket_platform::waiting_thread {
 };
 
 socket_platform::socket_platform(const logger& log, const cluster_options& options,
-                                 net::name_lookup look_up)
+                                 net::name_lookup look_up, bool listens)
     : tcp_(options.address_map, {.look_up = std::move(look_up),
                                  .report =
                                      [log](std::string_view reason) {
                                        log.error("connections cannot be accepted",
                                                  {{"reason", reason}});
                                      }}),
-      listens_at_(bind(tcp_, options)),
+      listens_at_(listens ? bind(tcp_, options) : std::string()),
       poll_pause_max_(poll_pause_max(options.required_quorum)),
       tls_(tls_over(tcp_, log, options)) {
   if (std::unique_ptr<consensus::store_client> client = connect_to_store(options)) {

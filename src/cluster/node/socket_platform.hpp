@@ -30,7 +30,7 @@ class socket_platform final : public remote::node_platform {
   ///
   /// @throws  `casty::error` with unavailable.
   socket_platform(const logger& log, const cluster_options& options,
-                  net::name_lookup look_up = net::look_up_name);
+                  net::name_lookup look_up = net::look_up_name, bool listens = true);
 
   [[nodiscard]] net::transport& transport() noexcept override;
   [[nodiscard]] const std::string& listens_at() const noexcept override { return listens_at_; }

@@ -1,7 +1,9 @@
 #include "casty/cluster/system.hpp"
 
 #include <algorithm>
+#include <array>
 #include <atomic>
+#include <charconv>
 #include <cstddef>
 #include <map>
 #include <memory>
@@ -13,9 +15,11 @@
 #include <boost/asio/ip/address.hpp>
 
 #include "casty/config/settings.hpp"
+#include "cluster/node/client_host.hpp"
 #include "cluster/node/configured_timing.hpp"
 #include "cluster/node/node_membership.hpp"
 #include "cluster/node/node_observer.hpp"
+#include "cluster/node/node_options.hpp"
 #include "cluster/node/socket_platform.hpp"
 #include "cluster/node/store_options.hpp"
 #include "cluster/services/protocols.hpp"
@@ -52,6 +56,7 @@ net::endpoint_options endpoint_options_for(std::size_t descriptors) {
   net::endpoint_options options = remote::node_settings().endpoint;
   options.connections_a_host_max = std::min(options.connections_a_host_max, descriptors / 4);
   options.pending_handshakes_max = std::min(options.pending_handshakes_max, descriptors / 4);
+  options.clients_max = std::min(options.clients_max, descriptors / 4);
   options.attempts_max = std::min(options.attempts_max, descriptors / 32 + 1);
   return options;
 }
@@ -83,8 +88,6 @@ void detail::describe_protocol(const void* protocol, const wire::protocol_descri
 namespace {
 
 constexpr duration flush_timeout_max = duration::seconds(1);
-// A recorded handshake allows to check guesses. With 128 random bits, nobody finds the secret.
-constexpr std::size_t secret_bytes_min = 16;
 constexpr duration leave_timeout = duration::seconds(11);   // the core gives up after 10 s
 constexpr duration reply_timeout = duration::seconds(5);    // the default of an ask
 constexpr duration lookups_timeout = duration::seconds(5);  // a name server has 4 s
@@ -100,78 +103,10 @@ std::string known_as(const cluster_options& options, const std::string& listens_
   return !is_no_ip ? listens_at : options.host + listens_at.substr(listens_at.rfind(':'));
 }
 
-bool is_member(const cluster_options& options) {
-  return !options.seed_nodes.empty() || !options.roles.empty() || options.required_quorum != 0 ||
-         !options.data_dir.empty() || cluster::has_store(options);
-}
-
-// Throws if `config` has a section [cluster] that these options ignore.
-void check_config(const cluster_options& options) {
-  if (options.config.get() == nullptr) {
-    return;
-  }
-  const cluster_settings& given = options.config.get()->cluster;
-  const cluster_options defaults;
-  const bool has_own = options.host != defaults.host || options.port != defaults.port ||
-                       !options.advertise.empty() || !options.secret.empty() || options.tls ||
-                       is_member(options);
-  if (!has_own && given != cluster_defaults(given.profile)) {
-    throw error(errc::bad_argument,
-                "these options ignore [cluster] of their configuration; begin with "
-                "cluster_options_of(config)");
-  }
-}
-
-void check_address(const std::string& option, const std::string& address) {
-  if (address.find_first_of(", \t") != std::string::npos) {
-    throw error(errc::bad_argument, "'" + address + "' in " + option +
-                                        " contains a comma or a space; a string holds one "
-                                        "HOST:PORT");
-  }
-  (void)net::parts_of(address);
-}
-
-void check(const cluster_options& options) {
-  if (options.name.empty()) {
-    throw error(errc::bad_argument, "a cluster without a name");
-  }
-  if (options.advertise.empty() && (options.host == "0.0.0.0" || options.host == "::")) {
-    throw error(errc::bad_argument, options.host +
-                                        " is every address of the machine: advertise the one by "
-                                        "which others know the node");
-  }
-  if (!net::is_loopback(options.host) && options.secret.empty() && !options.tls &&
-      !options.insecure) {
-    throw error(errc::bad_argument, options.host +
-                                        " can be reached by others: give the node a secret or "
-                                        "certificates, or set insecure");
-  }
-  if (!net::is_loopback(options.host) && !options.secret.empty() &&
-      options.secret.size() < secret_bytes_min) {
-    throw error(errc::bad_argument, "the secret has " + std::to_string(options.secret.size()) +
-                                        " bytes; " + options.host +
-                                        " can be reached by others, so it needs at least " +
-                                        std::to_string(secret_bytes_min) + " random ones");
-  }
-  if (options.secret.empty() && !options.previous_secret.empty()) {
-    throw error(errc::bad_argument, "previous_secret has no effect without secret");
-  }
-  if (options.zone.size() > cluster::zone_bytes_max) {
-    throw error(errc::bad_argument, "zone has " + std::to_string(options.zone.size()) +
-                                        " bytes; choose a name of at most " +
-                                        std::to_string(cluster::zone_bytes_max));
-  }
-  if (options.started_after <= duration()) {
-    throw error(errc::bad_argument, "started_after must be positive");
-  }
-  for (const std::string& each : options.seed_nodes) {
-    check_address("seed_nodes", each);
-  }
-  if (!options.advertise.empty()) {
-    check_address("advertise", options.advertise);
-  }
-  cluster::check_store_options(options);
-  check_config(options);
+std::string new_client_address(net::transport& transport) {
+  std::array<char, 16> digits = {};
+  char* const end = std::to_chars(digits.begin(), digits.end(), transport.random(), 16).ptr;
+  return std::string(digits.begin(), end).append(net::client_address_suffix);
 }
 
 system_options system_options_of(const cluster_options& options) {
@@ -206,44 +141,6 @@ cluster::membership_driver_settings membership_of(const cluster_options& options
 
 }  // namespace
 
-cluster_options cluster_options_of(const shared_configuration& from) {
-  if (from.get() == nullptr) {
-    return {};
-  }
-  const configuration& config = *from.get();
-  const cluster_settings& section = config.cluster;
-  cluster_options made;
-  made.name = config.system.name;
-  made.host = section.host;
-  made.port = static_cast<std::uint16_t>(section.port);
-  made.advertise = section.advertise.value_or("");
-  made.secret = section.secret.value_or("");
-  made.previous_secret = section.previous_secret.value_or("");
-  if (section.tls.ca && section.tls.certificate && section.tls.key) {
-    made.tls = tls_files{*section.tls.ca, *section.tls.certificate, *section.tls.key,
-                         section.tls.crl.value_or("")};
-  }
-  made.insecure = section.insecure;
-  made.address_map = section.address_map;
-  made.unreachable_timeout =
-      duration::nanoseconds(static_cast<std::int64_t>(section.unreachable_timeout_seconds * 1e9));
-  made.seed_nodes = section.seed_nodes;
-  made.roles = section.roles;
-  made.version = section.version.value_or("");
-  made.required_quorum = section.required_quorum;
-  made.start_timeout =
-      duration::nanoseconds(static_cast<std::int64_t>(section.start_timeout_seconds * 1e9));
-  made.data_dir = section.data_dir.value_or("");
-  made.profile = section.profile;
-  made.config = from;
-  made.zone = section.zone.value_or("");
-  made.agreed_log = section.log;
-  made.awaits_import = section.awaits_import;
-  made.waits_for_started = section.waits_for_started;
-  made.started_after = std::chrono::duration<double>(section.started_after_seconds);
-  return made;
-}
-
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 static duration unreachable_timeout_in(const cluster_options& options) {
@@ -260,8 +157,12 @@ struct clustered_actor_system::parts {
         incarnation(platform->incarnation()),
         configured(timing_in(options)),
         node(system, platform->transport(),
-             {.credentials =
-                  {{address, incarnation}, options.name, options.secret, options.previous_secret},
+             {.credentials = {{address, incarnation},
+                              options.name,
+                              options.secret,
+                              options.previous_secret,
+                              options.client_secret,
+                              options.previous_client_secret},
               .endpoint = endpoint_options_for(platform->descriptors_max()),
               .unreachable_timeout = unreachable_timeout_in(options)}) {
     node.facade = ::new (facade) clustered_actor_system(detail::services_of(system), this);
@@ -273,7 +174,8 @@ struct clustered_actor_system::parts {
         platform->log_volume(), options.zone.empty() ? net::parts_of(address).host : options.zone,
         options.waits_for_started ? std::nullopt : std::optional(options.started_after));
     membership->services().transfers.awaits_import = options.awaits_import;
-    has_cluster = is_member(options);
+    membership->clients().set_limit(options.clients_max);
+    has_cluster = cluster::is_member(options);
     if (detail::services_of(system)->owned_platform != nullptr) {
       observer.emplace(cluster::node_observer::parts{system, platform->transport(), node,
                                                      *membership, has_cluster},
@@ -282,16 +184,38 @@ struct clustered_actor_system::parts {
     if (has_cluster) {
       start_membership();
     }
-    node.finish_jobs = [this](duration timeout) {
-      return pass_data_phase(cluster::data_phase::finishing_jobs, timeout,
-                             "reserved elements were not acknowledged in time, and will return; "
-                             "shutdown_deadline_seconds sets twice this time");
-    };
+    node.finish_jobs = [this](duration timeout) { return finish_jobs(timeout); };
     node.leave_cluster = [this] { leave_cluster(); };
     node.program_started = [this] {
       platform->transport().post([this] { membership->program_started(); });
     };
     platform->start();
+  }
+
+  parts(actor_system& system, const client_options& options,
+        std::unique_ptr<remote::node_platform> node_side)
+      : platform(std::move(node_side)),
+        address(new_client_address(platform->transport())),
+        incarnation(platform->incarnation()),
+        node(system, platform->transport(),
+             {.credentials = {{address, incarnation}, options.name, options.secret},
+              .requests_max = options.requests_max}),
+        client(std::make_unique<cluster::client_host>(system, node, *platform, options)) {
+    node.facade = ::new (facade) cluster_client(detail::services_of(system), this);
+    node.finish_jobs = [this](duration timeout) {
+      finish_jobs(timeout);
+      return true;  // handlers must finish while the session lasts
+    };
+    node.leave_cluster = [this] {
+      finish_requests(platform->transport().now());
+      client->leave();
+      node.fail_asks(&detail::is_counted_request);
+    };
+    platform->start();
+  }
+
+  [[nodiscard]] const cluster::node_services& services() const noexcept {
+    return client != nullptr ? client->services() : membership->services();
   }
 
   void start_membership() {
@@ -338,7 +262,7 @@ struct clustered_actor_system::parts {
 
   // False if the node has no distributed data.
   bool pass_data_phase(cluster::data_phase phase, duration timeout, std::string_view if_late) {
-    const auto objects = membership->services().data.list();
+    const auto objects = services().data.list();
     if (objects.empty()) {
       return false;
     }
@@ -355,6 +279,19 @@ struct clustered_actor_system::parts {
     return true;
   }
 
+  bool finish_jobs(duration timeout) {
+    return pass_data_phase(cluster::data_phase::finishing_jobs, timeout,
+                           "reserved elements were not acknowledged in time, and will return; "
+                           "shutdown_deadline_seconds sets twice this time");
+  }
+
+  void finish_requests(duration since) {
+    pass_data_phase(cluster::data_phase::closing, reply_timeout,
+                    "operations on distributed data are still open, and may be lost");
+    platform->wait_until([this] { return !detail::has_open_requests(*node.system()); },
+                         since + reply_timeout - platform->transport().now());
+  }
+
   void leave_cluster() {
     // A member that leaves in order counts as empty, so gossip must spread its refusal first.
     if (has_cluster && membership->services().copies.has_refused()) {
@@ -363,10 +300,7 @@ struct clustered_actor_system::parts {
     const duration since = platform->transport().now();
     const bool has_entities = has_cluster && membership->shards().is_used();
     if (has_entities) {
-      pass_data_phase(cluster::data_phase::closing, reply_timeout,
-                      "operations on distributed data are still open, and may be lost");
-      platform->wait_until([this] { return !detail::has_open_requests(*node.system()); },
-                           since + reply_timeout - platform->transport().now());
+      finish_requests(since);
     }
     platform->transport().post([this, since] { membership->leave(since); });
     for (bool stays = has_cluster; std::exchange(stays, false);) {
@@ -394,14 +328,15 @@ struct clustered_actor_system::parts {
   remote::node node;
   std::atomic<bool> has_cluster = false;  // the membership has started, or is about to
   std::optional<cluster::node_membership> membership;
+  std::unique_ptr<cluster::client_host> client;    // in place of `membership`
   std::optional<cluster::node_observer> observer;  // a simulated node has none
   // The system as its actors see it. It outlives the user's object if a thread is left behind.
-  alignas(clustered_actor_system) unsigned char facade[sizeof(clustered_actor_system)];
+  alignas(cluster_client) unsigned char facade[sizeof(cluster_client)];
 };
 
 clustered_actor_system::clustered_actor_system(const cluster_options& options)
     : actor_system(system_options_of(options)) {
-  check(options);
+  cluster::check_options(options);
   parts_ = std::make_unique<parts>(*this, options,
                                    std::make_unique<cluster::socket_platform>(log(), options));
   parts::check_seed_names(*this, options);
@@ -417,6 +352,30 @@ clustered_actor_system::clustered_actor_system(const cluster_options& options,
       parts_(std::make_unique<parts>(*this, options, std::move(network))) {
   parts::check_seed_names(*this, options);
 }
+
+clustered_actor_system::clustered_actor_system(const client_options& options,
+                                               std::in_place_t /*as_client*/)
+    : actor_system(system_options_of(cluster::node_options_of(options))),
+      parts_(std::make_unique<parts>(
+          *this, options,
+          std::make_unique<cluster::socket_platform>(log(), cluster::node_options_of(options),
+                                                     net::look_up_name, false))) {}
+
+clustered_actor_system::clustered_actor_system(const client_options& options,
+                                               const platform& platform,
+                                               std::unique_ptr<remote::node_platform> network,
+                                               std::in_place_t /*as_client*/)
+    : actor_system(system_options_of(cluster::node_options_of(options)), platform),
+      parts_(std::make_unique<parts>(*this, options, std::move(network))) {}
+
+cluster_client::cluster_client(const client_options& options)
+    : clustered_actor_system(options, std::in_place) {
+  if (options.start_timeout > duration()) {
+    parts_->client->await_session(options.start_timeout);
+  }
+}
+
+bool cluster_client::is_connected() const noexcept { return parts_->services().shards.has_lease(); }
 
 clustered_actor_system::clustered_actor_system(detail::system_services* inside,
                                                parts* known) noexcept
@@ -464,12 +423,13 @@ void clustered_actor_system::wait_for_members(const cluster_options& options) {
 void clustered_actor_system::started() { parts_->node.program_started(); }
 
 std::vector<cluster_member> clustered_actor_system::members() const {
-  return parts_->membership->members();
+  return parts_->client != nullptr ? parts_->client->members() : parts_->membership->members();
 }
 
 std::uint64_t clustered_actor_system::add_member_subscriber(detail::member_subscriber subscriber,
                                                             const detail::actor_handle& actor) {
-  return parts_->membership->subscribe(std::move(subscriber), actor);
+  return parts_->client != nullptr ? parts_->client->subscribe(std::move(subscriber), actor)
+                                   : parts_->membership->subscribe(std::move(subscriber), actor);
 }
 
 template <>
@@ -486,6 +446,7 @@ inline constexpr detail::reply_operations
 
 future<barrier_passed> clustered_actor_system::barrier(std::string_view name, std::uint32_t parties,
                                                        duration timeout) {
+  parts_->services().require_member("barrier");
   if (parties == 0 || name.size() > cluster::cluster_state::name_bytes_max) {
     throw error(errc::bad_argument,
                 parties == 0 ? "a barrier needs at least one party"
@@ -527,16 +488,17 @@ void clustered_actor_system::end() {
 }
 
 detail::shard_directory& detail::shards_of(clustered_actor_system& node) {
-  return node.parts_->started_membership().shards();
+  return cluster_services_of(node).shards;
 }
 
 const cluster::node_services& detail::cluster_services_of(clustered_actor_system& node) {
-  return node.parts_->started_membership().services();
+  return node.parts_->client != nullptr ? node.parts_->services()
+                                        : node.parts_->started_membership().services();
 }
 
 // For refs in messages. Another node must not make this one a cluster.
 detail::shard_directory& detail::shards_of(system_services* system) {
-  return system->node.load(std::memory_order_acquire)->facade->parts_->membership->shards();
+  return system->node.load(std::memory_order_acquire)->facade->parts_->services().shards;
 }
 
 const std::string& clustered_actor_system::address() const noexcept { return parts_->address; }
@@ -551,6 +513,14 @@ clustered_actor_system& node_of(actor_system& system) {
                                         "' is not a node: make a casty::clustered_actor_system");
   }
   return *node->facade;
+}
+
+cluster_client& client_of(actor_system& system) {
+  clustered_actor_system& node = node_of(system);
+  if (!net::is_client_address(node.address())) {
+    throw error(errc::bad_argument, "the node " + node.address() + " is not a cluster_client");
+  }
+  return static_cast<cluster_client&>(node);
 }
 
 }  // namespace casty

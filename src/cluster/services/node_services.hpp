@@ -8,6 +8,7 @@
 #include "cluster/services/node_journals.hpp"
 #include "cluster/services/node_sessions.hpp"
 #include "cluster/services/node_shards.hpp"
+#include "cluster/services/remote_types.hpp"
 
 namespace casty::cluster {
 
@@ -24,6 +25,16 @@ struct node_services {
   node_journals& journals;
   data_objects& data;
   node_transfers& transfers;
+  remote_types* client = nullptr;  // null on a member
+
+  /// @throws  `casty::error` with bad_argument on a client.
+  void require_member(std::string_view function) const {
+    if (client != nullptr) {
+      throw error(
+          errc::bad_argument,
+          std::string(function) + " is only for members, and this system is a cluster_client");
+    }
+  }
 
   /// One member with the option is enough, so that a forgotten key serves no empty entities.
   [[nodiscard]] bool awaits_import() const noexcept {

@@ -48,11 +48,11 @@ void node_sessions::state_changed(const cluster_state& state, member_id self) {
     incarnation_.store(own->node.incarnation / incarnations_per_process);
   }
   const bool is_same_member = view_->self == self && view_->cluster_id == state.get().cluster_id;
-  const auto have_same_id = [](const auto& left, const auto& right) {
-    return left.first == right.first;
-  };
+  const client_table& clients = state.get().clients;
+  const auto has_id = [](const auto& known, member_id id) { return known.first == id; };
   if (is_same_member && view_->is_leaving == is_leaving &&
-      std::ranges::equal(view_->members, state.members(), have_same_id)) {
+      view_->admitted_clients == clients.admitted &&
+      std::ranges::equal(view_->members, state.sender_ids(), has_id)) {
     return;
   }
   const duration time = transport_.boot_time();
@@ -65,9 +65,19 @@ void node_sessions::state_changed(const cluster_state& state, member_id self) {
   std::erase_if(next.removed_at,
                 [&](const auto& each) { return each.second + next.member_lease < time; });
   for (const auto& [id, address] : std::exchange(next.members, {})) {
-    if (state.find(id) == nullptr) {
+    if (state.find(id) == nullptr && !clients.rows.contains(id)) {
       next.removed_at[id] = time;
     }
+  }
+  for (const auto& [id, each] : clients.rows) {
+    next.members[id] = each.address;
+    next.admitted_clients += id > next.newest_member ? 1U : 0U;
+    next.newest_member = std::max(next.newest_member, id);
+  }
+  // A snapshot can cover the whole life of a client, whose grants may still last.
+  if (std::exchange(next.admitted_clients, clients.admitted) != clients.admitted) {
+    next.joined_at = time;
+    next.newest_member = state.get().index;
   }
   for (const auto& [id, each] : state.members()) {
     next.members[id] = each.node.address;

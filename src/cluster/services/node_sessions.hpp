@@ -26,9 +26,10 @@ struct session_view {
   bool is_leaving = false;
   duration member_lease = {};
   duration joined_at = {};
-  std::map<member_id, std::string> members = {};  // with their addresses
+  std::map<member_id, std::string> members = {};  // and clients, with their addresses
   member_id newest_member = 0;                    // it may have been removed
   std::map<member_id, duration> removed_at = {};  // at least those of the last member lease
+  std::uint64_t admitted_clients = 0;             // see `client_table`
 
   /// The time from which a session cannot use its grants any more. Empty while it is a member.
   [[nodiscard]] std::optional<duration> end_of(std::uint64_t cluster, member_id member) const;

@@ -71,7 +71,7 @@ void node_shards::open(const casty::detail::shard_type_options& type,
     }
     observers_[type.name] = observer;
   }
-  if (!type.pinned_to.empty()) {
+  if (!type.pinned_to.empty() && !host_.is_client()) {
     log_.warning(
         "pinned shards have no failover: while a node is down, its entities are unavailable",
         {{"type", type.name}});
@@ -175,7 +175,9 @@ void node_shards::begin(const std::string& name, open_type& type) {
   propose_use(name, type);
 }
 
-bool node_shards::can_host(const std::string& role) const { return roles_can_host(roles_, role); }
+bool node_shards::can_host(const std::string& role) const {
+  return !host_.is_client() && roles_can_host(roles_, role);
+}
 
 void node_shards::host(const std::string& type, bool if_first) {
   transport_.post([=, this] {
@@ -253,9 +255,17 @@ void node_shards::find_table_obstacle(const cluster_state& state, const std::str
   });
 }
 
+void node_shards::flush(const std::shared_ptr<void>& hold) {
+  for (const auto& [name, type] : types_) {
+    type.observer->flush(hold);
+  }
+}
+
 void node_shards::report_obstacles() {
+  const char* const outside = host_.is_client() ? "this client has no session with its cluster"
+                                                : "this node is not a member of a cluster";
   for (auto& [name, type] : types_) {
-    std::string obstacle = self_ == 0    ? "this node is not a member of a cluster"
+    std::string obstacle = self_ == 0    ? outside
                            : has_lapsed_ ? "this node has no contact with the leader"
                                          : copies_.obstacle_of(name);
     if (obstacle.empty()) {
@@ -325,7 +335,7 @@ void node_shards::state_changed(const cluster_state& state, member_id self) {
   const casty::detail::member_list former_members = members_;
   {
     const std::lock_guard lock(mutex_);
-    if (std::vector<member_id> current = state.member_ids(); current != *members_) {
+    if (std::vector<member_id> current = state.sender_ids(); current != *members_) {
       members_ = std::make_shared<const std::vector<member_id>>(std::move(current));
       std::erase_if(levels_, [&](const auto& each) { return state.find(each.first) == nullptr; });
     }

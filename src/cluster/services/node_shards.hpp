@@ -97,6 +97,9 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
     return !observers_.empty();
   }
 
+  /// See `shard_observer::flush`.
+  void flush(const std::shared_ptr<void>& hold);
+
   // cluster_service
   void state_changed(const cluster_state& state, member_id self) override;
   void lease_extended(duration until) override {

@@ -55,9 +55,11 @@ class service_host {
   [[nodiscard]] virtual const cluster_state* state() const = 0;
   /// 0 while this node is not a member.
   [[nodiscard]] virtual member_id self() const = 0;
+  /// On a client, `self` is the id of its session, and `state` has only the types that it uses.
+  [[nodiscard]] virtual bool is_client() const noexcept { return false; }
   /// True if this node will not be a member again.
   [[nodiscard]] virtual bool has_left() const = 0;
-  /// All members have applied the log up to this index. It grows without a call of the services.
+  /// All members and clients have the state of this index. It grows without a call of the services.
   [[nodiscard]] virtual std::uint64_t applied_by_all() const = 0;
   /// Whether all members have the level of a change. Otherwise its proposal waits.
   [[nodiscard]] virtual bool all_can_read(const change& wanted) const = 0;

@@ -77,7 +77,7 @@ struct cluster_state::application {
   bool remove(member_id id) {
     const auto removed = state.members.extract(id);
     if (removed.empty()) {
-      return false;
+      return state.clients.rows.erase(id) != 0;
     }
     state.requests.remove(id);
     for (auto waiting = state.barriers.begin(); waiting != state.barriers.end();) {
@@ -255,6 +255,25 @@ struct cluster_state::application {
   change_result apply(const set_in_sync& wanted) { return apply_to_copies(wanted); }
   change_result apply(const recover_shards& recovered) { return apply_to_copies(recovered); }
 
+  change_result apply(const admit_client& admitted) {
+    const client_row& client = admitted.client;
+    std::map<member_id, client_row>& rows = state.clients.rows;
+    const member_id earlier = state.clients.id_at(client.address);
+    if (earlier != 0 && rows.at(earlier).session >= client.session) {
+      return change_result::unchanged;
+    }
+    if ((earlier == 0 && rows.size() >= clients_of_a_cluster_max) ||
+        std::max({client.address.size(), client.label.size(), client.host.size()}) >
+            name_bytes_max) {
+      return change_result::too_large;
+    }
+    rows.erase(earlier);
+    rows[state.index] = client;
+    ++state.clients.admitted;
+    state.required_level = std::max(state.required_level, level_of_clients);
+    return change_result::applied;
+  }
+
   change_result apply(const require_level& required) {
     if (required.level <= state.required_level) {
       return change_result::unchanged;
@@ -276,7 +295,11 @@ cluster_state::cluster_state(const first_state& first) {
   }
 }
 
-cluster_state::cluster_state(byte_view snapshot) : content_(decode_stored<content>(snapshot)) {
+cluster_state::cluster_state(byte_view snapshot)
+    : cluster_state(std::in_place, decode_stored<content>(snapshot)) {}
+
+cluster_state::cluster_state(std::in_place_t /*tag*/, content received)
+    : content_(std::move(received)) {
   const bool is_consistent = std::ranges::all_of(content_.members, [&](const auto& each) {
     return each.first == each.second.id && each.first <= content_.index &&
            is_within_limits(each.second.node);
@@ -296,14 +319,20 @@ void cluster_state::take_over(std::uint64_t cluster_id) noexcept {
   ++content_.take_overs;
 }
 
-// Earlier releases refuse a struct with more fields. The first byte counts the fields, and the last
-// two are the size of an empty copy table, and the required level.
+// Earlier releases refuse a struct with more fields, so unused fields at the end are left out. The
+// first byte counts the fields.
 std::vector<std::byte> cluster_state::snapshot() const {
   std::vector<std::byte> bytes = to_bytes(content_);
-  const unsigned unused_fields = content_.required_level != 0 ? 0 : content_.copies.empty() ? 2 : 1;
-  for (unsigned each = 0; each < unused_fields; ++each) {
-    bytes.front() = static_cast<std::byte>(std::to_integer<unsigned>(bytes.front()) - 1);
-    bytes.pop_back();
+  const auto leave_out = [&bytes]<class Field>(const Field& last) {
+    const bool is_unused = last == Field();
+    if (is_unused) {
+      bytes.front() = static_cast<std::byte>(std::to_integer<unsigned>(bytes.front()) - 1);
+      bytes.resize(bytes.size() - to_bytes(last).size());
+    }
+    return is_unused;
+  };
+  if (leave_out(content_.clients) && leave_out(content_.required_level)) {
+    leave_out(content_.copies);
   }
   return bytes;
 }
@@ -387,6 +416,15 @@ std::vector<member_id> cluster_state::member_ids() const {
   for (const auto& [id, each] : content_.members) {
     ids.push_back(id);
   }
+  return ids;
+}
+
+std::vector<member_id> cluster_state::sender_ids() const {
+  std::vector<member_id> ids = member_ids();
+  for (const auto& [id, each] : content_.clients.rows) {
+    ids.push_back(id);
+  }
+  std::inplace_merge(ids.begin(), ids.begin() + std::ssize(content_.members), ids.end());
   return ids;
 }
 

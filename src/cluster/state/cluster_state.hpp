@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "casty/wire/bytes.hpp"
+#include "cluster/state/client_table.hpp"
 #include "cluster/state/cluster_timing.hpp"
 #include "cluster/state/copy_table.hpp"
 #include "cluster/state/member_id.hpp"
@@ -94,10 +95,10 @@ struct require_level {
   std::uint8_t level = 0;
 };
 
-using change =
-    std::variant<admit, set_up, leave, set_reachable, remove_members, unused_change, arrive,
-                 withdraw, use_shards, assign_shards, release_shards, raise_epochs, host_first,
-                 open_store, close_store, drain_store, set_in_sync, recover_shards, require_level>;
+using change = std::variant<admit, set_up, leave, set_reachable, remove_members, unused_change,
+                            arrive, withdraw, use_shards, assign_shards, release_shards,
+                            raise_epochs, host_first, open_store, close_store, drain_store,
+                            set_in_sync, recover_shards, require_level, admit_client>;
 
 struct command {
   member_id proposer = 0;
@@ -190,6 +191,7 @@ class cluster_state {
     shard_table shards = {};
     copy_table copies = {};  // not in a snapshot while it is empty
     std::uint8_t required_level = 0;  // not in a snapshot while it is 0
+    client_table clients = {};        // not in a snapshot before the first client
 
     friend bool operator==(const content&, const content&) = default;
   };
@@ -200,6 +202,8 @@ class cluster_state {
   ///
   /// @throws  `casty::error` with corrupt.
   explicit cluster_state(byte_view snapshot);
+  /// Likewise.
+  cluster_state(std::in_place_t /*tag*/, content received);
 
   /// @param index  Greater than all before it.
   command_result apply(std::uint64_t index, const command& agreed);
@@ -223,6 +227,8 @@ class cluster_state {
     return content_.members;
   }
   [[nodiscard]] std::vector<member_id> member_ids() const;  // in ascending order
+  /// The ids of the members and the clients, in ascending order.
+  [[nodiscard]] std::vector<member_id> sender_ids() const;
   [[nodiscard]] const member* find(member_id id) const noexcept;
   [[nodiscard]] const member* find(const node_incarnation& node) const noexcept;
   [[nodiscard]] const member* find_log(std::uint64_t log_id) const noexcept;

@@ -73,6 +73,12 @@ struct gossip_pace {
          timing.phi_threshold > 0 && timing.phi_threshold <= 100 && timing.samples_max <= 10'000;
 }
 
+/// The time that the leader counts for a lease.
+/// Clocks run within 2 % of true time: 1.02 / 0.98.
+[[nodiscard]] inline duration lengthened(std::chrono::nanoseconds time) noexcept {
+  return time * 1041 / 1000;
+}
+
 /// The interval at which members renew their leases.
 [[nodiscard]] inline duration renewal_interval(const cluster_timing& timing) noexcept {
   return std::min(timing.member_lease / 4, std::chrono::milliseconds(750));

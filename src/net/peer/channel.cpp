@@ -146,6 +146,12 @@ void channel::call() {
     attach(*caller);
     return;
   }
+  if (is_client_address(address_)) {  // `offer` ends the wait
+    waiting_ = endpoint_.used_transport().after(duration(), [this] {
+      endpoint_.events().disconnected(address_, lane_, "the client is not connected");
+    });
+    return;
+  }
   if (!begin_attempt()) {
     // Without a report, the node would keep the messages for as long as newer attempts go first.
     waiting_ = endpoint_.used_transport().after(handshake_timeout(), [this] {

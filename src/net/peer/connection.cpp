@@ -151,7 +151,12 @@ void connection::flush() {
 }
 
 void connection::send_best_effort(byte_view message) {
-  if (!is_known_ || closes_ || out_.size() + message.size() > best_effort_bytes_max) {
+  if (!is_known_ || closes_) {
+    return;
+  }
+  // A client gets its part of the cluster state in one message.
+  const std::size_t added = is_client_address(peer_->peer.address) ? 0 : message.size();
+  if (out_.size() + added > best_effort_bytes_max) {
     return;
   }
   const std::size_t begin = begin_frame(out_, frame_kind::best_effort);
@@ -180,7 +185,8 @@ void connection::closed(std::string_view reason) { fail(reason); }
 void connection::fail(std::string_view reason) {
   const bool is_refused = calling_ && calling_->refused();
   const std::string kept(is_refused ? calling_->refused()->detail : reason);
-  const bool is_handshake_broken = is_handshaking() && !called_->refused();
+  const bool is_handshake_broken =
+      is_handshaking() && !called_->refused() && !called_->awaits_client();
   endpoint_.end(*this, kept);
   if (is_handshake_broken) {
     endpoint_.events().refused("a caller", {refusal_reason::broken, kept});
@@ -272,6 +278,10 @@ void connection::take_from_caller(const frame& incoming) {
   if (!called_->take(incoming, out_)) {
     return;
   }
+  if (called_->awaits_client() && called_->refused()->reason == refusal_reason::other_node) {
+    closes_ = true;  // the client calls the advertised address instead
+    return;
+  }
   if (called_->refused()) {
     refuse("a caller", *called_->refused());
     return;
@@ -282,7 +292,13 @@ void connection::take_from_caller(const frame& incoming) {
     refuse(peer.address, *called_->refused());
     return;
   }
-  check_host_limit();
+  if (!is_client_address(peer.address)) {
+    check_host_limit();
+  } else if (!endpoint_.admits_client(peer.address)) {
+    called_->refuse_client(endpoint_.options().clients_max, out_);
+    refuse(peer.address, *called_->refused());
+    return;
+  }
   acks_ = endpoint_.accept_peer(*this, *called_->peer());
   if (acks_ == nullptr) {
     throw error(errc::corrupt, "a later session of the peer is known");

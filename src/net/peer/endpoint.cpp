@@ -52,7 +52,38 @@ std::size_t endpoint::send_all(const std::string& address, lane lane, byte_view 
 }
 
 void endpoint::send_best_effort(const std::string& address, lane lane, byte_view message) {
-  channel_to(address, lane).send_best_effort(message);
+  if (!is_client_address(address)) {
+    channel_to(address, lane).send_best_effort(message);
+  } else if (connection* const inbound = idle_inbound(address, lane)) {
+    inbound->send_best_effort(message);
+  }
+}
+
+bool endpoint::known_peer::is_connected() const noexcept {
+  return std::ranges::any_of(inbound, [](const connection* each) { return each != nullptr; });
+}
+
+std::optional<duration> endpoint::absence_of(const std::string& address) const {
+  const auto found = peers_.find(address);
+  if (found == peers_.end()) {
+    return duration::max();
+  }
+  return found->second.is_connected()
+             ? std::nullopt
+             : std::optional(transport_.now() - found->second.last_connected);
+}
+
+void endpoint::erase(const std::string& address) {
+  peers_.erase(address);
+  give_up(address, lane::user, {});
+}
+
+bool endpoint::admits_client(const std::string& address) const {
+  const auto is_other = [&](const auto& each) {
+    return each.second.is_connected() && is_client_address(each.first) && each.first != address;
+  };
+  return connections_.size() <= options_.clients_max ||
+         static_cast<std::size_t>(std::ranges::count_if(peers_, is_other)) < options_.clients_max;
 }
 
 bool endpoint::is_idle() const noexcept {
@@ -190,6 +221,7 @@ const connection* endpoint::least_likely_peer(const std::vector<const connection
 bool endpoint::is_at_limit(const std::string& host) const noexcept {
   const auto count = std::ranges::count_if(connections_, [&](const auto& each) {
     return each->peer().has_value() && each->source() == host &&
+           !is_client_address(each->peer()->peer.address) &&
            (each->is_inbound() || !is_chosen(each->peer()->peer.address));
   });
   return static_cast<std::size_t>(count) >= options_.connections_a_host_max;
@@ -273,9 +305,7 @@ void endpoint::forget_oldest_peer() {
   auto oldest = peers_.end();
   for (auto each = peers_.begin(); each != peers_.end(); ++each) {
     const known_peer& peer = each->second;
-    const bool is_connected = std::ranges::any_of(
-        peer.inbound, [](const connection* inbound) { return inbound != nullptr; });
-    if (!is_connected &&
+    if (!peer.is_connected() &&
         (oldest == peers_.end() || peer.last_connected < oldest->second.last_connected)) {
       oldest = each;
     }
@@ -289,6 +319,7 @@ void endpoint::forget_oldest_peer() {
 void endpoint::end(connection& gone, std::string_view reason) {
   if (const auto peer = peers_.find(gone.peer_address()); peer != peers_.end()) {
     std::ranges::replace(peer->second.inbound, &gone, nullptr);
+    peer->second.last_connected = transport_.now();
   }
   const auto found =
       std::ranges::find_if(connections_, [&](const auto& each) { return each.get() == &gone; });

@@ -64,6 +64,8 @@ struct endpoint_options {
   /// The most unacknowledged bytes for all peers together. Beyond it, each peer still gets 64 KiB
   /// at a time.
   std::size_t unacknowledged_bytes_max = 1U << 30;
+  /// The most connected clients. Each has up to two connections, which do not count for its host.
+  std::size_t clients_max = 2000;
 };
 
 /// One session in which a peer sends messages on one lane. Number 0: it has not sent any.
@@ -136,6 +138,13 @@ class endpoint {
   /// dropped if there is no connection, and this call opens one. It is also dropped while 1 MiB of
   /// earlier messages waits for the peer.
   void send_best_effort(const std::string& address, lane lane, byte_view message);
+  /// Keeps a connection open until `forget`, so that the peer can send over it.
+  void connect(const std::string& address, lane lane) { (void)channel_to(address, lane); }
+  /// The time since the last connection of a peer has ended. Nothing while it is connected.
+  [[nodiscard]] std::optional<duration> absence_of(const std::string& address) const;
+  /// Like `give_up`, and drops all that is known about a peer, which must not be connected.
+  void erase(const std::string& address);
+
   /// True if all messages are acknowledged.
   [[nodiscard]] bool is_idle() const noexcept;
   /// Each channel accepts one message of any size, also beyond `unacknowledged_bytes_max`. True if
@@ -196,6 +205,7 @@ class endpoint {
   [[nodiscard]] std::uint64_t new_session() noexcept { return ++sessions_; }
   // True if the host has opened as many connections as it may.
   [[nodiscard]] bool is_at_limit(const std::string& host) const noexcept;
+  [[nodiscard]] bool admits_client(const std::string& address) const;
   [[nodiscard]] connection& open(std::unique_ptr<stream> made, channel& carried);
   [[nodiscard]] attempt_limiter& attempts(bool is_known_peer) noexcept {
     return is_known_peer ? reconnects_ : attempts_;
@@ -233,6 +243,8 @@ class endpoint {
     std::uint64_t session[lanes] = {};  // of `acks`
     connection* inbound[lanes] = {};
     duration last_connected = {};
+
+    [[nodiscard]] bool is_connected() const noexcept;
   };
 
   void take_call(std::unique_ptr<stream> call);

@@ -103,12 +103,14 @@ proof_bytes prove(std::string_view secret, std::string_view role, std::string_vi
 }
 
 // Returns the secret with which one of the proofs was made. Nothing: with none of this node's.
-std::optional<std::string_view> secret_of(const node_credentials& terms, std::string_view role,
-                                          std::string_view transcript,
+std::optional<std::string_view> secret_of(const node_credentials& terms, const node_identity& peer,
+                                          std::string_view role, std::string_view transcript,
                                           std::initializer_list<proof_bytes> proofs) {
-  std::vector<std::string_view> secrets = {terms.secret};
-  if (!terms.previous_secret.empty()) {
-    secrets.emplace_back(terms.previous_secret);
+  const bool is_client = is_client_address(peer.address);
+  const std::string& previous = is_client ? terms.previous_client_secret : terms.previous_secret;
+  std::vector<std::string_view> secrets = {is_client ? terms.client_secret : terms.secret};
+  if (!previous.empty()) {
+    secrets.emplace_back(previous);
   }
   for (const std::string_view secret : secrets) {
     const proof_bytes expected = prove(secret, role, transcript);
@@ -134,7 +136,7 @@ refusal unexpected(const frame& incoming) {
 
 refusal read_refusal(byte_view body) {
   const auto read = read_body<refusal_body>(body);
-  const auto most = static_cast<std::uint8_t>(refusal_reason::replaced);
+  const auto most = static_cast<std::uint8_t>(refusal_reason::too_many_clients);
   return {static_cast<refusal_reason>(std::min(read.reason, most)), read.detail};
 }
 
@@ -147,6 +149,21 @@ void append_refusal(wire::byte_buffer& out, const refusal& refusal) {
 
 std::string called(const node_identity& node) {
   return node.address + "#" + std::to_string(node.incarnation);
+}
+
+std::optional<refusal> objection_to_client(const node_credentials& terms, const hello_body& to) {
+  if (terms.client_secret.empty() && (to.has_secret || !terms.secret.empty())) {
+    return refusal{refusal_reason::secret_expected,
+                   terms.self.address + " has no client_secret; set it on the members"};
+  }
+  if (!to.has_secret && !terms.client_secret.empty()) {
+    return refusal{refusal_reason::secret_expected,
+                   terms.self.address + " has a client_secret, and the client has no secret"};
+  }
+  if (to.lane >= static_cast<std::uint8_t>(lane::bulk)) {
+    return refusal{refusal_reason::broken, "a client on lane " + std::to_string(to.lane)};
+  }
+  return std::nullopt;
 }
 
 // Returns the reason to refuse a node with this hello, if there is one.
@@ -170,6 +187,9 @@ std::optional<refusal> objection(const node_credentials& terms, const hello_body
   if (to.expected && *to.expected != terms.self.incarnation) {
     return refusal{refusal_reason::other_node, "incarnation " + std::to_string(*to.expected) +
                                                    " was called, here is " + called(terms.self)};
+  }
+  if (is_client_address(to.self.address)) {
+    return objection_to_client(terms, to);
   }
   if (to.has_secret == terms.secret.empty()) {
     return refusal{refusal_reason::secret_expected,
@@ -203,6 +223,8 @@ std::string_view to_string(refusal_reason reason) noexcept {
       return "not_named";
     case refusal_reason::replaced:
       return "replaced";
+    case refusal_reason::too_many_clients:
+      return "too_many_clients";
     case refusal_reason::broken:
       break;
   }
@@ -230,14 +252,23 @@ bool handshake_side::refuse(refusal refusal, wire::byte_buffer& out) {
 
 std::optional<refusal> handshake_side::objection_to_name(const node_identity& peer) const {
   const std::string host = parts_of(peer.address).host;
-  if (!is_of_ || is_of_(host)) {
+  const bool is_client = is_client_address(peer.address);
+  if (!is_of_ || is_of_(is_client ? std::string() : host)) {
     return std::nullopt;
+  }
+  if (is_client) {
+    return refusal{refusal_reason::not_named,
+                   "a client needs a certificate of 'casty-cert client'"};
   }
   return refusal{refusal_reason::not_named,
                  "the certificate of " + called(peer) + " does not name '" + host + "'"};
 }
 
 refusal handshake_side::secrets_differ() const {
+  if (is_client_address(claimed_peer_->peer.address)) {
+    return {refusal_reason::secret_wrong,
+            "the secret of the client is not the client_secret of " + credentials_.self.address};
+  }
   return {refusal_reason::secret_wrong, credentials_.self.address + " and " +
                                             claimed_peer_->peer.address +
                                             " have different secrets"};
@@ -252,11 +283,13 @@ dialer::dialer(const node_credentials& terms, lane lane, std::uint64_t session, 
       known_as_(std::move(known_as)) {}
 
 void dialer::start(wire::byte_buffer& out) {
+  const std::uint16_t least =
+      is_client_address(credentials_.self.address) ? client_version : version_min;
   append_body(transcript_,
               append(out, frame_kind::hello,
-                     hello_body{magic, version_min, version_max, credentials_.cluster,
-                                credentials_.self, expected_, static_cast<std::uint8_t>(lane_),
-                                session_, !credentials_.secret.empty(), nonce_}));
+                     hello_body{magic, least, version_max, credentials_.cluster, credentials_.self,
+                                expected_, static_cast<std::uint8_t>(lane_), session_,
+                                !credentials_.secret.empty(), nonce_}));
 }
 
 bool dialer::take(const frame& incoming, wire::byte_buffer& out) {
@@ -276,7 +309,8 @@ bool dialer::take_challenge(byte_view body, wire::byte_buffer& out) {
   if (decoded.version < version_min || decoded.version > version_max) {
     return refuse({refusal_reason::version, "version " + std::to_string(decoded.version)}, out);
   }
-  if (expected_ && decoded.self.incarnation != *expected_) {
+  if ((expected_ && decoded.self.incarnation != *expected_) ||
+      is_client_address(decoded.self.address)) {
     return refuse({refusal_reason::other_node, called(decoded.self) + " has replied"}, out);
   }
   if (auto refusal = objection_to_name(decoded.self)) {
@@ -285,10 +319,13 @@ bool dialer::take_challenge(byte_view body, wire::byte_buffer& out) {
   // A node with two addresses would count as two peers, and their sessions would end each other.
   if (!known_as_.empty() && decoded.self.address != known_as_) {
     const std::string& advertised = decoded.self.address;
+    const bool may_follow =
+        is_same_address(known_as_, advertised) ||
+        (lane_ == lane::control && is_client_address(credentials_.self.address));
     return refuse({refusal_reason::other_node,
                    known_as_ + " was called, and " + called(decoded.self) + " has replied; write " +
                        advertised,
-                   is_same_address(known_as_, advertised) ? advertised : std::string()},
+                   may_follow ? advertised : std::string()},
                   out);
   }
   append_body(transcript_, body);
@@ -301,7 +338,7 @@ bool dialer::take_challenge(byte_view body, wire::byte_buffer& out) {
 
 bool dialer::take_welcome(byte_view body, wire::byte_buffer& out) {
   const auto decoded = read_body<welcome_body>(body);
-  if (!secret_of(credentials_, acceptor_role, transcript_, {decoded.proof})) {
+  if (!secret_of(credentials_, claimed_peer_->peer, acceptor_role, transcript_, {decoded.proof})) {
     return refuse(secrets_differ(), out);
   }
   peer_ = std::move(claimed_peer_);
@@ -341,8 +378,8 @@ bool acceptor::take_hello(byte_view body, wire::byte_buffer& out) {
 
 bool acceptor::take_proof(byte_view body, wire::byte_buffer& out) {
   const auto decoded = read_body<proof_body>(body, wire::missing_fields::defaulted);
-  const auto secret =
-      secret_of(credentials_, dialer_role, transcript_, {decoded.proof, decoded.previous});
+  const auto secret = secret_of(credentials_, claimed_peer_->peer, dialer_role, transcript_,
+                                {decoded.proof, decoded.previous});
   if (!secret) {
     return refuse(secrets_differ(), out);
   }
@@ -354,6 +391,13 @@ bool acceptor::take_proof(byte_view body, wire::byte_buffer& out) {
 void acceptor::welcome(std::uint64_t received, wire::byte_buffer& out) {
   (void)append(out, frame_kind::welcome,
                welcome_body{prove(common_secret_, acceptor_role, transcript_), received});
+}
+
+void acceptor::refuse_client(std::size_t connected, wire::byte_buffer& out) {
+  (void)refuse({refusal_reason::too_many_clients,
+                credentials_.self.address + " has " + std::to_string(connected) +
+                    " clients, and no file descriptors for more; raise its ulimit -n"},
+               out);
 }
 
 void acceptor::refuse_for(std::uint64_t later_incarnation, wire::byte_buffer& out) {

@@ -33,7 +33,9 @@ namespace casty::net {
 /// `version_max` for each addition, and send the addition only to peers with that version: see
 /// docs/decisions/0057-levels-and-earlier-releases.md.
 inline constexpr std::uint16_t version_min = 4;
-inline constexpr std::uint16_t version_max = 5;
+inline constexpr std::uint16_t version_max = 6;
+/// The first version with clients.
+inline constexpr std::uint16_t client_version = 6;
 
 /// The limit for frames of the handshake.
 inline constexpr std::uint32_t handshake_bytes_max = 4096;
@@ -51,6 +53,7 @@ enum class refusal_reason : std::uint8_t {
   broken,           ///< an invalid frame
   not_named,        ///< the certificate of the peer does not name the host of its address
   replaced,         ///< another incarnation of the node is connected, and is later
+  too_many_clients,
 };
 
 [[nodiscard]] std::string_view to_string(refusal_reason reason) noexcept;
@@ -64,7 +67,7 @@ struct refusal {
 };
 
 /// Returns whether the peer has proven, with its certificate, that it belongs to a host. Empty:
-/// without certificates.
+/// without certificates. See `stream::is_named`.
 using host_proof = std::function<bool(const std::string& host)>;
 
 /// The result of a successful handshake.
@@ -147,6 +150,12 @@ class acceptor : public handshake_side {
   void welcome(std::uint64_t received, wire::byte_buffer& out);
   /// Refuses the peer instead, because this incarnation of it is connected.
   void refuse_for(std::uint64_t later_incarnation, wire::byte_buffer& out);
+  /// Refuses the peer instead, because so many clients are connected.
+  void refuse_client(std::size_t connected, wire::byte_buffer& out);
+  /// The peer has introduced itself as a client, but is not authenticated.
+  [[nodiscard]] bool awaits_client() const noexcept {
+    return !peer_ && claimed_peer_ && is_client_address(claimed_peer_->peer.address);
+  }
 
  private:
   bool take_hello(byte_view body, wire::byte_buffer& out);

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 namespace casty::net {
 
@@ -15,6 +16,13 @@ struct node_identity {
 
   friend bool operator==(const node_identity&, const node_identity&) = default;
 };
+
+/// A client does not listen, so its address is only a name. A peer with such an address proves the
+/// credentials of a client, and any other peer those of a member.
+inline constexpr std::string_view client_address_suffix = ".client:0";
+[[nodiscard]] inline bool is_client_address(std::string_view address) noexcept {
+  return address.ends_with(client_address_suffix);
+}
 
 /// The purpose of a connection. Messages of one lane do not wait for those of another.
 enum class lane : std::uint8_t { control, user, bulk };
@@ -29,6 +37,9 @@ struct node_credentials {
   /// Also accepted and proven, so that nodes can change their secret one after the other. Empty:
   /// none.
   std::string previous_secret = {};
+  /// Take the place of both secrets if the peer is a client.
+  std::string client_secret = {};
+  std::string previous_client_secret = {};
 };
 
 }  // namespace casty::net

@@ -44,7 +44,7 @@ class stream {
   /// stay valid.
   virtual void write(byte_view bytes) = 0;
   /// True if the peer has proven that it belongs to `host`. Only after something was received.
-  /// Always true for transports without authentication.
+  /// Always true for transports without authentication. An empty `host` stands for any client.
   [[nodiscard]] virtual bool is_named(const std::string& /*host*/) const { return true; }
   /// The host or network at the other end, without a port. One party controls all addresses of it.
   [[nodiscard]] virtual std::string source() const = 0;

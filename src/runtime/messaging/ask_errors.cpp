@@ -13,6 +13,7 @@
 #include <string>
 #include <unordered_map>
 
+#include "core/error_detail.hpp"
 #include "core/fork_locks.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
@@ -263,6 +264,10 @@ void describe_request(ask_state* block, std::string_view text, std::uint32_t byt
   written[size] = '\0';
   written[size + 1] = '\0';  // the reason
   block->head.generation = position;
+}
+
+void explain_failure(ask_state* block, const error& failure) noexcept {
+  explain_failure(block, detail_of(failure));
 }
 
 void explain_failure(ask_state* block, std::string_view reason) noexcept {

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "casty/runtime/ask.hpp"
+#include "casty/runtime/detail/explained_reply.hpp"
 #include "runtime/state/cell.hpp"
 
 namespace casty::detail {
@@ -26,14 +27,6 @@ struct awaited_reply {
 };
 /// @thread  The asker's.
 [[nodiscard]] awaited_reply describe_awaited(system_services& system, const ask_state* block);
-
-/// Writes a text into the block of an ask. Errors contain it after the name of the request. The
-/// operations of the ask have `bytes` more for it; a longer text is cut.
-void describe_request(ask_state* block, std::string_view text,
-                      std::uint32_t bytes = lookup_target_bytes) noexcept;
-/// Adds the reason of a failure to that text, as far as it fits. Only the replier may call it,
-/// before it fails the future.
-void explain_failure(ask_state* block, std::string_view reason) noexcept;
 
 /// Stores the reason why another node cannot be reached. Errors of lookups that time out contain
 /// the reason, until an empty one is stored.

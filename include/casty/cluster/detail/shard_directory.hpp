@@ -31,7 +31,7 @@ struct shard_owner {
   bool is_tentative = false;
 };
 
-/// The numbers of all members, in ascending order. Later members have greater numbers.
+/// The numbers of all members and clients, in ascending order. Later ones have greater numbers.
 using member_list = std::shared_ptr<const std::vector<std::uint64_t>>;
 
 /// Receives the decisions about one type. All numbers name members.
@@ -55,6 +55,8 @@ class shard_observer {
   virtual void release_refused(std::uint32_t shard, std::uint64_t epoch) = 0;
   /// The reason why entities of the type may not reply; empty: none is known.
   virtual void obstacle_changed(const std::string& /*obstacle*/) {}
+  /// Keeps copies of `hold` until the earlier messages of this node have reached their owners.
+  virtual void flush(const std::shared_ptr<void>& /*hold*/) {}
 };
 
 struct shard_type_options {

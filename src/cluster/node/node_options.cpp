@@ -1,0 +1,216 @@
+#include "cluster/node/node_options.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "casty/config/settings.hpp"
+#include "cluster/node/store_options.hpp"
+#include "cluster/state/cluster_state.hpp"
+#include "net/peer/identity.hpp"
+#include "net/transport/host_and_port.hpp"
+
+namespace casty::cluster {
+
+namespace {
+
+// A recorded handshake allows to check guesses. With 128 random bits, nobody finds the secret.
+constexpr std::size_t secret_bytes_min = 16;
+
+// Throws if `config` has a section [cluster] that these options ignore.
+void check_config(const cluster_options& options) {
+  if (options.config.get() == nullptr) {
+    return;
+  }
+  const cluster_settings& given = options.config.get()->cluster;
+  const cluster_options defaults;
+  const bool has_own = options.host != defaults.host || options.port != defaults.port ||
+                       !options.advertise.empty() || !options.secret.empty() || options.tls ||
+                       is_member(options);
+  if (!has_own && given != cluster_defaults(given.profile)) {
+    throw error(errc::bad_argument,
+                "these options ignore [cluster] of their configuration; begin with "
+                "cluster_options_of(config)");
+  }
+}
+
+void check_address(const std::string& option, const std::string& address) {
+  if (address.find_first_of(", \t") != std::string::npos) {
+    throw error(errc::bad_argument, "'" + address + "' in " + option +
+                                        " contains a comma or a space; a string holds one "
+                                        "HOST:PORT");
+  }
+  if (net::is_client_address(address)) {
+    throw error(errc::bad_argument,
+                "'" + address + "' in " + option + " is the address of a client");
+  }
+  (void)net::parts_of(address);
+}
+
+void check_client_access(const cluster_options& options) {
+  const std::string& secret = options.client_secret;
+  const auto is_of_members = [&](const std::string& each) {
+    return !each.empty() && (each == options.secret || each == options.previous_secret);
+  };
+  if (options.clients_max > clients_of_a_cluster_max) {
+    throw error(errc::bad_argument, "clients_max is " + std::to_string(options.clients_max) +
+                                        "; the limit is " +
+                                        std::to_string(clients_of_a_cluster_max));
+  }
+  if (secret.empty() && !options.previous_client_secret.empty()) {
+    throw error(errc::bad_argument, "previous_client_secret has no effect without client_secret");
+  }
+  if (!secret.empty() && options.secret.empty() && !options.tls) {
+    throw error(errc::bad_argument,
+                "client_secret needs secret or tls; otherwise anybody can join as a member");
+  }
+  if (is_of_members(secret) || is_of_members(options.previous_client_secret)) {
+    throw error(errc::bad_argument,
+                "client_secret must differ from secret; otherwise a client can join as a member");
+  }
+  if (!secret.empty() && secret.size() < secret_bytes_min && !net::is_loopback(options.host)) {
+    throw error(errc::bad_argument, "client_secret has " + std::to_string(secret.size()) +
+                                        " bytes; it needs at least " +
+                                        std::to_string(secret_bytes_min) + " random ones");
+  }
+}
+
+}  // namespace
+
+bool is_member(const cluster_options& options) {
+  return !options.seed_nodes.empty() || !options.roles.empty() || options.required_quorum != 0 ||
+         !options.data_dir.empty() || has_store(options);
+}
+
+void check_options(const cluster_options& options) {
+  if (options.name.empty()) {
+    throw error(errc::bad_argument, "a cluster without a name");
+  }
+  if (options.advertise.empty() && (options.host == "0.0.0.0" || options.host == "::")) {
+    throw error(errc::bad_argument, options.host +
+                                        " is every address of the machine: advertise the one by "
+                                        "which others know the node");
+  }
+  if (!net::is_loopback(options.host) && options.secret.empty() && !options.tls &&
+      !options.insecure) {
+    throw error(errc::bad_argument, options.host +
+                                        " can be reached by others: give the node a secret or "
+                                        "certificates, or set insecure");
+  }
+  if (!net::is_loopback(options.host) && !options.secret.empty() &&
+      options.secret.size() < secret_bytes_min) {
+    throw error(errc::bad_argument, "the secret has " + std::to_string(options.secret.size()) +
+                                        " bytes; " + options.host +
+                                        " can be reached by others, so it needs at least " +
+                                        std::to_string(secret_bytes_min) + " random ones");
+  }
+  if (options.secret.empty() && !options.previous_secret.empty()) {
+    throw error(errc::bad_argument, "previous_secret has no effect without secret");
+  }
+  if (options.zone.size() > zone_bytes_max) {
+    throw error(errc::bad_argument, "zone has " + std::to_string(options.zone.size()) +
+                                        " bytes; choose a name of at most " +
+                                        std::to_string(zone_bytes_max));
+  }
+  if (options.started_after <= duration()) {
+    throw error(errc::bad_argument, "started_after must be positive");
+  }
+  for (const std::string& each : options.seed_nodes) {
+    check_address("seed_nodes", each);
+  }
+  if (!options.advertise.empty()) {
+    check_address("advertise", options.advertise);
+  }
+  check_store_options(options);
+  check_client_access(options);
+  check_config(options);
+}
+
+cluster_options node_options_of(const client_options& options) {
+  if (options.name.empty() || options.seed_nodes.empty()) {
+    throw error(errc::bad_argument, "a client needs the name of its cluster, and seed_nodes");
+  }
+  for (const std::string& each : options.seed_nodes) {
+    check_address("seed_nodes", each);
+  }
+  if (options.label.size() > cluster_state::name_bytes_max) {
+    throw error(errc::bad_argument, "label has " + std::to_string(options.label.size()) +
+                                        " bytes; the limit is " +
+                                        std::to_string(cluster_state::name_bytes_max));
+  }
+  if (const cluster_options given = cluster_options_of(options.config);
+      (given.tls && !options.tls) || (!given.client_secret.empty() && options.secret.empty())) {
+    throw error(errc::bad_argument,
+                "these options ignore the credentials in their configuration; begin with "
+                "client_options_of(config)");
+  }
+  if (options.requests_max == 0) {
+    throw error(errc::bad_argument, "requests_max must be positive");
+  }
+  return {.name = options.name,
+          .address_map = options.address_map,
+          .secret = options.secret,
+          .tls = options.tls,
+          .workers = options.workers,
+          .log = options.log,
+          .log_to = options.log_to,
+          .config = options.config};
+}
+
+}  // namespace casty::cluster
+
+namespace casty {
+
+cluster_options cluster_options_of(const shared_configuration& from) {
+  if (from.get() == nullptr) {
+    return {};
+  }
+  const configuration& config = *from.get();
+  const cluster_settings& section = config.cluster;
+  cluster_options made;
+  made.name = config.system.name;
+  made.host = section.host;
+  made.port = static_cast<std::uint16_t>(section.port);
+  made.advertise = section.advertise.value_or("");
+  made.secret = section.secret.value_or("");
+  made.previous_secret = section.previous_secret.value_or("");
+  if (section.tls.ca && section.tls.certificate && section.tls.key) {
+    made.tls = tls_files{*section.tls.ca, *section.tls.certificate, *section.tls.key,
+                         section.tls.crl.value_or("")};
+  }
+  made.insecure = section.insecure;
+  made.address_map = section.address_map;
+  made.unreachable_timeout =
+      duration::nanoseconds(static_cast<std::int64_t>(section.unreachable_timeout_seconds * 1e9));
+  made.seed_nodes = section.seed_nodes;
+  made.roles = section.roles;
+  made.version = section.version.value_or("");
+  made.required_quorum = section.required_quorum;
+  made.start_timeout =
+      duration::nanoseconds(static_cast<std::int64_t>(section.start_timeout_seconds * 1e9));
+  made.data_dir = section.data_dir.value_or("");
+  made.profile = section.profile;
+  made.config = from;
+  made.zone = section.zone.value_or("");
+  made.agreed_log = section.log;
+  made.awaits_import = section.awaits_import;
+  made.waits_for_started = section.waits_for_started;
+  made.started_after = std::chrono::duration<double>(section.started_after_seconds);
+  made.client_secret = section.client_secret.value_or("");
+  made.previous_client_secret = section.previous_client_secret.value_or("");
+  made.clients_max = section.clients_max;
+  return made;
+}
+
+client_options client_options_of(const shared_configuration& from) {
+  const cluster_options node = cluster_options_of(from);
+  return {.name = node.name,
+          .seed_nodes = node.seed_nodes,
+          .secret = node.client_secret,
+          .tls = node.tls,
+          .address_map = node.address_map,
+          .start_timeout = node.start_timeout,
+          .config = from};
+}
+
+}  // namespace casty

@@ -1,0 +1,21 @@
+/// @file
+/// The shard actors of a client, which only send to the owners.
+#pragma once
+
+#include <string>
+
+#include "casty/cluster/client.hpp"
+#include "casty/sharding/detail/shard_region.hpp"
+#include "cluster/state/shard_table.hpp"
+
+namespace casty::detail {
+
+/// Spawns them, unless they run.
+///
+/// @throws  `casty::error` with schema_mismatch if the definition has another protocol.
+/// @thread  The network's.
+[[nodiscard]] shard_actors open_client_shards(cluster_client& client, const std::string& name,
+                                              const shard_protocol& protocol,
+                                              const cluster::shard_definition& definition);
+
+}  // namespace casty::detail
