@@ -33,10 +33,11 @@ endforeach
 if libcrypto.found() and libssl.found()
   foreach program : ['20_simulation.cpp', '22_cluster.cpp', '23_cluster_services.cpp',
                      '24_sharding.cpp', '25_task_queue.cpp', '27_replication.cpp',
-                     '28_replicated_files.cpp', 'shop/main.cpp']
+                     '28_replicated_files.cpp']
     example_dependencies += {program: casty_cluster_dep}
   endforeach
   example_dependencies += {
+    'shop/main.cpp': casty_ddata_dep,
     '29_distributed_data.cpp': casty_ddata_dep,
     '30_job_queue.cpp': casty_ddata_dep,
     '31_fencing_token.cpp': [casty_ddata_dep, sqlite],
@@ -59,6 +60,24 @@ foreach program, dependency : example_dependencies
       suite: 'example',
       timeout: 120,
     )
+  endif
+  if program == 'shop/main.cpp'
+    shop_client = executable(
+      'shop_client',
+      'shop/client.cpp',
+      cpp_args: casty_warnings,
+      dependencies: dependency,
+      override_options: unoptimized,
+    )
+    if get_option('tests').allowed()
+      test(
+        'shop_client',
+        python,
+        args: [files('../tests/examples/shop_client.py'), example, shop_client],
+        suite: 'example',
+        timeout: 120,
+      )
+    endif
   endif
 endforeach
 

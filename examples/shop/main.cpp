@@ -1,6 +1,6 @@
 // Three processes run the shop, and one is killed during two payments. Each order is paid, declined
 // or expires exactly once. Then a customer is erased.
-#include <array>
+// With HOST and PORT, it runs one node for shop_client instead.
 #include <iostream>
 
 #include "../three_processes.hpp"
@@ -19,6 +19,7 @@ struct Shop {
 
 // Each node has a copy of all events. With `sqlite_journal`, they outlive all nodes.
 Shop open_shop(casty::clustered_actor_system& node) {
+  (void)node.distributed();  // for the topics
   // part: the types
   const casty::journal journal = casty::in_memory_journal();
   const auto sharded = [journal](auto* entity) {
@@ -67,10 +68,9 @@ void run(casty::clustered_actor_system& node, pid_t other_process) {
   std::cout << "a node was killed\n";
 
   node.ask<PrintOpen>(open, 1).within(60s).get();
-  constexpr std::array names{"none", "open", "paying", "paid", "declined", "expired"};
   for (const char* id : {"book", "piano", "ticket"}) {
     const Status status = node.ask<GetStatus>(order(id)).get();
-    std::cout << id << ": " << names.at(static_cast<std::size_t>(status)) << '\n';
+    std::cout << id << ": " << status_names.at(static_cast<std::size_t>(status)) << '\n';
   }
   std::cout << "balance: " << node.ask<GetBalance>(customer).get() << '\n';
 
@@ -81,7 +81,19 @@ void run(casty::clustered_actor_system& node, pid_t other_process) {
 }  // namespace
 }  // namespace shop
 
-int main() { return run_three_processes(shop::run, shop::open_shop, shop::open_shop); }
+int main(int count, char** words) try {
+  if (count != 3) {
+    return run_three_processes(shop::run, shop::open_shop, shop::open_shop);
+  }
+  const auto port = static_cast<std::uint16_t>(std::stoul(words[2]));
+  casty::clustered_actor_system node({.host = words[1], .port = port});
+  shop::open_shop(node);
+  std::cout << node.address() << '\n' << std::flush;
+  return node.run_until_signal() ? 0 : 1;
+} catch (const std::exception& failed) {
+  std::cerr << failed.what() << '\n';
+  return 1;
+}
 // book, lamp, piano, ticket: open
 // a node was killed
 // lamp: open

@@ -1,39 +1,13 @@
 // The entities of a shop: orders that expire, wallets that pay for them, and lists of orders.
 #pragma once
 
-#include <chrono>
-#include <cstdint>
-#include <set>
-#include <string>
-
-#include "casty/cluster.hpp"
 #include "casty/persistence.hpp"
+
+#include "protocols.hpp"
 
 namespace shop {
 
-namespace behaviors = casty::behaviors;
-using Cents = std::int64_t;
-using Ids = std::set<std::string>;
-
 // clang-format off
-enum class Status : std::uint8_t { none, open, paying, paid, declined, expired };
-
-struct Place { Cents price; std::chrono::seconds valid_for; casty::reply_to<bool> reply_to; };
-struct Pay { std::string wallet; casty::reply_to<bool> reply_to; };
-struct Settle { bool is_paid; };
-struct Expire {};
-struct GetStatus { casty::reply_to<Status> reply_to; };
-struct Order : casty::protocol<Place, Pay, Settle, Expire, GetStatus> {};
-
-struct TopUp { Cents cents; casty::reply_to<Cents> reply_to; };
-struct Charge { std::string order; Cents cents; };
-struct GetBalance { casty::reply_to<Cents> reply_to; };
-struct Wallet : casty::protocol<TopUp, Charge, GetBalance> {};
-
-struct Add { std::string order; };
-struct Remove { std::string order; };
-struct GetOrders { casty::reply_to<Ids> reply_to; };
-struct List : casty::protocol<Add, Remove, GetOrders> {};
 struct PrintOpen { std::size_t count; casty::reply_to<bool> reply_to; };
 
 struct OrderState { Status status = Status::none; Cents price = 0; };
@@ -43,11 +17,11 @@ struct OrderEvent : casty::protocol<Placed, Became> {};
 struct Booked { Cents cents; };
 // clang-format on
 
-// part: types
-inline constexpr casty::entity_type<Order> orders("orders");
-inline constexpr casty::entity_type<Wallet> wallets("wallets");
-inline constexpr casty::entity_type<List> lists("lists");
-// end of part
+// Each order has a topic. Its subscribers learn of a change when the change is stored.
+inline void publish(casty::command_context<Order>& ctx, const OrderChanged& change) {
+  const auto data = casty::node_of(ctx.system()).distributed();
+  ctx.after_commit([=] { (void)data.topic<OrderChanged>(change.order).publish(change); });
+}
 
 // Reminders and messages in the outbox are stored with the events: all of them, or none.
 inline casty::behavior<Order> order(const std::string& id, const casty::journal& journal) {
@@ -62,10 +36,12 @@ inline casty::behavior<Order> order(const std::string& id, const casty::journal&
     }
     ctx.reminders().once("expiry", Expire{}, m.valid_for);
     ctx.outbox().tell<Add>(lists["open"], id);
+    publish(ctx, {id, Status::open});
     return behaviors::persisted(Placed{m.price});
   };
   const auto expire = [id](context& ctx, Expire) {
     ctx.outbox().tell<Remove>(lists["open"], id);
+    publish(ctx, {id, Status::expired});
     return behaviors::persisted(Became{Status::expired});
   };
   // end of part
@@ -76,11 +52,14 @@ inline casty::behavior<Order> order(const std::string& id, const casty::journal&
     }
     ctx.reminders().cancel("expiry");
     ctx.outbox().tell<Charge>(wallets[m.wallet], id, s.price);
+    publish(ctx, {id, Status::paying});
     return behaviors::persisted(Became{Status::paying});
   };
   const auto settle = [id](context& ctx, Settle m) {
     ctx.outbox().tell<Remove>(lists["open"], id);
-    return behaviors::persisted(Became{m.is_paid ? Status::paid : Status::declined});
+    const Status status = m.is_paid ? Status::paid : Status::declined;
+    publish(ctx, {id, status});
+    return behaviors::persisted(Became{status});
   };
   const auto get_status = [](const OrderState& s, const GetStatus& m) {
     m.reply_to.tell(s.status);

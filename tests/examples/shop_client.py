@@ -1,0 +1,48 @@
+#!/usr/bin/env python3
+"""Uses the shop through its command-line client.
+
+usage: shop_client.py SHOP SHOP_CLIENT
+"""
+
+import subprocess
+import sys
+import unittest
+
+SHOP, CLIENT = sys.argv[1:3]
+
+
+class ShopClient(unittest.TestCase):
+    def start(self, *command):
+        process = self.enterContext(subprocess.Popen(command, stdout=subprocess.PIPE, text=True))
+        self.addCleanup(process.kill)
+        return process
+
+    def setUp(self):
+        self.address = self.start(SHOP, "127.0.0.1", "0").stdout.readline().strip()
+
+    def client(self, *words, status=0):
+        command = [CLIENT, self.address, *words]
+        done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+        self.assertEqual(done.returncode, status, done.stderr)
+        return done.stderr if status else done.stdout
+
+    def test_a_client_follows_an_order_that_another_one_pays(self):
+        self.assertEqual(self.client("top-up", "4711", "5000"), "balance: 5000\n")
+        follower = self.start(CLIENT, self.address, "place", "book", "2000", "3600")
+        self.assertEqual(follower.stdout.readline(), "book: open\n")
+
+        self.assertIn("book: paid\n", self.client("pay", "book", "4711"))
+
+        self.assertEqual(follower.stdout.read(), "book: paying\nbook: paid\n")
+        self.assertEqual(follower.wait(), 0)
+        self.assertEqual(self.client("follow", "book"), "book: paid\n")
+
+    def test_mistakes_are_named(self):
+        self.assertIn("usage:", self.client("pay", status=1))
+        self.assertIn("'-5' is not a whole number", self.client("top-up", "a", "-5", status=1))
+        self.assertIn("ticket: expired\n", self.client("place", "ticket", "1", "0"))
+        self.assertIn("is not open", self.client("pay", "ticket", "a", status=1))
+        self.assertIn("exists already", self.client("place", "ticket", "1", "0", status=1))
+
+
+unittest.main(argv=sys.argv[:1])
