@@ -305,9 +305,11 @@ unit_tests = {
     'ddata/shard/data_metrics.cpp',
     'ddata/shard/data_shard.cpp',
     'ddata/shard/data_shard_faults.cpp',
+    'ddata/shard/feed.cpp',
     'ddata/shard/lifetimes.cpp',
     'ddata/shard/shard_log.cpp',
     'ddata/shard/shard_state.cpp',
+    'ddata/topic.cpp',
   ],
   'consensus': [
     'consensus/raft_codec.cpp',

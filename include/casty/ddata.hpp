@@ -1,6 +1,6 @@
 /// @file
-/// Distributed data: counters, maps, sets, queues, locks, semaphores and barriers that all nodes of
-/// a cluster share. Link with casty-ddata.
+/// Distributed data: counters, maps, sets, queues, topics, locks, semaphores and barriers that all
+/// nodes of a cluster share. Link with casty-ddata.
 ///
 /// Includes cereal.
 #pragma once

@@ -63,6 +63,11 @@ class checkpoint_splitter {
       const std::uint32_t home = home_of(id.substr(1), num_shards_);
       if (has_keys) {
         copy_map(pieces, home);
+      } else if (kind_in(id) == data_kind::topic) {
+        targets_[home].add(pieces.front().head);
+        for (record_reader entities(pieces.front().content); !entities.is_at_end();) {
+          targets_[home].add(entities.next());
+        }
       } else {
         copy_counter_or_queue(pieces.front(), targets_[home]);
       }
@@ -89,7 +94,7 @@ class checkpoint_splitter {
   struct piece {
     const old_shard* source;
     record head;
-    std::string_view content;  // the entries or elements
+    std::string_view content;  // the entries, elements or entities
   };
   struct new_shard {
     void add(const record& added) {
@@ -123,13 +128,14 @@ class checkpoint_splitter {
       } else if (code == numbers) {
         last_ticket_ = std::max(last_ticket_, each.number);
         last_position_ = std::max(last_position_, each.count);
-      } else if (code == counter || code == map || code == contended) {
+      } else if (code == counter || code == map || code == contended || code == channel) {
         last =
             &structures_[each.key].emplace_back(piece{&source, each, bytes.substr(bytes.size())});
-      } else if (last != nullptr && (code == entry || code == element || code == delayed)) {
+      } else if (last != nullptr &&
+                 (code == entry || code == element || code == delayed || code == entity)) {
         last->content = {last->content.data(), last->content.size() + bytes.size()};
-        elements_ += code == entry ? 0 : 1;
-      } else if (code != session && code != replies) {
+        elements_ += code == entry || code == entity ? 0 : 1;
+      } else if (code != session && code != replies && code != revision) {
         throw error(errc::unknown_type, "the record " + std::to_string(each.code) +
                                             " of a checkpoint cannot be imported");
       }

@@ -115,7 +115,8 @@ std::shared_ptr<ddata::client_port> open_object(clustered_actor_system& node,
       services);
   enlist(system->measures.sources, port);
   enlist(system->measures.sources, settings->metrics);
-  ddata::spawn_client(node, {port, shard_actors, &services});
+  ddata::spawn_client(node, {port, shard_actors, &services},
+                      {settings->metrics, &settings->metrics->subscribers()});
   ddata::spawn_surveyor(node, {port, shard_actors, &services}, settings->metrics);
   return port;
 }

@@ -81,6 +81,8 @@ class shard_runner final : public shard_host {
   [[nodiscard]] const actor_handle& open_wake_list();
   /// The entity has no work in the near future.
   void wake_up_ended(const std::string& id);
+  /// False if a later owner of the data shard has sent a publication already.
+  [[nodiscard]] bool admit_publication(const std::string& data_shard, std::uint64_t epoch);
 
   // shard_host
   [[nodiscard]] actor_handle start_entity(const std::string& id, std::uint64_t run,
@@ -156,6 +158,7 @@ class shard_runner final : public shard_host {
 
   actor_handle wake_list_;
   std::uint64_t searched_epoch_ = 0;
+  std::map<std::string, std::uint64_t> publisher_epochs_;
 };
 
 /// Returns a message that lets a shard actor run `call(shard_runner&)`.

@@ -384,5 +384,26 @@ TEST_CASE("ddata/conversion: data shards recover from the result, and handles fi
   with_data(scenario, open, data_nodes(1));
 }
 
+TEST_CASE("ddata/conversion: a topic keeps its entities, and owes them the report of a gap") {
+  using enum op_code;
+  stored_object old(8);
+  const std::string message = encoded({.code = code_of(publish), .value = "text"});
+  old.apply({data_kind::map, "m", encoded({code_of(subscribe), 1, 0, 0, "key"}), "key", 1});
+  for (const char* const name : {"a", "b", "c"}) {
+    old.apply({data_kind::topic, name,
+               encoded({code_of(subscribe), 2}) +
+                   encoded({code_of(add_entity), 0, 0, 0, "rooms", name}) + message});
+  }
+
+  stored_object moved = old.converted(1);
+
+  CHECK(moved.shards[0].current->state.subscriptions().undelivered().size() == 3);
+  moved = moved.converted(5);
+  for (const char* const name : {"a", "b", "c"}) {
+    CHECK(moved.apply({data_kind::topic, name, message}) ==
+          encoded({code_of(ddata::reply_code::done), 1}));
+  }
+}
+
 }  // namespace conversion_test
 }  // namespace

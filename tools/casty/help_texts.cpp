@@ -197,8 +197,8 @@ example:
               R"(usage: casty cluster data [--node HOST:PORT] [--json]
 
 Prints the distributed data that the node has opened: the value of each counter, and the size
-of each map, set and queue. A second table has the holders and waiters of locks, semaphores,
-barriers and queues, in their order.
+of each map, set and queue. The size of a topic is the number of its subscribers. A second
+table has the holders and waiters of locks, semaphores, barriers and queues, in their order.
 
 Each shard lists up to 100 structures of a kind, and 16 holders and waiters of a structure.
 Exits with 1 if a shard does not reply within 5 s.

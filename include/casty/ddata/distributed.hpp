@@ -18,6 +18,7 @@
 #include "casty/ddata/queue.hpp"           // IWYU pragma: export
 #include "casty/ddata/set.hpp"             // IWYU pragma: export
 #include "casty/ddata/structure_info.hpp"  // IWYU pragma: export
+#include "casty/ddata/topic.hpp"           // IWYU pragma: export
 
 namespace casty {
 
@@ -67,6 +68,14 @@ class distributed_data {
         {port_,
          {detail::data_kind::queue, name, &options, nullptr, detail::data_codec_of<Element>()}});
   }
+  template <class Message>
+  [[nodiscard]] distributed_topic<Message> topic(std::string_view name,
+                                                 const structure_options& options = {}) const {
+    return distributed_topic<Message>(
+        {port_,
+         {detail::data_kind::topic, name, &options, nullptr, detail::data_codec_of<Message>()}});
+  }
+
   /// Each call returns another owner.
   [[nodiscard]] distributed_lock lock(std::string_view name,
                                       const structure_options& options = {}) const {

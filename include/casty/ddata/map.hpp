@@ -9,7 +9,9 @@
 #include <string_view>
 #include <utility>
 
+#include "casty/ddata/detail/data_subscriber.hpp"
 #include "casty/ddata/page.hpp"  // IWYU pragma: export
+#include "casty/ddata/subscription.hpp"  // IWYU pragma: export
 
 namespace casty {
 
@@ -68,6 +70,28 @@ class distributed_map {
                                .value = desired ? &*desired : nullptr,
                                .expected = expected ? &*expected : nullptr,
                                .lifetime = lifetime});
+  }
+
+  /// Sends `key_changed` to an actor, until it stops: first with the current value, and then for
+  /// each write, erasure and expiry, in order. After a gap, it sends the current value again. Like
+  /// `put`, it defines the map. Returns whether the watch is new.
+  ///
+  /// Fails with bad_argument for an actor of another node, and with `min_acks = 0`.
+  template <class Protocol>
+    requires accepts<Protocol, key_changed<Key, Value>>
+  future<bool> watch(const Key& key, const actor_ref<Protocol>& actor) const {
+    return handle_.call_for(
+        detail::data_call::watch,
+        detail::subscriber_of<key_changed<Key, Value>>(actor, &detail::seal_changed<Key, Value>),
+        &key);
+  }
+  template <class ProtocolLacksKeyChanged>
+    requires(!accepts<ProtocolLacksKeyChanged, key_changed<Key, Value>>)
+  future<bool> watch(const Key&, const actor_ref<ProtocolLacksKeyChanged>&) const = delete;
+
+  /// Returns whether the actor has watched the key. Changes in its mailbox still arrive.
+  future<bool> unwatch(const Key& key, const any_ref& actor) const {
+    return handle_.call_for(detail::data_call::unwatch, {detail::actor_handle(actor)}, &key);
   }
 
   // The next three functions visit several shards, each at another moment.

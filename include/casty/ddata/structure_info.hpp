@@ -9,13 +9,23 @@
 
 namespace casty {
 
-enum class structure_kind : std::uint8_t { counter = 1, map, set, queue, lock, semaphore, barrier };
+enum class structure_kind : std::uint8_t {
+  counter = 1,
+  map,
+  set,
+  queue,
+  lock,
+  semaphore,
+  barrier,
+  topic = 9,
+};
 
 /// A field that does not apply to the kind is 0.
 struct structure_info {
   structure_kind kind = structure_kind::counter;
   std::string name = {};
-  /// The value of a counter, the entries of a map or set, or the ready elements of a queue.
+  /// The value of a counter, the entries of a map or set, the ready elements of a queue, or the
+  /// subscribers of a topic.
   std::int64_t size = 0;
   /// The permits in use, or the reserved elements of a queue.
   std::uint64_t holders = 0;

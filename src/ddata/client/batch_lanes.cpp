@@ -24,7 +24,8 @@ bool is_worth_overlap(const std::deque<operation>& unsent) noexcept {
 
 // The end of a claim must reach the shard, even if nobody waits for it any more.
 bool outlives_future(const operation& late) noexcept {
-  return late.code == op_code::end || late.code == op_code::ack;
+  return late.code == op_code::end || late.code == op_code::ack ||
+         late.code == op_code::unsubscribe;
 }
 
 }  // namespace

@@ -45,20 +45,27 @@ struct watch_replied {
   std::uint64_t session;  // see `client::sessions_`
   result<data_replies> notices;
 };
+struct follow_replied {
+  client_subscriptions::follow_request sent;
+  result<data_replies> entries;
+};
 struct client_tick {};
 struct claims_due {};
 struct client_inputs : protocol<client_wakeup, batch_replied, probe_replied, watch_replied,
-                                client_tick, claims_due> {};
+                                client_tick, claims_due, follow_replied, subscriber_stopped> {};
 
 class client {
  public:
-  client(const actor_context<client_inputs>& ctx, client_settings settings)
+  client(const actor_context<client_inputs>& ctx, client_settings settings,
+         std::shared_ptr<subscriber_meter> meter)
       : ctx_(ctx),
         system_(detail::services_of(ctx.system())),
         settings_(std::move(settings)),
         lanes_(settings_.port->settings().num_shards),
         gates_(lanes_),
-        claims_(lanes_, ctx.system().log()) {
+        claims_(lanes_, ctx.system().log()),
+        meter_(std::move(meter)),
+        subscriptions_(ctx.system(), ctx.self(), lanes_, gates_, *meter_) {
     for (std::uint32_t shard = 0; shard < lanes_.size(); ++shard) {
       entities_.push_back(settings_.entity_of(shard));
     }
@@ -152,12 +159,28 @@ class client {
     send_later();
   }
 
+  void receive(const follow_replied& ended) {
+    review();
+    subscriptions_.end_follow(ended.sent, ended.entries, now_);
+    follow(ended.sent.shard);
+  }
+
+  void receive(const subscriber_stopped& stopped) {
+    review();
+    subscriptions_.receive(stopped);
+    send_later();
+  }
+
   void receive(client_tick /*tick*/) {
     wakes_at_ = duration::max();
     review();
     const auto reason = [this](std::uint32_t shard) { return obstacle_of(shard); };
     duration next = gates_.expire(now_, reason);
     bool is_busy = !claims_.empty() || gates_.has_waiting();
+    if (!subscriptions_.empty() && !has_left_) {
+      subscriptions_.review(now_);
+      is_busy = true;
+    }
     for (std::uint32_t shard = 0; shard < lanes_.size(); ++shard) {
       const batch_lane& lane = lanes_[shard];
       if (lane.open.empty() && lane.unsent.empty() && !claims_.has_queued(shard)) {
@@ -229,6 +252,7 @@ class client {
     const std::shared_ptr<const cluster::session_view> view = sessions.view();
     if (session_.member != 0 && session_ != session_id{view->cluster_id, view->self}) {
       end_session(errc::unavailable, "this node is not a member of its cluster any more");
+      subscriptions_.lose_all(view->has_left);
     }
     has_left_ = view->has_left;
     if (has_left_) {
@@ -255,6 +279,7 @@ class client {
     copies_ = std::move(newest);
     for (std::uint32_t shard = 0; shard < lanes_.size(); ++shard) {
       claims_.set_loss(shard, last_loss(copies_.get(), shard));
+      subscriptions_.set_loss(shard, last_loss(copies_.get(), shard));
     }
     send_later();
   }
@@ -275,7 +300,12 @@ class client {
           "this node has left its cluster");
     } else if (next.claim != nullptr) {
       wake_at(now_ + content.target->timeout);
-      claims_.submit(std::move(next), now_);
+      if (next.claim->subscriber.actor.actor == nullptr) {
+        claims_.submit(std::move(next), now_);
+      } else {
+        content.deadline = now_ + content.target->timeout;
+        subscriptions_.submit(std::move(content), next.claim->subscriber);
+      }
     } else {
       content.deadline = now_ + content.target->timeout;
       wake_at(content.deadline);
@@ -326,8 +356,23 @@ class client {
                             return watch_replied{shard, session, std::move(notices)};
                           });
       }
+      if (!subscriptions_.empty()) {
+        follow(shard);
+      }
     }
     changed_.clear();
+  }
+
+  void follow(std::uint32_t shard) {
+    if (const auto next = subscriptions_.begin_follow(shard, now_)) {
+      ctx_.pipe_to_self(ctx_.ask<data_request>(entities_[shard], request_kind::follow,
+                                               session_.cluster_id, session_.member, next->revision,
+                                               std::uint64_t{0}, std::uint64_t{0}, "")
+                            .within(watch_timeout),
+                        [sent = *next](result<data_replies> entries) {
+                          return follow_replied{sent, std::move(entries)};
+                        });
+    }
   }
 
   // From the first terms on, the cluster admits no older node, because it could not read the shard.
@@ -342,7 +387,7 @@ class client {
     open_batch refused = lanes_.take_with_terms(shard);
     refused.replies = {code_of(errc::unavailable),
                        "it needs casty 0.4 on all members; update " + older};
-    complete(refused, {lanes_, gates_, claims_, now_});
+    complete(refused, {lanes_, gates_, claims_, subscriptions_, now_});
     send_later();
   }
 
@@ -403,7 +448,7 @@ class client {
       if (!lane.has_failed) {
         lane.retry_at = lane.open.empty() ? duration::max() : now_ + silence_timeout;
       }
-      complete(batch, {lanes_, gates_, claims_, now_});
+      complete(batch, {lanes_, gates_, claims_, subscriptions_, now_});
     }
     if (!lane.unsent.empty()) {
       lanes_.mark_changed(shard);
@@ -417,6 +462,8 @@ class client {
   batch_lanes lanes_;
   definition_gates gates_;
   client_claims claims_;
+  std::shared_ptr<subscriber_meter> meter_;
+  client_subscriptions subscriptions_;
   const batch_lanes::filter is_needed_ = [this](const operation& unsent) {
     return claims_.is_needed(unsent);
   };
@@ -445,12 +492,14 @@ entity_ref<data_protocol> client_settings::entity_of(std::uint32_t shard) const 
                                                         '_' + std::to_string(shard));
 }
 
-void spawn_client(actor_system& system, client_settings settings) {
+void spawn_client(actor_system& system, client_settings settings,
+                  std::shared_ptr<subscriber_meter> meter) {
   const std::shared_ptr<client_port> port = settings.port;
   // The port also closes if the system terminates before the actor has started.
   settings.port = {port.get(), [port](client_port* /*same*/) { port->close(); }};
-  auto start = [settings = std::move(settings)](actor_context<client_inputs>& ctx) {
-    const auto self = std::make_shared<client>(ctx, settings);
+  auto start = [settings = std::move(settings),
+                meter = std::move(meter)](actor_context<client_inputs>& ctx) {
+    const auto self = std::make_shared<client>(ctx, settings, meter);
     const auto receiver = [self]<class Message>(Message* /*type*/) {
       return [self](Message&& message) {
         self->receive(message);
@@ -463,6 +512,8 @@ void spawn_client(actor_system& system, client_settings settings) {
                                              receiver(static_cast<claims_due*>(nullptr)),
                                              receiver(static_cast<batch_replied*>(nullptr)),
                                              receiver(static_cast<probe_replied*>(nullptr)),
+                                             receiver(static_cast<follow_replied*>(nullptr)),
+                                             receiver(static_cast<subscriber_stopped*>(nullptr)),
                                              receiver(static_cast<watch_replied*>(nullptr)));
   };
   port->connect(detail::ref_access::make<client_inputs>(detail::spawn_own(

@@ -13,6 +13,8 @@
 
 namespace casty::ddata {
 
+struct subscriber_meter;
+
 struct client_settings {
   [[nodiscard]] entity_ref<data_protocol> entity_of(std::uint32_t shard) const;
 
@@ -22,6 +24,7 @@ struct client_settings {
 };
 
 /// Spawns the client, and connects the port with it. The port closes when the client ends.
-void spawn_client(actor_system& system, client_settings settings);
+void spawn_client(actor_system& system, client_settings settings,
+                  std::shared_ptr<subscriber_meter> meter);
 
 }  // namespace casty::ddata

@@ -12,7 +12,7 @@ namespace casty::ddata {
 
 namespace {
 
-constexpr std::array<std::string_view, 29> call_names{
+constexpr std::array<std::string_view, 34> call_names{
     " increment",    " decrement",   " get",
     " put",          " add",         " contains",
     " erase",        " remove",      " compare_and_set",
@@ -22,7 +22,9 @@ constexpr std::array<std::string_view, 29> call_names{
     " acquire",      " try_acquire", " hold",
     " try_hold",     " release",     " expire",
     " extend",       " fail",        " fail_first",
-    " retry_failed", " arrive"};
+    " retry_failed", " publish",     " subscribe",
+    " unsubscribe",  " watch",       " unwatch",
+    " arrive"};
 static_assert(call_names.size() == code_of(data_call::arrive) + 1);
 
 }  // namespace

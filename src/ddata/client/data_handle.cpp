@@ -52,6 +52,8 @@ op_code op_code_of(data_call function, data_kind kind) noexcept {
       return op_code::fail_first;
     case data_call::retry_failed:
       return op_code::retry_failed;
+    case data_call::publish:
+      return op_code::publish;
     default:
       return op_code::peek;
   }
@@ -151,7 +153,7 @@ std::string encode(ddata::operation& made, const data_arguments& arguments) {
                                           .expected_label = label}
                      .bytes();
   } else if (made.code != op_code::enqueue) {
-    made.bytes = ddata::encoded({.code = code, .key = bytes.key()});
+    made.bytes = ddata::encoded({.code = code, .key = bytes.key(), .value = bytes.value()});
   } else if (arguments.wait > duration()) {
     made.bytes = bytes.value();
   } else {
@@ -161,6 +163,13 @@ std::string encode(ddata::operation& made, const data_arguments& arguments) {
     made.shard = target.shard_of_key(bytes.key());
   }
   return {};
+}
+
+// Null if the object can have subscribers.
+const char* flaw_of_feed(const ddata::structure& target) {
+  return target.port->settings().allows_claims
+             ? nullptr
+             : "with min_acks = 0, a failover could take messages back; set 1 or more";
 }
 
 // Null if the times are possible.
@@ -181,6 +190,23 @@ void add_terms(ddata::operation& made, const data_arguments& arguments) {
       adds_elements ? made.target->capacity : 0};
   made.bytes.insert(0,
                     made.code >= op_code::expire ? terms.bytes() : made.target->prefix_of(terms));
+}
+
+inline ask_state* submit_or_fail(ddata::submission& added, data_call function,
+                                 const data_reply& reply, const std::string& excess,
+                                 const char* flaw) {
+  ddata::operation& made = added.content;
+  const ddata::structure& target = *made.target;
+  ask_state* const ask = target.port->open_future(target, function, reply, target.timeout);
+  made.reply = ddata::open_reply(ask);
+  if (!excess.empty()) {
+    made.reply.fail(errc::too_large, excess);
+  } else if (flaw != nullptr) {
+    made.reply.fail(errc::bad_argument, flaw);
+  } else if (target.port->charge(made, made.shard)) {
+    target.port->submit(added);
+  }
+  return ask;
 }
 
 }  // namespace
@@ -225,7 +251,8 @@ ask_state* data_handle::begin(data_call function, const data_reply& reply,
   const char* flaw = nullptr;
   if (arguments.lifetime != duration::max() || made.code == op_code::expire ||
       target.kind() >= data_kind::queue) {
-    flaw = flaw_of_times(target, arguments);
+    flaw =
+        target.kind() == data_kind::topic ? flaw_of_feed(target) : flaw_of_times(target, arguments);
     if (arguments.wait > duration() && flaw == nullptr && excess.empty()) {
       return ddata::submit_claim(
           structure_, reply, {.call = function, .wait = arguments.wait, .delay = arguments.delay},
@@ -236,16 +263,40 @@ ask_state* data_handle::begin(data_call function, const data_reply& reply,
   if (target.keys != nullptr && arguments.key == nullptr) {
     made.whole = std::make_shared<ddata::gathering>(arguments.cursor);
   }
-  ask_state* const ask = target.port->open_future(target, function, reply, target.timeout);
-  made.reply = ddata::open_reply(ask);
-  if (!excess.empty()) {
-    made.reply.fail(errc::too_large, excess);
-  } else if (flaw != nullptr) {
-    made.reply.fail(errc::bad_argument, flaw);
-  } else if (target.port->charge(made, made.shard)) {
-    target.port->submit(added);
-  }
-  return ask;
+  return submit_or_fail(added, function, reply, excess, flaw);
+}
+
+future<bool> data_handle::call_for(data_call function, const data_subscriber& subscriber,
+                                   const void* key) const {
+  const ddata::structure& target = *structure_;
+  const encoded_arguments bytes(target, {.key = key});
+  const bool begins = function == data_call::subscribe || function == data_call::watch;
+  ddata::submission added{{.target = structure_,
+                           .code = begins ? op_code::subscribe : op_code::unsubscribe,
+                           .shard = target.shard_of_key(bytes.key()),
+                           .bytes = std::string(bytes.key()),
+                           .claim = target.port->new_claim()},
+                          std::make_unique<ddata::claim_request>()};
+  added.claim->subscriber = subscriber;
+  const char* const flaw = any_ref(subscriber.actor).path().view().starts_with('/')
+                               ? flaw_of_feed(target)
+                               : "the actor is remote; call this on its node";
+  return ask_access::make<future<bool>>(
+      submit_or_fail(added, function, data_reply_of<bool, &number_in<bool>>, bytes.excess(), flaw));
+}
+
+future<bool> data_handle::call_for_entity(data_call function, std::string_view type,
+                                          std::string_view id) const {
+  const op_code code =
+      function == data_call::subscribe ? op_code::add_entity : op_code::remove_entity;
+  ddata::submission added{
+      {.target = structure_,
+       .code = code,
+       .shard = structure_->home,
+       .bytes = structure_->prefix_of({}) +
+                ddata::encoded({.code = ddata::code_of(code), .key = type, .value = id})}};
+  return ask_access::make<future<bool>>(submit_or_fail(
+      added, function, data_reply_of<bool, &number_in<bool>>, {}, flaw_of_feed(*structure_)));
 }
 
 future<bool> end_grant(const std::shared_ptr<ddata::grant_owner>& owner, data_call function,

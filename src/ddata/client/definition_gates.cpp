@@ -14,9 +14,10 @@ namespace {
 // A program may use ever new names. A forgotten definition is checked again.
 constexpr std::size_t checked_definitions_max = 65'536;
 
+// A watch counts, too: with a later definition, its key could be in another shard.
 bool may_add_entry(const operation& next) {
   if (next.code != op_code::compare_and_set) {
-    return next.code == op_code::put;
+    return next.code == op_code::put || next.code == op_code::subscribe;
   }
   const auto wanted = comparison_fields::from(record_reader(next.body()).next());
   return wanted.has_desired && !wanted.has_expected;

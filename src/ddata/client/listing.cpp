@@ -16,6 +16,7 @@ namespace ddata {
 namespace {
 
 static_assert(code_of(structure_kind::barrier) == code_of(data_kind::barrier));
+static_assert(code_of(structure_kind::topic) == code_of(data_kind::topic));
 
 data_page<structure_info> structures_in(detail::data_outcome& outcome) {
   data_page<structure_info> page{{}, std::move(*outcome.next)};

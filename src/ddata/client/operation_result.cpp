@@ -59,7 +59,8 @@ bool compares_again(operation& sent) {
 // Returns false if the operation must run again.
 bool complete(operation& sent, const record& reply, const result_context& context) {
   if (sent.claim != 0) {
-    context.claims.receive(sent, reply, context.now);
+    sent.code == op_code::subscribe ? context.subscriptions.receive(sent, reply, context.now)
+                                    : context.claims.receive(sent, reply, context.now);
   } else if (sent.is_check) {
     context.gates.receive(sent, reply);
   } else if (reply.code == code_of(reply_code::failed)) {

@@ -4,6 +4,7 @@
 
 #include "ddata/client/batch_lanes.hpp"
 #include "ddata/client/client_claims.hpp"
+#include "ddata/client/client_subscriptions.hpp"
 #include "ddata/client/definition_gates.hpp"
 
 namespace casty::ddata {
@@ -12,6 +13,7 @@ struct result_context {
   batch_lanes& lanes;
   definition_gates& gates;
   client_claims& claims;
+  client_subscriptions& subscriptions;
   duration now;
 };
 

@@ -89,9 +89,9 @@ std::uint32_t shard_of_key(std::string_view key, std::uint32_t home, std::uint32
 }
 
 std::string_view name_of(data_kind kind) noexcept {
-  constexpr std::array<std::string_view, 9> names{"structure", "counter", "map",
-                                                  "set",       "queue",   "lock",
-                                                  "semaphore", "barrier", "failed_queue"};
+  constexpr std::array<std::string_view, 10> names{
+      "structure", "counter",   "map",     "set",          "queue",
+      "lock",      "semaphore", "barrier", "failed_queue", "topic"};
   return names[code_of(kind) < names.size() ? code_of(kind) : 0];
 }
 
@@ -117,6 +117,8 @@ structure::structure(std::shared_ptr<client_port> client, const detail::data_def
     selected.shards = defined.options->shards;
     selected.key_schema = keys->label->description;
     definition = encoded({.count = selected.shards, .other = selected.key_schema});
+  } else if (defined.kind == data_kind::topic && values != nullptr) {
+    selected.key_schema = values->label->name;
   }
   selection = selected.bytes();
   if (defined.kind == data_kind::barrier) {

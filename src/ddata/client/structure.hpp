@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "casty/ddata/detail/data_handle.hpp"
+#include "casty/ddata/detail/data_subscriber.hpp"
 #include "ddata/client/open_reply.hpp"
 #include "ddata/format/fields.hpp"
 
@@ -34,7 +35,7 @@ struct structure {
   /// The bytes that precede an operation. They are empty without a time or a limit, so that release
   /// 0.3 can run it.
   [[nodiscard]] std::string prefix_of(const terms_fields& terms) const {
-    return terms.empty() && kind() != data_kind::failed_queue ? std::string() : terms.bytes();
+    return terms.empty() && kind() < data_kind::failed_queue ? std::string() : terms.bytes();
   }
 
   std::shared_ptr<client_port> port;
@@ -101,6 +102,7 @@ struct claim_request {
   std::uint32_t count = 0;
   duration wait = {};
   duration delay = {};
+  detail::data_subscriber subscriber = {};  // of `subscribe` and `unsubscribe`
 };
 
 struct submission {

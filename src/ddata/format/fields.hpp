@@ -19,7 +19,7 @@ namespace casty::ddata {
 struct selection_fields {
   std::string_view id = {};
   std::string_view label = {};  // of the handle's values
-  // The definition of a map or set.
+  // The definition of a map or set. A topic has the name of its messages in `key_schema`.
   std::uint64_t shards = 0;
   std::string_view key_schema = {};
 

@@ -18,6 +18,7 @@ enum class request_kind : std::uint8_t {
   /// `operations` and `number` are a `list_range`; the reply is an encoded `shard_list`. Release
   /// 0.3 refuses it with unknown_type.
   list,
+  follow,  ///< the reply has the feed after the revision in `number`: see `feed_code`
 };
 
 struct data_replies {

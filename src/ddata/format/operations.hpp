@@ -61,6 +61,12 @@ enum class op_code : std::uint8_t {
   extend = 46,        ///< `end_fields` -> `claim_state`
   fail_first = 47,    ///< -> whether there was an element
   retry_failed = 48,  ///< number: most elements -> the number of moved ones
+  publish = 49,       ///< value -> the number of subscribers
+  /// number: claim; key, of a map; mark: 1 for a renewal -> as `get`, with the revision as number
+  subscribe = 50,
+  unsubscribe = 51,    ///< number: claim -> 1, because the client had the subscription
+  add_entity = 52,     ///< key: type; value: id -> whether it is new
+  remove_entity = 53,  ///< the same -> whether it existed
 };
 
 [[nodiscard]] constexpr bool is_prefix(op_code code) noexcept {
@@ -70,11 +76,12 @@ enum class op_code : std::uint8_t {
   return code >= op_code::counter_get && code <= op_code::peek;
 }
 [[nodiscard]] constexpr bool is_change(op_code code) noexcept {
-  return code >= op_code::counter_add && code <= op_code::retry_failed;
+  return code >= op_code::counter_add && code <= op_code::remove_entity;
 }
 /// Whether the operation may have to run again: its batch may be read-only, or its reply large.
 [[nodiscard]] constexpr bool may_run_again(op_code code) noexcept {
-  return is_read(code) || code == op_code::take || code == op_code::compare_and_set;
+  return is_read(code) || code == op_code::take || code == op_code::compare_and_set ||
+         code == op_code::subscribe;
 }
 
 /// The state in which `end` or `ack` has found a claim.

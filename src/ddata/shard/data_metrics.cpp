@@ -86,9 +86,9 @@ void add_queue_metrics(detail::metric_list& to, const std::string& type, const s
 
 }  // namespace
 
-metered_shard::metered_shard(data_metrics& metrics, std::uint32_t number, const claim_table& claims,
+metered_shard::metered_shard(data_metrics& metrics, std::uint32_t number, const shard_state& state,
                              std::shared_ptr<const detail::shard_token> token)
-    : metrics_(&metrics), number_(number), token_(std::move(token)), claims_(&claims) {
+    : metrics_(&metrics), number_(number), token_(std::move(token)), state_(&state) {
   const std::lock_guard lock(metrics_->mutex_);
   metrics_->metered_.push_back(this);
 }
@@ -110,13 +110,15 @@ std::vector<bool> data_metrics::started(std::size_t num_shards) {
 }
 
 // Without the member lease, another node may own the shards already.
-std::vector<listed_structure> data_metrics::collect() {
+std::vector<listed_structure> data_metrics::collect(std::size_t& feed_bytes) {
   std::vector<listed_structure> structures;
   const std::lock_guard lock(mutex_);
   for (metered_shard* const each : metered_) {
     if (!each->token_->is_retired && services_->shards.has_lease()) {
       const std::lock_guard reading(each->mutex_);
-      each->claims_->list(structures, {}, each->times_, services_->sessions.exact_now());
+      feed_bytes += each->state_->subscriptions().bytes();
+      each->state_->subscriptions().list(structures, {});
+      each->state_->claims().list(structures, {}, each->times_, services_->sessions.exact_now());
     }
   }
   return structures;
@@ -132,7 +134,21 @@ void data_metrics::add_metrics(detail::metric_list& to) {
   };
   const ranking by_waiters = [](const listed_structure& each) { return each.waiters; };
 
-  const std::vector<listed_structure> structures = collect();
+  std::size_t feed_bytes = 0;
+  const std::vector<listed_structure> structures = collect(feed_bytes);
+  const metric_labels object{{"data", type_}};
+  to.add({"data_feed_bytes", "Recent messages and changes in the shards that this node owns."},
+         object, feed_bytes);
+  to.add({"data_subscriptions", "Subscriptions and watches of the actors of this node."}, object,
+         subscribers_.actors.load());
+  to.add({"data_delivered_total", "Messages and changes that this node has given to subscribers."},
+         object, subscribers_.delivered.load());
+  to.add({"data_gaps_total", "Gaps that this node has reported to subscribers."}, object,
+         subscribers_.gaps.load());
+  for (const auto& [name, topic] : by_label(structures, data_kind::topic, {by_length})) {
+    to.add({"data_topic_subscribers", "Actors and entities of the topics that this node owns."},
+           {{"data", type_}, {"name", name}}, topic.size);
+  }
   for (const auto& [name, queue] :
        by_label(structures, data_kind::queue, {by_length, by_age, by_other_counts})) {
     add_queue_metrics(to, type_, name, queue);

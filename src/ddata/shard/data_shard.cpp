@@ -12,6 +12,7 @@
 #include "casty/sharding/detail/shard_token.hpp"
 #include "ddata/format/messages.hpp"
 #include "ddata/shard/data_metrics.hpp"
+#include "ddata/shard/entity_sender.hpp"
 #include "ddata/shard/shard_layout.hpp"
 #include "ddata/shard/shard_log.hpp"
 #include "persistence/storage_host.hpp"
@@ -34,7 +35,7 @@ struct write_ended {
 };
 struct review_due {};
 // Begins like `data_protocol`.
-struct shard_inputs : protocol<data_request, write_due, write_ended, review_due> {};
+struct shard_inputs : protocol<data_request, write_due, write_ended, review_due, delivery_ended> {};
 
 class data_shard final : public detail::entity_base {
  public:
@@ -71,6 +72,10 @@ class data_shard final : public detail::entity_base {
     if (is_serving()) {
       catch_up();
       end_old_watches();
+      send_feed();
+      for (const std::string& topic : current_->entities->deliveries().delivered()) {
+        current_->state.set_delivered(topic, current_->log.changes());
+      }
       continue_work();
     }
     co_return behaviors::same;
@@ -81,6 +86,9 @@ class data_shard final : public detail::entity_base {
     if (!is_serving()) {
       current_.reset();
     } else if (current_->log.can_write()) {
+      send_feed();
+      current_->revisions.emplace_back(current_->log.last_change(),
+                                       current_->state.subscriptions().revision());
       std::vector<stored_value> events = current_->log.begin_write();
       ctx_.pipe_to_self(persist(events), [recovery = recoveries_](result<journal_status> status) {
         return write_ended{recovery, std::move(status)};
@@ -107,7 +115,19 @@ class data_shard final : public detail::entity_base {
       current_.reset();
       return;
     }
+    auto& revisions = current_->revisions;
+    for (; !revisions.empty() && revisions.front().first <= current_->log.confirmed();
+         revisions.pop_front()) {
+      current_->entities->deliveries().confirm(revisions.front().second);
+    }
     continue_work();
+  }
+
+  void end_delivery(const delivery_ended& ended) {
+    if (is_serving() && !ended.sender.expired()) {
+      current_->entities->receive(ended);
+      continue_work();
+    }
   }
 
  private:
@@ -117,7 +137,7 @@ class data_shard final : public detail::entity_base {
     std::string bytes;
   };
   struct open_watch {
-    std::uint64_t notices_seen;
+    std::uint64_t seen;  // a ticket, or a revision
     duration ends_at;
     reply_to<data_replies> to;
   };
@@ -131,6 +151,9 @@ class data_shard final : public detail::entity_base {
     bool lacks_layout = false;
     std::deque<held_reply> held;
     std::map<session_id, open_watch> watches;
+    std::map<session_id, open_watch> follows;
+    std::deque<std::pair<std::uint64_t, std::uint64_t>> revisions;  // by unconfirmed event
+    std::shared_ptr<entity_sender> entities;
     std::uint64_t notified_ticket = 0;
     std::shared_ptr<const cluster::session_view> members;
     bool has_removed_sessions = false;
@@ -187,8 +210,13 @@ class data_shard final : public detail::entity_base {
       detail::set_recovering(self(), false);
     } while (!is_current());
     continue_time();
-    current_->meter = std::make_unique<metered_shard>(*settings_->metrics, number_,
-                                                      current_->state.claims(), token_);
+    current_->entities = std::make_shared<entity_sender>(
+        entity_sender::origin{&ctx_.system(), settings_.get(), ctx_.self(),
+                              entity_ + '@' + std::to_string(sessions().view()->cluster_id),
+                              admitted_epoch()},
+        current_->state.subscriptions());
+    current_->meter =
+        std::make_unique<metered_shard>(*settings_->metrics, number_, current_->state, token_);
   }
 
   [[nodiscard]] duration wall_time() const noexcept {
@@ -299,6 +327,7 @@ class data_shard final : public detail::entity_base {
     std::vector<session_id> ended;
     for (const auto& [id, has_ended] : changed) {
       current_->watches.erase(id);
+      current_->follows.erase(id);
       current_->state.remove_session(id, current_->ticket_epoch, current_->log.changes());
       if (has_ended) {
         ended.push_back(id);
@@ -324,6 +353,11 @@ class data_shard final : public detail::entity_base {
       request.reply_to.tell({code_of(errc::unavailable), "this node is not a member any more"});
     } else if (request.kind == request_kind::watch) {
       watch(session, request);
+    } else if (request.kind == request_kind::follow) {
+      open_watch follow{request.number, sessions().now() + watch_time, std::move(request.reply_to)};
+      if (!reply_with_feed(session, follow)) {
+        current_->follows.insert_or_assign(session, std::move(follow));
+      }
     } else if (request.kind == request_kind::batch) {
       apply(session, request);
     } else {
@@ -378,13 +412,36 @@ class data_shard final : public detail::entity_base {
       return;
     }
     for (auto each = current_->watches.begin(); each != current_->watches.end();) {
-      std::string notices = claims.notices_for(each->first, each->second.notices_seen);
+      std::string notices = claims.notices_for(each->first, each->second.seen);
       if (notices.empty()) {
         ++each;
       } else {
         reply_when_confirmed(std::move(each->second.to), std::move(notices));
         each = current_->watches.erase(each);
       }
+    }
+  }
+
+  // False if the request must wait.
+  [[nodiscard]] bool reply_with_feed(const session_id& session, open_watch& follow) {
+    const feed& source = current_->state.subscriptions();
+    std::string entries =
+        source.entries_for(session, std::exchange(follow.seen, source.revision()));
+    if (entries.empty()) {
+      if (sessions().now() < follow.ends_at) {
+        return false;
+      }
+      entries = encoded({code_of(feed_code::end), follow.seen});
+    }
+    reply_when_confirmed(std::move(follow.to), std::move(entries));
+    return true;
+  }
+
+  // It precedes each write, so the entries of one write share a reply.
+  void send_feed() {
+    auto& follows = current_->follows;
+    for (auto each = follows.begin(); each != follows.end();) {
+      each = reply_with_feed(each->first, each->second) ? follows.erase(each) : std::next(each);
     }
   }
 
@@ -408,11 +465,16 @@ class data_shard final : public detail::entity_base {
 
   void continue_work() {
     send_notices();
+    const bool has_deliveries = !current_->entities->deliveries().is_idle();
+    if (has_deliveries) {
+      current_->entities->send_due();
+    }
     if (current_->log.can_write() && !std::exchange(is_write_due_, true)) {
       ctx_.self().tell(write_due{});
     }
     const claim_table& claims = current_->state.claims();
-    if (claims.has_claims() || !current_->watches.empty()) {
+    if (claims.has_claims() || !current_->watches.empty() || has_deliveries ||
+        current_->state.subscriptions().has_claims()) {
       review_at({});
     } else if (const duration due = current_->state.first_deadline(); due != duration::max()) {
       review_at(due - current_->time_offset);
@@ -457,6 +519,10 @@ detail::behavior_base data_shard_behavior(std::shared_ptr<const shard_settings> 
             },
             [shard](write_ended&& ended) {
               shard->end_write(std::move(ended));
+              return behaviors::same;
+            },
+            [shard](const delivery_ended& ended) {
+              shard->end_delivery(ended);
               return behaviors::same;
             },
             [shard](context& /*ctx*/, review_due /*due*/) { return shard->review(); });

@@ -34,14 +34,21 @@ void key_tables::apply(const record& operation, const terms_fields& terms, std::
 
 void key_tables::advance_to(duration now) {
   now_ = now;
+  std::set<channel_name> watched;  // sorted, because a checkpoint reorders equal deadlines
   while (const std::optional<lifetimes::subject> due = lifetimes_.first_due(now)) {
     select({*due->id});
     if (due->id == due->key) {
       destroy();
     } else {
       part_ = &parts_.at(*due->id);
-      erase(*due->key);
+      if (feed_->is_watched(*due->id, *due->key)) {
+        watched.emplace(*due->id, *due->key);
+      }
+      remove(*due->key);
     }
+  }
+  for (const channel_name& each : watched) {
+    feed_->add_change(each, std::nullopt);
   }
   select({});
 }
@@ -104,6 +111,9 @@ bool key_tables::destroy() {
     for (const auto& [key, value] : part->second.entries) {
       bytes_ -= key.size() + value.bytes.size() + entry_overhead;
       lifetimes_.clear(key);
+      if (feed_->is_watched(selection_.id, key)) {
+        feed_->add_change({selection_.id, key}, std::nullopt);
+      }
     }
     parts_.erase(part);
   }
@@ -215,6 +225,9 @@ void key_tables::assign(entry& changed, std::string_view value) {
     stored.bytes.shrink_to_fit();
   }
   stored.label = labels_->add(selection_.label);
+  if (feed_->is_watched(selection_.id, changed.first)) {
+    feed_->add_change({selection_.id, changed.first}, stored);
+  }
 }
 
 void key_tables::put(const put_fields& wanted, std::string& replies) {
@@ -235,6 +248,14 @@ void key_tables::put(const put_fields& wanted, std::string& replies) {
 }
 
 bool key_tables::erase(std::string_view key) {
+  const bool has_existed = remove(key);
+  if (has_existed && feed_->is_watched(selection_.id, key)) {
+    feed_->add_change({selection_.id, key}, std::nullopt);
+  }
+  return has_existed;
+}
+
+bool key_tables::remove(std::string_view key) {
   if (part_ == nullptr) {
     return false;
   }

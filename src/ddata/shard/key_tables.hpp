@@ -12,6 +12,7 @@
 
 #include "ddata/format/fields.hpp"
 #include "ddata/format/summary.hpp"
+#include "ddata/shard/feed.hpp"
 #include "ddata/shard/lifetimes.hpp"
 #include "ddata/shard/value_labels.hpp"
 
@@ -19,7 +20,7 @@ namespace casty::ddata {
 
 class key_tables {
  public:
-  explicit key_tables(value_labels& labels) noexcept : labels_(&labels) {}
+  key_tables(value_labels& labels, feed& watches) noexcept : labels_(&labels), feed_(&watches) {}
 
   /// Its bytes must stay valid for the following calls of `apply`.
   void select(const selection_fields& selection) noexcept;
@@ -68,11 +69,14 @@ class key_tables {
   void assign(entry& changed, std::string_view value);
   void put(const put_fields& wanted, std::string& replies);
   bool erase(std::string_view key);
+  /// The same without an entry in the feed.
+  bool remove(std::string_view key);
   void reply_with_value(const data_value& value, std::string& replies) const;
   void compare_and_set(const comparison_fields& wanted, std::string& replies);
   void read_page(const page_fields& wanted, std::string& replies) const;
 
   value_labels* labels_;
+  feed* feed_;
   std::map<std::string, std::int64_t, std::less<>> counters_;
   std::map<std::string, map_part, std::less<>> parts_;
   lifetimes lifetimes_;

@@ -13,8 +13,9 @@ enum class change_code : std::uint8_t {
   session = 1,  // of the next batch
   remove_session = 2,
   end_session = 3,
-  batch = 4,  // number; count: open_from; mark: notices_seen; value: operations
-  time = 5,   // number: elapsed; count: wall
+  batch = 4,      // number; count: open_from; mark: notices_seen; value: operations
+  time = 5,       // number: elapsed; count: wall
+  delivered = 6,  // key: the id of a topic
 };
 
 [[noreturn]] void throw_unknown_code(const char* kind, std::uint8_t code) {
@@ -73,6 +74,9 @@ std::string shard_state::run(const batch_view& batch, std::string& replies) {
       next_terms = terms_fields::from(operation);
     } else if (replies.size() >= reply_bytes_max) {
       reply_with(replies, reply_code::again);
+    } else if (operation.code >= code_of(op_code::publish) ||
+               kind_in(selection.id) == data_kind::topic) {
+      apply_to_feed(batch.session, selection, operation, replies);
     } else if (kind_in(selection.id) < data_kind::queue) {
       keys_.apply(operation, terms, replies);
     } else if (is_too_late(operation)) {
@@ -88,6 +92,21 @@ std::string shard_state::run(const batch_view& batch, std::string& replies) {
     stored += rest;
   }
   return stored;
+}
+
+void shard_state::apply_to_feed(const session_id& session, const selection_fields& selection,
+                                const record& operation, std::string& replies) {
+  std::string current;
+  if (operation.code == code_of(op_code::subscribe)) {
+    keys_.apply({.code = code_of(op_code::get), .key = operation.key}, {}, current);
+  }
+  feed_.apply(session, selection, operation,
+              current.empty() ? record() : record_reader(current).next(), replies);
+}
+
+void shard_state::set_delivered(const std::string& topic, std::string& changes) {
+  feed_.set_delivered(topic);
+  append(changes, {.code = code_of(change_code::delivered), .key = topic});
 }
 
 void shard_state::advance_to(const shard_time& time) {
@@ -158,6 +177,7 @@ void shard_state::remove_session(const session_id& session, std::uint64_t epoch,
   sessions_[session] = {.is_removed = true};
   claims_.use_epoch(epoch);
   claims_.end_waiters(session);
+  feed_.end_session(session);
   append_session(changes, change_code::remove_session, session);
 }
 
@@ -199,6 +219,9 @@ void shard_state::replay(std::string_view changes, std::uint64_t epoch) {
         claims_.use_epoch(epoch);
         advance_to({time_in(change.number), time_in(change.count)});
         break;
+      case change_code::delivered:
+        feed_.set_delivered(std::string(change.key));
+        break;
       default:
         throw_unknown_code("change", change.code);
     }
@@ -209,6 +232,7 @@ shard_summary shard_state::describe() const {
   shard_summary summary;
   keys_.describe(summary);
   claims_.describe(summary);
+  feed_.describe(summary);
   return summary;
 }
 
@@ -217,6 +241,7 @@ shard_list shard_state::list(list_range range, const position_times& times, dura
   shard_list found;
   keys_.list(found.structures, range);
   claims_.list(found.structures, range, times, now);
+  feed_.list(found.structures, range);
   found.has_more = found.structures.size() == range.rows_max;
   if (found.has_more) {
     found.structures.pop_back();
@@ -234,6 +259,7 @@ std::string shard_state::save() const {
   labels_.save(saved);
   keys_.save(saved);
   claims_.save(saved);
+  feed_.save(saved);
   for (const auto& [id, session] : sessions_) {
     append(saved, {code_of(state_code::session), id.cluster_id, id.member, session.next_batch,
                    session.is_removed ? "r" : ""});
@@ -257,6 +283,8 @@ void shard_state::restore(std::string_view saved) {
     } else if ((code >= state_code::numbers && code <= state_code::notice) ||
                code == state_code::delayed || code == state_code::producer) {
       claims_.restore(each);
+    } else if (code >= state_code::revision && code <= state_code::subscription) {
+      feed_.restore(each);
     } else if (code == state_code::session) {
       sessions_[{each.number, each.count}] = {each.mark, !each.key.empty()};
     } else if (code == state_code::replies && !sessions_.empty()) {

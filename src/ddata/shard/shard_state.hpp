@@ -66,12 +66,17 @@ class shard_state {
   /// @throws         `casty::error` with corrupt or unknown_type, without any effect.
   [[nodiscard]] bool apply(const batch_view& batch, std::uint64_t epoch, std::string& replies,
                            std::string& changes);
-  /// Ends the waiters of a session, and refuses its batches.
+  /// Ends the waiters and subscriptions of a session, and refuses its batches.
   void remove_session(const session_id& session, std::uint64_t epoch, std::string& changes);
   /// Ends its grants and reservations, too.
   void end_session(const session_id& session, std::uint64_t epoch, std::string& changes);
   /// See `claim_table::end_all`. It has no record for `replay`, so a checkpoint must follow.
-  void end_all_claims(std::uint64_t epoch) { claims_.end_all(epoch); }
+  void end_all_claims(std::uint64_t epoch) {
+    claims_.end_all(epoch);
+    feed_.end_all();
+  }
+  /// The entities of a topic have all its messages.
+  void set_delivered(const std::string& topic, std::string& changes);
   /// @throws  `casty::error` with corrupt or unknown_type.
   void replay(std::string_view changes, std::uint64_t epoch);
 
@@ -79,8 +84,11 @@ class shard_state {
     return sessions_;
   }
   [[nodiscard]] const claim_table& claims() const noexcept { return claims_; }
+  [[nodiscard]] const feed& subscriptions() const noexcept { return feed_; }
   /// About the size of the keys and values.
-  [[nodiscard]] std::size_t data_bytes() const noexcept { return keys_.bytes() + claims_.bytes(); }
+  [[nodiscard]] std::size_t data_bytes() const noexcept {
+    return keys_.bytes() + claims_.bytes() + feed_.bytes();
+  }
   [[nodiscard]] shard_summary describe() const;
   [[nodiscard]] shard_list list(list_range range, const position_times& times, duration now) const;
 
@@ -93,11 +101,14 @@ class shard_state {
  private:
   /// Returns the operations to store, if they differ from the batch. Else the result is empty.
   std::string run(const batch_view& batch, std::string& replies);
+  void apply_to_feed(const session_id& session, const selection_fields& selection,
+                     const record& operation, std::string& replies);
   void store_time(std::uint64_t epoch, std::string& changes);
   void advance_to(const shard_time& time);
 
   value_labels labels_;
-  key_tables keys_{labels_};
+  feed feed_{labels_};
+  key_tables keys_{labels_, feed_};
   claim_table claims_{labels_};
   std::map<session_id, session_state> sessions_;
   shard_time stored_time_;

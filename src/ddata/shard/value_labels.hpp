@@ -41,6 +41,14 @@ enum class state_code : std::uint8_t {
   time = 13,      ///< number: the time of the shard; count: the wall clock
   delayed = 14,   ///< like `element`; other: a record whose number is the end of the delay
   producer = 15,  ///< like `waiter`; value; number: label
+
+  // Only in a shard that has had subscribers.
+  revision = 16,  ///< number
+  /// key: id; value: key; other: name of the type; number: last dropped; count: 1 if undelivered
+  channel = 17,
+  entity = 18,        ///< of the last channel. key: type; value: id
+  feed_entry = 19,    ///< likewise. count: revision; value; number: label; mark: 1 for an erasure
+  subscription = 20,  ///< number: cluster; count: member; mark: claim; key and value: channel
 };
 
 /// Numbers the labels in the order of their first use. A program has few types, so none is removed.

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "persistence/messages/message_format.hpp"
 
@@ -38,8 +39,8 @@ struct announcement {
   wall_ms made_at = 0;  // if the clock is behind it, the entity must correct its times
 };
 
-/// Nodes exchange the first two.
-enum class call_kind : std::uint8_t { delivery = 1, erasure = 2, wake_up, receipt };
+/// Nodes exchange the first two, and publications: the messages of a topic.
+enum class call_kind : std::uint8_t { delivery = 1, erasure = 2, wake_up, receipt, publication };
 
 /// Nodes exchange it, so new fields come last.
 struct call_content {
@@ -48,6 +49,9 @@ struct call_content {
   received_mark mark = {};
   stored_message message = {};
   std::uint64_t erasure_id = 0;  // random; an erasure with the same id only waits for the first
+  // A publication has the label of its values in `message`, and its data shard in `mark.sender`.
+  std::vector<std::string> values = {};
+  std::uint64_t epoch = 0;  // of that shard
 };
 
 struct open_call {

@@ -310,6 +310,8 @@ envelope* worker::unwrap(cell* actor, envelope* queued) {
   } else if (queued->kind == envelope_kind::system &&
              queued->tag == tag_of(system_message::reminder)) {
     message = unwrap_reminder(queued);
+  } else if (queued->kind == envelope_kind::system && queued->tag == tag_of(system_message::call)) {
+    handle_system_message(queued);  // see mailbox_marker.hpp
   } else {
     message = unwrap_piped_reply(actor, queued);
   }

@@ -1,9 +1,12 @@
 #include "sharding/wake/call_parcel.hpp"
 
+#include <algorithm>
+#include <exception>
 #include <memory>
 #include <span>
 #include <utility>
 
+#include "runtime/messaging/mailbox_marker.hpp"
 #include "sharding/shard_runner.hpp"
 
 namespace casty::sharding {
@@ -14,21 +17,48 @@ using detail::call_content;
 using detail::call_kind;
 
 bool is_for_any_node(call_kind kind) noexcept {
-  return kind == call_kind::delivery || kind == call_kind::erasure;
+  return kind == call_kind::delivery || kind == call_kind::erasure ||
+         kind == call_kind::publication;
+}
+
+// The reply follows when the entity has handled the messages, so a slow entity gets no more.
+void post_publication(const actor_handle& entity, const detail::open_call& call,
+                      const detail::message_sealer* sealers) {
+  detail::call_result outcome;
+  try {
+    detail::stored_message stored = call.content.message;
+    for (const std::string& each : call.content.values) {
+      stored.bytes = each;
+      const auto [position, message] = detail::read_message(call.readers, stored);
+      detail::post_past_bound(
+          sealers[position](entity, static_cast<std::uint16_t>(position), message.get()));
+    }
+  } catch (const std::exception& failed) {
+    outcome = {errc::schema_mismatch, failed.what()};
+  } catch (...) {
+    outcome = {errc::schema_mismatch, "decoding has thrown an unknown exception"};
+  }
+  detail::post_marker(entity,
+                      [to = call.reply_to, outcome]() mutable { to.tell(std::move(outcome)); });
 }
 
 class call_parcel final : public shard_parcel {
  public:
-  call_parcel(shard_header route, std::string entity, detail::open_call&& call)
+  call_parcel(shard_header route, std::string entity, detail::open_call&& call,
+              const detail::message_sealer* sealers)
       : shard_parcel(route),
         entity_(std::move(entity)),
-        call_(std::make_shared<const detail::open_call>(std::move(call))) {
+        call_(std::make_shared<const detail::open_call>(std::move(call))),
+        sealers_(sealers) {
     is_repeated = true;
-    is_quiet = call_->content.kind != call_kind::delivery;
+    is_quiet = call_->content.kind != call_kind::delivery && !is_publication();
   }
 
   [[nodiscard]] const std::string& entity() const noexcept override { return entity_; }
-  void deliver(const actor_handle& entity) override { detail::post_call(entity, std::move(call_)); }
+  void deliver(const actor_handle& entity) override {
+    is_publication() ? post_publication(entity, *call_, sealers_)
+                     : detail::post_call(entity, std::move(call_));
+  }
   void send(const actor_handle& peer) override {
     if (!is_for_any_node(call_->content.kind)) {
       return;
@@ -47,8 +77,13 @@ class call_parcel final : public shard_parcel {
   }
 
  private:
+  [[nodiscard]] bool is_publication() const noexcept {
+    return call_->content.kind == call_kind::publication;
+  }
+
   std::string entity_;
   std::shared_ptr<const detail::open_call> call_;
+  const detail::message_sealer* sealers_;
 };
 
 // Another id would start a singleton for a second time.
@@ -58,8 +93,14 @@ void route_call(shard_runner& runner, shard_header header, std::string entity,
     call.fail(errc::bad_argument);
     return;
   }
+  if (call.content.kind == call_kind::publication &&
+      !runner.admit_publication(call.content.mark.sender, call.content.epoch)) {
+    call.fail(errc::unavailable);
+    return;
+  }
   call.readers = runner.type().protocol.readers;
-  runner.logic().receive(std::make_unique<call_parcel>(header, std::move(entity), std::move(call)));
+  runner.logic().receive(std::make_unique<call_parcel>(header, std::move(entity), std::move(call),
+                                                       runner.type().protocol.sealers));
 }
 
 void receive_call(shard_runner& runner, detail::shard_call& call) {
@@ -81,6 +122,12 @@ void receive_call(shard_runner& runner, detail::shard_call& call) {
 }
 
 }  // namespace
+
+bool shard_runner::admit_publication(const std::string& data_shard, std::uint64_t epoch) {
+  std::uint64_t& newest = publisher_epochs_[data_shard];
+  newest = std::max(newest, epoch);
+  return epoch == newest;
+}
 
 void send_call(const actor_handle& shard_actor, std::string entity, detail::open_call call) {
   tell(shard_actor, single_event([entity = std::move(entity),

@@ -149,6 +149,33 @@ TEST_CASE("ddata/shard/shard_log: times and terms keep their format") {
   CHECK(bool(shard.recovered()->state.save() == saved));
 }
 
+TEST_CASE("ddata/shard/shard_log: topics and watches keep format 1") {
+  using enum op_code;
+  const auto operation = [](op_code code, std::uint64_t claim, const char* key, const char* value) {
+    return encoded({code_of(code), claim, 0, 0, key, value});
+  };
+  stored_shard shard;
+  ddata::shard_state& state = shard.current->state;
+  std::string replies =
+      apply(shard, 1,
+            selection(map, "m") + operation(put, 0, "k", "1") + operation(subscribe, 1, "k", "") +
+                operation(put, 0, "k", "2") + operation(erase, 0, "k", "") +
+                ddata::selection_fields{"\tt", "label", 0, "Line"}.bytes() +
+                operation(subscribe, 2, "", "") + operation(add_entity, 0, "rooms", "a") +
+                operation(publish, 0, "", "text") + operation(remove_entity, 0, "rooms", "b") +
+                operation(unsubscribe, 3, "", ""));
+  replies += state.subscriptions().entries_for({7, 1}, 0);
+  const std::string saved = state.save();
+  state.set_delivered("\tt", shard.current->log.changes());
+  shard.write_all();
+
+  support::check_golden("ddata/golden/format_1_feed.txt",
+                        "replies\n" + support::hex_dump(ddata::bytes_of(replies)) + "event\n" +
+                            support::hex_dump(shard.events.at(1).bytes) + "checkpoint\n" +
+                            support::hex_dump(ddata::bytes_of(saved)));
+  CHECK(bool(shard.recovered()->state.save() == state.save()));
+}
+
 // The bytes may only be recorded again if earlier ones still open. Equal bytes do: they are
 // replayed.
 TEST_CASE("ddata/shard/shard_log: events, checkpoints and the places of structures keep format 1") {

@@ -37,6 +37,7 @@ enum class data_kind : std::uint8_t {
   semaphore,
   barrier,
   failed_queue,
+  topic,
 };
 
 /// The functions of the handles.
@@ -69,6 +70,11 @@ enum class data_call : std::uint8_t {
   fail,
   fail_first,
   retry_failed,
+  publish,
+  subscribe,
+  unsubscribe,
+  watch,
+  unwatch,
   arrive,
 };
 
@@ -126,6 +132,8 @@ template <class Number>
   return static_cast<Number>(outcome.number);
 }
 
+struct data_subscriber;
+
 struct data_definition {
   data_kind kind;
   std::string_view name;
@@ -147,6 +155,12 @@ class data_handle {
   [[nodiscard]] future<Reply> call(data_call function, const data_arguments& arguments = {}) const {
     return ask_access::make<future<Reply>>(begin(function, data_reply_of<Reply, Make>, arguments));
   }
+
+  /// Begins or ends the subscription of an actor, or of an entity.
+  [[nodiscard]] future<bool> call_for(data_call function, const data_subscriber& subscriber,
+                                      const void* key = nullptr) const;
+  [[nodiscard]] future<bool> call_for_entity(data_call function, std::string_view type,
+                                             std::string_view id) const;
 
   /// A new owner of grants. They end with it.
   [[nodiscard]] std::shared_ptr<ddata::grant_owner> new_owner() const;

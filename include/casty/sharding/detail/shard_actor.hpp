@@ -5,6 +5,8 @@
 /// Includes cereal.
 #pragma once
 
+#include <array>
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -57,6 +59,15 @@ template <class Protocol, class Message>
   return step::same;
 }
 
+// Moves the result of a `message_reader` into an envelope.
+using message_sealer = envelope* (*)(const actor_handle& to, std::uint16_t tag, void* message);
+template <class Message>
+[[nodiscard]] envelope* seal_decoded(const actor_handle& to, std::uint16_t tag, void* message) {
+  return detail::seal_with<Message>(to, tag, [message](void* storage) {
+    ::new (storage) Message(std::move(*static_cast<Message*>(message)));
+  });
+}
+
 // The handlers, in the order of `shard_messages`.
 template <class Protocol, class Messages = messages_of<Protocol>>
 struct shard_handlers;
@@ -66,6 +77,8 @@ struct shard_handlers<Protocol, meta::type_list<Messages...>> {
       {nullptr, &destroy_runner, nullptr, nullptr},
       {&handle_shard_flush, &handle_shard_flushed, &handle_shard_call, &handle_shard_event,
        &handle_routed<Protocol, Messages>...}};
+  static constexpr std::array<message_sealer, sizeof...(Messages)> sealers{
+      &seal_decoded<Messages>...};
 };
 
 /// Everything that shard actors need of the protocol of their entities.
@@ -76,6 +89,7 @@ struct shard_protocol {
   const wire::protocol_descriptor* traffic;
   const behavior_operations* operations;  // of a shard actor
   message_readers readers;
+  const message_sealer* sealers;  // one for each reader
 };
 
 template <class Protocol>
@@ -87,7 +101,8 @@ template <class Protocol>
           &protocol_key<traffic>,
           &wire::detail::descriptor_of<traffic>(),
           &shard_handlers<Protocol>::table.operations,
-          detail::delivery_readers(messages_of<Protocol>{})};
+          detail::delivery_readers(messages_of<Protocol>{}),
+          shard_handlers<Protocol>::sealers.data()};
 }
 
 }  // namespace casty::detail
