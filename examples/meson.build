@@ -41,6 +41,7 @@ if libcrypto.found() and libssl.found()
     '29_distributed_data.cpp': casty_ddata_dep,
     '30_job_queue.cpp': casty_ddata_dep,
     '31_fencing_token.cpp': [casty_ddata_dep, sqlite],
+    '36_chat.cpp': casty_ddata_dep,
   }
 endif
 

@@ -3,10 +3,13 @@
 //   open          opens the data; the other commands need it
 //   status        the leader, the owners of shards, and the fewest in-sync copies of a shard
 //   load PLAN     runs a `load_plan`, whose prefix is the operation: increment, put, get or lock;
-//                 or expiringN, which puts keys with that prefix for 1 s
+//                 or expiringN, which puts keys with that prefix for 1 s; or topic, which publishes
+//   subscribe     subscribes an actor to the topic, once, and prints how many messages it has
 //   read PREFIX   the value of the counter, or the size of the map
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <sstream>
 #include <stdexcept>
@@ -26,6 +29,7 @@ class data_load {
       : meter_(plan),
         counter_(data.counter("increment")),
         map_(data.map<std::string, std::uint64_t>("put")),
+        topic_(data.topic<std::uint64_t>("topic")),
         lock_(data.lock("lock")) {}
 
   void begin(casty::reply_to<bool> done) {
@@ -49,6 +53,9 @@ class data_load {
         break;
       case 'p':
         map_.put(bench::key_name("put", key), 12'345'678).then(ended);
+        break;
+      case 't':
+        topic_.publish(12'345'678).then(ended);
         break;
       case 'e':
         map_.put(bench::key_name(meter_.plan().prefix, key), 12'345'678,
@@ -80,6 +87,7 @@ class data_load {
   bench::load_meter meter_;
   casty::distributed_counter counter_;
   casty::distributed_map<std::string, std::uint64_t> map_;
+  casty::distributed_topic<std::uint64_t> topic_;
   casty::distributed_lock lock_;
   std::uint64_t token_ = 0;
   casty::reply_to<bool> done_ = casty::ignored;
@@ -107,6 +115,10 @@ class data_node {
     if (verb == "status") {
       return host_.status("data");
     }
+    if (verb == "subscribe" && data_) {
+      (void)data_->topic<std::uint64_t>("topic").subscribe(subscriber_).get();
+      return R"({"count":)" + std::to_string(received_->load()) + "}";
+    }
     if (verb == "load" && data_) {
       data_load load(*data_, bench::read_plan(words));
       (void)host_.system().ask<BeginLoad>(loader_, &load).within(casty::duration::max()).get();
@@ -127,6 +139,13 @@ class data_node {
  private:
   bench::host_node& host_;
   std::optional<casty::distributed_data> data_;
+  std::shared_ptr<std::atomic<std::uint64_t>> received_ =
+      std::make_shared<std::atomic<std::uint64_t>>(0);
+  casty::actor_ref<std::uint64_t> subscriber_ = host_.system().spawn(
+      casty::behaviors::receive<std::uint64_t>([count = received_](std::uint64_t /*message*/) {
+        ++*count;
+        return casty::behaviors::same;
+      }));
   casty::actor_ref<BeginLoad> loader_ =
       host_.system().spawn(casty::behaviors::receive<BeginLoad>([](const BeginLoad& begin) {
         begin.load->begin(begin.reply_to);

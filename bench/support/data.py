@@ -22,8 +22,10 @@ LOADS = {
     "free_lock": Load("lock", keys=1, in_flight=1),
     "busy_lock": Load("lock", keys=1, in_flight=8),
     "increment_1": Load("increment", keys=1, in_flight=1),
+    "put_one": Load("put", keys=1, in_flight=512),
+    "publish": Load("topic", keys=1, in_flight=512),
 }
-OF_REDIS = ("increment_64", "increment_512", "put", "increment_1")
+OF_REDIS = ("increment_64", "increment_512", "put", "increment_1", "publish")
 OF_ETCD = ("put", "get", "free_lock", "busy_lock")
 
 
@@ -32,6 +34,17 @@ class CastyData(Casty):
 
     def stored(self, load: Load) -> int:
         return int(self.client.ask("read", load.prefix)["count"])
+
+    def publish(self, load: Load) -> dict[str, Any]:
+        """A subscriber on each host must receive each message."""
+        def received() -> list[int]:
+            return [int(host.ask("subscribe")["count"]) for host in self.hosts.values()]
+
+        before = received()
+        figures = self.run(load)
+        expected = [count + figures["acknowledged"] for count in before]
+        self.servers.wait_until("all messages on all hosts", lambda: received() == expected)
+        return figures
 
     def resident_bytes(self) -> int:
         """The sum of all hosts."""
@@ -48,6 +61,8 @@ def time_of(store: Store, load: Load) -> float:
     """The time per operation. The client itself checks casty's reads and tokens."""
     if load.prefix == "increment" or (load.prefix == "put" and isinstance(store, Etcd)):
         figures = store.run_and_check(load)
+    elif load.prefix == "topic" and isinstance(store, CastyData):
+        figures = store.publish(load)
     else:
         figures = store.run(load)
     return float(figures["elapsed"] / figures["acknowledged"])

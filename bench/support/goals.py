@@ -263,12 +263,16 @@ def data():
             ("one counter, 64 in flight", "increment_64", {"redis": 1.5}),
             ("one counter, 512 in flight", "increment_512", {"redis": 1.5}),
             ("put of 10,000 keys, 512 in flight", "put", {"redis": 1, **dict.fromkeys(more, 8)}),
+            ("put of one key, 512 in flight", "put_one", {}),
+            ("publish to three nodes, 512 in flight", "publish", {}),
             ("get, 64 in flight", "get", {"etcd": 20}),
             ("cycles of a free lock", "free_lock", dict.fromkeys(more, 2)),
             ("cycles of a lock with 8 contenders", "busy_lock", dict.fromkeys(more, 20)),
         ):
             yield Goal(DATA, f"{label}: {what}", f"data/{medium}/{name}", unit="/s", rates=rates,
                        is_rate=True)
+        yield Goal(DATA, f"{label}: rate of publish, over put of one key", f"data/{medium}/put_one",
+                   at_least=0.5, over=f"data/{medium}/publish", unit="x")
     yield Goal(LARGE_DATA, "files of a node after 10 million increments", "data/file", 20,
                scale=1e-6, unit="MB")
     yield Goal(LARGE_DATA, "map of a million: memory per entry", "data/entry", unit="B")

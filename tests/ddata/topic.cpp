@@ -11,6 +11,8 @@
 
 #include "casty/persistence.hpp"
 #include "casty/runtime/metrics.hpp"
+#include "sharding/entity_places.hpp"
+#include "sharding/wake/call_parcel.hpp"
 #include "support/data_cluster.hpp"
 #include "support/data_listeners.hpp"
 
@@ -193,6 +195,24 @@ TEST_CASE_FIXTURE(chat,
     }
 
     CHECK(logs["entity"] == lines_up_to(3));
+  });
+}
+
+TEST_CASE_FIXTURE(chat, "ddata/topic: a late message of a former owner does not reach an entity") {
+  run([&](data_cluster& nodes) {
+    for (const unsigned epoch : {1U, 3U, 2U}) {
+      auto& shards = casty::detail::shards_of(nodes.c[epoch - 1].system());
+      const auto line = casty::detail::store_message(Line{epoch});
+      casty::sharding::send_call(casty::sharding::find_shard_actor(shards, "rooms", "entity"),
+                                 "entity",
+                                 {{.kind = casty::detail::call_kind::publication,
+                                   .message = line,
+                                   .values = {line.bytes},
+                                   .epoch = epoch}});
+      nodes.c.run_for(100ms);
+    }
+
+    CHECK(logs["entity"] == received{1, 3});
   });
 }
 

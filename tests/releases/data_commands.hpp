@@ -38,7 +38,7 @@ class data_commands {
            : verb == "checkpoint" ? checkpoint()
            : verb == "race"       ? race()
            : verb == "raced"      ? raced()
-           : verb == "terms"      ? terms(map_, queue_, counter_, casty::structure_options{})
+           : verb == "terms"      ? terms(data_, map_, queue_, counter_, casty::structure_options{})
                                   : "unknown_verb";
   }
 
@@ -161,9 +161,10 @@ class data_commands {
     return "done";
   }
 
-  /// Uses lifetimes and options of queues, if the release has them. A `|` ends each result.
+  /// Uses lifetimes, topics and options of queues, if the release has them. A `|` ends each result.
   template <class Options>
-  std::string terms(const auto& map, const auto& queue, const auto& counter, Options options) {
+  std::string terms(const auto& data, const auto& map, const auto& queue, const auto& counter,
+                    Options options) {
     std::string results;
     if constexpr (requires { options.capacity; }) {
       const auto note = [&](auto future) {
@@ -179,6 +180,8 @@ class data_commands {
       note(limited.enqueue("terms"));
       note(limited.enqueue("terms", {.wait = timeout}));
       note(limited.reserve(timeout));
+      note(data.template topic<Deposited>("topic").publish({}));
+      note(data.template topic<Deposited>("topic").destroy());
     }
     return results;
   }

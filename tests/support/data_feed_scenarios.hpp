@@ -42,6 +42,7 @@ struct feed_history {
   std::vector<sent_line> lines = {{}};           // by number
   std::map<std::string, subscriber_history> subscribers = {};
   simulation::cluster* nodes = nullptr;
+  data::history shared;  // for `checked_run`
 };
 
 /// Publishes lines, and changes the subscribers of one node. Its first subscriber stays.
@@ -175,19 +176,20 @@ inline void expect_feed_history(const casty::distributed_data& object, feed_hist
 
 inline simulation::report run_feed(
     data::drawn_run drawn, const std::function<void(data::checked_run&, feed_history&)>& faults) {
-  feed_history seen{.watches = drawn.one_of({false, false, true}),
-                    .loses_shard = drawn.program.options.replication.replicas == 1U};
-  return simulation::run<data::history>(
+  const bool watches = drawn.one_of({false, false, true});
+  return simulation::run<feed_history>(
       drawn.options,
-      [&](simulation::node& node, data::history& shared) {
-        shared.program = drawn.program;
-        shared.objects.insert_or_assign(node.number(), data::open_data(node, drawn.program));
-        start_feed_program(node, shared.objects.at(node.number()), seen);
+      [&](simulation::node& node, feed_history& seen) {
+        seen.shared.program = drawn.program;
+        seen.shared.objects.insert_or_assign(node.number(), data::open_data(node, drawn.program));
+        start_feed_program(node, seen.shared.objects.at(node.number()), seen);
       },
-      [&](simulation::cluster& c, data::history& shared) {
-        data::checked_run run(c, shared);
+      [&](simulation::cluster& c, feed_history& seen) {
+        data::checked_run run(c, seen.shared);
         run.expect_recovery();
         seen.nodes = &c;
+        seen.watches = watches;
+        seen.loses_shard = drawn.program.options.replication.replicas == 1U;
         seen.has_load = true;
         c.run_for(duration::seconds(1) + run.up_to(2000));
         faults(run, seen);
@@ -196,7 +198,7 @@ inline simulation::report run_feed(
         c.run_for(run.up_to(2000));
         seen.has_load = false;
         c.run_for(duration::seconds(16));
-        expect_feed_history(shared.objects.at(0), seen);
+        expect_feed_history(seen.shared.objects.at(0), seen);
       });
 }
 

@@ -146,6 +146,31 @@ BUGS = {
         ("  if (std::exchange(leaving_,", "  if (BUG || std::exchange(leaving_,"),
         ("if (phase_ != ended_phase_ &&", "if (BUG || phase_ != ended_phase_ &&"),
     ],
+    "follow returns unconfirmed entries": [
+        (
+            "reply_when_confirmed(std::move(follow.to),",
+            "BUG ? follow.to.tell({0, entries}) : reply_when_confirmed(std::move(follow.to),",
+        ),
+    ],
+    "a dropped entry is not reported": [
+        ("; dropped > seen)", "; !BUG && dropped > seen)"),
+    ],
+    "a new session reports no gap": [
+        ("    report_gap(begun);", "    if (!BUG) report_gap(begun);"),
+    ],
+    "a new owner reports no gap to entities": [
+        ("wake(topic, *content, true);", "wake(topic, *content, !BUG);"),
+    ],
+    "entities get unconfirmed entries": [
+        (
+            "      current_->entities->send_due();",
+            "if (BUG) current_->entities->deliveries().confirm("
+            "current_->state.subscriptions().revision()); current_->entities->send_due();",
+        ),
+    ],
+    "a failed call to an entity is not reported": [
+        ("(state.has_gap, !has_arrived)", "(state.has_gap, !has_arrived && !BUG)"),
+    ],
 }
 
 planted_bugs.main("ddata", BUGS)

@@ -5,6 +5,7 @@
 
 #include <doctest/doctest.h>
 
+#include "support/data_feed_scenarios.hpp"
 #include "support/data_linearizable.hpp"
 #include "support/data_machine.hpp"
 #include "support/data_older_copy.hpp"
@@ -22,6 +23,8 @@ namespace {
 
 using namespace support::data;
 using support::detection;
+using support::listeners::run_feed_with_failovers;
+using support::listeners::run_feed_with_slow_node;
 
 simulation::report run_alone(std::uint64_t seed) {
   run_machine(seed);
@@ -58,7 +61,13 @@ TEST_CASE("ddata/shard/data_shard: each planted bug breaks a promise within 500 
                                   detection{run_calls_with_delays, 3},
                                   detection{run_calls_with_delays, 3},
                                   detection{run_calls_with_delays, 1},
-                                  detection{run_calls_with_stops, 3}};
+                                  detection{run_calls_with_stops, 3},
+                                  detection{run_feed_with_failovers, 1},
+                                  detection{run_feed_with_slow_node, 1},
+                                  detection{run_feed_with_failovers, 7},
+                                  detection{run_feed_with_failovers, 1},
+                                  detection{run_feed_with_failovers, 1},
+                                  detection{run_feed_with_failovers, 5}};
 
   support::detect_each(detections, casty::ddata::planted_bugs, casty::ddata::planted_bug);
 }
