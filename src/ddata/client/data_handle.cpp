@@ -79,7 +79,7 @@ class encoded_arguments {
   encoded_arguments(encoded_arguments&&) = delete;
   encoded_arguments& operator=(encoded_arguments&&) = delete;
   ~encoded_arguments() {
-    if (buffer_.size() <= key_bytes_max) {
+    if (is_small()) {
       spare() = std::move(buffer_);
     }
   }
@@ -92,6 +92,7 @@ class encoded_arguments {
   /// The expected value has hash tables, which may be stored in any order.
   [[nodiscard]] bool expects_tables() const noexcept { return expects_tables_; }
 
+  [[nodiscard]] bool is_small() const noexcept { return buffer_.size() <= key_bytes_max; }
   /// Empty if nothing is too large.
   [[nodiscard]] std::string excess() const {
     const std::size_t value_bytes = std::max(value().size(), expected().size());
@@ -134,8 +135,8 @@ std::string encode(ddata::operation& made, const data_arguments& arguments) {
     return {};
   }
   const encoded_arguments bytes(target, arguments);
-  if (std::string excess = bytes.excess(); !excess.empty()) {
-    return excess;
+  if (!bytes.is_small() && !bytes.excess().empty()) {
+    return bytes.excess();
   }
   const bool has_value = arguments.value != nullptr;
   if (made.code == op_code::put) {

@@ -86,9 +86,11 @@ class data_shard final : public detail::entity_base {
     if (!is_serving()) {
       current_.reset();
     } else if (current_->log.can_write()) {
-      send_feed();
-      current_->revisions.emplace_back(current_->log.last_change(),
-                                       current_->state.subscriptions().revision());
+      if (const std::uint64_t revision = current_->state.subscriptions().revision();
+          revision != 0) {
+        send_feed();
+        current_->revisions.emplace_back(current_->log.last_change(), revision);
+      }
       std::vector<stored_value> events = current_->log.begin_write();
       ctx_.pipe_to_self(persist(events), [recovery = recoveries_](result<journal_status> status) {
         return write_ended{recovery, std::move(status)};
