@@ -22,9 +22,10 @@ struct AwaitEnd {
 };
 struct Follower : casty::protocol<AwaitEnd, OrderChanged, casty::messages_missed> {};
 
-// A topic has no history, so the follower reads the status at its start, and after each gap. It also
-// does so every 5 s, because a node may die between the commit and the publication.
-casty::behavior<Follower> follower(const casty::entity_ref<Order>& order, Status shown = Status::none,
+// A topic has no history, so the follower reads the status at its start, and after each gap. It
+// also does so every 5 s, because a node may die between the commit and the publication.
+casty::behavior<Follower> follower(const casty::entity_ref<Order>& order,
+                                   Status shown = Status::none,
                                    const std::optional<AwaitEnd>& waiting = {}) {
   using context = casty::actor_context<Follower>;
   return behaviors::receive<Follower>(
@@ -43,7 +44,8 @@ casty::behavior<Follower> follower(const casty::entity_ref<Order>& order, Status
         if (!waiting || m.status <= shown) {
           return behaviors::same;
         }
-        std::cout << m.order << ": " << status_names.at(static_cast<std::size_t>(m.status)) << '\n' << std::flush;
+        std::cout << m.order << ": " << status_names.at(static_cast<std::size_t>(m.status)) << '\n'
+                  << std::flush;
         if (m.status >= Status::paid) {
           waiting->reply_to.tell(true);
         }
@@ -61,7 +63,9 @@ std::uint32_t number_in(const std::string& text) {
 }
 
 void run(const std::vector<std::string>& words) {
-  const auto is = [&](const char* verb, std::size_t size) { return words.size() == size && words[1] == verb; };
+  const auto is = [&](const char* verb, std::size_t size) {
+    return words.size() == size && words[1] == verb;
+  };
   if (!is("top-up", 4) && !is("place", 5) && !is("pay", 4) && !is("follow", 3)) {
     throw std::runtime_error(usage);
   }

@@ -151,9 +151,10 @@ std::shared_ptr<ddata::client_port> open_remote_object(cluster_client& client,
   settings.home = system->first_inbox;
   auto port = std::make_shared<ddata::client_port>(std::move(settings), services);
   enlist(system->measures.sources, port);
-  ddata::spawn_client(client, {port, shard_actors, &services});
-  ddata::spawn_surveyor(client, {port, shard_actors, &services},
-                        std::make_shared<ddata::data_metrics>(name, services));
+  const auto metrics = std::make_shared<ddata::data_metrics>(name, services);
+  enlist(system->measures.sources, metrics);
+  ddata::spawn_client(client, {port, shard_actors, &services}, {metrics, &metrics->subscribers()});
+  ddata::spawn_surveyor(client, {port, shard_actors, &services}, metrics);
   return port;
 }
 
