@@ -87,6 +87,7 @@ if is_variable('casty_cluster_dep')
   bench_programs += [
     'micro/entities.cpp', 'micro/remote_ping_pong.cpp', 'micro/remote_tell.cpp',
     'micro/simulation.cpp', 'micro/linear_time_node.cpp', 'cluster/member_changes.cpp',
+    'micro/remote_source.cpp',
   ]
   cluster_dep = [casty_cluster_dep, boost]
   # Creates certificates, like the tests.

@@ -33,7 +33,7 @@ endforeach
 if libcrypto.found() and libssl.found()
   foreach program : ['20_simulation.cpp', '22_cluster.cpp', '23_cluster_services.cpp',
                      '24_sharding.cpp', '25_task_queue.cpp', '27_replication.cpp',
-                     '28_replicated_files.cpp']
+                     '28_replicated_files.cpp', '37_sources.cpp']
     example_dependencies += {program: casty_cluster_dep}
   endforeach
   example_dependencies += {

@@ -159,6 +159,9 @@ core_sources = postgres_sources + [
   'runtime/system/spawn_config.cpp',
   'runtime/system/system.cpp',
   'runtime/system/termination_hooks.cpp',
+  'sources/reader.cpp',
+  'sources/sink.cpp',
+  'sources/source_side.cpp',
   'testkit/behavior_kit.cpp',
   'testkit/effects.cpp',
   'testkit/faulty_disk.cpp',
@@ -480,6 +483,7 @@ libraries = {
     'units': {
       'runtime': ['core', 'runtime', 'wire'],
       'persistence': ['persistence'],
+      'sources': ['sources'],
       'config': ['testkit', 'config'],
     },
   },

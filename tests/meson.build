@@ -157,6 +157,7 @@ unit_tests = {
     'testkit/test_system_busy.cpp',
     'testkit/unexpected.cpp',
   ],
+  'sources': ['sources/reader.cpp', 'sources/sink.cpp'],
   'remote': [
     'remote/events.cpp',
     'remote/node.cpp',
@@ -476,7 +477,7 @@ doctest_main = static_library(
 )
 cluster_suites = [
   'cluster', 'consensus', 'membership', 'net', 'observe', 'remote', 'replication', 'sharding',
-  'archive', 'engines', 'messages', 'simulation', 'stores',
+  'archive', 'engines', 'messages', 'simulation', 'sources', 'stores',
 ]
 # The suite messages shares it with its planted bugs.
 messages_support = static_library(
@@ -507,6 +508,8 @@ compiled_alone = [
   'sharding/shard_requests_faults.cpp',
   'sharding/sharded_updates.cpp',
   'sharding/wake/courier.cpp',
+  'sources/reader.cpp',
+  'sources/sink.cpp',
   'wire/codec.cpp',
   'wire/codec_evolution.cpp',
   'wire/codec_golden.cpp',
@@ -758,6 +761,27 @@ if libcrypto.found() and libssl.found() and not sanitized
     ),
     suite: 'planted_bugs',
     timeout: 600,
+  )
+  test(
+    'sources_planted_bugs',
+    executable(
+      'test_sources_planted_bugs',
+      'sources/sink_planted_bugs.cpp',
+      custom_target(
+        'sources_with_bugs',
+        input: unit_files['sources'],
+        output: 'sources_with_bugs.cc',
+        command: [python, files('support/sources_planted_bugs.py'), '@INPUT@', '@OUTPUT@'],
+        depend_files: files('support/planted_bugs.py'),
+      ),
+      cpp_args: '-w',
+      include_directories: [private, include_directories('.')],
+      link_with: doctest_main,
+      dependencies: [casty_cluster_dep, doctest],
+      override_options: unoptimized,
+    ),
+    suite: 'planted_bugs',
+    timeout: 300,
   )
   test(
     'archive_planted_bugs',
@@ -1195,6 +1219,7 @@ if cpp.get_id() == 'clang' and get_option('b_sanitize').contains('address') and 
     'consensus/raft_core_fuzz.cpp': ['-max_total_time=30'],
     'cluster/membership/membership_fuzz.cpp': [],
     'ddata/shard/shard_state_fuzz.cpp': [],
+    'sources/source_fuzz.cpp': slow_inputs,
     'remote/node_inbound_fuzz.cpp': slow_inputs,
     'net/peer/endpoint_fuzz.cpp': slow_inputs,
     'net/peer/handshake_fuzz.cpp': [],

@@ -23,6 +23,8 @@ UNITS = {"ns": 1, "us": 1e3, "ms": 1e6, "s": 1e9}
 COUNTERS = {
     "allocations": "",
     "bytes": "B",
+    "reader_bytes": "B",
+    "writer_bytes": "B",
     "percent": "%",
     "L": "ns",
     "in_L": "L",

@@ -114,6 +114,9 @@ def two_processes():
         yield Goal(FAR, f"ping-pong, {workers} w, over bare TCP",
                    f"remote_ping_pong/workers:{workers}", 1.2, over="bare_tcp_ping_pong", unit="x")
         yield Goal(FAR, f"one-way tell, {workers} w", f"remote_tell/workers:{workers}", 333)
+        yield Goal(FAR, f"element of a source, {workers} w, over a tell",
+                   f"remote_source/workers:{workers}", 2, over=f"remote_tell/workers:{workers}",
+                   unit="x")
     yield Goal(FAR, "bare TCP, a round trip", "bare_tcp_ping_pong", scale=1e-3, unit="us")
     yield Goal(FAR, "bare TCP, one way", "bare_tcp_tell")
 

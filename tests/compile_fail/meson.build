@@ -103,6 +103,8 @@ compile_fail_programs = [
   'sharding/entity_type_outbox_with_ref.cpp',
   'sharding/projection_returns_number.cpp',
   'sharding/sharded_factory.cpp',
+  'sources/source_exactly_once.cpp',
+  'sources/source_stored.cpp',
   'testkit/behavior_kit_ask_foreign.cpp',
   'testkit/behavior_kit_ask_no_request.cpp',
   'testkit/behavior_kit_run_foreign.cpp',

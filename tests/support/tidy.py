@@ -21,6 +21,7 @@ LAYERS = {
 }
 LAYERS["testkit"] = [*LAYERS]
 LAYERS["observe"] = ["persistence", *LAYERS["persistence"]]
+LAYERS["sources"] = ["runtime", *LAYERS["runtime"]]
 LAYERS["net"] = ["runtime", *LAYERS["runtime"]]
 LAYERS["remote"] = ["net", *LAYERS["net"]]
 LAYERS["consensus"] = ["net", "persistence", *LAYERS["net"]]

@@ -18,6 +18,13 @@ namespace casty::detail {
 
 class signal_wait;
 
+/// The metrics of all sinks of a system, or of all its readers of sources.
+struct source_counts {
+  std::atomic<std::int64_t> open = 0;
+  std::atomic<std::uint64_t> elements = 0;
+  std::atomic<std::uint64_t> broken = 0;
+};
+
 struct engine final : worker_pool {
   engine(const system_options& options, const casty::platform& requested);
   engine(const system_options& options, const casty::platform& requested,
@@ -33,6 +40,8 @@ struct engine final : worker_pool {
   std::shared_ptr<termination_hooks> hooks = std::make_shared<termination_hooks>();
   std::mutex receptionist_mutex;
   actor_handle receptionist;  // spawned when it is first needed, see receptionist.cpp
+  source_counts sinks;
+  source_counts readers;
 
  private:
   // Messages for handlers that sleep beyond `sleep_limit` do not count.

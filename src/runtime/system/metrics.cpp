@@ -153,6 +153,15 @@ void add_entity_metrics(metric_list& to, const detail::system_measures& measures
   }
 }
 
+void add_source_metrics(metric_list& to, const char* side, const detail::source_counts& counts) {
+  const metric_labels labels{{"side", side}};
+  to.add({"sources_open", "Streams that are neither complete nor broken."}, labels, counts.open);
+  to.add({"source_elements_total", "Elements that sinks have sent, or readers have received."},
+         labels, counts.elements);
+  to.add({"sources_broken_total", "Streams that have ended before they were complete."}, labels,
+         counts.broken);
+}
+
 }  // namespace
 
 metrics_snapshot metrics_of(actor_system& system) {
@@ -170,6 +179,8 @@ metrics_snapshot metrics_of(actor_system& system) {
   add_ask_metrics(list, engine.measures, workers);
   add_journals(list, engine.measures, workers);
   add_entity_metrics(list, engine.measures);
+  add_source_metrics(list, "sink", engine.sinks);
+  add_source_metrics(list, "reader", engine.readers);
   for (const auto& each : detail::living(engine.measures.sources)) {
     each->add_metrics(list);
   }

@@ -1,0 +1,125 @@
+#include "sources/source_side.hpp"
+
+#include <utility>
+
+#include "runtime/messaging/ask.hpp"
+#include "runtime/messaging/ask_errors.hpp"
+
+namespace casty::detail {
+
+namespace {
+
+constexpr std::string_view overlapping_waits =
+    "two calls wait for one sink or reader; await each call before the next one";
+
+// Of a future with space for its name.
+constexpr reply_operations named_wait = [] {
+  reply_operations made = reply_operations_of<bool>;
+  made.bytes += lookup_target_bytes;
+  made.chain = chain_of(made.bytes);
+  return made;
+}();
+
+}  // namespace
+
+source_side::source_side(system_services& system, source_counts& counts) noexcept
+    : system_(&system), counts_(&counts) {
+  ++counts.open;
+}
+
+void source_side::spawn(behavior_maker make, std::string_view name) {
+  const std::shared_ptr<source_side> until_stop(this, [side = shared_from_this()](source_side*) {
+    std::unique_lock lock(side->mutex_);
+    side->finish(errc::unavailable, "the actor of the sink or reader has stopped");
+    lock.unlock();
+    side->on_stop();
+  });
+  const worker* const current = worker::current();
+  const std::string caller = current == nullptr || current->running == nullptr
+                                 ? "/thread"
+                                 : shown_path_of(current->system, handle_of(current->running));
+  actor_ = spawn_internal(system_, make(until_stop), caller + std::string(name), {});
+}
+
+ask_state* source_side::open_future(const reply_operations& operations, duration timeout) {
+  ask_state* const ask = open_ask(system_, operations);
+  set_timeout(ask, timeout);
+  return ask;
+}
+
+ask_state* source_side::open_wait(std::string name, duration timeout) {
+  if (const ask_state* const earlier = reply_access::ask_of(waiter_);
+      earlier != nullptr && !is_future_abandoned(earlier)) {
+    throw error(errc::conflict, overlapping_waits);
+  }
+  wait_name_ = std::move(name);
+  ask_state* const wait = open_future(named_wait, timeout);
+  describe_request(wait, wait_name_);
+  waiter_ = reply_access::make<bool>(wait);
+  return wait;
+}
+
+void source_side::finish(errc code, std::string_view reason) noexcept {
+  if (!is_open()) {
+    return;
+  }
+  if (code != errc{}) {
+    ++counts_->broken;
+    failure_ = system_->terminated.load(std::memory_order_acquire)
+                   ? error(errc::system_terminated, "the stream is incomplete")
+                   : error(code, reason);
+  }
+  --counts_->open;
+  system_ = nullptr;
+  wake();
+}
+
+void source_side::throw_if_broken() const {
+  if (failure_) {
+    throw error(*failure_);
+  }
+}
+
+void source_side::throw_unreached(errc outcome) const {
+  if (outcome == errc::timeout) {
+    throw error(errc::timeout, "the wait for " + wait_name_);
+  }
+  throw error(errc::conflict, overlapping_waits);
+}
+
+ask_state* source_step::begin_wait() const {
+  return side == nullptr ? nullptr : side->begin_wait(*this);
+}
+
+void source_step::end_wait(errc outcome) const { side->end_wait(goal, outcome); }
+
+// Also refuses a call that need not wait, so that the first test shows the mistake.
+void source_step::block() const {
+  if (worker::runs_several_actors()) {
+    throw error(errc::would_block, "an actor cannot block on a sink or reader; use co_await");
+  }
+  if (const ask_handle wait(begin_wait()); wait.get() != nullptr) {
+    end_wait(wait_for_reply(wait.get()));
+  }
+}
+
+side_handle& side_handle::operator=(side_handle&& other) noexcept {
+  side_handle replaced(std::move(other));
+  side_.swap(replaced.side_);
+  return *this;
+}
+
+side_handle::~side_handle() {
+  if (side_ != nullptr) {
+    side_->release();
+  }
+}
+
+const std::shared_ptr<source_side>& side_handle::checked() const {
+  if (side_ == nullptr) {
+    throw error(errc::already_taken, "the sink or reader was moved to another object");
+  }
+  return side_;
+}
+
+}  // namespace casty::detail
