@@ -4,6 +4,8 @@
 
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_errors.hpp"
+#include "runtime/messaging/delivery.hpp"
+#include "runtime/messaging/inflight_sends.hpp"
 
 namespace casty::detail {
 
@@ -19,6 +21,24 @@ constexpr reply_operations named_wait = [] {
   made.chain = chain_of(made.bytes);
   return made;
 }();
+
+// Cancels the timer of a wait. The timekeeper otherwise holds each awaited future until its
+// deadline, and a stream can have one for each element.
+struct ended_wait : worker_call {
+  explicit ended_wait(ask_state* ended) noexcept
+      : worker_call{&cancel}, wait(ended, &release_holder) {
+    add_holder(ended);
+  }
+  static void cancel(worker& /*timekeeper*/, cell* /*actor*/, worker_call& call) noexcept {
+    ask_state* const ended = static_cast<ended_wait&>(call).wait.get();
+    if (timer_wheel::is_set(ended->timer)) {
+      timer_wheel::cancel(ended->timer);
+      release_holder(ended);
+    }
+  }
+
+  std::unique_ptr<ask_state, void (*)(ask_state*)> wait;
+};
 
 }  // namespace
 
@@ -91,7 +111,15 @@ ask_state* source_step::begin_wait() const {
   return side == nullptr ? nullptr : side->begin_wait(*this);
 }
 
-void source_step::end_wait(errc outcome) const { side->end_wait(goal, outcome); }
+void source_step::end_wait(ask_state* wait) const {
+  if (timeout != duration::max()) {
+    use_system_of(*wait->home, [wait](system_services& system) {
+      send_to(system.timekeeper(),
+              make_system_message<ended_wait>(system_message::call, actor_handle{}, wait));
+    });
+  }
+  side->end_wait(goal, future_error(wait));
+}
 
 // Also refuses a call that need not wait, so that the first test shows the mistake.
 void source_step::block() const {
@@ -99,7 +127,7 @@ void source_step::block() const {
     throw error(errc::would_block, "an actor cannot block on a sink or reader; use co_await");
   }
   if (const ask_handle wait(begin_wait()); wait.get() != nullptr) {
-    end_wait(wait_for_reply(wait.get()));
+    side->end_wait(goal, wait_for_reply(wait.get()));
   }
 }
 

@@ -14,6 +14,7 @@
 #include "casty/persistence.hpp"
 #include "casty/runtime/metrics.hpp"
 #include "casty/sources.hpp"
+#include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 #include "support/seeds.hpp"
 #include "support/source_scenarios.hpp"
@@ -282,6 +283,29 @@ TEST_CASE("sources/sink: an event-sourced handler fails at once if it waits for 
   const auto table = system.spawn(event_sourced_exporter(2, false));
 
   CHECK(system.ask<Export>(table).within(10ms).wait().error() == errc::no_reply);
+}
+
+TEST_CASE("sources/sink: a limited wait of an actor is freed before its deadline") {
+  test_system system;
+  auto sink = casty::open_sink<Row>(system);
+  const auto reader = system.spawn(
+      behaviors::receive<Import>([](casty::actor_context<Import>& ctx,
+                                    const Import& m) -> casty::task<casty::behavior<Import>> {
+        auto rows = casty::read(ctx, m.rows);
+        (void)co_await rows.next().within(1h);
+        co_return behaviors::same;
+      }));
+  reader.tell(Import{sink.source()});
+  system.advance(1s);
+  auto* const wait = const_cast<casty::detail::ask_state*>(
+      casty::detail::ref_access::get(reader).actor->rare->awaited);
+  add_holder(wait);
+
+  sink.write({}).get();
+  system.advance(1s);
+
+  CHECK(wait->holders == 1);
+  release_holder(wait);
 }
 
 }  // namespace sink_test

@@ -27,8 +27,8 @@ struct source_step {
 
   // Returns a future that ends at the goal, or null if the goal is reached.
   [[nodiscard]] ask_state* begin_wait() const;
-  // Throws unless the goal is reached. `outcome` is the error of the future.
-  void end_wait(errc outcome) const;
+  // Takes the future that a handler has awaited. Throws unless the goal is reached.
+  void end_wait(ask_state* wait) const;
   void block() const;
 };
 
@@ -74,7 +74,7 @@ class [[nodiscard]] pending_step {
     }
     Result await_resume() {
       if (wait_.get() != nullptr) {
-        awaited_->step_.end_wait(detail::future_error(wait_.get()));
+        awaited_->step_.end_wait(wait_.get());
       }
       return awaited_->take();
     }
