@@ -308,4 +308,16 @@ TEST_CASE("sources/sink: a limited wait of an actor is freed before its deadline
   release_holder(wait);
 }
 
+TEST_CASE("sources/sink: awaiting the write of a converted temporary warns on g++ 12") {
+  test_system system;
+  auto sink = casty::open_sink<std::variant<int, Row>>(system);
+
+  auto writing = sink.write(Row{7});
+  writing.get();
+
+  static_assert(std::is_same_v<decltype(writing),
+                               casty::detail::awaitable_with<casty::pending_step<void>, Row>>);
+  CHECK(std::get<Row>(casty::read(system, sink.source()).next().get().value()).number == 7);
+}
+
 }  // namespace sink_test

@@ -52,8 +52,7 @@ class [[nodiscard]] source_reader {
   /// Waits for the next element. Returns nothing only after the last element of a closed sink.
   ///
   /// @throws  `casty::error`, also in all later calls: the error of `sink::fail`; unavailable if
-  /// the
-  ///          sink or its node is gone; conflict for a second reader; too_large if an element
+  ///          the sink or its node is gone; conflict for a second reader; too_large if an element
   ///          exceeds the limit of a message; system_terminated.
   pending_step<std::optional<Element>> next() {
     return pending_step<std::optional<Element>>(

@@ -2,6 +2,7 @@
 /// `casty::open_sink` and `sink`: the producer's side of a stream.
 #pragma once
 
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -103,6 +104,13 @@ class [[nodiscard]] sink {
   }
   pending_step<void> write(const Element& element, std::size_t bytes = 0) {
     return write(Element(element), bytes);
+  }
+  // g++ 12 also destroys a temporary twice that is converted, for example to a variant.
+  template <std::convertible_to<Element> Part>
+    requires detail::is_destroyed_twice<Part>
+  detail::await_separately<pending_step<void>> write(Part&& part, std::size_t bytes = 0) {
+    Element element = std::forward<Part>(part);
+    return write(std::move(element), bytes);
   }
 
   /// Marks the stream as complete, unless it has ended. The reader gets the remaining elements even
