@@ -9,6 +9,7 @@
 
 #include "observe/query.hpp"
 #include "runtime/messaging/ask.hpp"
+#include "sources/source_side.hpp"
 
 namespace casty::observe {
 
@@ -83,16 +84,24 @@ void find_cycles(actor_survey& survey) {
 
 actor_survey survey_actors(detail::worker_pool& system) {
   actor_survey survey;
-  const auto visit = [&survey](detail::worker& worker, const detail::cell& actor,
-                               std::uint64_t mailbox) {
+  std::map<std::uint64_t, detail::actor_key> keys;  // of the waiting actors, by their numbers
+  std::vector<std::uint64_t> readers;               // the number of the reader that each one awaits
+  const auto visit = [&](detail::worker& worker, const detail::cell& actor, std::uint64_t mailbox) {
     add_mailbox(survey.mailboxes, worker, actor, mailbox);
     if (survey.waiting.size() < rows_max && waits_for_long(worker, actor)) {
       survey.waiting.push_back(row_of(worker, actor, mailbox));
+      keys[number_of(&actor)] = survey.waiting.back().key;
+      readers.push_back(detail::source_side::blocker_of(actor.rare->awaited, wait_seconds_min));
     }
     return true;
   };
   const bool is_complete = take_census(system, visit).is_complete;
   survey.is_complete = is_complete;
+  for (std::size_t at = 0; at < readers.size(); ++at) {
+    if (const auto found = keys.find(readers[at]); found != keys.end()) {
+      survey.waiting[at].awaited.receiver = found->second;
+    }
+  }
   std::ranges::sort(survey.waiting, std::greater(), &actor_row::seconds);
   find_cycles(survey);
   return survey;

@@ -88,7 +88,9 @@ class reader_side final : public source_side {
     if (!is_open()) {
       return;
     }
-    const pull_header header{ref_access::make<reader_presence>(actor()), received_, is_complete_};
+    const cell* const user = worker::current() == nullptr ? nullptr : worker::current()->running;
+    const pull_header header{ref_access::make<reader_presence>(actor()), received_, is_complete_,
+                             user == nullptr ? 0 : number_of(user)};
     ask_state* const ask = open_future(*operations_.reply, duration::max());
     pulling_ = shared_from_this();
     on_reply(ask, this, [](ask_state* ended, errc failure) noexcept {

@@ -120,6 +120,9 @@ class sink_side final : public source_side {
       reply({pull.first, true, errc::conflict, "the source already has a reader"}, nullptr);
       return outcome::same;
     }
+    if (reader_path_.starts_with('/')) {  // the path of a proxy begins with its node
+      set_blocker(pull.user);
+    }
     if (pull_ || pull.first != sent_ || pull.confirms_end != has_sent_end_) {
       finish(errc::corrupt, reader_path_ + " has requested elements out of order");
     } else if (pull.confirms_end) {

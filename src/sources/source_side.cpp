@@ -14,9 +14,9 @@ namespace {
 constexpr std::string_view overlapping_waits =
     "two calls wait for one sink or reader; await each call before the next one";
 
-// Of a future with space for its name.
+// Of a future with space for its name. It gets no reply, and has its side in that place.
 constexpr reply_operations named_wait = [] {
-  reply_operations made = reply_operations_of<bool>;
+  reply_operations made = reply_operations_of<source_side*>;
   made.bytes += lookup_target_bytes;
   made.chain = chain_of(made.bytes);
   return made;
@@ -76,7 +76,19 @@ ask_state* source_side::open_wait(std::string name, duration timeout) {
   ask_state* const wait = open_future(named_wait, timeout);
   describe_request(wait, wait_name_);
   waiter_ = reply_access::make<bool>(wait);
+  stored_reply<source_side*>(wait) = this;
+  waits_since_ = system_->now();
   return wait;
+}
+
+std::uint64_t source_side::blocker_of(const ask_state* awaited, double seconds_min) {
+  if (awaited == nullptr || awaited->head.operations != &named_wait) {
+    return 0;
+  }
+  source_side& side = *stored_reply<source_side*>(const_cast<ask_state*>(awaited));
+  const std::lock_guard lock(side.mutex_);
+  const duration waited = side.is_open() ? side.system_->now() - side.waits_since_ : duration();
+  return static_cast<double>(waited.count()) / 1e9 >= seconds_min ? side.blocker_ : 0;
 }
 
 void source_side::finish(errc code, std::string_view reason) noexcept {

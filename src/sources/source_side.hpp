@@ -2,6 +2,7 @@
 /// The common part of a sink and a reader: an actor, one wait, the failure, and the metrics.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -40,6 +41,11 @@ class source_side : public std::enable_shared_from_this<source_side> {
   /// The actor has stopped, and the side is not open any more.
   virtual void on_stop() noexcept {}
 
+  /// If `awaited` is a wait of a sink that has lasted for `seconds_min`, the number of the local
+  /// actor that has requested the last batch. Otherwise 0.
+  /// @thread  The waiting actor's.
+  [[nodiscard]] static std::uint64_t blocker_of(const ask_state* awaited, double seconds_min);
+
  protected:
   [[nodiscard]] std::mutex& mutex() noexcept { return mutex_; }
 
@@ -48,6 +54,7 @@ class source_side : public std::enable_shared_from_this<source_side> {
   [[nodiscard]] ask_state* open_future(const reply_operations& operations, duration timeout);
   [[nodiscard]] ask_state* open_wait(std::string name, duration timeout);
   void wake() noexcept { waiter_ = ignored; }
+  void set_blocker(std::uint64_t number) noexcept { blocker_ = number; }
   void count_elements(std::size_t count) noexcept { counts_->elements += count; }
   /// Has no effect unless the side is open. With `errc{}`, the stream is complete.
   void finish(errc code, std::string_view reason = {}) noexcept;
@@ -63,6 +70,8 @@ class source_side : public std::enable_shared_from_this<source_side> {
   // Dropping it ends the wait. A reply could be deferred, or become a dead letter.
   reply_to<bool> waiter_ = ignored;
   std::string wait_name_;
+  duration waits_since_ = {};
+  std::uint64_t blocker_ = 0;
   std::optional<error> failure_;
 };
 

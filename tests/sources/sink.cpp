@@ -1,6 +1,7 @@
 #include "casty/sources/sink.hpp"
 
 #include <chrono>
+#include <future>
 #include <map>
 #include <memory>
 #include <optional>
@@ -14,8 +15,10 @@
 #include "casty/persistence.hpp"
 #include "casty/runtime/metrics.hpp"
 #include "casty/sources.hpp"
+#include "observe/actor_survey.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_errors.hpp"
+#include "runtime/system/engine.hpp"
 #include "support/seeds.hpp"
 #include "support/source_scenarios.hpp"
 
@@ -318,6 +321,51 @@ TEST_CASE("sources/sink: awaiting the write of a converted temporary warns on g+
   static_assert(std::is_same_v<decltype(writing),
                                casty::detail::awaitable_with<casty::pending_step<void>, Row>>);
   CHECK(std::get<Row>(casty::read(system, sink.source()).next().get().value()).number == 7);
+}
+
+TEST_CASE("sources/sink: two writers are a cycle only if they hold each other's readers") {
+  casty::actor_system system({.workers = 2, .log = casty::log_level::off});
+  std::vector<casty::sink<Row>> sinks;
+  std::vector<casty::source<Row>> sources;
+  for (int count = 0; count < 4; ++count) {
+    sources.push_back(sinks.emplace_back(casty::open_sink<Row>(system, {.capacity = 1})).source());
+  }
+  std::promise<casty::source_reader<Row>> moved;
+  std::vector<casty::actor_ref<Fill>> writers;
+  const auto start = [&](std::size_t at, const char* name) {
+    const auto write = [&, at](casty::actor_context<Fill>& ctx,
+                               Fill m) -> casty::task<casty::behavior<Fill>> {
+      auto rows = casty::read(ctx, sources[at ^ 1U]);
+      if (at == 0) {
+        moved.set_value(std::move(rows));
+      }
+      auto filling = fill(std::move(m));
+      co_return co_await filling;
+    };
+    writers.emplace_back(system.spawn(behaviors::receive<Fill>(write), name))
+        .tell(Fill{std::move(sinks[at])});
+  };
+  start(0, "without_reader");
+  start(1, "behind_thread");
+  auto reader = moved.get_future().get();
+  for (int count = 0; count < 3; ++count) {  // the sink has handled a pull of this thread
+    (void)reader.next().get();
+  }
+  start(2, "a");
+  start(3, "b");
+
+  casty::observe::actor_survey survey;
+  for (int count = 0; count < 200 && survey.cycles.empty(); ++count) {
+    (void)system.drain(150ms);
+    survey = casty::observe::survey_actors(engine_of(*casty::detail::services_of(system)));
+  }
+
+  REQUIRE(survey.cycles.size() == 1);
+  CHECK(survey.cycles[0].at(0).path == "/user/a");
+  CHECK(survey.cycles[0].at(1).path == "/user/b");
+  for (const auto& each : writers) {
+    system.stop(each);
+  }
 }
 
 }  // namespace sink_test

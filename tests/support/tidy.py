@@ -20,7 +20,7 @@ LAYERS = {
     "persistence": ["runtime", "config", "wire", "core", "meta"],
 }
 LAYERS["testkit"] = [*LAYERS]
-LAYERS["observe"] = ["persistence", *LAYERS["persistence"]]
+LAYERS["observe"] = ["persistence", "sources", *LAYERS["persistence"]]
 LAYERS["sources"] = ["runtime", *LAYERS["runtime"]]
 LAYERS["net"] = ["runtime", *LAYERS["runtime"]]
 LAYERS["remote"] = ["net", *LAYERS["net"]]

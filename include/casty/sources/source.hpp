@@ -23,6 +23,7 @@ struct pull_header {
   actor_ref<reader_presence> reader;
   std::uint64_t first = 0;    // the number of elements that the reader has received
   bool confirms_end = false;  // `next` has returned the end
+  std::uint64_t user = 0;     // for observers: the number of the actor that reads; 0: a thread
 };
 
 struct batch_header {
