@@ -14,7 +14,7 @@ CASTY_CERT = pathlib.Path(sys.argv[1]).resolve()
 # Arguments, expected exit status, and a part of the expected output. The folder `old` contains a CA
 # and the node a.
 BAD = [
-    ([], 2, "required: ca|node|revoke"),
+    ([], 2, "required: ca|node|client|revoke"),
     (["ca"], 2, "required: DIR"),
     (["ca", "old"], 1, "old/ca.key is there already; --force"),
     (["ca", "old/ca.pem/x"], 1, "Not a directory"),
@@ -30,6 +30,9 @@ BAD = [
     (["node", "old", "b", "--host", "fe80::1%eth0"], 1, "or an IP address"),
     (["node", "old", "b", "--host", "a, IP:1.2.3.4"], 1, "is not a host name"),
     (["node", "old", "b", "--host", ""], 1, "'' is not a host name"),
+    (["client", "old", "b", "--host", "b"], 2, "unrecognized arguments: --host"),
+    (["client", "old", "a"], 1, "old/a.key is there already; --force"),
+    (["client", "old", "ca", "--force"], 2, "'ca' is not a valid name"),
     (["revoke", "old", "b"], 1, "old/b.pem does not exist"),
     (["node", "broken", "b", "--host", "b"], 1, "openssl x509"),
 ]
@@ -72,6 +75,19 @@ def good(folder):
     for word in ("P-256", "DNS:a.example.org, IP Address:10.0.0.1, IP Address:0:0:0:0:0:0:0:1"):
         if word not in text:
             yield f"'{word}' is not in the certificate"
+
+
+def of_client(folder):
+    """Yields the problems of the certificate of a client."""
+    if run(folder, "client", "old", "web") != (0, "old/web.key\nold/web.pem\n"):
+        yield "no certificate of a client is made"
+    verify = ["verify", "-x509_strict", "-CAfile", "old/ca.pem", "-purpose"]
+    for purpose, result in (("sslclient", ": OK"), ("sslserver", "certificate purpose")):
+        if result not in openssl(folder, *verify, purpose, "old/web.pem"):
+            yield f"the certificate of a client has the wrong result for an {purpose}"
+    names = openssl(folder, "x509", "-in", "old/web.pem", "-noout", "-ext", "subjectAltName")
+    if names.partition("\n")[2].split() != ["email:client@casty.invalid"]:
+        yield f"the certificate of a client has the names {names}"
 
 
 def forced(folder):
@@ -132,11 +148,12 @@ def main():
                 wrong.append(f"{words}: status {status}, no '{word}' in\n{output}")
         if names_in(folder) != before or (folder / "new").exists():
             wrong.append("calls that fail leave files")
+        wrong += of_client(folder)
         wrong += forced(folder)
         wrong += revoked(folder)
         wrong += two_authorities(folder)
     print("\n".join(wrong))
-    cases = len(BAD) + 5
+    cases = len(BAD) + 6
     print(f"{cases - min(len(wrong), cases)} passed, {len(wrong)} failed")
     sys.exit(bool(wrong))
 

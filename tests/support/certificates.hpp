@@ -23,6 +23,9 @@ class certificates {
   void make_node(const std::string& ca, const std::string& name, const std::string& more) const {
     run("node " + folder_.file(ca) + " " + name + " " + more);
   }
+  void make_client(const std::string& ca, const std::string& name) const {
+    run("client " + folder_.file(ca) + " " + name);
+  }
   /// Adds the certificate of a node to the list `ca`/ca.crl. Without a name, writes an empty list.
   void revoke(const std::string& ca, const std::string& name = "") const {
     run("revoke " + folder_.file(ca) + " " + name);
