@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "net/transport/host_and_port.hpp"
+#include "net/transport/tls_refusal.hpp"
 #include "runtime/state/worker.hpp"
 
 namespace casty::cluster {
@@ -120,7 +121,9 @@ void client_session::reached(const std::string& address) {
 void client_session::refused(const std::string& address, const net::refusal& refusal) {
   const std::string reason =
       (refusal.reason == net::refusal_reason::version ? "clients need casty 0.4 on all members: "
-                                                      : "") +
+       : refusal.reason == net::refusal_reason::cluster
+           ? "the option name differs from that of the members: "
+           : "") +
       refusal.detail;
   search_.note_problem(
       address, reason,
@@ -131,7 +134,11 @@ void client_session::refused(const std::string& address, const net::refusal& ref
 }
 
 void client_session::missed(const std::string& address, std::string_view reason) {
-  search_.note_problem(address, reason);
+  if (net::is_tls_refusal(reason)) {
+    refused(address, {net::refusal_reason::broken, std::string(reason)});
+  } else {
+    search_.note_problem(address, reason);
+  }
 }
 
 void client_session::received(const net::node_identity& from, byte_view message) {

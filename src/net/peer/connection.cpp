@@ -7,6 +7,7 @@
 #include "casty/core/error.hpp"
 #include "net/peer/channel.hpp"
 #include "net/peer/endpoint.hpp"
+#include "net/transport/tls_refusal.hpp"
 
 namespace casty::net {
 
@@ -29,6 +30,13 @@ constexpr duration first_bytes_timeout = duration::milliseconds(20);
 // Checks the host of the peer with the authentication of the stream. Valid as long as the stream.
 host_proof proof_of(const stream& stream) {
   return [&stream](const std::string& host) { return stream.is_named(host); };
+}
+
+// An alert or a handshake of TLS. As the length of a frame, these bytes exceed the limit of
+// strangers.
+bool begins_tls_record(byte_view bytes) noexcept {
+  return bytes.size() >= 3 && (bytes[0] == std::byte{21} || bytes[0] == std::byte{22}) &&
+         bytes[1] == std::byte{3} && bytes[2] != std::byte{0};
 }
 
 }  // namespace
@@ -95,6 +103,10 @@ void connection::received(byte_view bytes) {
     return;  // a refused peer must not fill the memory while the refusal is on its way
   }
   last_received_ = endpoint_.used_transport().now();
+  if (!is_known_ && reader_.waiting() == 0 && begins_tls_record(bytes)) {
+    refuse_tls();
+    return;
+  }
   try {
     reader_.feed(bytes);
     check_frame_buffer();
@@ -185,8 +197,7 @@ void connection::closed(std::string_view reason) { fail(reason); }
 void connection::fail(std::string_view reason) {
   const bool is_refused = calling_ && calling_->refused();
   const std::string kept(is_refused ? calling_->refused()->detail : reason);
-  const bool is_handshake_broken =
-      is_handshaking() && !called_->refused() && !called_->awaits_client();
+  const bool is_handshake_broken = is_handshaking() && !closes_ && !called_->awaits_client();
   endpoint_.end(*this, kept);
   if (is_handshake_broken) {
     endpoint_.events().refused("a caller", {refusal_reason::broken, kept});
@@ -321,6 +332,17 @@ void connection::become_known(const authenticated_peer& remote) {
 void connection::refuse(const std::string& peer, const refusal& refusal) {
   closes_ = true;
   endpoint_.events().refused(peer, refusal);
+}
+
+// Any frame shows a caller that this node lacks TLS, and has not died in the handshake.
+void connection::refuse_tls() {
+  if (!is_inbound_) {
+    fail(tls_refusal::peer_uses_tls);
+    return;
+  }
+  append_frame(out_, frame_kind::refusal, 0);
+  refuse("a caller", {refusal_reason::broken, tls_refusal::peer_uses_tls});
+  flush();
 }
 
 void connection::take_message(byte_view body) {

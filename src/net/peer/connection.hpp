@@ -73,6 +73,7 @@ class connection final : private stream_events {
   void become_known(const authenticated_peer& remote);
   // Sends the refusal, and waits a little until the peer closes. Closing at once could discard it.
   void refuse(const std::string& peer, const refusal& refusal);
+  void refuse_tls();
 
   // These functions append frames to `out_`.
   void take(const frame& incoming);

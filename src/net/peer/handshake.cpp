@@ -154,7 +154,8 @@ std::string called(const node_identity& node) {
 std::optional<refusal> objection_to_client(const node_credentials& terms, const hello_body& to) {
   if (terms.client_secret.empty() && (to.has_secret || !terms.secret.empty())) {
     return refusal{refusal_reason::secret_expected,
-                   terms.self.address + " has no client_secret; set it on the members"};
+                   terms.self.address + " has no client_secret; set it on the members" +
+                       (terms.secret.empty() ? ", or remove the secret of the client" : "")};
   }
   if (!to.has_secret && !terms.client_secret.empty()) {
     return refusal{refusal_reason::secret_expected,

@@ -16,6 +16,7 @@
 #include <openssl/x509v3.h>
 
 #include "casty/core/error.hpp"
+#include "net/transport/tls_refusal.hpp"
 
 namespace casty::net {
 
@@ -75,7 +76,7 @@ std::string reason_of(int failed) {
 std::string refusal_of(X509_STORE_CTX* store) {
   const X509* peer = X509_STORE_CTX_get0_cert(store);
   const X509* failed = X509_STORE_CTX_get_current_cert(store);
-  return "the certificate of " + subject_of(peer) +
+  return tls_refusal::of_certificate + subject_of(peer) +
          " is refused: " + reason_of(X509_STORE_CTX_get_error(store)) +
          (failed == peer || failed == nullptr ? ""
                                               : " (the certificate of " + subject_of(failed) + ")");
@@ -317,7 +318,7 @@ std::optional<std::string> tls_context::objection_to(const SSL& session) {
                           SSL_get_peer_cert_chain(&session)) != 1 ||
       X509_STORE_CTX_set_default(store.get(),
                                  SSL_is_server(&session) == 1 ? "ssl_client" : "ssl_server") != 1) {
-    return "the certificate of a peer cannot be verified: " + openssl_error();
+    return "OpenSSL cannot verify the certificate of a peer: " + openssl_error();
   }
   X509_STORE_CTX_set_time(store.get(), 0, wall_clock_seconds());
   X509_STORE_CTX_set_verify_cb(store.get(), ignore_crl_dates);

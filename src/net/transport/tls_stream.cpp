@@ -12,6 +12,7 @@
 #include <openssl/x509v3.h>
 
 #include "casty/core/error.hpp"
+#include "net/transport/tls_refusal.hpp"
 
 namespace casty::net {
 
@@ -42,11 +43,13 @@ std::string explain() {
     case SSL_R_HTTP_REQUEST:
     case SSL_R_HTTPS_PROXY_REQUEST:
     case SSL_R_UNKNOWN_PROTOCOL:
-      return "the peer does not use TLS: " + text;
+      return tls_refusal::peer_lacks_tls + text;
+    case SSL_R_SSLV3_ALERT_BAD_RECORD_MAC:  // the next connection may succeed
+    case SSL_R_TLSV1_ALERT_INTERNAL_ERROR:
+      return "TLS: " + text;
     default:
       // Reasons from this offset on are alerts, with which the peer reports an error.
-      return reason >= SSL_AD_REASON_OFFSET ? "the peer refuses the connection: " + text
-                                            : "TLS: " + text;
+      return reason >= SSL_AD_REASON_OFFSET ? tls_refusal::by_peer + text : "TLS: " + text;
   }
 }
 
@@ -217,7 +220,14 @@ void tls_state::continue_handshake() {
       verify_again();
     }
   } else if (SSL_get_error(session_.get(), done) != SSL_ERROR_WANT_READ) {
-    fail(refusal_.empty() ? explain() : refusal_);
+    const std::string reason = refusal_.empty() ? explain() : refusal_;
+    if (reason.starts_with(tls_refusal::peer_lacks_tls) && BIO_number_written(out_) == 0) {
+      // OpenSSL sends no alert here. The caller could not distinguish that from a node that dies.
+      constexpr std::array<unsigned char, 7> alert = {
+          SSL3_RT_ALERT, 3, 3, 0, 2, SSL3_AL_FATAL, SSL_AD_PROTOCOL_VERSION};
+      BIO_write(out_, alert.data(), alert.size());
+    }
+    fail(reason);
   }
 }
 

@@ -251,12 +251,13 @@ TEST_CASE(
   REQUIRE(plain.send(b.address, "in the clear"));
   CHECK(serves(network, a, b));
   CHECK(run_until(network, [&] {
-    return net_node::has(b.peer.refusals, "the peer does not use TLS: ") && !plain.events.empty();
+    return net_node::has(b.peer.refusals, "the peer does not use TLS: ") &&
+           net_node::has(plain.events, "the peer uses TLS");
   }));
   REQUIRE(b.peer.send(address, "secret"));
   CHECK(run_until(network, [&] {
-    return net_node::has(b.peer.events, "the connection ended during the TLS handshake: ") &&
-           !plain.refusals.empty();
+    return net_node::has(b.peer.events, "the peer does not use TLS: ") &&
+           net_node::has(plain.refusals, "the peer uses TLS");
   }));
   CHECK(serves(network, a, b));
   CHECK(b.peer.got[address].empty());
