@@ -101,6 +101,9 @@ std::string to_toml(const configuration& from) {
   detail::writer top(whole);
   detail::visit_keys(top, shown);
   std::string text = from.cluster.secret ? "# cluster.secret is set, and left out here.\n" : "";
+  if (from.cluster.client_secret) {
+    text += "# cluster.client_secret is set, and left out here.\n";
+  }
   if (shown.cluster.log != from.cluster.log) {
     text += "# The conninfo or password of cluster.log is set, and left out here.\n";
   }

@@ -54,7 +54,9 @@ struct changer {
     field = key == "advertise" ? "a:1" : "changed";
   }
   void value(std::string_view, bool& field, const casty::detail::limits&) { field = !field; }
-  void value(std::string_view, std::uint32_t& field, const casty::detail::limits&) { ++field; }
+  void value(std::string_view key, std::uint32_t& field, const casty::detail::limits&) {
+    field = key == "clients_max" ? field - 1 : field + 1;  // its default is the limit
+  }
   void value(std::string_view, double& field, const casty::detail::limits&) { field += 0.125; }
   void value(std::string_view, std::vector<std::string>& field, const casty::detail::limits&) {
     field = {"a:1", "b:2"};
@@ -87,6 +89,8 @@ TEST_CASE("config/dump: every key reads back with its value") {
   CAPTURE(text);
   changed.cluster.secret.reset();  // left out
   changed.cluster.previous_secret.reset();
+  changed.cluster.client_secret.reset();
+  changed.cluster.previous_client_secret.reset();
   changed.cluster.log.conninfo.clear();
   changed.cluster.log.password.clear();
   CHECK(parse_config(text) == changed);
@@ -122,6 +126,15 @@ TEST_CASE("config/dump: the secret is left out, and a comment states that it is 
   made.cluster.secret.reset();
   made.cluster.previous_secret.reset();
   CHECK(parse_config(text) == made);
+}
+
+TEST_CASE("config/dump: the secrets of clients are left out, and a comment states that") {
+  configuration made;
+  made.cluster.client_secret = "sesame";
+  made.cluster.previous_client_secret = "older sesame";
+
+  CHECK(to_toml(made) ==
+        "# cluster.client_secret is set, and left out here.\n" + to_toml(configuration{}));
 }
 
 }  // namespace

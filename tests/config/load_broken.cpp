@@ -31,7 +31,8 @@ constexpr Broken broken[] = {
      "unknown key 'max_restart' in [defaults.supervision]; the nearest is 'max_restarts'"},
     {"[cluster]\nseeds = []\n", 2, 1,
      "unknown key 'seeds' in [cluster]; known keys: host, port, advertise, "
-     "secret, previous_secret, insecure, unreachable_timeout_seconds, address_map, seed_nodes, "
+     "secret, previous_secret, client_secret, previous_client_secret, clients_max, "
+     "insecure, unreachable_timeout_seconds, address_map, seed_nodes, "
      "roles, version, "
      "required_quorum, start_timeout_seconds, waits_for_started, started_after_seconds, "
      "awaits_import, "
