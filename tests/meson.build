@@ -162,6 +162,7 @@ unit_tests = {
     'remote/events.cpp',
     'remote/node.cpp',
     'remote/node_asks.cpp',
+    'remote/node_clients.cpp',
     'remote/node_forged.cpp',
     'remote/node_goodbye.cpp',
     'remote/node_golden.cpp',
@@ -182,6 +183,8 @@ unit_tests = {
   'cluster': [
     'cluster/driver/seed_names.cpp',
     'cluster/members.cpp',
+    'cluster/client_credentials.cpp',
+    'cluster/node/node_options.cpp',
     'cluster/node/socket_platform.cpp',
     'cluster/node/store_options.cpp',
     'cluster/services/shared_services.cpp',

@@ -168,7 +168,8 @@ node::traffic_counts node::traffic() {
 std::size_t node::known_peers() {
   const std::lock_guard lock(mutex_);
   const std::lock_guard queues_lock(queues_mutex_);
-  return std::max({peers_.size(), incarnations_.size(), queues_.size(), lost_.size()});
+  return std::max(
+      {peers_.size(), incarnations_.size(), queues_.size(), lost_.size(), clients_.size()});
 }
 
 void node::forget_gone_peers() {

@@ -11,6 +11,7 @@
 //   logged VERB [NOTE], checkpointed VERB [NOTE]
 //                 uses the distributed data of that name, see data_commands.hpp
 //   diaries VERB  uses each diary, see diary_commands.hpp
+//   client SEED   reads an account through a new `cluster_client`; prints "done" or the error
 //   concurrent    turns on `concurrent_appends` in PostgreSQL
 #include <cstdint>
 #include <exception>
@@ -30,6 +31,9 @@
 #include "casty/runtime/trace.hpp"
 #include "data_commands.hpp"
 #include "diary_commands.hpp"
+#endif
+#if __has_include("casty/cluster/client.hpp")
+#define CASTY_HAS_CLIENTS
 #endif
 
 namespace bank {
@@ -189,13 +193,39 @@ class program {
 #endif
 };
 
+#ifdef CASTY_HAS_CLIENTS
+std::string use_client(casty::client_options options, const std::string& seed) {
+  options.seed_nodes = {seed};
+  options.start_timeout = deadline;
+  try {
+    casty::cluster_client client(options);
+    const auto accounts = client.sharded<bank::Account>("accounts").get();
+    (void)client.ask<bank::GetStatement>(accounts["0"].exactly_once(deadline)).get();
+  } catch (const casty::error& failed) {
+    return failed.what();
+  }
+  return "done";
+}
+#endif
+
 void run(const std::vector<std::string>& arguments) {
-  casty::clustered_actor_system node(casty::load_config(arguments[0]));
+  casty::configuration config = casty::load_config(arguments[0]);
+#ifdef CASTY_HAS_CLIENTS
+  config.cluster.client_secret = "only for clients";  // earlier releases refuse the key in a file
+#endif
+  casty::clustered_actor_system node(config);
 #ifdef CASTY_SINCE_49A5C924
   casty::set_tracing(node, {.share = 1});  // nodes of 94109b0 must not get the traces
 #endif
   program commands(node, arguments[1], arguments.size() > 2 ? arguments[2] : "");
   for (std::string line; std::getline(std::cin, line);) {
+#ifdef CASTY_HAS_CLIENTS
+    if (line.starts_with("client ")) {
+      const std::string seed = line.substr(line.find(' ') + 1);
+      std::cout << use_client(casty::client_options_of(config), seed) << '\n' << std::flush;
+      continue;
+    }
+#endif
     std::cout << commands.run(line) << '\n' << std::flush;
   }
 }

@@ -147,6 +147,35 @@ def use_messages(cluster, earlier, current):
         cluster.check_logs()
 
 
+def use_clients(cluster, earlier, current):
+    """A rollback to 0.3 is possible until the first client has a session."""
+    first, second, last = cluster.addresses
+
+    def check_clients_fail():
+        outdated = [each.address for each in cluster.nodes.values() if each.version is earlier]
+        caller = next(each for each in cluster.nodes.values() if each.version is current)
+        for seed in cluster.addresses:
+            text = " ".join(caller.ask(f"client {seed}"))
+            check("clients need casty 0.4" in text and "start_timeout" not in text
+                  and any(each in text for each in outdated), f"beside 0.3, a client gets: {text}")
+
+    with cluster:
+        cluster.start_all(earlier)
+        leader = cluster.leader()
+        for node in [each for each in cluster.nodes.values() if each is not leader]:
+            cluster.replace(node, current)
+        check_clients_fail()
+        while (leader := cluster.leader()).version is earlier:
+            cluster.replace(leader, earlier)
+        check_clients_fail()
+        cluster.restart_all(earlier)
+
+        cluster.restart_all(current)
+        cluster.nodes[first].run(f"client {second}")
+        check_refusal(cluster, last, earlier, current)
+        cluster.check_logs()
+
+
 def main():
     casty, node, programs, meson, *compiler = sys.argv[1:]
     cases = {}
@@ -166,6 +195,9 @@ def main():
             if (commit, str(setup)) == ("49a5c924", "raft_files"):
                 cluster = Cluster(setup, casty, programs)
                 cases[f"{commit}/{setup}/terms"] = functools.partial(use_terms, cluster, *versions)
+                cluster = Cluster(setup._replace(has_data=False), casty, programs)
+                case = functools.partial(use_clients, cluster, *versions)
+                cases[f"{commit}/{setup}/clients"] = case
             if (commit, setup.log) == ("49a5c924", "raft"):
                 cluster = Cluster(setup._replace(has_data=False, has_diaries=True), casty, programs)
                 case = functools.partial(use_messages, cluster, *versions)

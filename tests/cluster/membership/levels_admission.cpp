@@ -103,4 +103,16 @@ TEST_CASE("cluster/membership/levels: a snapshot hides newer changes when replic
   CHECK(leader.agree(recover_shards{"accounts"}).saved.has_value());
 }
 
+TEST_CASE("cluster/membership/levels: after the first client, release 0.3 is not admitted") {
+  Leader leader;
+  const admit_client first{{"a.client:0", 1}};
+  CHECK(change_levels()(first) == 7);
+  leader.agree(first);
+
+  leader.attempt(6);
+  CHECK(!leader.has_admitted);
+  leader.attempt(current_level);
+  CHECK(leader.has_admitted);
+}
+
 }  // namespace

@@ -183,7 +183,7 @@ change random_change(std::mt19937_64& random, const cluster_state& state) {
   const std::vector<member_id> ids = state.member_ids();
   const member_id id = ids[random() % ids.size()];
   const std::string name = "node" + std::to_string(random() % 8);
-  switch (random() % 8) {
+  switch (random() % 9) {
     case 0:
     case 1:
       return admit{node(name, random() % 1000)};
@@ -197,6 +197,8 @@ change random_change(std::mt19937_64& random, const cluster_state& state) {
       return arrive{name, static_cast<std::uint32_t>(1 + random() % 3)};
     case 6:
       return withdraw{name};
+    case 7:
+      return admit_client{{name + ".client:0", random() % 10}};
     default:
       return ids.size() > 2 ? change(remove_members{{id}}) : change(unused_change{});
   }

@@ -302,4 +302,31 @@ TEST_CASE("net/peer/handshake: fields of a later version are ignored") {
   CHECK(called.peer()->session == 3);
 }
 
+TEST_CASE("net/peer/handshake: the secrets of clients admit no member, and the reverse") {
+  const node_credentials member{{"there:2", 7}, "bank", "new", "old", "client new", "client old"};
+  for (const std::string secret : {"new", "old", "client new", "client old"}) {
+    CAPTURE(secret);
+    const node_credentials client = credentials_of("a.client:0", secret);
+    const node_credentials node = credentials_of("here:1", secret);
+    const bool is_of_clients = secret.starts_with("client");
+
+    CHECK(meeting(client, member).called.peer().has_value() == is_of_clients);
+    CHECK(meeting(node, member).called.peer().has_value() == !is_of_clients);
+    CHECK(meeting(member, node).caller.peer().has_value() == !is_of_clients);
+    check_refused(meeting(member, client), refusal_reason::other_node);
+  }
+}
+
+TEST_CASE("net/peer/handshake: a client is refused on the bulk lane") {
+  const node_credentials client = credentials_of("a.client:0", "");
+  const node_credentials member = credentials_of("there:2", "");
+  acceptor called(member, twos);
+  byte_buffer hello;
+  byte_buffer reply;
+  dialer(client, lane::bulk, 3, ones).start(hello);
+
+  CHECK(hand_over(hello, called, reply));
+  CHECK(called.refused().has_value());
+}
+
 }  // namespace
