@@ -142,20 +142,24 @@ std::shared_ptr<ddata::client_port> open_remote_object(cluster_client& client,
   if (is_replicated && !found.rules) {
     throw error(errc::unavailable, "no member has a store of '" + name + "'");
   }
-  services.copies.open(name, {}, std::make_shared<no_copies>());
-  ddata::port_settings settings{};
-  settings.type = name;
-  settings.address = client.address();
-  settings.num_shards = found.definition.num_shards;
-  settings.allows_claims = !found.rules || found.rules->min_acks != 0U;
-  settings.home = system->first_inbox;
-  auto port = std::make_shared<ddata::client_port>(std::move(settings), services);
-  enlist(system->measures.sources, port);
-  const auto metrics = std::make_shared<ddata::data_metrics>(name, services);
-  enlist(system->measures.sources, metrics);
-  ddata::spawn_client(client, {port, shard_actors, &services}, {metrics, &metrics->subscribers()});
-  ddata::spawn_surveyor(client, {port, shard_actors, &services}, metrics);
-  return port;
+  // The checks above also apply to an open object: a later cluster may define it differently.
+  return std::static_pointer_cast<ddata::client_port>(services.data.find_or_open(name, [&] {
+    services.copies.open(name, {}, std::make_shared<no_copies>());
+    ddata::port_settings settings{};
+    settings.type = name;
+    settings.address = client.address();
+    settings.num_shards = found.definition.num_shards;
+    settings.allows_claims = !found.rules || found.rules->min_acks != 0U;
+    settings.home = system->first_inbox;
+    auto port = std::make_shared<ddata::client_port>(std::move(settings), services);
+    enlist(system->measures.sources, port);
+    const auto metrics = std::make_shared<ddata::data_metrics>(name, services);
+    enlist(system->measures.sources, metrics);
+    ddata::spawn_client(client, {port, shard_actors, &services},
+                        {metrics, &metrics->subscribers()});
+    ddata::spawn_surveyor(client, {port, shard_actors, &services}, metrics);
+    return port;
+  }));
 }
 
 // An option with its default value does not count, so a name alone finds the object.
@@ -214,9 +218,7 @@ future<distributed_data> cluster_client::distributed(std::string_view name) {
   auto opened = reply.take_future();
   const auto open = [&facade = client_of(*this), reply,
                      type = std::string(name)](const cluster::remote_type& found) {
-    const auto object = detail::cluster_services_of(facade).data.find_or_open(
-        type, [&] { return open_remote_object(facade, type, found); });
-    reply.tell(distributed_data(std::static_pointer_cast<ddata::client_port>(object)));
+    reply.tell(distributed_data(open_remote_object(facade, type, found)));
   };
   detail::cluster_services_of(*this).client->find(
       {std::string(name), open, [reply](const error& failure) { reply.fail(failure); }});
