@@ -280,6 +280,12 @@ unit_tests = {
     'sharding/projection_threads.cpp',
     'sharding/storage/shard_access_names.cpp',
   ],
+  'clients': [
+    'cluster/client.cpp',
+    'cluster/client_faults.cpp',
+    'cluster/clients/client_messages.cpp',
+    'cluster/clients/client_session.cpp',
+  ],
   'messages': [
     'sharding/wake/courier.cpp',
     'sharding/wake/wake_list.cpp',
@@ -480,9 +486,9 @@ doctest_main = static_library(
 )
 cluster_suites = [
   'cluster', 'consensus', 'membership', 'net', 'observe', 'remote', 'replication', 'sharding',
-  'archive', 'engines', 'messages', 'simulation', 'sources', 'stores',
+  'archive', 'clients', 'engines', 'messages', 'simulation', 'sources', 'stores',
 ]
-# The suite messages shares it with its planted bugs.
+# The suites messages and clients share these with their planted bugs.
 messages_support = static_library(
   'messages_support',
   'support/messages_faults.cpp',
@@ -494,6 +500,16 @@ messages_support = static_library(
   dependencies: [public_dependencies, doctest],
   override_options: simulation_level,
 )
+clients_support = static_library(
+  'clients_support',
+  'support/clients_program.cpp',
+  'support/clients_scenarios.cpp',
+  cpp_args: test_args,
+  include_directories: [public, private, include_directories('.')],
+  dependencies: [public_dependencies, doctest],
+  override_options: simulation_level,
+)
+suite_support = {'clients': clients_support, 'messages': messages_support}
 # These tests cannot be in a namespace of tools/unity.py: they specialize templates, replace
 # functions of the C library, depend on the full names of their types, or repeat a name of support/.
 compiled_alone = [
@@ -543,6 +559,7 @@ foreach suite, listed : unit_tests
   endif
   is_simulation = suite in [
     'archive', 'consensus', 'ddata', 'engines', 'membership', 'messages', 'replication', 'sharding',
+    'clients',
   ]
   program = executable(
     'test_' + suite,
@@ -553,10 +570,10 @@ foreach suite, listed : unit_tests
       suite == 'core' ? '-Wno-psabi' : [],  # g++ has a note for each over-aligned parameter
     ],
     include_directories: [private, include_directories('.')],
-    link_with: [doctest_main, suite == 'messages' ? messages_support : []],
+    link_with: [doctest_main, suite_support.get(suite, [])],
     dependencies: [
       suite in cluster_suites ? casty_cluster_dep : casty_core_dep,
-      suite in ['archive', 'ddata', 'messages', 'replication'] ? casty_ddata_dep : [],
+      suite in ['archive', 'clients', 'ddata', 'messages', 'replication'] ? casty_ddata_dep : [],
       doctest,
       rapidcheck,
       suite == 'journal' ? sqlite : [],
@@ -804,6 +821,32 @@ if libcrypto.found() and libssl.found() and not sanitized
       objects: [
         unit_objects['remote'], unit_objects['sharding'], unit_objects['membership'],
         unit_objects['node'], unit_objects['clients'], unit_objects['consensus'], unit_objects['ddata'],
+      ],
+      dependencies: [casty_observe_dep, doctest, libcrypto, libssl],
+      override_options: unoptimized,
+    ),
+    suite: 'planted_bugs',
+    timeout: 600,
+  )
+  test(
+    'clients_planted_bugs',
+    executable(
+      'test_clients_planted_bugs',
+      'cluster/clients/client_service_planted_bugs.cpp',
+      custom_target(
+        'clients_with_bugs',
+        input: unit_files['clients'],
+        output: 'clients_with_bugs.cc',
+        command: [python, files('support/clients_planted_bugs.py'), '@INPUT@', '@OUTPUT@'],
+        depend_files: files('support/planted_bugs.py'),
+      ),
+      cpp_args: '-w',
+      include_directories: [private, include_directories('.')],
+      link_with: [doctest_main, clients_support],
+      objects: [
+        unit_objects['remote'], unit_objects['sharding'], unit_objects['membership'],
+        unit_objects['node'], unit_objects['consensus'], unit_objects['ddata'],
+        unit_objects['storage'], unit_objects['archive'], unit_objects['wake'],
       ],
       dependencies: [casty_observe_dep, doctest, libcrypto, libssl],
       override_options: unoptimized,

@@ -1,6 +1,8 @@
 # <folder>/<header>_<mistake>.cpp: a program that must not compile, and why; see must_not_compile.py.
 compile_fail_programs = [
   'without_cpp20.cpp',
+  'cluster/client_barrier.cpp',
+  'cluster/client_spawn_sharded.cpp',
   'cluster/system_lookup_unsendable.cpp',
   'cluster/system_subscribe_foreign.cpp',
   'core/behavior_overaligned_capture.cpp',
