@@ -127,6 +127,7 @@ class parser {
     };
     add_command(group, "members", command::members);
     add_command(group, "leader", command::leader);
+    add_command(group, "clients", command::clients);
     add_command(group, "shards", command::shards);
     add_command(group, "data", command::data);
     add_change("leave", command::leave);

@@ -17,6 +17,7 @@ struct usage_error : std::runtime_error {
 enum class command {
   members,
   leader,
+  clients,
   shards,
   data,
   leave,

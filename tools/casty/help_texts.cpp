@@ -122,8 +122,9 @@ Looks at the cluster of a node that runs on this machine, and changes it. Run it
 user of the node.
 
   members           the members, and why the cluster waits if it does
-  status            the same, and the export or import of the node
+  status            the same, the number of clients, and the export or import of the node
   leader            the member that leads
+  clients           the programs that use the cluster without being members
   shards            the shards that the members own, planned moves, and copies
   data              the structures of distributed data, with holders and waiters
   leave             the node leaves its cluster in order
@@ -169,6 +170,22 @@ Prints the address of the member that leads the cluster. Exits with 1 if there i
 example:
   casty cluster leader
 )"},
+    help_text{"cluster clients",
+              R"(usage: casty cluster clients [--node HOST:PORT] [--json]
+
+Prints each cluster_client that has a session. A killed client stays in the list until its
+lease has ended.
+
+  ID       of its session
+  HOST     from which the client has connected
+  STARTED  the start of the client, by its own clock
+  SESSION  1 at first, and one more each time that the client has lost its session
+  ADDRESS  its name in logs, and as a holder or waiter in `casty cluster data`
+  LABEL    client_options::label; control characters appear as escapes such as \x1B
+
+example:
+  casty cluster clients
+)"},
     help_text{"cluster shards",
               R"(usage: casty cluster shards [--node HOST:PORT] [--json]
 
@@ -199,6 +216,7 @@ example:
 Prints the distributed data that the node has opened: the value of each counter, and the size
 of each map, set and queue. The size of a topic is the number of its subscribers. A second
 table has the holders and waiters of locks, semaphores, barriers and queues, in their order.
+A NODE that ends with .client:0 is a client; see `casty cluster clients`.
 
 Each shard lists up to 100 structures of a kind, and 16 holders and waiters of a structure.
 Exits with 1 if a shard does not reply within 5 s.
@@ -324,8 +342,8 @@ example:
     help_text{"cluster status",
               R"(usage: casty cluster status [--node HOST:PORT] [--json]
 
-Prints the same as `casty cluster members`. Then follows the progress of the export or import
-that runs on this node, or the result of the last such command.
+Prints the same as `casty cluster members`. Then follow the number of clients, if there are
+any, and the progress of the export or import on this node, or its last result.
 
 example:
   casty cluster status

@@ -99,6 +99,14 @@ int show_leader(const arguments& asked, const json::object& status) {
   return leader.is_null() ? exit_failed : exit_done;
 }
 
+int show_clients(const arguments& asked, const tool::node_client& node) {
+  const json::object reply = node.send("clients");
+  const json::array& clients = reply.at("clients").as_array();
+  print(asked.is_json ? json::serialize(json::object{{"clients", clients}}) + "\n"
+                      : tool::clients_text(clients));
+  return exit_done;
+}
+
 int show_shards(const arguments& asked, const json::object& status) {
   print(asked.is_json ? json::serialize(json::object{{"shards", status.at("shards")}}) + "\n"
                       : tool::shards_text(status));
@@ -373,13 +381,16 @@ int erase_entity(const arguments& asked) {
 int execute_in_cluster(const arguments& asked) {
   const bool only_shows =
       asked.asked == tool::command::members || asked.asked == tool::command::leader ||
-      asked.asked == tool::command::shards || asked.asked == tool::command::data;
+      asked.asked == tool::command::shards || asked.asked == tool::command::data ||
+      asked.asked == tool::command::clients;
   const tool::node_client node(asked.node, only_shows);
   switch (asked.asked) {
     case tool::command::members:
       return show(asked, node.status());
     case tool::command::leader:
       return show_leader(asked, node.status());
+    case tool::command::clients:
+      return show_clients(asked, node);
     case tool::command::shards:
       return show_shards(asked, node.status());
     case tool::command::data:

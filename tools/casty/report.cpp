@@ -1,7 +1,9 @@
 #include "report.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
+#include <ctime>
 #include <utility>
 #include <vector>
 
@@ -34,6 +36,14 @@ std::string span_text(const json::value& seconds) {
   }
   return count < std::uint64_t{48} * 3600 ? std::to_string(count / 3600) + " h"
                                           : std::to_string(count / 86400) + " days";
+}
+
+std::string utc_text(const json::value& unix_seconds) {
+  const auto seconds = json::value_to<std::time_t>(unix_seconds);
+  std::tm parts = {};
+  ::gmtime_r(&seconds, &parts);
+  std::array<char, 32> written = {};
+  return {written.data(), std::strftime(written.data(), written.size(), "%FT%TZ", &parts)};
 }
 
 row member_row(const json::object& member, const std::string& leader) {
@@ -161,6 +171,25 @@ std::string members_text(const json::object& status) {
   }
   const std::string waiting = waiting_text(status);
   return waiting.empty() ? result : result + '\n' + waiting;
+}
+
+// The node has replaced control characters. The label is last, so it cannot shift other columns.
+std::string clients_text(const json::array& clients) {
+  std::vector<row> rows{{"ID", "HOST", "STARTED", "SESSION", "ADDRESS", "LABEL"}};
+  for (const json::value& each : clients) {
+    const json::object& client = each.as_object();
+    rows.push_back({json::serialize(client.at("id")), text(client, "host"),
+                    utc_text(client.at("started_at")), json::serialize(client.at("session")),
+                    text(client, "address"), text(client, "label")});
+  }
+  return clients.empty() ? "The cluster has no clients.\n" : table(rows);
+}
+
+std::string client_count_text(const json::object& status) {
+  const json::value* const count = status.if_contains("client_count");  // since release 0.4
+  return count == nullptr || *count == 0
+             ? ""
+             : "\nClients: " + json::serialize(*count) + "; see casty cluster clients.\n";
 }
 
 std::string shards_text(const json::object& status) {

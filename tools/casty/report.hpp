@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 
 namespace tool {
@@ -18,6 +19,10 @@ namespace tool {
 
 /// A table of the members, and why the cluster waits.
 [[nodiscard]] std::string members_text(const boost::json::object& status);
+/// A table of the clients.
+[[nodiscard]] std::string clients_text(const boost::json::array& clients);
+/// A paragraph with the number of clients; empty if there is none.
+[[nodiscard]] std::string client_count_text(const boost::json::object& status);
 /// A table of the types of entities with the shards of each member, and tables of planned moves,
 /// journals and copies.
 [[nodiscard]] std::string shards_text(const boost::json::object& status);

@@ -177,8 +177,9 @@ int run_transfer(const arguments& asked) {
 
 int show_status(const arguments& asked) {
   const json::object status = node_client(asked.node, true).status();
-  print(asked.is_json ? json::serialize(status) + '\n'
-                      : members_text(status) + transfer_status_text(status));
+  print(asked.is_json
+            ? json::serialize(status) + '\n'
+            : members_text(status) + client_count_text(status) + transfer_status_text(status));
   return exit_done;
 }
 

@@ -199,6 +199,8 @@ std::string admin::execute(duration now, const std::vector<std::string>& words) 
     copies_.drain(words[0] == "drain");
   } else if (words[0] == "backup" && words.size() == 3) {
     copies_.backup(words[1], words[2]);
+  } else if (words[0] == "clients" && words.size() == 1) {
+    return json_object({{"version", std::string(version)}, {"clients", describe_clients()}});
   } else if (words[0] == "data" && words.size() == 1) {
     return json_object(
         {{"version", std::string(version)}, {"survey", std::to_string(data_.begin())}});
@@ -273,6 +275,7 @@ std::string admin::status(duration now) const {
        {"is_ready", json_bool(!unreadiness(now, obstacles(now)))},
        {"leader", leader},
        {"members", json_array(members)},
+       {"client_count", std::to_string(is_member ? core->state()->get().clients.rows.size() : 0)},
        {"shards", json_array(is_member ? describe_shards() : std::vector<std::string>())},
        {"notes", json_strings(notes)},
        {"backups", copies_.describe_backups()},

@@ -5,6 +5,7 @@
 /// reply is one line of JSON, with `version`, and with `error` if the node refuses the request.
 ///
 ///   status       the members and their shards as this node knows them, and why the cluster waits
+///   clients      the `clients` that have a session, as this node knows them
 ///   leave        this node leaves its cluster
 ///   remove ID    another member leaves; the leader removes unreachable members by itself
 ///   form HOST:PORT...
@@ -119,6 +120,7 @@ class admin {
   [[nodiscard]] std::string status(duration now) const;
   [[nodiscard]] std::string describe(duration now, const member& described) const;
   [[nodiscard]] std::vector<std::string> describe_shards() const;
+  [[nodiscard]] std::string describe_clients() const;
   [[nodiscard]] std::vector<obstacle> obstacles(duration now) const;
   [[nodiscard]] std::vector<obstacle> membership_obstacles(duration now) const;
   [[nodiscard]] obstacle missing_leader(duration now) const;

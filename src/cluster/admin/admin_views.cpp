@@ -1,10 +1,12 @@
-// The functions of `admin` for an observer.
+// The functions of `admin` for an observer, and the list of clients.
 #include <algorithm>
 #include <array>
 #include <cstddef>
 
 #include "cluster/admin/admin.hpp"
+#include "cluster/admin/refusal.hpp"
 #include "consensus/voter_changes.hpp"
+#include "observe/json_text.hpp"
 
 namespace casty::cluster {
 
@@ -120,6 +122,24 @@ std::optional<observe::entity_place> admin::place_of(const std::string& type,
   return observe::entity_place{.owner = owner == nullptr ? "" : owner->node.address,
                                .is_local = rows[shard].owner == core->self(),
                                .obstacle = problem.empty() ? copies_.obstacle_of(type) : problem};
+}
+
+std::string admin::describe_clients() const {
+  const membership* const core = driver_.core();
+  if (core == nullptr || core->self() == 0) {
+    refuse("this node is not a member of a cluster; see casty cluster members");
+  }
+  std::vector<std::string> described;
+  for (const auto& [id, each] : core->state()->get().clients.rows) {
+    described.push_back(
+        observe::json_object({{"id", std::to_string(id)},
+                              {"label", observe::json_string(each.label)},
+                              {"host", observe::json_string(each.host)},
+                              {"started_at", std::to_string(each.started_us / 1'000'000)},
+                              {"session", std::to_string(each.session)},
+                              {"address", observe::json_string(each.address)}}));
+  }
+  return observe::json_array(described);
 }
 
 }  // namespace casty::cluster
