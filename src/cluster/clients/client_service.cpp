@@ -101,6 +101,7 @@ void client_service::reply(const std::string& address, const client_poll& poll,
         client_refusal{false, "the types of this client have too many shards for one message"};
     bytes = encode(made);
   }
+  refusals_ += std::holds_alternative<client_refusal>(made.content) ? 1U : 0U;
   node_.send_best_effort(address, net::lane::control, bytes);
 }
 

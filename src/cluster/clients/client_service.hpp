@@ -29,6 +29,7 @@ class client_service final : public cluster_service {
   [[nodiscard]] std::shared_ptr<leader_duty> duty() const noexcept { return leases_; }
   /// See `cluster_options::clients_max`.
   void set_limit(std::uint32_t clients_max) noexcept { clients_max_ = clients_max; }
+  [[nodiscard]] std::uint64_t refusals() const noexcept { return refusals_; }
 
   /// @throws  `casty::error` with corrupt.
   void receive(const net::node_identity& from, byte_view message) {
@@ -53,6 +54,7 @@ class client_service final : public cluster_service {
   std::function<const membership*()> core_;
   std::shared_ptr<client_leases> leases_ = std::make_shared<client_leases>();
   std::uint32_t clients_max_ = clients_of_a_cluster_max;
+  std::uint64_t refusals_ = 0;
   std::map<std::string, client_poll> proposing_;  // by address
 
   // The clients that get a notice when the next three fields change.

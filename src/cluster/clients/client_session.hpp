@@ -42,6 +42,7 @@ class client_session final : private remote::cluster_messages {
   }
   [[nodiscard]] member_id id() const noexcept { return is_leaving_ ? 0 : id_; }
   [[nodiscard]] const leader_search& search() const noexcept { return search_; }
+  [[nodiscard]] std::uint64_t begun_count() const noexcept { return session_ - (id_ == 0 ? 1 : 0); }
 
   /// See `remote_types`.
   void find(type_lookup lookup);

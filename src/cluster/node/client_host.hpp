@@ -27,6 +27,8 @@ class client_host final : private service_host,
   client_host(actor_system& system, remote::node& node, remote::node_platform& platform,
               const client_options& options);
 
+  [[nodiscard]] const client_session& session() const noexcept { return session_; }
+
   // Like the functions of `node_membership`, from any thread.
   [[nodiscard]] const node_services& services() const noexcept { return named_services_; }
   [[nodiscard]] std::vector<cluster_member> members() const;
