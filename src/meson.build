@@ -275,6 +275,7 @@ if libcrypto.found() and libssl.found()
     'cluster/membership/open_commands.cpp',
     'cluster/membership/quorum_loss.cpp',
     'cluster/node/client_host.cpp',
+    'cluster/node/client_observer.cpp',
     'cluster/node/configured_timing.cpp',
     'cluster/node/member_events.cpp',
     'cluster/node/node_membership.cpp',

@@ -48,6 +48,8 @@ std::string json_of(const std::vector<finding>& findings) {
 
 }  // namespace
 
+client_source::~client_source() = default;
+
 inspector::inspector(actor_system& system, std::string name)
     : system_(system),
       pool_(detail::pool_of(*detail::services_of(system))),
@@ -65,13 +67,24 @@ std::shared_ptr<node_source> inspector::member() const {
   return node != nullptr && node->has_cluster() ? node : nullptr;
 }
 
+std::shared_ptr<const node_report> inspector::report() const {
+  if (const std::shared_ptr<node_source> node = member()) {
+    return node->report();
+  }
+  for (const auto& each : living(pool_.measures.sources)) {
+    if (auto* const client = dynamic_cast<client_source*>(each.get())) {
+      return std::make_shared<const node_report>(client->report());
+    }
+  }
+  return nullptr;
+}
+
 std::optional<finding> inspector::check_alive() const {
   return death_of(pool_, pool_.now().count());
 }
 
 std::optional<finding> inspector::check_ready() const {
-  const std::shared_ptr<node_source> node = member();
-  return conditions_.obstacle(pool_, node == nullptr ? nullptr : node->report().get());
+  return conditions_.obstacle(pool_, report().get());
 }
 
 std::string inspector::view(const query& request) {
@@ -138,8 +151,8 @@ std::string inspector::overview() {
   }
   const std::shared_ptr<const timed_survey> surveyed = survey();
   std::vector<finding> findings = finder_.findings_of(pool_, surveyed->actors, surveyed->taken_at);
-  if (const std::shared_ptr<node_source> node = member()) {
-    std::ranges::copy(node->report()->findings, std::back_inserter(findings));
+  if (const std::shared_ptr<const node_report> reported = report()) {
+    std::ranges::copy(reported->findings, std::back_inserter(findings));
   }
   const std::vector<actor_row>& waiting = surveyed->actors.waiting;
   const auto shown = static_cast<std::ptrdiff_t>(std::min(waiting.size(), waiting_rows_max));

@@ -52,6 +52,8 @@ class inspector {
   };
 
   [[nodiscard]] std::shared_ptr<const timed_survey> survey();
+  /// Null unless the system is a member or a client.
+  [[nodiscard]] std::shared_ptr<const node_report> report() const;
   [[nodiscard]] std::string program() const;
   [[nodiscard]] std::string overview();
   [[nodiscard]] std::string entities(const std::string& type, const std::string& prefix);

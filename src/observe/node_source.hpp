@@ -53,4 +53,11 @@ class node_source : public detail::metric_source {
   [[nodiscard]] virtual std::string data() = 0;
 };
 
+/// The same for a `cluster_client`. An observer finds it among the metric sources of the system.
+class client_source : public detail::metric_source {
+ public:
+  ~client_source() override;  // not inline, so that all libraries share its type information
+  [[nodiscard]] virtual node_report report() = 0;
+};
+
 }  // namespace casty::observe

@@ -185,6 +185,10 @@ void cluster_report::state_changed(const cluster_state& state) {
 void cluster_report::add_to(observe::node_report& report, const cluster_state& state,
                             const copy_reports& copies) const {
   add_members(report, state);
+  const client_table& clients = state.get().clients;
+  report.metrics.add({"cluster_clients", "Clients that have a session."}, {}, clients.rows.size());
+  report.metrics.add({"cluster_client_admissions_total", "Sessions that the cluster has admitted."},
+                     {}, clients.admitted);
   std::size_t count = 0;
   for (const auto& [name, type] : state.get().shards) {
     const metric_labels labels{

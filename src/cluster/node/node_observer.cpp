@@ -1,61 +1,42 @@
 #include "cluster/node/node_observer.hpp"
 
 #include <chrono>
-#include <future>
-#include <mutex>
 #include <optional>
-#include <type_traits>
 #include <utility>
 
+#include "cluster/node/network_queries.hpp"
 #include "observe/station.hpp"
 
 namespace casty::cluster {
 
 namespace {
 
-constexpr std::chrono::seconds report_timeout{1};
 constexpr std::chrono::seconds request_timeout{4};  // the program casty waits for 5 s
-constexpr std::string_view silent_network = "The network thread of this node does not reply.";
-
-void add_traffic(detail::metric_list& to, const remote::node::traffic_counts& traffic) {
-  constexpr detail::metric_info bytes{"remote_bytes_total", "Messages of actors between nodes."};
-  to.add(bytes, {{"direction", "sent"}}, traffic.sent_bytes);
-  to.add(bytes, {{"direction", "received"}}, traffic.received_bytes);
-  to.add({"remote_queued_bytes", "Messages that other nodes have not acknowledged yet."}, {},
-         traffic.queued_bytes);
-  to.add({"remote_refusals_total", "Connections that this node has refused or given up."}, {},
-         traffic.refusals);
-}
 
 }  // namespace
 
 // Observers of the program may keep it after the node has ended.
 class node_observer::source final : public observe::node_source {
  public:
-  explicit source(const parts& observed) : parts_(observed) {}
+  explicit source(const parts& observed) : queries_(observed) {}
 
-  void close() {
-    const std::lock_guard lock(mutex_);
-    is_closed_ = true;
-  }
+  void close() { queries_.close(); }
 
   [[nodiscard]] bool has_cluster() override {
-    const std::lock_guard lock(mutex_);
-    return !is_closed_ && parts_.has_cluster;
+    return queries_.holds([](const parts& node) { return node.has_cluster.load(); });
   }
 
   [[nodiscard]] std::shared_ptr<const observe::node_report> report() override {
-    const auto make = [](const parts& node) {
+    return std::make_shared<const observe::node_report>(queries_.report([](const parts& node) {
       observe::node_report made;
       if (node.has_cluster) {
         made = node.membership.administration().report(node.transport.boot_time());
+        made.metrics.add(
+            {"cluster_client_refusals_total", "Attempts of clients that this leader has refused."},
+            {}, node.membership.clients().refusals());
       }
-      add_traffic(made.metrics, node.node.traffic());
       return made;
-    };
-    const observe::finding silent{"silent_network", std::string(silent_network)};
-    return std::make_shared<const observe::node_report>(
-        on_network(make, report_timeout).value_or(observe::node_report{{silent}, silent, {}}));
+    }));
   }
 
   void add_metrics(detail::metric_list& to) override { to.append(report()->metrics); }
@@ -80,42 +61,15 @@ class node_observer::source final : public observe::node_source {
 
  private:
   template <class Work>
-  using result_of = std::invoke_result_t<Work, const parts&>;
-
-  // Work that begins after the timeout is left out: its caller has reported a failure.
-  template <class Work>
-  std::optional<result_of<Work>> on_network(const Work& work, std::chrono::seconds timeout) {
-    const auto task = std::make_shared<std::packaged_task<result_of<Work>(const parts&)>>(work);
-    std::future<result_of<Work>> result = task->get_future();
-    {
-      const std::lock_guard lock(mutex_);
-      if (is_closed_) {
-        return std::nullopt;
-      }
-      parts_.transport.post([waiting = std::weak_ptr(task), node = parts_] {
-        if (const auto awaited = waiting.lock()) {
-          (*awaited)(node);
-        }
-      });
-    }
-    if (result.wait_for(timeout) != std::future_status::ready) {
-      return std::nullopt;
-    }
-    return std::optional<result_of<Work>>(std::in_place, result.get());
-  }
-
-  template <class Work>
-  result_of<Work> required(const Work& work) {
-    std::optional<result_of<Work>> result = on_network(work, request_timeout);
+  network_queries<parts>::result_of<Work> required(const Work& work) {
+    auto result = queries_.run(work, request_timeout);
     if (!result) {
       throw observe::query_failure{503, std::string(silent_network)};
     }
     return std::move(*result);
   }
 
-  const parts parts_;
-  std::mutex mutex_;
-  bool is_closed_ = false;
+  network_queries<parts> queries_;
 };
 
 node_observer::node_observer(const parts& observed, const std::string& address)
