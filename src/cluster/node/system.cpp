@@ -16,6 +16,7 @@
 
 #include "casty/config/settings.hpp"
 #include "cluster/node/client_host.hpp"
+#include "cluster/node/client_observer.hpp"
 #include "cluster/node/configured_timing.hpp"
 #include "cluster/node/node_membership.hpp"
 #include "cluster/node/node_observer.hpp"
@@ -202,6 +203,10 @@ struct clustered_actor_system::parts {
               .requests_max = options.requests_max}),
         client(std::make_unique<cluster::client_host>(system, node, *platform, options)) {
     node.facade = ::new (facade) cluster_client(detail::services_of(system), this);
+    if (detail::services_of(system)->owned_platform != nullptr) {
+      client_observer.emplace(
+          cluster::client_observer::parts{platform->transport(), node, *client});
+    }
     node.finish_jobs = [this](duration timeout) {
       finish_jobs(timeout);
       return true;  // handlers must finish while the session lasts
@@ -330,6 +335,7 @@ struct clustered_actor_system::parts {
   std::optional<cluster::node_membership> membership;
   std::unique_ptr<cluster::client_host> client;    // in place of `membership`
   std::optional<cluster::node_observer> observer;  // a simulated node has none
+  std::optional<cluster::client_observer> client_observer;  // in place of `observer`
   // The system as its actors see it. It outlives the user's object if a thread is left behind.
   alignas(cluster_client) unsigned char facade[sizeof(cluster_client)];
 };
@@ -481,6 +487,7 @@ void clustered_actor_system::end() {
   const detail::non_worker_scope scope;  // the caller may be an actor of another system
   const bool have_ended = terminate_and_flush();
   parts_->observer.reset();
+  parts_->client_observer.reset();
   parts_->platform->stop();
   if (!have_ended) {
     (void)parts_.release();  // some actors still run, and may send messages
