@@ -67,6 +67,10 @@ void log_dead_letter(system_services& system, const dead_letter& lost, const act
   if (!is_logged(lost.reason) || !system.log.writes(log_level::info)) {
     return;
   }
+  // Shard actors watch proxies, and the termination stops both in any order.
+  if (system.is_terminating && lost.message == "shard_event") {
+    return;
+  }
   system.unlogged_dead_letters.fetch_add(1, std::memory_order_relaxed);
   const std::int64_t now = system.now().count();
   std::int64_t next = system.log_dead_letters_at.load(std::memory_order_relaxed);
