@@ -106,7 +106,10 @@ foreach program : bench_programs
     link_whole: bench_main,
     link_with: name == 'attacks' ? source_path : [],
     include_directories: [include_directories('../tests'), private],
-    dependencies: [casty_core_dep, cluster_dep, benchmark_dep, sqlite, libpq],
+    dependencies: [
+      casty_core_dep, cluster_dep, benchmark_dep, sqlite, libpq,
+      name == 'entities' ? casty_ddata_dep : [],
+    ],
   )
   bench_executables += bench
   benchmark(name, bench, suite: 'bench', timeout: 900)

@@ -1,6 +1,7 @@
 // Measures messages and asks to an entity, beside those to a plain actor: on the same node, and on
-// another one.
+// another one. Also measures an ask and a `put` of a client, beside a member without shards.
 #include "casty/cluster.hpp"
+#include "casty/ddata.hpp"
 #include "support/meter.hpp"
 #include "support/other_process.hpp"
 
@@ -131,46 +132,102 @@ auto open_entities(casty::clustered_actor_system& node, flood& items) {
       "sinks");
 }
 
-// Two members in two processes. All entities run in the other one.
-template <class Find>
-void measure_remote(benchmark::State& state, const Find& find) {
-  const bench::other_process process([](const auto& say) {
+// The member in another process that has all shards.
+bench::other_process start_host() {
+  return bench::other_process([](const auto& say) {
     casty::cluster_options options = node_options();
     options.secret = "sesame";
+    options.client_secret = "barley";
     options.roles = {"host"};
     static flood items;
     static casty::clustered_actor_system remote(options);
     remote.spawn(sink(items), "other");
-    (void)open_entities(remote, items);
+    (void)remote.ask<Get>(open_entities(remote, items)["one"], 1).within(bench::timeout_max).get();
+    (void)remote.distributed({.role = "host"}).counter("starts").increment().get();
     say(remote.address());
   });
-  const std::string address = process.hear();
-  bench::require(!address.empty(), "the other process does not say its address");
+}
+
+casty::clustered_actor_system as_member(const std::string& address) {
   casty::cluster_options options = node_options();
   options.secret = "sesame";
   options.seed_nodes = {address};
   options.required_quorum = 2;
+  return casty::clustered_actor_system(options);
+}
+
+casty::cluster_client as_client(const std::string& address) {
+  return casty::cluster_client({.name = "bench",
+                                .seed_nodes = {address},
+                                .secret = "barley",
+                                .workers = 1,
+                                .log = casty::log_level::warning});
+}
+
+template <class Connect, class Make>
+void measure_remote(benchmark::State& state, const Connect& connect, const Make& make_client) {
+  const bench::other_process process = start_host();
+  const std::string address = process.hear();
+  bench::require(!address.empty(), "the other process does not say its address");
   flood items;
-  casty::clustered_actor_system node(options);
-  const casty::actor_ref<Client> client = node.spawn(asker(items, find(node, items, address)));
+  auto node = connect(address);
+  const casty::actor_ref<Client> client = node.spawn(make_client(node, items, address));
   bench::measure(state, 1, 100'000, [&](std::int64_t count) {
-    return node.ask<Start>(client, count).within(bench::timeout_max).get();
+    return node.template ask<Start>(client, count).within(bench::timeout_max).get();
   });
 }
 
 void ask_remote_actor(benchmark::State& state) {
-  measure_remote(state, [](auto& node, flood& /*items*/, const std::string& address) {
-    return node.template lookup<Sink>("/user/other", address).within(bench::timeout_max).get();
+  measure_remote(state, as_member, [](auto& node, flood& items, const std::string& address) {
+    return asker(
+        items, node.template lookup<Sink>("/user/other", address).within(bench::timeout_max).get());
   });
 }
 BENCHMARK(ask_remote_actor)->Apply(bench::nanoseconds);
 void ask_remote_entity(benchmark::State& state) {
-  measure_remote(state, [](auto& node, flood& items, const std::string& /*address*/) {
+  measure_remote(state, as_member, [](auto& node, flood& items, const std::string& /*address*/) {
     const casty::entity_ref<Sink> target = open_entities(node, items)["one"];
     (void)node.template ask<Get>(target, 1).within(bench::timeout_max).get();
-    return target;
+    return asker(items, target);
   });
 }
 BENCHMARK(ask_remote_entity)->Apply(bench::nanoseconds);
+void ask_of_client(benchmark::State& state) {
+  measure_remote(state, as_client, [](auto& node, flood& items, const std::string& /*address*/) {
+    return asker(items, node.template sharded<Sink>("sinks").get()["one"]);
+  });
+}
+BENCHMARK(ask_of_client)->Apply(bench::nanoseconds);
+
+casty::behavior<Client> putter(flood& items, const casty::distributed_data& data) {
+  const auto map = data.map<std::int64_t, std::int64_t>("map");
+  (void)map.put(0, 0).get();
+  return behaviors::receive<Client>(
+      [&items, map](casty::actor_context<Client>& /*ctx*/,
+                    Start m) -> casty::task<casty::behavior<Client>> {
+        items.lap.begin(m.reply);
+        for (std::int64_t number = 0; number < m.count; ++number) {
+          casty::future<bool> stored = map.put(0, number);
+          const bool is_new = co_await stored;
+          bench::require(!is_new, "the map has lost its key");
+        }
+        items.lap.end();
+        co_return behaviors::same;
+      },
+      behaviors::ignore<Next>);
+}
+
+void put_of_member(benchmark::State& state) {
+  measure_remote(state, as_member, [](auto& node, flood& items, const std::string& /*address*/) {
+    return putter(items, node.distributed({.role = "host"}));
+  });
+}
+BENCHMARK(put_of_member)->Apply(bench::nanoseconds);
+void put_of_client(benchmark::State& state) {
+  measure_remote(state, as_client, [](auto& node, flood& items, const std::string& /*address*/) {
+    return putter(items, node.distributed().get());
+  });
+}
+BENCHMARK(put_of_client)->Apply(bench::nanoseconds);
 
 }  // namespace

@@ -9,6 +9,7 @@ CORES = "Two cores; L is the time in which a cache line moves between them"
 SCALING = "Time on two workers, relative to one"
 FAR = "Two processes"
 ENTITIES = "Sharded entities, relative to plain actors"
+CLIENTS = "A client, relative to a member without shards"
 SIMULATED = "Simulated clusters"
 KEPT = "Serialization and journals"
 BUILD = "Compile time and error messages"
@@ -128,6 +129,8 @@ def entities():
                    over=f"{operation}_actor", allowance=30, unit="x")
     yield Goal(ENTITIES, "ask on another node", "ask_remote_entity", 1.2, over="ask_remote_actor",
                unit="x")
+    for operation, of_member in (("ask", "ask_remote_entity"), ("put", "put_of_member")):
+        yield Goal(CLIENTS, operation, f"{operation}_of_client", 1.1, over=of_member, unit="x")
 
 
 def simulated():
