@@ -1094,6 +1094,24 @@ endif
 
 if not sanitized
   has_postgres = libpq.found() and postgres_tools.found()
+  client_node = executable(
+    'client_node',
+    'cluster/node/client_host_node.cpp',
+    cpp_args: casty_warnings,
+    include_directories: private,
+    dependencies: [casty_ddata_dep, casty_observe_dep],
+    override_options: unoptimized,
+  )
+  foreach part : ['Operating', 'Failures', 'Leaks']
+    test(
+      'client_processes ' + part,
+      python,
+      args: [files('cluster/client_processes.py'), casty_tool, client_node, part],
+      suite: 'processes',
+      priority: 1,  # it mostly waits
+      timeout: 900,
+    )
+  endforeach
   test(
     'data_processes',
     python,
