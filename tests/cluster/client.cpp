@@ -155,6 +155,27 @@ TEST_CASE("cluster/client: a member sends to a ref of the client, even if it was
   });
 }
 
+TEST_CASE("cluster/client: a client reads a source, and each side notices the end of the other") {
+  with_clients([](client_run& run) {
+    casty::cluster_client& client = run.c[3].client();
+    auto reader =
+        casty::read(client, client.ask<Export>(run[3].recorders[run.recorder_on(1)]).get());
+    casty::sink<int> sink = std::move(run.seen.sinks.back());
+    sink.write(7).get();
+    CHECK(reader.next().get() == 7);
+
+    SUBCASE("the member dies") {
+      run.c[1].cut_power();
+      CHECK_THROWS_WITH(reader.next().within(20s).get(), doctest::Contains("unavailable"));
+    }
+    SUBCASE("the client dies") {
+      run.c[3].cut_power();
+      sink.close();
+      CHECK_THROWS_WITH(sink.drained().within(20s).get(), doctest::Contains("dead_target"));
+    }
+  });
+}
+
 TEST_CASE("cluster/client: a subscriber gets the current members, and then their changes") {
   std::vector<std::string> events;
   with_clients([&](client_run& run) {

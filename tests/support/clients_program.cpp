@@ -56,6 +56,10 @@ casty::behavior<Recorder> recorder(unsigned node, observations& seen) {
         m.reply_to.tell(node);
         return behaviors::same;
       },
+      [&seen](casty::actor_context<Recorder>& ctx, const Export& m) {
+        m.reply_to.tell(seen.sinks.emplace_back(casty::open_sink<int>(ctx.system())).source());
+        return behaviors::same;
+      },
       [waiting](const Await& m) {
         waiting->push_back(m);
         return behaviors::same;
@@ -131,7 +135,49 @@ casty::task<bool> tell_notes(data::user& self, observations& seen) {
   co_return reply.has_value();
 }
 
-constexpr std::array workloads{&use_map, &use_lock, &transfer, &tell_notes};
+// The outcome of a failed publication is unknown, so a stream ends with it.
+casty::task<bool> publish_notes(data::user& self, observations& seen) {
+  const auto topic = self.data.topic<Note>("notes");
+  auto subscribing = topic.subscribe(seen.subscribers.at(self.node.number())).outcome();
+  const casty::result<bool> subscribed = co_await subscribing;
+  if (!subscribed) {
+    co_return false;
+  }
+  Note& note = seen.published[self.node.number()];
+  const std::uint64_t earlier = note.number;
+  while (note.number < earlier + 5) {
+    ++note.number;
+    auto publishing = topic.publish(note).outcome();
+    const casty::result<std::uint64_t> reply = co_await publishing;
+    if (!reply) {
+      note = {++seen.last_value, 0};
+      co_return false;
+    }
+    auto pause = self.ctx.sleep(self.up_to(100));
+    co_await pause;
+  }
+  co_return seen.publications[self.node.number()][note.stream].number > earlier;
+}
+
+casty::behavior<Subscriber> subscriber(unsigned node, observations& seen) {
+  seen.publications.erase(node);
+  seen.published[node] = {++seen.last_value, 0};
+  return behaviors::receive<Subscriber>(
+      [&seen, node](const Note& m) {
+        const publication last =
+            std::exchange(seen.publications[node][m.stream], {m.number, seen.gaps[node]});
+        seen.expect(m.number > last.number, "a publication arrives once, and in order");
+        seen.expect(last.number == 0 || m.number == last.number + 1 || last.gaps != seen.gaps[node],
+                    "each gap is reported");
+        return behaviors::same;
+      },
+      [&seen, node](const casty::messages_missed& /*gap*/) {
+        ++seen.gaps[node];
+        return behaviors::same;
+      });
+}
+
+constexpr std::array workloads{&use_map, &use_lock, &transfer, &tell_notes, &publish_notes};
 constexpr std::size_t workloads_of_members = 2;  // the first ones
 
 casty::task<casty::behavior<Round>> run_workload(data::user self, observations& seen,
@@ -181,6 +227,8 @@ casty::task<casty::behavior<Round>> open_types(casty::actor_context<Round> ctx,
 }
 
 void start_client(simulation::node& node, observations& seen) {
+  seen.subscribers.insert_or_assign(node.number(),
+                                    node.client().spawn(subscriber(node.number(), seen)));
   (void)node.client().subscribe_members(
       [&seen](const casty::removed_from_cluster& /*event*/) { ++seen.ended_sessions; });
   const auto on_round = [&node, &seen](casty::actor_context<Round>& ctx, Round /*round*/) {

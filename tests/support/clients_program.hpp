@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "casty/sources.hpp"
 #include "cluster/services/node_copies.hpp"
 #include "cluster/services/node_sessions.hpp"
 #include "support/data_history.hpp"
@@ -51,7 +52,12 @@ struct Introduce {
   casty::actor_ref<Note> listener;
   std::string through;
 };
-struct Recorder : casty::protocol<Note, Locate, Await, Introduce> {};
+/// The entity adds the sink to `observations::sinks`.
+struct Export {
+  casty::reply_to<casty::source<int>> reply_to;
+};
+struct Recorder : casty::protocol<Note, Locate, Await, Introduce, Export> {};
+struct Subscriber : casty::protocol<Note, casty::messages_missed> {};
 
 inline constexpr unsigned entity_count = 4;  // that the load uses of each type
 
@@ -77,12 +83,18 @@ struct lock_holder {
   std::weak_ptr<casty::held_lock> lock;
 };
 
+struct publication {
+  std::uint64_t number = 0;
+  unsigned gaps = 0;  // that were reported before it
+};
+
 struct observations : data::history {
   std::map<unsigned, node_handles> handles;  // by node; a client gets them after some time
   unsigned leader = 0;
   unsigned ended_sessions = 0;
   unsigned singleton_starts = 0;
   std::map<unsigned, casty::actor_ref<Note>> listeners;  // by the member that has the ref
+  std::vector<casty::sink<int>> sinks;
 
   std::set<std::uint64_t> acknowledged_bookings;
   std::string booking_failure;                                // the last one
@@ -90,6 +102,12 @@ struct observations : data::history {
   std::map<std::uint64_t, std::vector<std::uint64_t>> notes;  // likewise
   std::vector<lock_holder> holders;
   std::uint64_t greatest_token = 0;
+
+  // Of the topic, by client.
+  std::map<unsigned, casty::actor_ref<Subscriber>> subscribers;
+  std::map<unsigned, Note> published;                                     // the last one
+  std::map<unsigned, std::map<std::uint64_t, publication>> publications;  // the last of each stream
+  std::map<unsigned, unsigned> gaps;
 };
 
 struct client_run {
