@@ -1282,6 +1282,7 @@ if cpp.get_id() == 'clang' and get_option('b_sanitize').contains('address') and 
     'consensus/raft_codec_fuzz.cpp': [],
     'consensus/raft_core_fuzz.cpp': ['-max_total_time=30'],
     'cluster/membership/membership_fuzz.cpp': [],
+    'ddata/client/client_subscriptions_fuzz.cpp': slow_inputs,
     'ddata/shard/shard_state_fuzz.cpp': [],
     'sources/source_fuzz.cpp': slow_inputs,
     'remote/node_inbound_fuzz.cpp': slow_inputs,

@@ -1,9 +1,11 @@
 // Topics, and the watches of keys, which share their implementation.
 #include "casty/ddata/topic.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <functional>
 #include <map>
+#include <memory>
 #include <numeric>
 #include <string>
 
@@ -11,10 +13,12 @@
 
 #include "casty/persistence.hpp"
 #include "casty/runtime/metrics.hpp"
+#include "casty/runtime/routers.hpp"
 #include "sharding/entity_places.hpp"
 #include "sharding/wake/call_parcel.hpp"
 #include "support/data_cluster.hpp"
 #include "support/data_listeners.hpp"
+#include "support/faulty_journal.hpp"
 
 namespace {
 namespace topic_test {
@@ -216,9 +220,10 @@ TEST_CASE_FIXTURE(chat, "ddata/topic: a late message of a former owner does not 
   });
 }
 
-TEST_CASE("ddata/topic: an event-sourced entity stores the messages in batches") {
+TEST_CASE("ddata/topic: an event-sourced entity confirms the messages after their write") {
   std::int64_t sum = 0;
-  const casty::journal journal = casty::in_memory_journal();
+  const auto disk = std::make_shared<faulty_journal>(casty::in_memory_journal());
+  const casty::journal journal(disk);
   const auto archive = [&](const std::string& id) {
     return behaviors::event_sourced(casty::event_sourcing{
         .entity_id = id,
@@ -244,6 +249,15 @@ TEST_CASE("ddata/topic: an event-sourced entity stores the messages in batches")
         CHECK(sum == 500'500);
         CHECK(casty::metrics_of(nodes.c[0].system()).value_of("casty_data_delivered_total") ==
               1000);
+
+        disk->hold();
+        (void)nodes[0].topic<Line>("lobby").publish({1});
+        for (const int delivered : {1000, 1001}) {
+          nodes.c.run_for(1s);
+          CHECK(casty::metrics_of(nodes.c[0].system()).value_of("casty_data_delivered_total") ==
+                delivered);
+          disk->go_on();
+        }
       },
       open_in_memory, data_nodes(1));
 }
@@ -324,6 +338,69 @@ TEST_CASE_FIXTURE(chat, "ddata/topic: a slow watcher gets the current value afte
     nodes.c.run_for(6s);
 
     CHECK(logs["actor"] == lines_up_to(10, {missed, follows_gap, 13}));
+  });
+}
+
+TEST_CASE_FIXTURE(chat, "ddata/topic: a burst that is larger than the feed causes no gap") {
+  run([&](data_cluster& nodes) {
+    for (unsigned each = 0; each < 3; ++each) {
+      const std::string name = std::to_string(each);
+      CHECK(nodes[each].topic<Line>("lobby").subscribe(spawn(nodes, each, "actor" + name)).get());
+      CHECK(nodes[each].topic<Line>("lobby").subscribe(rooms.at(each)[name]).get());
+    }
+
+    for (const unsigned bytes : {400'000U, 1'000'000U}) {
+      for (unsigned each = 0; each < 18; ++each) {
+        (void)nodes[each % 3].topic<Line>("lobby").publish({1, std::string(bytes, 'x')});
+      }
+      nodes.c.run_for(3s);
+      CHECK(sum_of(nodes, "gaps_total") == 0);
+    }
+
+    CHECK(sum_of(nodes, "delivered_total") == 6 * 2 * 18);
+  });
+}
+
+TEST_CASE_FIXTURE(chat, "ddata/topic: the bound covers all topics of an actor, and all routees") {
+  run([&](data_cluster& nodes) {
+    const auto actor = spawn(nodes, 0, "actor");
+    const auto pool = nodes.c[0].system().spawn(behaviors::pool(2, listener(logs["pool"])));
+    for (const auto& slow : {actor, pool, pool}) {
+      slow.tell(Rest{5000});
+      (void)nodes[0].topic<Line>("0").subscribe(slow).get();
+      (void)nodes[0].topic<Line>("1").subscribe(slow).get();
+    }
+
+    for (int each = 1; each <= 12; ++each) {
+      (void)nodes[0]
+          .topic<Line>(std::to_string(each % 2))
+          .publish({each, std::string(1'000'000, 'x')});
+      nodes.c.run_for(100ms);
+    }
+    nodes.c.run_for(6s);
+
+    CHECK(logs["actor"] == lines_up_to(9, {missed, missed}));
+    CHECK(std::ranges::is_permutation(logs["pool"], logs["actor"]));
+  });
+}
+
+TEST_CASE_FIXTURE(chat, "ddata/topic: a quiet shard drops its delivered entries, without a gap") {
+  run([&](data_cluster& nodes) {
+    const auto map = nodes[0].map<std::string, Line>("settings");
+    CHECK(map.watch("key", spawn(nodes, 0, "actor")).get());
+    CHECK(nodes[0].topic<Line>("lobby").subscribe(rooms.at(0)["entity"]).get());
+
+    for (const int each : {1, 2}) {
+      (void)map.put("key", {each}, 1s);
+      (void)nodes[0].topic<Line>("lobby").publish({each});
+      nodes.c.run_for(59s);
+      CHECK(sum_of(nodes, "feed_bytes") > 3 * 64);
+      nodes.c.run_for(63s);
+      CHECK(sum_of(nodes, "feed_bytes") == 0);
+    }
+
+    CHECK(logs["actor"] == received{absent, 1, absent, 2, absent});
+    CHECK(logs["entity"] == received{1, 2});
   });
 }
 

@@ -12,6 +12,7 @@ CONFIRMED = "    reply_when_confirmed(std::move(request.reply_to), std::move(rep
 REPEATED = "  if (batch.number < next) {"
 DUE = "  if (first_deadline() <= now.elapsed) {"
 WAIT_OVER = "  if (late.state == step::queued ||"
+FOLLOW = "    current_->followers.send_due("
 
 BUGS = {
     "tokens begin again after a failover": [
@@ -147,10 +148,7 @@ BUGS = {
         ("if (phase_ != ended_phase_ &&", "if (BUG || phase_ != ended_phase_ &&"),
     ],
     "follow returns unconfirmed entries": [
-        (
-            "reply_when_confirmed(std::move(follow.to),",
-            "BUG ? follow.to.tell({0, entries}) : reply_when_confirmed(std::move(follow.to),",
-        ),
+        (FOLLOW, "if (BUG) current_->followers.confirm(end_of_feed().revision);" + FOLLOW),
     ],
     "a dropped entry is not reported": [
         ("; dropped > seen)", "; !BUG && dropped > seen)"),
@@ -163,13 +161,16 @@ BUGS = {
     ],
     "entities get unconfirmed entries": [
         (
-            "      current_->entities->send_due();",
+            "    current_->entities->send_due();",
             "if (BUG) current_->entities->deliveries().confirm("
             "current_->state.subscriptions().revision()); current_->entities->send_due();",
         ),
     ],
     "a failed call to an entity is not reported": [
-        ("(state.has_gap, !has_arrived)", "(state.has_gap, !has_arrived && !BUG)"),
+        ("state.has_gap = !has_arrived", "state.has_gap = !has_arrived && !BUG"),
+    ],
+    "a follow skips the entries that wake it": [
+        ("std::max(waiting.seen, confirmed_)", "std::max(waiting.seen, confirmed_ + BUG)"),
     ],
 }
 

@@ -89,7 +89,11 @@ open_batch* batch_lanes::begin_batch(std::uint32_t shard, const filter& is_neede
       batch.bytes += target.selection;
     }
     selected = &target;
-    batch.bytes += next.bytes;
+    if (next.code == op_code::publish && has_changes && batch.operations.back().has_terms()) {
+      batch.bytes.append(next.bytes, empty_terms.size());  // they only mark the batch
+    } else {
+      batch.bytes += next.bytes;
+    }
     has_changes = has_changes || is_change(next.code);
     batch.may_run_again = batch.may_run_again || may_run_again(next.code);
     batch.operations.push_back(std::move(next));

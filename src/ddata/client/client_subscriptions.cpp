@@ -47,7 +47,10 @@ void client_subscriptions::submit(operation&& request, const detail::data_subscr
                                                request.shard, subscriber, request.deadline})
           .first->second;
   inactive_[added.claim] = &added;
-  actors_[detail::actor_key_of(subscriber.actor)].emplace(name, &added);
+  auto& of_actor = actors_[detail::actor_key_of(subscriber.actor)];
+  added.window =
+      of_actor.empty() ? std::make_shared<mailbox_window>() : of_actor.begin()->second->window;
+  of_actor.emplace(name, &added);
   meter_->actors = subscriptions_.size();
   detail::watch(client_.actor, subscriber.actor,
                 detail::ref_access::seal(client_, subscriber_stopped{subscriber.actor}), nullptr);
@@ -156,7 +159,7 @@ void client_subscriptions::review(duration now) {
     subscription& each = *(next++)->second;
     if (now >= each.due && each.state == step::beginning) {
       lanes_->add(remove(each));
-    } else if (now >= each.due && each.state == step::interrupted && each.window.is_half_empty()) {
+    } else if (now >= each.due && each.state == step::interrupted && each.window->is_half_empty()) {
       each.state = step::renewing;
       each.is_doubtful = false;
       lanes_->add(operation_for(each, op_code::subscribe));

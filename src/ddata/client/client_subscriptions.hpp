@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <unordered_map>
@@ -70,8 +71,8 @@ class client_subscriptions {
     step state = step::beginning;
     bool is_doubtful = false;  // the reply to its `subscribe` may be from before a loss
     bool follows_gap = false;
-    std::uint64_t seen = 0;  // a revision
-    mailbox_window window = {};
+    std::uint64_t seen = 0;                       // a revision
+    std::shared_ptr<mailbox_window> window = {};  // one for each actor
 
     [[nodiscard]] channel_name name() const { return {target->id, key}; }
   };

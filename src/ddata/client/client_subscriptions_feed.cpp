@@ -64,7 +64,7 @@ void client_subscriptions::read_entries(std::uint32_t shard, std::string_view en
     } else if (code == feed_code::gap) {
       if (const auto found = subscriptions_.find(next.count);
           found != subscriptions_.end() && lacks_it(found->second)) {
-        interrupt(found->second, "this node is over 4 MiB behind the shard");
+        interrupt(found->second, "this node is over 4 MiB or a minute behind the shard");
       }
     } else if (code == feed_code::end) {
       follower.revision = next.number;
@@ -76,7 +76,7 @@ void client_subscriptions::read_entries(std::uint32_t shard, std::string_view en
 
 void client_subscriptions::deliver(subscription& to, const wire::type_label* label,
                                    std::string_view value) {
-  if (to.window.is_full()) {
+  if (to.window->is_full()) {
     interrupt(to, "8 MiB of them wait in its mailbox");
     return;
   }
@@ -84,7 +84,7 @@ void client_subscriptions::deliver(subscription& to, const wire::type_label* lab
   detail::data_change change{
       bytes_of(to.key), {.label = label, .value = bytes_of(value)}, to.follows_gap};
   try {
-    to.window.post(actor, to.subscriber.seal(actor, change), to.key.size() + value.size());
+    to.window->post(actor, to.subscriber.seal(actor, change), to.key.size() + value.size());
     to.follows_gap = false;
     meter_->delivered.fetch_add(1, std::memory_order_relaxed);
     return;
@@ -106,8 +106,8 @@ void client_subscriptions::report_gap(subscription& to) {
   meter_->count_gap(*system_, id);
   if (to.subscriber.gaps_to) {
     const detail::actor_handle& actor = detail::ref_access::get(*to.subscriber.gaps_to);
-    to.window.post(actor, detail::ref_access::seal(actor, messages_missed{id.substr(1)}),
-                   id.size());
+    to.window->post(actor, detail::ref_access::seal(actor, messages_missed{id.substr(1)}),
+                    id.size());
   }
 }
 

@@ -153,8 +153,10 @@ std::string encode(ddata::operation& made, const data_arguments& arguments) {
                                           .desired = bytes.value(),
                                           .expected_label = label}
                      .bytes();
+  } else if (made.code == op_code::publish) {
+    ddata::append(made.bytes.append(ddata::empty_terms), {.code = code, .value = bytes.value()});
   } else if (made.code != op_code::enqueue) {
-    made.bytes = ddata::encoded({.code = code, .key = bytes.key(), .value = bytes.value()});
+    made.bytes = ddata::encoded({.code = code, .key = bytes.key()});
   } else if (arguments.wait > duration()) {
     made.bytes = bytes.value();
   } else {
@@ -250,8 +252,10 @@ ask_state* data_handle::begin(data_call function, const data_reply& reply,
   ddata::operation& made = added.content;
   const std::string excess = encode(made, arguments);
   const char* flaw = nullptr;
-  if (arguments.lifetime != duration::max() || made.code == op_code::expire ||
-      target.kind() >= data_kind::queue) {
+  if (made.code == op_code::publish) {
+    flaw = flaw_of_feed(target);
+  } else if (arguments.lifetime != duration::max() || made.code == op_code::expire ||
+             target.kind() >= data_kind::queue) {
     flaw =
         target.kind() == data_kind::topic ? flaw_of_feed(target) : flaw_of_times(target, arguments);
     if (arguments.wait > duration() && flaw == nullptr && excess.empty()) {

@@ -1,5 +1,5 @@
 /// @file
-/// Limits the messages of one subscription that wait in the mailbox of its actor.
+/// Limits the messages of all subscriptions of an actor that wait in its mailbox.
 #pragma once
 
 #include <atomic>
@@ -7,7 +7,7 @@
 #include <memory>
 
 #include "ddata/format/feed_reply.hpp"
-#include "runtime/messaging/mailbox_marker.hpp"
+#include "runtime/routing/mailbox_marker.hpp"
 
 namespace casty::ddata {
 
@@ -21,8 +21,8 @@ class mailbox_window {
     detail::post_past_bound(message);
     sent_ += bytes + feed_entry_overhead;
     if (sent_ - marked_ >= bytes_max / 16) {
+      detail::post_marker(to, [handled = handled_, part = sent_ - marked_] { *handled += part; });
       marked_ = sent_;
-      detail::post_marker(to, [handled = handled_, sent = sent_] { *handled = sent; });
     }
   }
 

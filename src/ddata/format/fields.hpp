@@ -53,6 +53,10 @@ struct terms_fields {
   [[nodiscard]] bool empty() const noexcept { return !has_time() && limit == 0; }
 };
 
+/// The bytes of `terms_fields` without a time and a limit.
+inline constexpr std::string_view empty_terms("\x08\x00", 2);
+static_assert(empty_terms[0] == static_cast<char>(op_code::terms));
+
 struct page_fields {
   std::uint64_t entries_max = 0;
   std::uint64_t bytes_max = 0;

@@ -56,7 +56,7 @@ enum class op_code : std::uint8_t {
   end = 43,      ///< `end_fields` -> `claim_state`
   ack = 44,      ///< the same, but a reserved element does not return
 
-  // Changes that always have `terms`.
+  // Changes that always have `terms`. A `publish` needs them only once in its batch.
   expire = 45,        ///< key, unless it is a counter -> whether it exists
   extend = 46,        ///< `end_fields` -> `claim_state`
   fail_first = 47,    ///< -> whether there was an element

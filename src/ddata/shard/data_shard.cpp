@@ -13,6 +13,7 @@
 #include "ddata/format/messages.hpp"
 #include "ddata/shard/data_metrics.hpp"
 #include "ddata/shard/entity_sender.hpp"
+#include "ddata/shard/feed_followers.hpp"
 #include "ddata/shard/shard_layout.hpp"
 #include "ddata/shard/shard_log.hpp"
 #include "persistence/storage_host.hpp"
@@ -25,6 +26,9 @@ namespace {
 constexpr duration review_interval = duration::milliseconds(100);
 // A watch without notices gets an empty reply after this time, before its ask times out.
 constexpr duration watch_time = duration::milliseconds(2500);
+// With one more batch, these entries fit into the feed. So it drops none before it can be sent.
+constexpr std::uint64_t unconfirmed_feed_bytes_max = std::uint64_t{1} << 20U;
+constexpr duration trim_interval = duration::seconds(60);
 constexpr std::uint64_t tickets_before_new_epoch = std::uint64_t{1} << (ticket_bits - 1);
 
 /// The shard sends it to itself. So the batches in its mailbox share a write.
@@ -58,7 +62,11 @@ class data_shard final : public detail::entity_base {
       co_await starting;
     }
     catch_up();
-    serve(request);
+    if (request.kind == request_kind::batch && is_feed_congested()) {
+      current_->deferred.push_back(std::move(request));
+    } else {
+      serve(request);
+    }
     continue_work();
     co_return behaviors::same;
   }
@@ -72,7 +80,8 @@ class data_shard final : public detail::entity_base {
     if (is_serving()) {
       catch_up();
       end_old_watches();
-      send_feed();
+      current_->followers.end_old(sessions().now());
+      trim_feed();
       for (const std::string& topic : current_->entities->deliveries().delivered()) {
         current_->state.set_delivered(topic, current_->log.changes());
       }
@@ -86,10 +95,8 @@ class data_shard final : public detail::entity_base {
     if (!is_serving()) {
       current_.reset();
     } else if (current_->log.can_write()) {
-      if (const std::uint64_t revision = current_->state.subscriptions().revision();
-          revision != 0) {
-        send_feed();
-        current_->revisions.emplace_back(current_->log.last_change(), revision);
+      if (current_->state.subscriptions().revision() != current_->confirmed.revision) {
+        current_->unconfirmed.push_back(end_of_feed());
       }
       std::vector<stored_value> events = current_->log.begin_write();
       ctx_.pipe_to_self(persist(events), [recovery = recoveries_](result<journal_status> status) {
@@ -117,10 +124,15 @@ class data_shard final : public detail::entity_base {
       current_.reset();
       return;
     }
-    auto& revisions = current_->revisions;
-    for (; !revisions.empty() && revisions.front().first <= current_->log.confirmed();
-         revisions.pop_front()) {
-      current_->entities->deliveries().confirm(revisions.front().second);
+    for (auto& open = current_->unconfirmed;
+         !open.empty() && open.front().event <= current_->log.confirmed(); open.pop_front()) {
+      confirm_feed(open.front());
+    }
+    for (auto& batches = current_->deferred; !batches.empty() && !is_feed_congested();
+         batches.pop_front()) {
+      send_feed();  // before the batch displaces entries
+      catch_up();
+      serve(batches.front());
     }
     continue_work();
   }
@@ -139,9 +151,14 @@ class data_shard final : public detail::entity_base {
     std::string bytes;
   };
   struct open_watch {
-    std::uint64_t seen;  // a ticket, or a revision
+    std::uint64_t seen;  // a ticket
     duration ends_at;
     reply_to<data_replies> to;
+  };
+  struct feed_position {
+    std::uint64_t event = 0;
+    std::uint64_t revision = 0;
+    std::uint64_t added_bytes = 0;
   };
   /// All that ends with a failed write, or with the epoch.
   struct incarnation {
@@ -153,8 +170,12 @@ class data_shard final : public detail::entity_base {
     bool lacks_layout = false;
     std::deque<held_reply> held;
     std::map<session_id, open_watch> watches;
-    std::map<session_id, open_watch> follows;
-    std::deque<std::pair<std::uint64_t, std::uint64_t>> revisions;  // by unconfirmed event
+    feed_followers followers{state.subscriptions()};
+    feed_position confirmed;
+    std::deque<feed_position> unconfirmed;
+    std::deque<data_request> deferred;  // batches, only while the feed is congested
+    duration trims_at;
+    std::uint64_t trims_to = 0;  // a revision
     std::shared_ptr<entity_sender> entities;
     std::uint64_t notified_ticket = 0;
     std::shared_ptr<const cluster::session_view> members;
@@ -217,6 +238,7 @@ class data_shard final : public detail::entity_base {
                               entity_ + '@' + std::to_string(sessions().view()->cluster_id),
                               admitted_epoch()},
         current_->state.subscriptions());
+    confirm_feed(end_of_feed());
     current_->meter =
         std::make_unique<metered_shard>(*settings_->metrics, number_, current_->state, token_);
   }
@@ -329,7 +351,7 @@ class data_shard final : public detail::entity_base {
     std::vector<session_id> ended;
     for (const auto& [id, has_ended] : changed) {
       current_->watches.erase(id);
-      current_->follows.erase(id);
+      current_->followers.remove(id);
       current_->state.remove_session(id, current_->ticket_epoch, current_->log.changes());
       if (has_ended) {
         ended.push_back(id);
@@ -356,10 +378,8 @@ class data_shard final : public detail::entity_base {
     } else if (request.kind == request_kind::watch) {
       watch(session, request);
     } else if (request.kind == request_kind::follow) {
-      open_watch follow{request.number, sessions().now() + watch_time, std::move(request.reply_to)};
-      if (!reply_with_feed(session, follow)) {
-        current_->follows.insert_or_assign(session, std::move(follow));
-      }
+      current_->followers.add(session, request.number, sessions().now() + watch_time,
+                              std::move(request.reply_to));
     } else if (request.kind == request_kind::batch) {
       apply(session, request);
     } else {
@@ -424,26 +444,32 @@ class data_shard final : public detail::entity_base {
     }
   }
 
-  // False if the request must wait.
-  [[nodiscard]] bool reply_with_feed(const session_id& session, open_watch& follow) {
+  [[nodiscard]] feed_position end_of_feed() const noexcept {
     const feed& source = current_->state.subscriptions();
-    std::string entries =
-        source.entries_for(session, std::exchange(follow.seen, source.revision()));
-    if (entries.empty()) {
-      if (sessions().now() < follow.ends_at) {
-        return false;
-      }
-      entries = encoded({code_of(feed_code::end), follow.seen});
-    }
-    reply_when_confirmed(std::move(follow.to), std::move(entries));
-    return true;
+    return {current_->log.last_change(), source.revision(), source.added_bytes()};
   }
 
-  // It precedes each write, so the entries of one write share a reply.
+  [[nodiscard]] bool is_feed_congested() const noexcept {
+    return end_of_feed().added_bytes - current_->confirmed.added_bytes >=
+           unconfirmed_feed_bytes_max;
+  }
+
+  void confirm_feed(const feed_position& written) {
+    current_->confirmed = written;
+    current_->followers.confirm(written.revision);
+    current_->entities->deliveries().confirm(written.revision);
+  }
+
   void send_feed() {
-    auto& follows = current_->follows;
-    for (auto each = follows.begin(); each != follows.end();) {
-      each = reply_with_feed(each->first, each->second) ? follows.erase(each) : std::next(each);
+    current_->followers.send_due(sessions().now());
+    current_->entities->send_due();
+  }
+
+  void trim_feed() {
+    if (now_ >= current_->trims_at) {
+      current_->trims_at = now_ + trim_interval;
+      current_->state.trim_feed(std::exchange(current_->trims_to, current_->confirmed.revision),
+                                current_->log.changes());
     }
   }
 
@@ -467,9 +493,10 @@ class data_shard final : public detail::entity_base {
 
   void continue_work() {
     send_notices();
-    const bool has_deliveries = !current_->entities->deliveries().is_idle();
+    const bool has_deliveries =
+        !current_->followers.empty() || !current_->entities->deliveries().is_idle();
     if (has_deliveries) {
-      current_->entities->send_due();
+      send_feed();
     }
     if (current_->log.can_write() && !std::exchange(is_write_due_, true)) {
       ctx_.self().tell(write_due{});
@@ -480,6 +507,9 @@ class data_shard final : public detail::entity_base {
       review_at({});
     } else if (const duration due = current_->state.first_deadline(); due != duration::max()) {
       review_at(due - current_->time_offset);
+    }
+    if (current_->state.subscriptions().bytes() != 0) {
+      review_at(current_->trims_at);
     }
     // The tickets must stay below those of the next epoch.
     if (claims.last_ticket() >= (admitted_epoch() << ticket_bits) + tickets_before_new_epoch &&

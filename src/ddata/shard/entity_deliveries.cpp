@@ -7,15 +7,14 @@ namespace {
 
 // An entity must handle a call within its timeout.
 constexpr std::size_t call_values_max = 256;
-constexpr std::size_t call_bytes_max = std::size_t{64} << 10U;
-// Up to 2,048 calls are open, which fit into the queue of a shard actor.
+// The entities of a topic share the budget. With large calls, they keep up with the writes.
+constexpr std::size_t call_share_min = std::size_t{64} << 10U;
+constexpr std::size_t call_share_max = std::size_t{4} << 20U;
+// The 2,048 calls of one period fit into the queue of a shard actor that lacks a route.
 constexpr std::size_t call_overhead = std::size_t{16} << 10U;
-constexpr std::size_t open_calls_bytes_max = std::size_t{32} << 20U;
-constexpr duration failed_call_pause = duration::seconds(1);
-
-std::uint64_t last_revision_of(const feed::channel& content) noexcept {
-  return content.revisions.empty() ? content.dropped : content.revisions.back();
-}
+constexpr std::size_t open_calls_bytes_max = std::size_t{128} << 20U;
+constexpr duration call_pause_min = duration::seconds(1);
+constexpr duration call_pause_max = duration::seconds(60);
 
 }  // namespace
 
@@ -37,11 +36,8 @@ void entity_deliveries::wake(const std::string& topic, const feed::channel& cont
 }
 
 void entity_deliveries::confirm(std::uint64_t revision) {
-  for (const std::string& topic : feed_->undelivered()) {
-    const feed::channel* const content = feed_->find({topic, {}});
-    if (content != nullptr && last_revision_of(*content) > confirmed_) {
-      wake(topic, *content, false);
-    }
+  for (const auto* const each : feed_->changed_since(confirmed_)) {
+    wake(each->first.first, each->second, false);
   }
   confirmed_ = revision;
 }
@@ -52,15 +48,17 @@ bool entity_deliveries::fill(call& next, progress& state) const {
     return false;
   }
   state.sent = std::max(state.sent, content->entities.at(next.to.entity));
-  state.open_bytes = call_overhead;
+  state.open.bytes = call_overhead;
   if (state.has_gap || state.sent < std::min(content->dropped, confirmed_)) {
     // The oldest entries would be dropped, too, before the report has arrived.
     state.sent = state.sent < content->dropped ? std::max(state.sent, confirmed_) : state.sent;
     return true;
   }
+  const std::size_t share =
+      std::clamp(send_budget::bytes_max / content->entities.size(), call_share_min, call_share_max);
   for (auto each = std::ranges::upper_bound(content->revisions, state.sent);
        each != content->revisions.end() && *each <= confirmed_ &&
-       next.values.size() < call_values_max && state.open_bytes < call_bytes_max;
+       next.values.size() < call_values_max && state.open.bytes < share;
        ++each) {
     const data_value& value = feed_->value_at(*each);
     if (!next.values.empty() && next.label != feed_->labels().of(value)) {
@@ -68,22 +66,23 @@ bool entity_deliveries::fill(call& next, progress& state) const {
     }
     next.label = feed_->labels().of(value);
     next.values.push_back(value.bytes);
-    state.open_bytes += value.bytes.size();
+    state.open.bytes += value.bytes.size();
     state.sent = *each;
   }
   return !next.values.empty();
 }
 
 std::optional<entity_deliveries::call> entity_deliveries::begin(duration now) {
-  for (; !paused_.empty() && paused_.front().first <= now; paused_.pop_front()) {
-    due_.push_back(std::move(paused_.front().second));
+  for (; !paused_.empty() && paused_.begin()->first <= now; paused_.erase(paused_.begin())) {
+    due_.push_back(std::move(paused_.begin()->second));
   }
-  while (!due_.empty() && open_bytes_ < open_calls_bytes_max) {
+  while (!due_.empty() && open_bytes_ < open_calls_bytes_max && budget_.allows(now)) {
     call next{std::move(due_.front())};
     due_.pop_front();
     auto& entities = progress_.at(next.to.topic);
     if (progress& state = entities.at(next.to.entity); fill(next, state)) {
-      open_bytes_ += state.open_bytes;
+      open_bytes_ += state.open.bytes;
+      state.open = budget_.take(state.open.bytes);
       return next;
     }
     entities.erase(next.to.entity);
@@ -96,11 +95,15 @@ std::optional<entity_deliveries::call> entity_deliveries::begin(duration now) {
 
 void entity_deliveries::end(const receiver& to, bool has_arrived, duration now) {
   progress& state = progress_.at(to.topic).at(to.entity);
-  open_bytes_ -= state.open_bytes;
-  if (std::exchange(state.has_gap, !has_arrived) && !has_arrived) {
-    paused_.emplace_back(now + failed_call_pause, to);
-  } else {
+  open_bytes_ -= state.open.bytes;
+  budget_.give_back(state.open);
+  state.has_gap = !has_arrived;
+  if (has_arrived) {
+    state.pause = {};
     due_.push_back(to);
+  } else {
+    paused_.emplace(now + state.pause, to);
+    state.pause = std::clamp(state.pause + state.pause, call_pause_min, call_pause_max);
   }
 }
 
@@ -109,7 +112,7 @@ std::vector<std::string> entity_deliveries::delivered() const {
   for (const std::string& topic : feed_->undelivered()) {
     const feed::channel* const content = feed_->find({topic, {}});
     if (!progress_.contains(topic) &&
-        (content == nullptr || last_revision_of(*content) <= confirmed_)) {
+        (content == nullptr || content->last_revision() <= confirmed_)) {
       topics.push_back(topic);
     }
   }

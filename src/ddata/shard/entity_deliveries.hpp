@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "ddata/shard/feed.hpp"
+#include "ddata/shard/send_budget.hpp"
 
 namespace casty::ddata {
 
@@ -46,7 +47,8 @@ class entity_deliveries {
   struct progress {
     std::uint64_t sent = 0;  // a revision
     bool has_gap = false;
-    std::size_t open_bytes = 0;
+    send_budget::charge open = {};
+    duration pause = {};  // after the next failed call
   };
 
   void wake(const std::string& topic, const feed::channel& content, bool has_gap);
@@ -58,7 +60,8 @@ class entity_deliveries {
   // By topic. Each entity in it is due, paused, or has an open call.
   std::map<std::string, std::map<entity_address, progress>> progress_;
   std::deque<receiver> due_;
-  std::deque<std::pair<duration, receiver>> paused_;
+  std::multimap<duration, receiver> paused_;
+  send_budget budget_;
   std::size_t open_bytes_ = 0;
 };
 

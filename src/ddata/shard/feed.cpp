@@ -98,18 +98,29 @@ void feed::add_change(const channel_view& name, std::optional<data_value> value)
 
 void feed::add(std::uint64_t number, entry&& added) {
   bytes_ += added.value.bytes.size() + feed_entry_overhead;
+  added_bytes_ += added.value.bytes.size() + feed_entry_overhead;
   added.source->second.revisions.push_back(number);
   entries_.emplace_hint(entries_.end(), number, std::move(added));
   while (bytes_ > feed_bytes_max) {
-    channel& oldest = entries_.begin()->second.source->second;
-    oldest.dropped = last_dropped_ = entries_.begin()->first;
-    drop_first(oldest);
+    last_dropped_ = std::max(last_dropped_, entries_.begin()->first);
+    drop(entries_.begin());
   }
 }
 
-void feed::drop_first(channel& source) {
-  const std::uint64_t number = source.revisions.front();
-  const auto first = entries_.begin()->first == number ? entries_.begin() : entries_.find(number);
+bool feed::trim(std::uint64_t last) {
+  const std::size_t former = entries_.size();
+  for (auto next = entries_.begin(); next != entries_.end() && next->first <= last;) {
+    if (const auto each = next++; !undelivered_.contains(each->second.source->first.first)) {
+      last_dropped_ = std::max(last_dropped_, each->first);
+      drop(each);
+    }
+  }
+  return entries_.size() != former;
+}
+
+void feed::drop(std::map<std::uint64_t, entry>::iterator first) {
+  channel& source = first->second.source->second;
+  source.dropped = first->first;
   bytes_ -= first->second.value.bytes.size() + feed_entry_overhead;
   entries_.erase(first);
   source.revisions.pop_front();
@@ -118,7 +129,7 @@ void feed::drop_first(channel& source) {
 void feed::close_if_unused(channel_ref target) {
   if (target->second.subscribers() == 0) {
     while (!target->second.revisions.empty()) {
-      drop_first(target->second);
+      drop(entries_.find(target->second.revisions.front()));
     }
     undelivered_.erase(target->first.first);
     channels_.erase(target);
@@ -164,7 +175,26 @@ void feed::end_all() {
   bytes_ = 0;
 }
 
-std::string feed::entries_for(const session_id& session, std::uint64_t seen) const {
+feed::channel_list feed::changed_since(std::uint64_t seen) const {
+  channel_list changed;
+  if (seen < last_dropped_ || channels_.size() <= revision_ - seen) {
+    for (const auto& each : channels_) {
+      if (each.second.last_revision() > seen) {
+        changed.push_back(&each);
+      }
+    }
+    return changed;
+  }
+  for (auto each = entries_.upper_bound(seen); each != entries_.end(); ++each) {
+    if (each->second.source->second.last_revision() == each->first) {
+      changed.push_back(&*each->second.source);
+    }
+  }
+  return changed;
+}
+
+std::string feed::entries_for(const session_id& session, std::uint64_t seen,
+                              std::uint64_t last) const {
   auto claim = claims_.lower_bound({session, 0});
   const auto is_of_session = [&] {
     return claim != claims_.end() && claim->first.first == session;
@@ -180,7 +210,9 @@ std::string feed::entries_for(const session_id& session, std::uint64_t seen) con
   }
   const entry* previous = nullptr;
   auto next = entries_.upper_bound(seen);
-  for (; next != entries_.end() && reply.size() < reply_bytes_max; ++next) {
+  last = std::clamp(last, seen, revision_);
+  const auto end = entries_.upper_bound(last);
+  for (; next != end && reply.size() < reply_bytes_max; ++next) {
     const entry& each = next->second;
     if (previous == nullptr || previous->source != each.source ||
         previous->value.label != each.value.label || previous->is_erased) {
@@ -199,7 +231,7 @@ std::string feed::entries_for(const session_id& session, std::uint64_t seen) con
                    .value = each.value.bytes});
   }
   if (!reply.empty()) {
-    append(reply, {code_of(feed_code::end), next == entries_.end() ? revision_ : next->first - 1});
+    append(reply, {code_of(feed_code::end), next == end ? last : next->first - 1});
   }
   return reply;
 }

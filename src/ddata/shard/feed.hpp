@@ -33,7 +33,13 @@ class feed {
     std::uint64_t dropped = 0;  // the revision of the last entry that the feed has dropped
 
     [[nodiscard]] std::size_t subscribers() const noexcept { return claims + entities.size(); }
+    [[nodiscard]] std::uint64_t last_revision() const noexcept {
+      return revisions.empty() ? dropped : revisions.back();
+    }
   };
+
+  using channel_table = std::map<channel_name, channel, channel_order>;
+  using channel_list = std::vector<const channel_table::value_type*>;
 
   explicit feed(value_labels& labels) noexcept : labels_(&labels) {}
 
@@ -50,6 +56,8 @@ class feed {
   void end_session(const session_id& session);
   /// After a loss or an export: only the entities stay, and they may have missed messages.
   void end_all();
+  /// Drops the entries up to a revision, except in undelivered topics. False if there are none.
+  bool trim(std::uint64_t last);
 
   /// The topics whose entities may lack a message or the report of a gap.
   [[nodiscard]] const std::set<std::string>& undelivered() const noexcept { return undelivered_; }
@@ -62,11 +70,17 @@ class feed {
     return entries_.at(number).value;
   }
   [[nodiscard]] const value_labels& labels() const noexcept { return *labels_; }
-  /// The reply to `follow`. Empty if the feed has nothing for the session after that revision.
-  [[nodiscard]] std::string entries_for(const session_id& session, std::uint64_t seen) const;
+  /// Includes each channel that has had an entry after that revision.
+  [[nodiscard]] channel_list changed_since(std::uint64_t seen) const;
+  /// The reply to `follow`. Empty if the feed has nothing for the session after `seen`, up to
+  /// `last`.
+  [[nodiscard]] std::string entries_for(const session_id& session, std::uint64_t seen,
+                                        std::uint64_t last = UINT64_MAX) const;
 
   /// Of the entries.
   [[nodiscard]] std::size_t bytes() const noexcept { return bytes_; }
+  /// Includes the entries that this object has dropped.
+  [[nodiscard]] std::uint64_t added_bytes() const noexcept { return added_bytes_; }
   void save(std::string& to) const;
   /// Takes the records of `save`, in order.
   ///
@@ -77,7 +91,6 @@ class feed {
   void list(std::vector<listed_structure>& to, const list_range& range) const;
 
  private:
-  using channel_table = std::map<channel_name, channel, channel_order>;
   using channel_ref = channel_table::iterator;
   using claim_id = std::pair<session_id, std::uint64_t>;
   struct entry {
@@ -91,7 +104,8 @@ class feed {
   void add_claim(const claim_id& id, channel_ref target);
   void remove_claim(claim_id id);
   void add(std::uint64_t number, entry&& added);
-  void drop_first(channel& source);
+  /// The entry must be the first of its channel.
+  void drop(std::map<std::uint64_t, entry>::iterator first);
   void close_if_unused(channel_ref target);
 
   value_labels* labels_;
@@ -102,6 +116,7 @@ class feed {
   std::uint64_t revision_ = 0;
   std::uint64_t last_dropped_ = 0;  // no channel has a greater `dropped`
   std::size_t bytes_ = 0;
+  std::uint64_t added_bytes_ = 0;
 };
 
 }  // namespace casty::ddata

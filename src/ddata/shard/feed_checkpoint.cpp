@@ -51,7 +51,7 @@ void feed::restore(const record& saved) {
   } else if (code == state_code::entity && !channels_.empty()) {
     last->second.entities.emplace(name, 0);
   } else if (code == state_code::feed_entry && !channels_.empty() && saved.count <= revision_ &&
-             !entries_.contains(saved.count)) {
+             saved.count > last->second.last_revision() && !entries_.contains(saved.count)) {
     add(saved.count,
         {last, saved.mark == 0 ? labels_->restored(saved) : data_value(), saved.mark != 0});
   } else {

@@ -9,6 +9,25 @@ namespace {
 // The bytes that a checkpoint needs besides the key and the value.
 constexpr std::size_t entry_overhead = 6;
 
+// True if it has replied. An exception would leave a part of the batch applied, but not stored.
+bool refuse_lost_fields(std::string_view stored_label, std::string_view own_label,
+                        std::string& replies) {
+  try {
+    const wire::type_label former = label_in(stored_label);
+    const wire::type_label own = label_in(own_label);
+    if (former.name != own.name ||
+        !wire::detail::has_more_fields(former.description, own.description)) {
+      return false;
+    }
+    reply_with(replies, errc::schema_mismatch,
+               "the stored value has unknown fields, which only drops_unknown_fields replaces: " +
+                   std::string(former.description));
+  } catch (const error&) {
+    reply_with(replies, errc::corrupt, "the label of the stored or the new value is damaged");
+  }
+  return true;
+}
+
 }  // namespace
 
 void key_tables::select(const selection_fields& selection) noexcept {
@@ -232,16 +251,9 @@ void key_tables::assign(entry& changed, std::string_view value) {
 
 void key_tables::put(const put_fields& wanted, std::string& replies) {
   const auto [stored, is_new] = ensure_entry(wanted.key);
-  if (!is_new && wanted.keeps_unknown_fields && labels_->of(stored->second) != selection_.label) {
-    const wire::type_label former = label_in(labels_->of(stored->second));
-    const wire::type_label own = label_in(selection_.label);
-    if (former.name == own.name &&
-        wire::detail::has_more_fields(former.description, own.description)) {
-      reply_with(replies, errc::schema_mismatch,
-                 "the stored value has unknown fields, which only drops_unknown_fields replaces: " +
-                     std::string(former.description));
-      return;
-    }
+  if (!is_new && wanted.keeps_unknown_fields && labels_->of(stored->second) != selection_.label &&
+      refuse_lost_fields(labels_->of(stored->second), selection_.label, replies)) {
+    return;
   }
   assign(*stored, wanted.value);
   reply_with(replies, reply_code::done, is_new ? 1 : 0);

@@ -16,6 +16,7 @@ enum class change_code : std::uint8_t {
   batch = 4,      // number; count: open_from; mark: notices_seen; value: operations
   time = 5,       // number: elapsed; count: wall
   delivered = 6,  // key: the id of a topic
+  trim = 7,       // number: a revision
 };
 
 [[noreturn]] void throw_unknown_code(const char* kind, std::uint8_t code) {
@@ -107,6 +108,12 @@ void shard_state::apply_to_feed(const session_id& session, const selection_field
 void shard_state::set_delivered(const std::string& topic, std::string& changes) {
   feed_.set_delivered(topic);
   append(changes, {.code = code_of(change_code::delivered), .key = topic});
+}
+
+void shard_state::trim_feed(std::uint64_t last, std::string& changes) {
+  if (feed_.trim(last)) {
+    append(changes, {code_of(change_code::trim), last});
+  }
 }
 
 void shard_state::advance_to(const shard_time& time) {
@@ -221,6 +228,9 @@ void shard_state::replay(std::string_view changes, std::uint64_t epoch) {
         break;
       case change_code::delivered:
         feed_.set_delivered(std::string(change.key));
+        break;
+      case change_code::trim:
+        feed_.trim(change.number);
         break;
       default:
         throw_unknown_code("change", change.code);

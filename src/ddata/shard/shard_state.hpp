@@ -77,6 +77,8 @@ class shard_state {
   }
   /// The entities of a topic have all its messages.
   void set_delivered(const std::string& topic, std::string& changes);
+  /// See `feed::trim`.
+  void trim_feed(std::uint64_t last, std::string& changes);
   /// @throws  `casty::error` with corrupt or unknown_type.
   void replay(std::string_view changes, std::uint64_t epoch);
 

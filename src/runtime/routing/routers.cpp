@@ -55,6 +55,7 @@ class router {
   void add(const actor_handle& to, std::uint64_t id) { routees_.push_back({to, id}); }
   void remove(const actor_handle& gone);
   [[nodiscard]] bool empty() const noexcept { return routees_.empty(); }
+  [[nodiscard]] const std::vector<routee>& routees() const noexcept { return routees_; }
   [[nodiscard]] bool is_group_of(const key_record* key) const noexcept {
     return group_.get() != nullptr && are_same(group_.get(), key);
   }
@@ -367,6 +368,16 @@ void check_pool(unsigned size, const behavior_base* routee) {
     throw error(errc::not_copyable,
                 "pool: the behavior cannot be copied for each routee; pass a factory instead");
   }
+}
+
+std::vector<actor_handle> routees_of(cell* actor) {
+  std::vector<actor_handle> found;
+  if (actor->operations != nullptr && actor->operations->destroy == &destroy_router) {
+    for (const routee& each : router_in(actor->slot).routees()) {
+      found.push_back(each.to);
+    }
+  }
+  return found;
 }
 
 step route(cell*, void* slot, envelope* message) {

@@ -6,7 +6,7 @@
 #include <span>
 #include <utility>
 
-#include "runtime/messaging/mailbox_marker.hpp"
+#include "runtime/routing/mailbox_marker.hpp"
 #include "sharding/shard_runner.hpp"
 
 namespace casty::sharding {
@@ -38,8 +38,10 @@ void post_publication(const actor_handle& entity, const detail::open_call& call,
   } catch (...) {
     outcome = {errc::schema_mismatch, "decoding has thrown an unknown exception"};
   }
-  detail::post_marker(entity,
-                      [to = call.reply_to, outcome]() mutable { to.tell(std::move(outcome)); });
+  // At the first marker, a `command_batch` may be open. Its end precedes the second marker.
+  detail::post_marker(entity, [entity, to = call.reply_to, outcome] {
+    detail::post_marker(entity, [to, outcome] { to.tell(detail::call_result(outcome)); });
+  });
 }
 
 class call_parcel final : public shard_parcel {

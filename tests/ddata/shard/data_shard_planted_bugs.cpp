@@ -67,7 +67,8 @@ TEST_CASE("ddata/shard/data_shard: each planted bug breaks a promise within 500 
                                   detection{run_feed_with_failovers, 7},
                                   detection{run_feed_with_failovers, 1},
                                   detection{run_feed_with_failovers, 1},
-                                  detection{run_feed_with_failovers, 5}};
+                                  detection{run_feed_with_failovers, 5},
+                                  detection{run_feed_with_failovers, 1}};
 
   support::detect_each(detections, casty::ddata::planted_bugs, casty::ddata::planted_bug);
 }

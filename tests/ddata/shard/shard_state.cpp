@@ -69,4 +69,20 @@ TEST_CASE("ddata/shard/shard_state: an unused lock, barrier or queue takes no me
   CHECK_FALSE(state.claims().has_claims());
 }
 
+TEST_CASE("ddata/shard/shard_state: a damaged label fails its put, and the batch is stored") {
+  const std::string batch =
+      ddata::selection_fields{"\2m", "a"}.bytes() + ddata::put_fields{"key", "1"}.bytes() +
+      ddata::selection_fields{"\2m", "b"}.bytes() + ddata::put_fields{"key", "2", true}.bytes();
+  ddata::shard_state owner;
+  ddata::shard_state replayed;
+  std::string replies;
+  std::string changes;
+
+  REQUIRE(owner.apply({.operations = batch}, 1, replies, changes));
+  replayed.replay(changes, 1);
+
+  CHECK(replies.ends_with("is damaged"));
+  CHECK(bool(replayed.save() == owner.save()));
+}
+
 }  // namespace

@@ -53,6 +53,12 @@ void apply_batches(ddata::shard_state& state, std::string_view input, std::strin
                           : input[0] == 'w' ? with_subscribers(ddata::data_kind::map)
                                             : "";
       batch += operations;
+      if (input[0] == 'p') {  // the bytes are a label
+        batch = ddata::selection_fields{"\2", operations}.bytes() +
+                ddata::put_fields{.keeps_unknown_fields = true}.bytes();
+      } else if (input[0] == 'r') {
+        state.trim_feed(time % 8, changes);
+      }
       (void)state.apply({session, next, next, 0, batch}, 1, replies, changes);
     } catch (const casty::error&) {  // NOLINT(bugprone-empty-catch): it has had no effect
     }

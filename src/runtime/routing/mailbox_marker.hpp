@@ -1,0 +1,24 @@
+/// @file
+/// Markers in mailboxes: a sender can limit its own waiting messages, whatever the mailbox is.
+#pragma once
+
+#include <functional>
+
+#include "casty/core/detail/envelope.hpp"
+
+namespace casty::detail {
+
+/// Sends a message that a full mailbox accepts, too. The sender must set a limit with markers.
+inline void post_past_bound(envelope* message) noexcept {
+  message->flags = envelope::passes_bound;
+  post(message);
+}
+
+/// Calls `reached`, on any thread, when a local actor has handled the earlier messages of this
+/// sender. If the actor stops first, `reached` is only destroyed. It must not throw.
+/// A router has handled them when each of its local routees has done so, or has stopped.
+///
+/// @param routers_max  The marker passes so many routers in a row, because groups may form a cycle.
+void post_marker(const actor_handle& to, std::function<void()> reached, unsigned routers_max = 3);
+
+}  // namespace casty::detail
