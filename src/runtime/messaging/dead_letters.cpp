@@ -67,8 +67,8 @@ void log_dead_letter(system_services& system, const dead_letter& lost, const act
   if (!is_logged(lost.reason) || !system.log.writes(log_level::info)) {
     return;
   }
-  // Shard actors watch proxies, and the termination stops both in any order.
-  if (system.is_terminating && lost.message == "shard_event") {
+  // The termination stops actors and their watchers in any order. Shards watch with `shard_event`.
+  if (system.is_terminating && (lost.message == "terminated" || lost.message == "shard_event")) {
     return;
   }
   system.unlogged_dead_letters.fetch_add(1, std::memory_order_relaxed);
