@@ -26,7 +26,7 @@ CLIENTS = int(os.environ.get("CASTY_CLIENTS", "100"))
 WARM_UP = 40  # clients
 # Buffers and the caches of threads.
 HEAP_NOISE = 64_000 * len(os.sched_getaffinity(0))
-SLAB_NOISE = 4 * len(os.sched_getaffinity(0))
+SLAB_NOISE = 8 * len(os.sched_getaffinity(0))  # a slab counts again when it is reused
 
 
 class ClientTest(CliTest):
