@@ -9,6 +9,19 @@
 
 namespace casty::ddata {
 
+namespace {
+
+// No entity can read a message with a damaged label, so it becomes a gap.
+detail::stored_message message_with_label(std::string_view label) {
+  try {
+    return detail::stored_message_of(label_in(label), {});
+  } catch (const error&) {
+    return {};
+  }
+}
+
+}  // namespace
+
 void entity_sender::send_due() {
   constexpr duration call_timeout = duration::seconds(10);
   const duration now = detail::services_of(*from_.system)->now();
@@ -24,7 +37,7 @@ void entity_sender::send(entity_deliveries::call&& next, duration deadline) {
       .kind = detail::call_kind::publication,
       .mark = {from_.name},
       .message = count == 0 ? detail::store_message(messages_missed{next.to.topic.substr(1)})
-                            : detail::stored_message_of(label_in(next.label), {}),
+                            : message_with_label(next.label),
       .values = std::move(next.values),
       .epoch = from_.epoch};
   if (count == 0) {
