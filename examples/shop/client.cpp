@@ -7,9 +7,9 @@
 
 #include "protocols.hpp"
 
-namespace shop {
 namespace {
 
+using namespace shop;
 using namespace std::chrono_literals;
 
 constexpr const char* usage = R"(usage: shop_client HOST:PORT top-up WALLET CENTS
@@ -100,10 +100,9 @@ void run(const std::vector<std::string>& words) {
 }
 
 }  // namespace
-}  // namespace shop
 
 int main(int count, char** words) try {
-  shop::run({words + 1, words + count});
+  run({words + 1, words + count});
   return 0;
 } catch (const std::exception& failed) {
   std::cerr << failed.what() << '\n';

@@ -6,9 +6,9 @@
 #include "../three_processes.hpp"
 #include "shop.hpp"
 
-namespace shop {
 namespace {
 
+using namespace shop;
 using namespace std::chrono_literals;
 
 struct Shop {
@@ -79,15 +79,14 @@ void run(casty::clustered_actor_system& node, pid_t other_process) {
 }
 
 }  // namespace
-}  // namespace shop
 
 int main(int count, char** words) try {
   if (count != 3) {
-    return run_three_processes(shop::run, shop::open_shop, shop::open_shop);
+    return run_three_processes(run, open_shop, open_shop);
   }
   const auto port = static_cast<std::uint16_t>(std::stoul(words[2]));
   casty::clustered_actor_system node({.host = words[1], .port = port});
-  shop::open_shop(node);
+  open_shop(node);
   std::cout << node.address() << '\n' << std::flush;
   return node.run_until_signal() ? 0 : 1;
 } catch (const std::exception& failed) {

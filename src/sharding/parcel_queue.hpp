@@ -22,6 +22,10 @@ using detail::shard_parcel;
 [[nodiscard]] inline bool is_plain_ask(const shard_header& header) noexcept {
   return header.sender != sender_kind::unknown && header.request == 0;
 }
+/// The sender learns nothing of its loss.
+[[nodiscard]] inline bool is_tell(const shard_header& header) noexcept {
+  return header.sender == sender_kind::unknown && header.request == 0;
+}
 
 using parcel_queue = std::deque<parcel_ptr>;
 /// The most messages that wait in a queue. Further ones become dead letters.

@@ -92,6 +92,7 @@ const actor_handle* shard::peer_for(shard_header& header) {
     header.epoch = epoch_;
     header.origin = self_;
     has_sent_ = true;
+    sent_tells_ += is_tell(header) ? 1U : 0U;
   }
   return peer;
 }
@@ -137,6 +138,7 @@ void shard::receive_local(parcel_ptr parcel) {
     route(std::move(parcel), false);
   } else {
     has_sent_ = true;
+    sent_tells_ += is_tell(parcel->header) ? 1U : 0U;
     peers_.send(owner_, std::move(parcel));
   }
 }
@@ -301,6 +303,7 @@ void shard::self_changed(std::uint64_t self) {
   owner_ = 0;
   epoch_ = 0;
   has_sent_ = false;
+  forget_sent_tells();
   flushing_ = 0;
 }
 
@@ -472,6 +475,9 @@ void shard::member_removed(std::uint64_t member) {
   for (auto& [epoch, owner] : owners_) {
     owner = owner == member ? 0 : owner;
     direct_.erase({epoch, member});
+  }
+  if (member == owner_ && !is_owner()) {
+    owner_removed();
   }
   peers_.member_removed(member);
   if (flushing_ != 0 && former_owner_ == member) {

@@ -13,6 +13,7 @@
 ///   overtake messages of an earlier incarnation of the same node.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -89,8 +90,9 @@ class shard {
   void receive(parcel_ptr parcel);
   void receive(const shard_flush& flush);
   void flushed(std::uint64_t number);
-  /// See `shard_observer::flush`. Only for a node that owns no shards.
-  void flush(std::shared_ptr<void> hold);
+  /// Keeps the flag until the tells of this client have reached the owner. Sets it if that owner is
+  /// removed first.
+  void flush(std::shared_ptr<std::atomic<bool>> has_failed);
 
   /// @param self  0: this node is not a member.
   void self_changed(std::uint64_t self);
@@ -161,6 +163,8 @@ class shard {
   void keep(parcel_queue& queue, parcel_ptr parcel);
   void drop(parcel_ptr parcel, dead_letter_reason reason);
   void drop_all();
+  void owner_removed();
+  void forget_sent_tells() noexcept;
   void fail_waiting_asks();
   void receive_local(parcel_ptr parcel);
   void route(parcel_ptr parcel, bool was_kept);
@@ -215,7 +219,8 @@ class shard {
   bool has_sent_ = false;                          // to the current owner
   std::uint64_t flushing_ = 0;                     // the number of the open flush; 0: none
   std::uint64_t former_owner_ = 0;                 // which receives that flush
-  std::shared_ptr<void> flush_hold_;
+  std::uint64_t sent_tells_ = 0;                   // since the last removal of an owner
+  std::shared_ptr<std::atomic<bool>> flush_hold_;
   // Epochs and senders of direct messages. Forwarded ones of the same sender come too late.
   std::set<std::pair<std::uint64_t, std::uint64_t>> direct_;
   std::pair<std::uint64_t, std::uint64_t> last_direct_;  // one of them, which saves a search

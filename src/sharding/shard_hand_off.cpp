@@ -1,5 +1,4 @@
 // The hand-off of a shard on its owner: it closes the shard, stops the entities, and releases it.
-// Also the last flush of a client.
 #include "sharding/shard.hpp"
 
 #include <algorithm>
@@ -13,6 +12,8 @@
 #include <string_view>
 #include <utility>
 
+#include "sources/owned_streams.hpp"
+
 namespace casty::detail {
 
 // Only shards give fencing tokens to actors.
@@ -24,15 +25,6 @@ sender_kind kind_of_asker(const cell* asker) noexcept {
 }  // namespace casty::detail
 
 namespace casty::sharding {
-
-void shard::flush(std::shared_ptr<void> hold) {
-  if (flushing_ == 0 && owner_ != 0 && std::exchange(has_sent_, false)) {
-    switch_path(owner_, epoch_);
-  }
-  if (flushing_ != 0 || !held_.empty()) {
-    flush_hold_ = std::move(hold);
-  }
-}
 
 void shard::update_token() {
   if (token_ != nullptr) {
@@ -103,6 +95,11 @@ void shard::deliver_blocking_asks() {
 // Delivers the messages that the remaining entities may be waiting for.
 void shard::retry_closing() {
   hand_off_.advance(retry_interval);
+  // Otherwise one slow reader would keep the whole shard closed.
+  if (hand_off_.is_slow() && detail::break_streams_below(
+                                 host_.self(), "the entity of this stream moves to another node")) {
+    hand_off_.record_progress();
+  }
   // Closing shards on different members block each other if their entities wait for each other's
   // replies. They open again for a while (decision 54).
   const auto is_remote = [&](const parcel_ptr& each) { return each->header.origin != self_; };

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
 
 #include "sharding/parcel_queue.hpp"
 #include "sharding/shard_host.hpp"
@@ -25,6 +26,10 @@ class shard_peers {
   /// same ref: a lookup for a member that has restarted finds the actor of its successor.
   void lost(const actor_handle& actor) noexcept;
   void retry_lookups();
+  /// The messages that were not sent, because no lookup has found the member.
+  [[nodiscard]] parcel_queue take_waiting(std::uint64_t member) {
+    return std::exchange(peers_[member].waiting, {});
+  }
   void member_removed(std::uint64_t member);
   void clear();
 

@@ -87,8 +87,9 @@ class shard_region final : public shard_observer {
     sharding::tell(shards_->at(number), event_for(&shard::release_refused, epoch));
   }
   void obstacle_changed(const std::string& obstacle) override { places_.set_obstacle(obstacle); }
+  // `client_host::leave` makes the hold.
   void flush(const std::shared_ptr<void>& hold) override {
-    tell_all(event_for(&shard::flush, hold));
+    tell_all(event_for(&shard::flush, std::static_pointer_cast<std::atomic<bool>>(hold)));
   }
 
   [[nodiscard]] const shard_actors& shards() const noexcept { return shards_; }

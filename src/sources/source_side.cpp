@@ -59,6 +59,20 @@ void source_side::spawn(behavior_maker make, std::string_view name) {
                                  ? "/thread"
                                  : shown_path_of(current->system, handle_of(current->running));
   actor_ = spawn_internal(system_, make(until_stop), caller + std::string(name), {});
+  if (current != nullptr && current->running != nullptr) {
+    owner_.emplace(handle_of(current->running), *this);
+  }
+}
+
+bool source_side::interrupt(std::string_view reason) {
+  std::unique_lock lock(mutex_);
+  if (!is_open()) {
+    return false;
+  }
+  finish(errc::unavailable, reason);
+  lock.unlock();
+  request_stop(actor_);
+  return true;
 }
 
 ask_state* source_side::open_future(const reply_operations& operations, duration timeout) {
@@ -151,6 +165,7 @@ side_handle& side_handle::operator=(side_handle&& other) noexcept {
 
 side_handle::~side_handle() {
   if (side_ != nullptr) {
+    side_->disown();
     side_->release();
   }
 }

@@ -11,6 +11,7 @@
 
 #include "casty/sources/pending_step.hpp"
 #include "runtime/system/engine.hpp"
+#include "sources/owned_streams.hpp"
 
 namespace casty::detail {
 
@@ -38,6 +39,10 @@ class source_side : public std::enable_shared_from_this<source_side> {
   virtual void end_wait(source_goal goal, errc outcome) = 0;
   /// The user has destroyed the sink or reader.
   virtual void release() noexcept = 0;
+  /// Comes before `release`. The rest of the stream keeps no actor from stopping.
+  void disown() noexcept { owner_.reset(); }
+  /// Breaks the stream with unavailable. False if the side was not open.
+  bool interrupt(std::string_view reason);
   /// The actor has stopped, and the side is not open any more.
   virtual void on_stop() noexcept {}
 
@@ -73,6 +78,7 @@ class source_side : public std::enable_shared_from_this<source_side> {
   duration waits_since_ = {};
   std::uint64_t blocker_ = 0;
   std::optional<error> failure_;
+  std::optional<owned_stream> owner_;  // only the user has access, without the mutex
 };
 
 }  // namespace casty::detail

@@ -189,7 +189,8 @@ TEST_CASE("sources/reader: a stalled reader does not keep the node of an entity 
         const duration since = c.now();
         c[owner].stop();
 
-        CHECK(c.now() - since < duration(10s));
+        CHECK(c.now() - since < duration(4s));
+        CHECK(transfer.writer.end == errc::unavailable);
         CHECK(c[other].system().ask<Export>(tables[other]["a"]).wait().has_value());
         c.eventually(
             "the stream breaks", [&] { return transfer.reader.end == errc::unavailable; }, 5min);

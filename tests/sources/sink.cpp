@@ -327,6 +327,7 @@ TEST_CASE("sources/sink: two writers are a cycle only if they hold each other's 
   casty::actor_system system({.workers = 2, .log = casty::log_level::off});
   std::vector<casty::sink<Row>> sinks;
   std::vector<casty::source<Row>> sources;
+  sources.reserve(4);
   for (int count = 0; count < 4; ++count) {
     sources.push_back(sinks.emplace_back(casty::open_sink<Row>(system, {.capacity = 1})).source());
   }

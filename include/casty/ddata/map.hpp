@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "casty/ddata/detail/data_subscriber.hpp"
-#include "casty/ddata/page.hpp"  // IWYU pragma: export
+#include "casty/ddata/page.hpp"          // IWYU pragma: export
 #include "casty/ddata/subscription.hpp"  // IWYU pragma: export
 
 namespace casty {

@@ -1,17 +1,20 @@
 #include "cluster/node/client_host.hpp"
 
+#include <atomic>
 #include <memory>
 #include <utility>
 
 #include "cluster/driver/membership_driver.hpp"
 #include "cluster/state/described_member.hpp"
+#include "core/check.hpp"
 #include "runtime/services/system_services.hpp"
 
 namespace casty::cluster {
 
 namespace {
 
-constexpr duration last_flush_timeout = duration::seconds(5);
+constexpr duration last_flush_timeout = duration::seconds(15);  // longer than a failover
+constexpr duration last_flush_timeout_without_lease = duration::seconds(5);
 // Afterwards, the leader removes the client at the end of its lease.
 constexpr duration goodbye_timeout = duration::seconds(1);
 
@@ -65,10 +68,14 @@ void client_host::await_session(duration timeout) {
 
 // Owners drop the messages of a session that has ended.
 void client_host::leave() {
-  const auto hold = std::make_shared<bool>();
-  transport_.post([this, hold] { shards_.flush(hold); });
-  platform_.wait_until([&] { return hold.use_count() == 1; }, last_flush_timeout);
-  if (hold.use_count() != 1 && !detail::services_of(system_)->is_killed) {
+  const auto has_failed = std::make_shared<std::atomic<bool>>();
+  transport_.post([this, has_failed] { shards_.flush(has_failed); });
+  const auto is_released = [&] { return has_failed.use_count() == 1; };
+  const duration needs_lease_at = transport_.now() + last_flush_timeout_without_lease;
+  platform_.wait_until(
+      [&] { return is_released() || (!shards_.has_lease() && transport_.now() >= needs_lease_at); },
+      last_flush_timeout);
+  if ((!is_released() || *has_failed) && !detail::services_of(system_)->is_killed) {
     system_.log().warning(
         "this client terminates, and its last messages may not have reached their entities");
   }

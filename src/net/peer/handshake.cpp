@@ -179,8 +179,9 @@ std::optional<refusal> objection(const node_credentials& terms, const hello_body
                                                 std::to_string(version_max)};
   }
   if (to.cluster != terms.cluster) {
-    return refusal{refusal_reason::cluster,
-                   "cluster '" + to.cluster.substr(0, 100) + "', here '" + terms.cluster + "'"};
+    return refusal{refusal_reason::cluster, "cluster '" + to.cluster.substr(0, 100) + "', but " +
+                                                terms.self.address + " belongs to '" +
+                                                terms.cluster + "'"};
   }
   if (to.self == terms.self) {
     return refusal{refusal_reason::other_node, "a node cannot connect to itself"};

@@ -70,6 +70,32 @@ TEST_CASE("cluster/clients/client_session: tells just before the termination arr
   });
 }
 
+TEST_CASE(
+    "cluster/clients/client_session: the last tells wait for a failover, or cause a warning") {
+  for (unsigned variant = 0; variant < 6; ++variant) {
+    const bool has_sent_before = variant >= 3;
+    unsigned warnings = 0;
+    run_settings chosen;
+    chosen.options.client.log = casty::log_level::warning;
+    chosen.options.client.log_to = [&](const casty::log_line& entry) {
+      warnings += entry.text.starts_with("this client terminates") ? 1U : 0U;
+    };
+    const auto scenario = [&](client_run& run) {
+      if (has_sent_before) {
+        (void)run.locate(3, run.recorder_on(variant % 3));
+      }
+      run.c[variant % 3].cut_power();
+      tell_all_recorders(run, 3);
+
+      run.c[3].stop();
+
+      CHECK(run.have_all_notes_arrived() == !has_sent_before);
+      CHECK(warnings == (has_sent_before ? 1 : 0));
+    };
+    with_clients(scenario, chosen);
+  }
+}
+
 TEST_CASE("cluster/clients/client_session: the last tells arrive during a hand-off") {
   const auto scenario = [](client_run& run) {
     const auto clerk = run.c[3].client().singleton<Recorder>("clerk").get();
@@ -96,6 +122,8 @@ TEST_CASE("cluster/clients/client_session: the last tells arrive during a hand-o
 
 TEST_CASE("cluster/clients/client_session: the termination ends in time without a cluster") {
   with_clients([](client_run& run) {
+    CHECK(run.locate(4, "0").has_value());
+    CHECK(run[4].data.topic<Note>("notes").subscribe(run.seen.subscribers.at(4)).get());
     for (const unsigned member : run.members()) {
       run.c[member].cut_power();
     }
@@ -106,7 +134,7 @@ TEST_CASE("cluster/clients/client_session: the termination ends in time without 
     CHECK(time_to_stop(run, 3) < duration(13s));
     CHECK(!open.wait().has_value());
     CHECK(!waiting.wait().has_value());
-    CHECK(time_to_stop(run, 4) < duration(2100ms));  // it has sent nothing
+    CHECK(time_to_stop(run, 4) < duration(2100ms));  // it has only asked
     run.c[4].start();
     CHECK(time_to_stop(run, 4) < duration(5100ms));  // a handler awaits a type
   });
