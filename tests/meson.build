@@ -527,6 +527,7 @@ compiled_alone = [
   'sharding/shard_requests_faults.cpp',
   'sharding/sharded_updates.cpp',
   'sharding/wake/courier.cpp',
+  'ddata/topic.cpp',
   'sources/reader.cpp',
   'sources/sink.cpp',
   'wire/codec.cpp',
