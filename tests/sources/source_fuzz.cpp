@@ -106,6 +106,7 @@ void pull_from_sink(Input input) {
 
 }  // namespace
 
+// NOLINTNEXTLINE(readability-identifier-naming)
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   feed_reader({data, size});
   pull_from_sink({data, size});

@@ -424,7 +424,7 @@ std::vector<member_id> cluster_state::sender_ids() const {
   for (const auto& [id, each] : content_.clients.rows) {
     ids.push_back(id);
   }
-  std::inplace_merge(ids.begin(), ids.begin() + std::ssize(content_.members), ids.end());
+  std::ranges::sort(ids);
   return ids;
 }
 
