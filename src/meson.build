@@ -140,6 +140,7 @@ core_sources = postgres_sources + [
   'runtime/scheduler/worker_pool.cpp',
   'runtime/services/default_platform.cpp',
   'runtime/services/event_bus.cpp',
+  'runtime/services/failure_runs.cpp',
   'runtime/services/log_sink.cpp',
   'runtime/services/log_thread.cpp',
   'runtime/services/loss_log.cpp',

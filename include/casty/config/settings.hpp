@@ -106,6 +106,7 @@ struct named_actor_settings {
   std::string name;
   actor_settings settings = {};
   std::shared_ptr<const void> pattern = {};  ///< for casty: the compiled expression
+  std::string place = {};                    ///< for warnings: "casty.toml:7:1"
 
   friend bool operator==(const named_actor_settings& left, const named_actor_settings& right) {
     return left.name == right.name && left.settings == right.settings;
@@ -191,6 +192,12 @@ struct cluster_settings {
   std::optional<std::string> client_secret = {};           ///< admits clients, but no members
   std::optional<std::string> previous_client_secret = {};  ///< also accepted, while it changes
   std::uint32_t clients_max = 1000;                        ///< see `cluster_options`
+
+  /// Files that contain the secrets of these names. `cluster_options_of` reads them.
+  std::optional<std::string> secret_file = {};
+  std::optional<std::string> previous_secret_file = {};
+  std::optional<std::string> client_secret_file = {};
+  std::optional<std::string> previous_client_secret_file = {};
 
   friend bool operator==(const cluster_settings&, const cluster_settings&);
 };

@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "runtime/services/failure_runs.hpp"
 #include "runtime/services/loss_log.hpp"
 #include "runtime/services/metric_list.hpp"
 #include "runtime/services/top_list.hpp"
@@ -142,6 +143,10 @@ struct system_measures {
   log_limit poison_log;
   log_limit refusal_log;                      // of commands beyond a limit of stored messages
   locked<std::set<const void*>> newer_types;  // the labels of stored types that were logged
+
+  failure_runs failing_asks;      // by the type of entities, or the receiver
+  failure_runs failing_journals;  // by the name of the journal
+  failure_runs failing_starts;    // by the type of entities
 
   // Losses are only kept for an observer.
   std::atomic<bool> is_observed = false;
