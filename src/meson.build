@@ -253,6 +253,7 @@ if libcrypto.found() and libssl.found()
     'cluster/admin/copy_status.cpp',
     'cluster/admin/data_admin.cpp',
     'cluster/admin/listing_admin.cpp',
+    'cluster/admin/missing_members.cpp',
     'cluster/admin/transfer_admin.cpp',
     'cluster/clients/client_leases.cpp',
     'cluster/clients/client_messages.cpp',

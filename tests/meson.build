@@ -133,6 +133,7 @@ unit_tests = {
   ],
   'observe': [
     'observe/event_text.cpp',
+    'observe/findings.cpp',
     'observe/local_server.cpp',
     'observe/observer.cpp',
     'runtime/actor/journal_times.cpp',

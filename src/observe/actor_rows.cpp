@@ -51,7 +51,8 @@ actor_row named_row(detail::system_services& system, const cell& actor) {
 void describe_wait(detail::worker& worker, const cell& actor, actor_row& row) {
   const detail::rare_data& rare = *actor.rare;
   row.seconds = seconds_waited(worker, actor);
-  if (rare.journal.is_open) {
+  row.awaits_journal = rare.journal.is_open;
+  if (row.awaits_journal) {
     row.activity =
         "awaits the journal (" + std::string(name_of_operation(rare.journal.operation)) + ')';
   } else if (rare.awaited != nullptr) {
@@ -128,6 +129,7 @@ actor_row row_of(detail::worker& worker, const cell& actor, std::uint64_t mailbo
   row.worker = worker.number;
   if (actor.rare != nullptr) {
     row.stash = actor.rare->stash.size(detail::counted_messages_max);
+    row.is_entity = actor.rare->token != nullptr;
     row.children = actor.rare->children;
   }
   if ((actor.flags & detail::waiting) != 0) {

@@ -27,6 +27,8 @@ struct actor_row {
   std::uint64_t children = 0;
   unsigned worker = 0;
   bool is_in_cycle = false;
+  bool is_entity = false;
+  bool awaits_journal = false;
   detail::awaited_reply awaited = {};
 
   /// The path with the id of an entity.

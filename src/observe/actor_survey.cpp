@@ -32,7 +32,8 @@ void add_mailbox(std::vector<actor_row>& longest, detail::worker& worker, const 
 
 bool waits_for_long(detail::worker& worker, const detail::cell& actor) {
   return (actor.flags & (detail::waiting | detail::resumable)) == detail::waiting &&
-         (actor.rare->awaited == nullptr || !is_sleep(actor.rare->awaited)) &&
+         (actor.rare->awaited == nullptr || !is_sleep(actor.rare->awaited) ||
+          (actor.rare->token != nullptr && !actor.mail.empty())) &&
          seconds_waited(worker, actor).value_or(wait_seconds_min) >= wait_seconds_min;
 }
 
@@ -82,7 +83,7 @@ void find_cycles(actor_survey& survey) {
 
 }  // namespace
 
-actor_survey survey_actors(detail::worker_pool& system) {
+actor_survey survey_actors(detail::worker_pool& system, const census_taker& take) {
   actor_survey survey;
   std::map<std::uint64_t, detail::actor_key> keys;  // of the waiting actors, by their numbers
   std::vector<std::uint64_t> readers;               // the number of the reader that each one awaits
@@ -95,7 +96,7 @@ actor_survey survey_actors(detail::worker_pool& system) {
     }
     return true;
   };
-  const bool is_complete = take_census(system, visit).is_complete;
+  const bool is_complete = take(system, visit).is_complete;
   survey.is_complete = is_complete;
   for (std::size_t at = 0; at < readers.size(); ++at) {
     if (const auto found = keys.find(readers[at]); found != keys.end()) {

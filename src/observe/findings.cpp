@@ -27,6 +27,10 @@ std::string ago_text(std::int64_t nanoseconds) {
   return nanoseconds < second_ns ? "just now" : std::to_string(nanoseconds / second_ns) + " s ago";
 }
 
+std::int64_t waited_ns(const actor_row& row) {
+  return static_cast<std::int64_t>(row.seconds.value_or(0) * 1e9);
+}
+
 // Returns the actors that it names.
 std::vector<std::string> add_blocked_handlers(std::vector<finding>& to, detail::worker_pool& system,
                                               std::int64_t now) {
@@ -61,13 +65,17 @@ std::vector<std::string> add_blocked_handlers(std::vector<finding>& to, detail::
 
 void add_slow_journal(std::vector<finding>& to, const detail::system_measures& measures,
                       const actor_survey& survey, std::int64_t now) {
-  const std::optional<detail::stall> last = measures.slow_journal.get();
+  std::optional<detail::stall> last = measures.slow_journal.get();
+  // Workers do not watch a call without a timeout, such as a replicated write.
+  const auto longest = std::ranges::find_if(survey.waiting, &actor_row::awaits_journal);
+  if ((!last || now - last->seen_at >= second_ns) && longest != survey.waiting.end() &&
+      waited_ns(*longest) > detail::stall_ns) {
+    last = {longest->shown_path(), "reply", waited_ns(*longest), now};
+  }
   if (!last || now - last->seen_at >= remembered_ns) {
     return;
   }
-  const auto waiting = std::ranges::count_if(survey.waiting, [](const actor_row& each) {
-    return each.activity.starts_with("awaits the journal");
-  });
+  const auto waiting = std::ranges::count_if(survey.waiting, &actor_row::awaits_journal);
   const std::string others =
       waiting < 2 ? "" : ' ' + std::to_string(waiting) + " actors await a journal now.";
   const std::int64_t age = now - last->seen_at;
@@ -105,6 +113,58 @@ void add_restart_loops(std::vector<finding>& to, const detail::system_measures& 
                   each.path + " keeps failing: " + std::to_string(each.count) + " times in " +
                       seconds_text(std::max(each.last_at - each.first_at, second_ns / 10)) +
                       ", the last time " + ago_text(now - each.last_at) + ": " + each.last_reason});
+  }
+}
+
+// A single failure is ordinary. `describe` turns a subject into the beginning of the sentence.
+void add_failure_runs(std::vector<finding>& to, const std::string& kind,
+                      const detail::failure_runs& from, std::int64_t now,
+                      std::string (*describe)(const std::string& subject)) {
+  std::vector<detail::failure_run> runs = from.read(now);
+  std::erase_if(runs, [now](const detail::failure_run& each) {
+    return each.count < 2 || now - each.last_at >= remembered_ns;
+  });
+  std::ranges::sort(runs, std::greater(), &detail::failure_run::last_at);
+  runs.resize(std::min(runs.size(), findings_a_kind_max));
+  for (const detail::failure_run& each : runs) {
+    to.push_back({kind, describe(each.subject) + " repeatedly within " +
+                            seconds_text(std::max(each.last_at - each.first_at, second_ns / 10)) +
+                            ", the last time " + ago_text(now - each.last_at) + ": " +
+                            each.reason});
+  }
+}
+
+void add_failures(std::vector<finding>& to, const detail::system_measures& measures,
+                  std::int64_t now) {
+  add_failure_runs(
+      to, "failing_journal", measures.failing_journals, now, [](const std::string& name) {
+        return (name == "other" ? "A journal" : "The journal '" + name + "'") + " has failed";
+      });
+  add_failure_runs(
+      to, "failing_entities", measures.failing_entities, now,
+      [](const std::string& type) { return "Entities of '" + type + "' have failed"; });
+  add_failure_runs(to, "failing_asks", measures.failing_asks, now,
+                   [](const std::string& /*request*/) { return std::string("Asks have failed"); });
+}
+
+// A long wait may be intended, as long as no message waits behind it.
+void add_slow_entity(std::vector<finding>& to, const actor_survey& survey) {
+  const auto is_slow = [](const actor_row& each) {
+    return each.is_entity && !each.awaits_journal && !each.is_in_cycle &&
+           waited_ns(each) >= 2 * second_ns;
+  };
+  auto named = std::ranges::find_if(
+      survey.waiting, [&](const actor_row& each) { return is_slow(each) && each.mailbox > 0; });
+  if (named == survey.waiting.end()) {
+    named = std::ranges::find_if(survey.waiting, is_slow);
+  }
+  if (named != survey.waiting.end()) {
+    const auto count = std::ranges::count_if(survey.waiting, is_slow);
+    to.push_back({"slow_entity",
+                  named->shown_path() + " has handled no message for " +
+                      seconds_text(waited_ns(*named)) + ": it " + named->activity + '.' +
+                      (count < 2 ? "" : ' ' + std::to_string(count) + " entities wait so long."),
+                  named->mailbox > 0});
   }
 }
 
@@ -209,6 +269,8 @@ std::vector<finding> finder::findings_of(detail::worker_pool& system, const acto
   add_slow_journal(found, system.measures, survey, now);
   add_cycles(found, survey, surveyed_at, now);
   add_restart_loops(found, system.measures, now);
+  add_slow_entity(found, survey);
+  add_failures(found, system.measures, now);
   for (const auto& each : living(system.measures.entity_types)) {
     add_entity_findings(found, *each, now);
   }

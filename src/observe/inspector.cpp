@@ -1,7 +1,6 @@
 #include "observe/inspector.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 #include <vector>
 
@@ -152,7 +151,9 @@ std::string inspector::overview() {
   const std::shared_ptr<const timed_survey> surveyed = survey();
   std::vector<finding> findings = finder_.findings_of(pool_, surveyed->actors, surveyed->taken_at);
   if (const std::shared_ptr<const node_report> reported = report()) {
-    std::ranges::copy(reported->findings, std::back_inserter(findings));
+    // The causes come before this symptom.
+    findings.insert(std::ranges::find(findings, "failing_asks", &finding::kind),
+                    reported->findings.begin(), reported->findings.end());
   }
   const std::vector<actor_row>& waiting = surveyed->actors.waiting;
   const auto shown = static_cast<std::ptrdiff_t>(std::min(waiting.size(), waiting_rows_max));

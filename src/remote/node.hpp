@@ -163,6 +163,8 @@ class node final : public detail::remote_node,
   };
   /// Sums over all peers. On the network's thread.
   [[nodiscard]] traffic_counts traffic();
+  /// Whether messages of actors take seconds to a peer, or do not arrive. On the network's thread.
+  [[nodiscard]] bool has_bad_link(const std::string& address);
 
   // node_link
   void publish(const detail::actor_handle& actor, const void* protocol) override;

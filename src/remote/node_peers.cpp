@@ -165,6 +165,12 @@ node::traffic_counts node::traffic() {
   return counts;
 }
 
+bool node::has_bad_link(const std::string& address) {
+  const duration delay = endpoint_.delay_to(address, net::lane::user);
+  return delay >= duration::seconds(2) || unreachable_.contains(address) ||
+         (delay > duration() && lost_.contains(address));
+}
+
 std::size_t node::known_peers() {
   const std::lock_guard lock(mutex_);
   const std::lock_guard queues_lock(queues_mutex_);

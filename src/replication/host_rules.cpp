@@ -239,15 +239,21 @@ bool may_enter_set(const host_list& list, const std::string& address) noexcept {
 std::string absent_hosts_text(const host_list& list, const copy_view& view) {
   std::string addresses;
   std::string last;
+  std::string running;  // a member without an open store must be neither started nor forgotten
   for (const listed_host& each : list.hosts) {
-    if (is_established(each) && present_at(view, each.address) == nullptr) {
+    if (!is_established(each) || present_at(view, each.address) != nullptr) {
+      continue;
+    }
+    if (std::ranges::count(view.members, each.address) != 0) {
+      running = "let " + each.address + " open its store";
+    } else {
       addresses += (addresses.empty() ? "" : " or ") + each.address;
       last = each.address;
     }
   }
   return last.empty()
-             ? ""
-             : "start " + addresses +
+             ? running
+             : running + (running.empty() ? "start " : ", or start ") + addresses +
                    ", or, for a host that is gone for good, run: casty cluster forget " + last;
 }
 

@@ -97,9 +97,9 @@ std::string store_text(const std::string& failure) {
 
 std::string idle_contact_text(const std::string& contact) {
   return contact +
-         " runs, but its cluster admits no node, probably because the majority of its "
-         "voters is lost. Start them again. If they are gone for good, use casty cluster take-over "
-         "on " +
+         " runs, but its cluster admits no node, or its leader cannot reach this one. If casty "
+         "cluster members shows no leader there, start the missing voters. If they are gone for "
+         "good, use casty cluster take-over on " +
          contact + ".";
 }
 
@@ -114,7 +114,9 @@ void admin::state_changed(duration now) {
   if (core == nullptr || core->self() == 0) {
     return;
   }
+  last_ending_.clear();
   cluster_report_.state_changed(*core->state());
+  missing_.state_changed(now, *core->state(), settings_.address);
   const auto& members = core->state()->members();
   std::erase_if(observations_, [&](const auto& each) { return !members.contains(each.first); });
   for (const auto& [id, each] : members) {
@@ -137,6 +139,7 @@ void admin::state_changed(duration now) {
 void admin::membership_ended() {
   observations_.clear();
   heard_at_.clear();
+  missing_ = {};
   was_ready_ = false;
 }
 
@@ -199,6 +202,8 @@ std::string admin::execute(duration now, const std::vector<std::string>& words) 
     copies_.drain(words[0] == "drain");
   } else if (words[0] == "backup" && words.size() == 3) {
     copies_.backup(words[1], words[2]);
+  } else if (words[0] == "findings" && words.size() == 1) {
+    return json_object({{"version", std::string(version)}, {"findings", describe_findings(now)}});
   } else if (words[0] == "clients" && words.size() == 1) {
     return json_object({{"version", std::string(version)}, {"clients", describe_clients()}});
   } else if (words[0] == "data" && words.size() == 1) {
@@ -275,6 +280,7 @@ std::string admin::status(duration now) const {
        {"is_ready", json_bool(!unreadiness(now, obstacles(now)))},
        {"leader", leader},
        {"members", json_array(members)},
+       {"missing", describe_missing(now)},
        {"client_count", std::to_string(is_member ? core->state()->get().clients.rows.size() : 0)},
        {"shards", json_array(is_member ? describe_shards() : std::vector<std::string>())},
        {"notes", json_strings(notes)},

@@ -5,6 +5,7 @@
 /// reply is one line of JSON, with `version`, and with `error` if the node refuses the request.
 ///
 ///   status       the members and their shards as this node knows them, and why the cluster waits
+///   findings     the `findings` of this node about its cluster, each with `kind` and `text`
 ///   clients      the `clients` that have a session, as this node knows them
 ///   leave        this node leaves its cluster
 ///   remove ID    another member leaves; the leader removes unreachable members by itself
@@ -42,6 +43,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -52,9 +54,11 @@
 #include "cluster/admin/copy_admin.hpp"
 #include "cluster/admin/data_admin.hpp"
 #include "cluster/admin/listing_admin.hpp"
+#include "cluster/admin/missing_members.hpp"
 #include "cluster/admin/transfer_admin.hpp"
 #include "cluster/driver/membership_driver.hpp"
 #include "cluster/services/node_journals.hpp"
+#include "cluster/services/node_shards.hpp"
 #include "cluster/services/shard_allocator.hpp"
 
 namespace casty::cluster {
@@ -66,25 +70,30 @@ class admin {
     std::string cluster = {};  // its name
     std::string address = {};  // of this node
     std::uint32_t required_quorum = 0;
+    std::function<bool(const std::string& address)> has_bad_link = {};
   };
 
   /// @param seeds   Outlives this object, like the other references.
   admin(settings chosen, const seed_names& seeds, membership_driver& driver,
-        node_journals& journals, const shard_strategies& strategies, copy_admin copies,
-        data_admin data, transfer_admin transfers, listing_admin listings)
+        node_journals& journals, const node_shards& shards, copy_admin copies, data_admin data,
+        transfer_admin transfers, listing_admin listings)
       : settings_(std::move(chosen)),
         seeds_(seeds),
         driver_(driver),
         journals_(journals),
-        strategies_(strategies),
+        shards_(shards),
+        strategies_(shards.strategies()),
         copies_(std::move(copies)),
         data_(std::move(data)),
         transfers_(std::move(transfers)),
         listings_(std::move(listings)) {}
 
   void state_changed(duration now);
+  void member_removed(duration now, const member& gone);
   /// This node is not a member any more.
   void membership_ended();
+  /// Why it is not; a finding until this node has joined again.
+  void explain_ending(std::string reason) { last_ending_ = std::move(reason); }
   void message_received(duration now, const std::string& from) { heard_at_[from] = now; }
 
   /// Names the missing voters, if the cluster cannot elect a leader. Otherwise empty.
@@ -121,6 +130,12 @@ class admin {
   [[nodiscard]] std::string describe(duration now, const member& described) const;
   [[nodiscard]] std::vector<std::string> describe_shards() const;
   [[nodiscard]] std::string describe_clients() const;
+  [[nodiscard]] std::string describe_missing(duration now) const;
+  [[nodiscard]] std::string describe_findings(duration now) const;
+  /// Empty if some shard of the type can serve this member.
+  [[nodiscard]] std::string why_unusable(const spawned_type& type) const;
+  void add_types(observe::node_report& report) const;
+  void add_peers(observe::node_report& report, duration now) const;
   [[nodiscard]] std::vector<obstacle> obstacles(duration now) const;
   [[nodiscard]] std::vector<obstacle> membership_obstacles(duration now) const;
   [[nodiscard]] obstacle missing_leader(duration now) const;
@@ -138,12 +153,15 @@ class admin {
   const seed_names& seeds_;
   membership_driver& driver_;
   node_journals& journals_;
+  const node_shards& shards_;
   const shard_strategies& strategies_;
   copy_admin copies_;
   data_admin data_;
   transfer_admin transfers_;
   listing_admin listings_;
   cluster_report cluster_report_;
+  missing_members missing_;
+  std::string last_ending_;
   std::map<member_id, observation> observations_;
   std::map<std::string, duration> heard_at_;  // by address
   bool has_met_quorum_ = false;

@@ -2,6 +2,8 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <set>
+#include <utility>
 
 #include "cluster/admin/admin.hpp"
 #include "cluster/admin/refusal.hpp"
@@ -14,6 +16,8 @@ namespace {
 
 // An election takes less time, so it does not withdraw all nodes from a load balancer.
 constexpr duration lease_grace = duration::seconds(5);
+// The same for the failover of a shard, or the reconnection to a database.
+constexpr duration type_grace = duration::seconds(5);
 
 // The reasons of `admin::obstacles`. Each one has a series from the start.
 constexpr std::array<std::string_view, 16> obstacle_reasons{
@@ -32,6 +36,14 @@ bool lacks_voters(const membership& core) {
     }
   }
   return voting < consensus::wanted_voters(staying);
+}
+
+bool has_lasted(const spawned_type& type) {
+  return type.hindered_for.value_or(type_grace) >= type_grace;
+}
+
+std::string unusable_text(const spawned_type& type, const std::string& reason) {
+  return "This node cannot use '" + type.name + "': " + reason + '.';
 }
 
 }  // namespace
@@ -66,8 +78,112 @@ std::optional<observe::finding> admin::unreadiness(duration now,
                             "The cluster has too few voters yet. If this lasts, check the disks "
                             "and links of the members that do not vote."};
   }
+  // An update from release 0.2 must go on, because replicated types serve only after it.
+  const std::vector<spawned_type> types = shards_.spawned_types();
+  const auto is_unusable = [this](const spawned_type& each) {
+    return (!was_ready_ || has_lasted(each)) && !why_unusable(each).empty();
+  };
+  if (!types.empty() && std::ranges::all_of(types, is_unusable) && copies_.can_replicate()) {
+    return observe::finding{"unusable_type",
+                            unusable_text(types.front(), why_unusable(types.front()))};
+  }
   was_ready_ = true;
   return std::nullopt;
+}
+
+// A shard that only lacks an owner gets one at once, unless it is pinned or an obstacle is known.
+std::string admin::why_unusable(const spawned_type& type) const {
+  const shard_table& table = driver_.core()->state()->get().shards;
+  const auto found = table.find(type.name);
+  std::string reason = copies_.obstacle_of(type.name);
+  if (found == table.end() || !type.table_obstacle.empty()) {
+    return reason.empty() ? type.table_obstacle : reason;
+  }
+  std::vector<shard_row> rows = found->second.rows;
+  for (const shard_report& each : copies_.reports().shards_of(type.name)) {
+    if (!each.waits_for.empty() || each.needs_recover) {
+      rows[each.shard].owner = 0;
+    }
+  }
+  std::set<member_id> seen{0};
+  for (const shard_row& row : rows) {
+    if (seen.insert(row.owner).second &&
+        journals_.record_of(type.name, row.owner).problem.empty()) {
+      return {};
+    }
+  }
+  reason = reason.empty() ? journals_.problem_of(type.name) : reason;
+  return reason.empty() && !found->second.definition.pinned_to.empty()
+             ? "its shards wait for the members to which they are pinned"
+             : reason;
+}
+
+void admin::add_types(observe::node_report& report) const {
+  std::size_t count = 0;
+  for (const spawned_type& each : shards_.spawned_types()) {
+    const std::string reason = has_lasted(each) ? why_unusable(each) : "";
+    if (++count <= detail::entity_type_labels_max) {
+      report.metrics.add({"type_usable", "0 while no shard of a type can serve this node."},
+                         {{"entity_type", each.name}}, reason.empty());
+    }
+    const auto has_reason = [&](const auto& known) { return known.text.ends_with(reason + '.'); };
+    if (!reason.empty() && std::ranges::none_of(report.findings, has_reason)) {
+      report.findings.push_back({"unusable_type", unusable_text(each, reason)});
+    }
+  }
+}
+
+void admin::member_removed(duration now, const member& gone) {
+  if (const membership* const core = driver_.core(); core != nullptr && core->self() != 0) {
+    missing_.removed(now, gone, *core->state());
+  }
+}
+
+void admin::add_peers(observe::node_report& report, duration now) const {
+  const std::map<std::string, duration> missing = missing_.read(now);
+  report.metrics.add({"cluster_missing_members", "Failed members that nobody has replaced."}, {},
+                     missing.size());
+  std::string addresses;
+  for (const auto& [address, removed_at] : missing) {
+    addresses += (addresses.empty() ? "" : ", ") + address;
+  }
+  if (!addresses.empty()) {
+    report.findings.push_back(
+        {"missing_member", "The cluster has lost " + std::exchange(addresses, {}) +
+                               ". Start the node again, check its network, or add another one."});
+  }
+  for (const auto& [id, each] : driver_.core()->state()->members()) {
+    if (each.status == member_status::up && each.is_reachable &&
+        settings_.has_bad_link(each.node.address)) {
+      addresses += (addresses.empty() ? "" : ", ") + each.node.address;
+    }
+  }
+  if (!addresses.empty()) {
+    report.findings.push_back({"bad_link", "Messages from this node to " + addresses +
+                                               " take seconds, or do not arrive. Check the network "
+                                               "between them, and the load there."});
+  }
+}
+
+std::string admin::describe_missing(duration now) const {
+  std::vector<std::string> described;
+  for (const auto& [address, removed_at] : missing_.read(now)) {
+    described.push_back(observe::json_object(
+        {{"address", observe::json_string(address)},
+         {"seconds", std::to_string((now - removed_at).count() / duration::seconds(1).count())}}));
+  }
+  return observe::json_array(described);
+}
+
+std::string admin::describe_findings(duration now) const {
+  const observe::node_report made = report(now);
+  std::vector<std::string> described;
+  described.reserve(made.findings.size());
+  for (const observe::finding& each : made.findings) {
+    described.push_back(observe::json_object(
+        {{"kind", observe::json_string(each.kind)}, {"text", observe::json_string(each.text)}}));
+  }
+  return observe::json_array(described);
 }
 
 observe::node_report admin::report(duration now) const {
@@ -76,6 +192,10 @@ observe::node_report admin::report(duration now) const {
   const std::vector<obstacle> found = obstacles(now);
   observe::node_report made;
   made.unready = unreadiness(now, found);
+  if (!last_ending_.empty() && !driver_.has_left()) {
+    made.findings.push_back(
+        {"no_member", "This node is not a member, because " + last_ending_ + '.'});
+  }
   for (const obstacle& each : found) {
     made.findings.push_back({std::string(each.reason), each.text});
   }
@@ -94,6 +214,8 @@ observe::node_report admin::report(duration now) const {
       {"cluster_lease_seconds", "Time until the member lease of this node lapses."}, {},
       has_lease ? static_cast<double>((core->may_act_until() - now).count()) / 1e9 : 0);
   if (is_member) {
+    add_types(made);
+    add_peers(made, now);
     cluster_report_.add_to(made, *core->state(), copies_.reports());
     add_projections(made, *core->state(), journals_);
   }

@@ -54,6 +54,8 @@ class copy_admin {
   /// Findings for an operator that are not a reason to wait.
   [[nodiscard]] std::vector<observe::finding> notes() const;
   [[nodiscard]] std::string unreadiness() const { return copies_.unreadiness(); }
+  /// False during an update from release 0.2.
+  [[nodiscard]] bool can_replicate() const { return host_.all_can_read(open_store{}); }
   [[nodiscard]] const copy_reports& reports() const noexcept { return copies_.reports(); }
 
  private:

@@ -83,9 +83,10 @@ node_membership::node_membership(actor_system& system, remote::node& node,
       seeds_(std::move(seeds)),
       admin_({.cluster = std::string(system.name()),
               .address = settings.address,
-              .required_quorum = settings.first.required_quorum},
-             seeds_, driver_, journals_, shards_.strategies(), copy_admin(services_, copies_),
-             data_admin(data_), transfer_admin(system, transfers_), listing_admin(system)),
+              .required_quorum = settings.first.required_quorum,
+              .has_bad_link = std::bind_front(&remote::node::has_bad_link, &node)},
+             seeds_, driver_, journals_, shards_, copy_admin(services_, copies_), data_admin(data_),
+             transfer_admin(system, transfers_), listing_admin(system)),
       driver_(with_duties(std::move(settings), shards_.strategies(), clients_), *this) {}
 
 bool node_membership::start() {
@@ -292,6 +293,7 @@ void node_membership::happened(const cluster_event& event) {
   const cluster_member subject = describe(changed->subject);
   if (changed->kind == member_event_kind::removed) {
     node_.node_left(subject.address);
+    admin_.member_removed(now(), changed->subject);
   }
   // A member that leaves gracefully sends `goodbye` when its actors have stopped.
   if (changed->kind == member_event_kind::removed &&
@@ -411,6 +413,7 @@ void node_membership::ended(const ending& reason) {
       text = "the store has lost entries of the agreed log, or holds another cluster";
       break;
   }
+  admin_.explain_ending(text);
   if (was_member) {
     system_.log().warning("this node was removed from its cluster", {{"reason", text}});
     events_.publish_removal(text);

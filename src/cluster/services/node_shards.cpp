@@ -271,10 +271,25 @@ void node_shards::report_obstacles() {
     if (obstacle.empty()) {
       obstacle = type.table_obstacle.empty() ? journals_.problem_of(name) : type.table_obstacle;
     }
+    if (type.obstacle.empty() && !obstacle.empty()) {
+      type.hindered_since = transport_.now();
+    }
     if (std::exchange(type.obstacle, obstacle) != obstacle) {
       type.observer->obstacle_changed(obstacle);
     }
   }
+}
+
+std::vector<spawned_type> node_shards::spawned_types() const {
+  std::vector<spawned_type> found;
+  found.reserve(types_.size());
+  for (const auto& [name, type] : types_) {
+    found.push_back({name, type.table_obstacle, std::nullopt});
+    if (!type.obstacle.empty()) {
+      found.back().hindered_for = transport_.now() - type.hindered_since;
+    }
+  }
+  return found;
 }
 
 void node_shards::propose_use(const std::string& name, const open_type& type) {

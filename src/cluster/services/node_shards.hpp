@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -35,6 +36,13 @@ struct placed_type {
   std::vector<std::string> owners = {};  // by shard; empty: none
 };
 using placed_types = std::map<std::string, placed_type>;
+
+/// A type that this node has spawned.
+struct spawned_type {
+  std::string name;
+  std::string table_obstacle;            // if not empty, no shard serves this node
+  std::optional<duration> hindered_for;  // while any obstacle is known
+};
 
 /// @thread  The network's, except for the functions of `shard_directory`.
 class node_shards final : public casty::detail::shard_directory, public cluster_service {
@@ -90,6 +98,7 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   /// 0 if no member uses the type.
   [[nodiscard]] std::uint32_t num_shards_in_use(const std::string& type);
 
+  [[nodiscard]] std::vector<spawned_type> spawned_types() const;
   [[nodiscard]] const shard_strategies& strategies() const noexcept { return strategies_; }
   /// @thread  Any.
   [[nodiscard]] bool is_used() {
@@ -123,6 +132,7 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
     bool has_journal_change = false;  // a `host` or `raise_epochs` is open
     std::string table_obstacle = {};  // the part of `obstacle` that follows from the shard table
     std::string obstacle = {};
+    duration hindered_since = {};                  // by any obstacle
     std::unique_ptr<net::operation> warning = {};  // logs `table_obstacle` if it lasts
   };
 

@@ -96,7 +96,7 @@ class client {
   void receive(claims_due /*due*/) {
     claims_due_at_ = duration::max();
     review();
-    claims_.expire(now_, [this](std::uint32_t shard) { return obstacle_of(shard); });
+    claims_.expire(now_, [this](std::uint32_t shard) { return explain_timeout(shard); });
     send_changes();
   }
 
@@ -174,7 +174,7 @@ class client {
   void receive(client_tick /*tick*/) {
     wakes_at_ = duration::max();
     review();
-    const auto reason = [this](std::uint32_t shard) { return obstacle_of(shard); };
+    const auto reason = [this](std::uint32_t shard) { return explain_timeout(shard); };
     duration next = gates_.expire(now_, reason);
     bool is_busy = !claims_.empty() || gates_.has_waiting();
     if (!subscriptions_.empty() && !has_left_) {
@@ -241,6 +241,14 @@ class client {
     return reason.empty()
                ? "shard " + std::to_string(shard) + " of " + owner.place + " has not replied"
                : reason;
+  }
+
+  [[nodiscard]] std::string explain_timeout(std::uint32_t shard) {
+    std::string reason = obstacle_of(shard);
+    const std::string& type = settings_.port->settings().type;
+    system_->measures.failing_asks.add(now_.count(), type,
+                                       "timeout: an operation on '" + type + "': " + reason);
+    return reason;
   }
 
   // Each handler begins with it, so that no reply is used after its session or its shard is lost.

@@ -36,6 +36,7 @@ bool channel::put(byte_view message) {
     return false;
   }
   total += message.size();
+  delay_.changed(unacknowledged_.messages(), endpoint_.used_transport());
   return true;
 }
 
@@ -70,6 +71,7 @@ lost_messages channel::take_unacknowledged() {
   lost_messages lost{.unsent = unacknowledged_.messages() - unacknowledged_.sent(),
                      .unknown = unacknowledged_.sent()};
   lost.messages = std::exchange(unacknowledged_, resend_buffer(endpoint_.options().resend));
+  delay_ = {};
   return lost;
 }
 
@@ -193,6 +195,7 @@ void channel::connected(const authenticated_peer& remote) {
   const std::size_t earlier_bytes = unacknowledged_.bytes();
   const bool is_possible = unacknowledged_.connected(remote.received);
   endpoint_.unacknowledged_bytes() -= earlier_bytes - unacknowledged_.bytes();
+  delay_.changed(unacknowledged_.messages(), endpoint_.used_transport());
   if (!is_possible) {
     session_ = endpoint_.new_session();
     reset_session(remote.peer.incarnation);
@@ -216,6 +219,7 @@ void channel::acknowledged(std::uint64_t received) {
   const std::size_t earlier_bytes = unacknowledged_.bytes();
   const bool is_possible = unacknowledged_.acknowledged(received);
   endpoint_.unacknowledged_bytes() -= earlier_bytes - unacknowledged_.bytes();
+  delay_.changed(unacknowledged_.messages(), endpoint_.used_transport());
   if (!is_possible) {
     throw error(errc::corrupt, "the peer acknowledges messages that were never sent");
   }

@@ -12,6 +12,7 @@
 
 #include "casty/core/duration.hpp"
 #include "casty/wire/bytes.hpp"
+#include "net/peer/ack_delay.hpp"
 #include "net/peer/endpoint.hpp"
 #include "net/peer/handshake.hpp"
 #include "net/peer/resend_buffer.hpp"
@@ -37,6 +38,7 @@ class channel final {
   [[nodiscard]] std::size_t unacknowledged_bytes() const noexcept {
     return unacknowledged_.bytes();
   }
+  [[nodiscard]] const ack_delay& delay() const noexcept { return delay_; }
   [[nodiscard]] bool is_idle() const noexcept { return unacknowledged_.messages() == 0; }
 
   /// Stores a message. `send` sends all stored messages.
@@ -82,6 +84,7 @@ class channel final {
   lane lane_;
   std::uint64_t session_;
   resend_buffer unacknowledged_;
+  ack_delay delay_;
   connection* connection_ = nullptr;
   attempt_limiter* limiter_ = nullptr;  // during an attempt, and while it waits
   std::optional<std::uint64_t> peer_;   // the incarnation of the peer, after the first handshake

@@ -95,6 +95,12 @@ std::size_t endpoint::unacknowledged_bytes_to(const std::string& address, lane l
   return found == channels_.end() ? 0 : found->second->unacknowledged_bytes();
 }
 
+duration endpoint::delay_to(const std::string& address, lane lane) {
+  const auto found = channels_.find({address, lane});
+  return found == channels_.end() ? duration()
+                                  : found->second->delay().read(used_transport().boot_time());
+}
+
 void endpoint::forget(const std::string& address) {
   for (const lane lane : {lane::control, lane::user, lane::bulk}) {
     forget(address, lane);

@@ -153,6 +153,8 @@ class endpoint {
     return unacknowledged_bytes_ / 2 > options_.unacknowledged_bytes_max;
   }
   [[nodiscard]] std::size_t unacknowledged_bytes_to(const std::string& address, lane lane) const;
+  /// See `ack_delay`.
+  [[nodiscard]] duration delay_to(const std::string& address, lane lane);
   /// Drops all messages to this address, and closes the connections that they use. Reports only
   /// `lost`.
   void forget(const std::string& address);

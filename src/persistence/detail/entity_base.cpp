@@ -53,7 +53,7 @@ pending<Reply> request_timed(cell* self, const journal& named, journal_operation
 template <class Reply>
 void end_timed(cell* self, result<Reply>& reply, std::uint64_t events = 0) noexcept {
   const errc failure = reply ? status_in(*reply).failure : reply.error();
-  end_journal_call(self, events, failure == errc{} ? std::string_view() : to_string(failure));
+  end_journal_call(self, events, failure, reply ? status_in(*reply).detail : std::string_view());
 }
 
 // In `snapshots_`, the initial state stands for an unreadable snapshot. Later snapshots may be

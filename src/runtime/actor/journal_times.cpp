@@ -19,6 +19,28 @@ constexpr std::array<std::string_view, journal_operations> span_names{
   return std::int64_t{call.began_us} * 1000;
 }
 
+// 0 if no observer has a name for it.
+std::uint8_t number_of_journal(const system_measures& measures, const void* journal) noexcept {
+  for (std::size_t at = 0; at < named_journals_max; ++at) {
+    const void* const named = measures.named_journals[at].load();
+    if (named == nullptr || named == journal) {
+      return named == nullptr ? 0 : static_cast<std::uint8_t>(at + 1);
+    }
+  }
+  return 0;
+}
+
+void add_journal_failure(worker& worker, std::size_t number, errc failure,
+                         std::string_view reason) {
+  system_measures& measures = worker.system.measures;
+  const std::string name = measures.journal_names.change([number](const auto& names) {
+    return number == 0 || number > names.size() ? "other" : names[number - 1].name;
+  });
+  measures.failing_journals.add(
+      worker.now, name,
+      std::string(to_string(failure)) + (reason.empty() ? "" : ": ") + std::string(reason));
+}
+
 void report_slow_call(worker& worker, const cell* actor, std::string_view text) noexcept {
   system_services& system = worker.system;
   const journal_call call = actor->rare->journal;
@@ -73,14 +95,7 @@ std::string_view name_of_operation(journal_operation operation) noexcept {
 // The timer would change the runs of seeds, so only the default platform gets it.
 void begin_journal_call(cell* actor, const void* journal, journal_operation operation) {
   worker& worker = *worker::current();
-  std::uint8_t number = 0;
-  for (std::size_t at = 0; at < named_journals_max && number == 0; ++at) {
-    const void* const named = worker.system.measures.named_journals[at].load();
-    if (named == nullptr) {
-      break;
-    }
-    number = named == journal ? static_cast<std::uint8_t>(at + 1) : 0;
-  }
+  const std::uint8_t number = number_of_journal(worker.system.measures, journal);
   journal_call& call = rare_data_of(actor).journal;
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wconversion"  // to bit-fields that are wide enough
@@ -104,7 +119,8 @@ void time_pending_journal_call(cell* actor) noexcept {
 }
 
 // A reply that has waited for a long handler says nothing about the journal.
-void end_journal_call(cell* actor, std::uint64_t events, std::string_view error) noexcept {
+void end_journal_call(cell* actor, std::uint64_t events, errc failure,
+                      std::string_view reason) noexcept {
   if (actor->rare == nullptr || !actor->rare->journal.is_open) {
     return;
   }
@@ -113,8 +129,11 @@ void end_journal_call(cell* actor, std::uint64_t events, std::string_view error)
   actor->rare->journal.is_open = false;
   const auto operation = static_cast<std::size_t>(call.operation);
   journal_stats& stats = worker.stats.journals[call.journal];
-  if (!error.empty()) {
+  if (failure != errc{}) [[unlikely]] {
     ++stats.failures[operation];
+    if (failure != errc::conflict) {  // then the journal works, and refuses a former writer
+      add_journal_failure(worker, call.journal, failure, reason);
+    }
   } else if (call.operation == journal_operation::persist) {
     stats.events += events;
   }
@@ -129,8 +148,13 @@ void end_journal_call(cell* actor, std::uint64_t events, std::string_view error)
                 {.parent = current_trace,
                  .name = span_names[operation],
                  .began = begin_of(call),
-                 .error = std::string(error)});
+                 .error = failure == errc{} ? "" : std::string(to_string(failure))});
   }
+}
+
+void note_journal_failure(const void* journal, errc failure, std::string_view reason) {
+  worker& worker = *worker::current();
+  add_journal_failure(worker, number_of_journal(worker.system.measures, journal), failure, reason);
 }
 
 void note_recovery(cell* actor, std::int64_t began) noexcept {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "casty/core/error.hpp"
 #include "runtime/state/cell.hpp"
 
 namespace casty::detail {
@@ -20,8 +21,10 @@ void time_pending_journal_call(cell* actor) noexcept;
 /// Does nothing if no operation is open.
 ///
 /// @param events  Those that a successful `persist` has stored.
-/// @param error   Empty after a success.
-void end_journal_call(cell* actor, std::uint64_t events, std::string_view error) noexcept;
+void end_journal_call(cell* actor, std::uint64_t events, errc failure,
+                      std::string_view reason = {}) noexcept;
+/// For the failure of a call that is not timed.
+void note_journal_failure(const void* journal, errc failure, std::string_view reason);
 /// A recovery has ended that has begun at `began`, in the journal of the last operation.
 void note_recovery(cell* actor, std::int64_t began) noexcept;
 

@@ -145,10 +145,19 @@ void record_failure(system_services& system, const cell* actor, const envelope* 
                     const std::exception_ptr& failure) {
   const message_operations* const type = message == nullptr ? nullptr : message->operations;
   system.measures.failures[label_of_message(type)].fetch_add(1, std::memory_order_relaxed);
-  if (system.measures.is_observed.load(std::memory_order_relaxed)) {
-    system.measures.actor_failures.add(
-        system.now().count(), shown_path_of(system, handle_of(actor)),
-        std::string(type == nullptr ? "" : type->name), text_of_exception(failure));
+  if (!system.measures.is_observed.load(std::memory_order_relaxed)) {
+    return;
+  }
+  const std::int64_t now = system.now().count();
+  const std::string path = shown_path_of(system, handle_of(actor));
+  const std::string reason = text_of_exception(failure);
+  system.measures.actor_failures.add(now, path, std::string(type == nullptr ? "" : type->name),
+                                     reason);
+  if (actor->rare != nullptr && actor->rare->token != nullptr && actor->parent != nullptr) {
+    const std::string shard = path_text_of(handle_of(actor->parent));  // "/user/accounts:70"
+    const std::size_t name_at = shard.rfind('/') + 1;
+    system.measures.failing_entities.add(now, shard.substr(name_at, shard.rfind(':') - name_at),
+                                         path + ": " + reason);
   }
 }
 

@@ -206,6 +206,25 @@ std::string text_of(const ask_failure& failure) {
   return reason.empty() ? text : text + ": " + reason;
 }
 
+// For the findings of an observer. A description takes locks, so a flood of failures is sampled.
+// casty repeats its own requests, and a wait for a lock or a barrier may time out by design.
+void note_failed_ask(system_services& system, const ask_failure& failure) noexcept try {
+  constexpr std::int64_t interval_ns = 10'000'000;
+  constexpr std::array<std::string_view, 4> own{"data_request", "part_request", "get_entities",
+                                                "edit_entities"};
+  system_measures& measures = system.measures;
+  const std::string_view request = failure.operations->request;
+  if (!measures.is_observed.load(std::memory_order_relaxed) || request.empty() ||
+      std::ranges::count(own, request) != 0) {
+    return;
+  }
+  if (const std::int64_t now = system.now().count(); now >= measures.next_failed_ask_at) {
+    measures.next_failed_ask_at = now + interval_ns;
+    measures.failing_asks.add(now, request, error_of(failure).what());
+  }
+} catch (const std::bad_alloc&) {  // the asker still gets its error
+}
+
 }  // namespace
 
 std::string path_text_of(const actor_handle& actor) {
@@ -341,6 +360,9 @@ ask_failure failure_of(const ask_state* block, errc code) noexcept {
     failure.generation = code == errc{} ? 0 : add_described(block);
   } else if (failure.operations->has_entity_id && code != errc{}) {
     describe_entity(block, failure);
+  }
+  if (code != errc{} && (of_thread ? block->head.actor : block->receiver) != nullptr) {
+    use_system_of(*block->home, [&](system_services& system) { note_failed_ask(system, failure); });
   }
   return failure;
 }

@@ -144,9 +144,10 @@ struct system_measures {
   log_limit refusal_log;                      // of commands beyond a limit of stored messages
   locked<std::set<const void*>> newer_types;  // the labels of stored types that were logged
 
-  failure_runs failing_asks;      // by the type of entities, or the receiver
+  failure_runs failing_asks;      // by the request, or the distributed data
   failure_runs failing_journals;  // by the name of the journal
-  failure_runs failing_starts;    // by the type of entities
+  failure_runs failing_entities;  // by their type
+  std::atomic<std::int64_t> next_failed_ask_at = INT64_MIN;  // earlier ones are not described
 
   // Losses are only kept for an observer.
   std::atomic<bool> is_observed = false;

@@ -115,8 +115,14 @@ void add_journal_metrics(metric_list& to, const std::string& journal,
 }
 
 void add_journals(metric_list& to, const detail::system_measures& measures,
-                  const worker_list& workers) {
+                  const worker_list& workers, std::int64_t now) {
   const std::vector<detail::journal_name> names = measures.journal_names.get();
+  const std::vector<detail::failure_run> failing = measures.failing_journals.read(now);
+  for (std::size_t number = 0; number <= names.size(); ++number) {
+    const std::string name = number == 0 ? "other" : names[number - 1].name;
+    to.add({"journal_failing", "1 if an operation of a journal has failed in the last 40 s."},
+           {{"journal", name}}, std::ranges::count(failing, name, &detail::failure_run::subject));
+  }
   for (const detail::worker* const each : workers) {
     for (std::size_t number = 0; number <= names.size(); ++number) {
       add_journal_metrics(to, number == 0 ? "other" : names[number - 1].name,
@@ -177,7 +183,7 @@ metrics_snapshot metrics_of(actor_system& system) {
     }
   }
   add_ask_metrics(list, engine.measures, workers);
-  add_journals(list, engine.measures, workers);
+  add_journals(list, engine.measures, workers, now);
   add_entity_metrics(list, engine.measures);
   add_source_metrics(list, "sink", engine.sinks);
   add_source_metrics(list, "reader", engine.readers);

@@ -8,6 +8,7 @@
 #include "casty/persistence/detail/journal_client.hpp"
 #include "casty/sharding/detail/shard_token.hpp"
 #include "persistence/claim_lister.hpp"
+#include "runtime/actor/journal_times.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/storage/journal_claims.hpp"
 
@@ -174,6 +175,7 @@ class keeper {
         auto waiting = wait_for_journal(status);
         co_await waiting;
       } else if (status.failed()) {
+        detail::note_journal_failure(&*store, status.failure, status.detail);
         co_return status;
       }
     }
@@ -222,6 +224,7 @@ class keeper {
       auto waiting = wait_for_journal(status);
       co_await waiting;
     } else if (status.failure != errc::conflict) {
+      detail::note_journal_failure(&*store, status.failure, status.detail);
       co_return status;
     }
     co_return journal_status();
@@ -252,6 +255,7 @@ class keeper {
       ctx_.log().warning("the journal is unavailable, and its entities wait",
                          {{"type", settings_.type}, {"reason", status.detail}});
     }
+    detail::note_journal_failure(settings_.journal.lock().get(), status.failure, status.detail);
     outage_ = "the journal is unavailable";
     report(settings_.services->journals.self());
     auto sleeping = ctx_.sleep(probe_interval);
