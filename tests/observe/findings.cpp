@@ -112,7 +112,7 @@ std::vector<Outage> outages() {
       {"failing copies",
        support::in_streams,
        set_disks<failing>,
-       {"no_member: ", "input/output error"},
+       {"no_member: ", "the disk refuses writes"},
        false},
       {"a hung file",
        support::in_pinned_files,
