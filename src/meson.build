@@ -30,6 +30,7 @@ core_sources = postgres_sources + [
   'config/load.cpp',
   'config/name_pattern.cpp',
   'config/problems.cpp',
+  'config/secret_file.cpp',
   'config/settings.cpp',
   'config/shared_configuration.cpp',
   'config/toml_depth.cpp',

@@ -38,6 +38,7 @@ unit_tests = {
     'config/load.cpp',
     'config/load_broken.cpp',
     'config/name_pattern.cpp',
+    'config/secret_file.cpp',
     'config/settings.cpp',
     'config/shared_configuration.cpp',
   ],

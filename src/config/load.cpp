@@ -353,6 +353,18 @@ void check_files(const toml::node& node, const tls_settings& tls, std::vector<pr
   }
 }
 
+void check_secrets(const toml::table& whole, std::vector<problem>& problems) {
+  for (const std::string key :
+       {"secret", "previous_secret", "client_secret", "previous_client_secret"}) {
+    const toml::node* file = whole["cluster"][key + "_file"].node();
+    if (file != nullptr && whole["cluster"][key]) {
+      problems.push_back({file->source().begin, in_quotes(key) + " and " +
+                                                    in_quotes(key + "_file") +
+                                                    " are both set; remove one of them"});
+    }
+  }
+}
+
 // The compiled expression, if the name is one.
 std::shared_ptr<const void> read_name(const toml::key& key, std::vector<problem>& problems) {
   const std::string name(key.str());
@@ -468,6 +480,7 @@ configuration parse_config(std::string_view text, std::string_view file) {
   }
   detail::reader top(whole, {}, problems);
   detail::visit_keys(top, made);
+  detail::check_secrets(whole, problems);
   if (whole.get("defaults") != nullptr) {
     detail::check_together(*whole.get("defaults"), made.defaults, problems);
   }

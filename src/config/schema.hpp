@@ -157,6 +157,10 @@ void visit_keys(auto& v, maybe_const<cluster_settings> auto& settings) {
   v.value("previous_secret", settings.previous_secret, limits{});
   v.value("client_secret", settings.client_secret, limits{});
   v.value("previous_client_secret", settings.previous_client_secret, limits{});
+  v.value("secret_file", settings.secret_file, limits{});
+  v.value("previous_secret_file", settings.previous_secret_file, limits{});
+  v.value("client_secret_file", settings.client_secret_file, limits{});
+  v.value("previous_client_secret_file", settings.previous_client_secret_file, limits{});
   v.value("clients_max", settings.clients_max, limits{0, 1000});
   v.value("insecure", settings.insecure, limits{});
   v.value("unreachable_timeout_seconds", settings.unreachable_timeout_seconds, some_span);

@@ -1,23 +1,21 @@
 #include "observe/access.hpp"
 
 #include <algorithm>
-#include <cerrno>
 #include <cstddef>
-#include <fstream>
 #include <string_view>
-#include <system_error>
 
 #include <boost/asio/ip/address.hpp>
 #include <boost/beast/core/string.hpp>
 
 #include "casty/core/error.hpp"
+#include "config/secret_file.hpp"
 
 namespace casty::observe {
 
 namespace {
 
 constexpr std::size_t token_bytes_min = 16;
-constexpr std::size_t token_file_bytes_max = 1024;
+constexpr std::size_t token_bytes_max = 1024;
 
 std::optional<boost::asio::ip::address> ip_address_of(std::string host) {
   if (host.size() > 2 && host.front() == '[' && host.back() == ']') {
@@ -36,25 +34,14 @@ bool names_loopback(const std::string& host_header) {
   return address && address->is_loopback();
 }
 
-// Editors add a line break, and some of them a byte order mark.
 std::string read_token(const std::string& path) {
-  const std::string place = "token_file '" + path + "'";
-  std::ifstream file(path, std::ios::binary);
-  std::string text(token_file_bytes_max + 1, '\0');
-  if (!file || file.read(text.data(), std::ssize(text)).bad()) {
-    throw error(errc::unavailable,
-                place + " cannot be read: " + std::generic_category().message(errno));
-  }
-  text.resize(static_cast<std::size_t>(file.gcount()));
-  const bool is_too_long = text.size() > token_file_bytes_max;
-  text.erase(0, text.starts_with("\xEF\xBB\xBF") ? 3 : 0);
-  text.erase(text.find_last_not_of(" \t\r\n") + 1);
-  text.erase(0, text.find_first_not_of(" \t\r\n"));
+  std::string text = detail::read_secret_file("token_file", path);
   const auto is_visible = [](char letter) { return letter > ' ' && letter <= '~'; };
-  if (is_too_long || text.size() < token_bytes_min || !std::ranges::all_of(text, is_visible)) {
+  if (text.size() > token_bytes_max || text.size() < token_bytes_min ||
+      !std::ranges::all_of(text, is_visible)) {
     throw error(errc::bad_argument,
-                place +
-                    " must contain one word of 16 to 1,024 ASCII characters; `openssl rand -hex "
+                "token_file '" + path +
+                    "' must contain one word of 16 to 1,024 ASCII characters; `openssl rand -hex "
                     "16` prints one");
   }
   return text;

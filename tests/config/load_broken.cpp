@@ -29,9 +29,18 @@ constexpr Broken broken[] = {
      "unknown key 'capacty' in [defaults.mailbox]; the nearest is 'capacity'"},
     {"[defaults.supervision]\nmax_restart = 1\n", 2, 1,
      "unknown key 'max_restart' in [defaults.supervision]; the nearest is 'max_restarts'"},
+    {"[cluster]\nsecret = 'a'\nsecret_file = 'b'\n", 3, 15,
+     "'secret' and 'secret_file' are both set; remove one of them"},
+    {"[cluster]\nprevious_secret = 'a'\nprevious_secret_file = 'b'\n", 3, 24,
+     "'previous_secret' and 'previous_secret_file' are both set; remove one of them"},
+    {"[cluster]\nclient_secret = 'a'\nclient_secret_file = 'b'\n", 3, 22,
+     "'client_secret' and 'client_secret_file' are both set; remove one of them"},
+    {"[cluster]\nprevious_client_secret = 'a'\nprevious_client_secret_file = 'b'\n", 3, 31,
+     "'previous_client_secret' and 'previous_client_secret_file' are both set; remove one of them"},
     {"[cluster]\nseeds = []\n", 2, 1,
      "unknown key 'seeds' in [cluster]; known keys: host, port, advertise, "
-     "secret, previous_secret, client_secret, previous_client_secret, clients_max, "
+     "secret, previous_secret, client_secret, previous_client_secret, secret_file, "
+     "previous_secret_file, client_secret_file, previous_client_secret_file, clients_max, "
      "insecure, unreachable_timeout_seconds, address_map, seed_nodes, "
      "roles, version, "
      "required_quorum, start_timeout_seconds, waits_for_started, started_after_seconds, "

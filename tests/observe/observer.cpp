@@ -53,11 +53,12 @@ TEST_CASE("observe/observer: options that would expose the system are refused") 
   CHECK(has(refusal_of(system, {.port = 0, .host = "node-1"}), "not an IP address"));
   CHECK(has(refusal_of(system, {.port = 0, .token_file = files.file("none")}), "cannot be read"));
   CHECK(has(refusal_of(system, {.port = 0, .token_file = files.file("")}), "cannot be read"));
-  for (const std::string& each :
-       {std::string(), std::string(15, 'x') + "\n\n", std::string(2000, 'x'),
-        std::string("two words, each long enough")}) {
+  for (const std::string& each : {std::string(15, 'x') + "\n\n", std::string(2000, 'x'),
+                                  std::string("two words, each long enough")}) {
     CHECK(has(with_token(each), "one word of 16"));
   }
+  CHECK(has(with_token(""), "is empty"));
+  CHECK(with_token(std::string(1024, 'x') + "\n").empty());
   CHECK(with_token("\xEF\xBB\xBF" + std::string(16, 'x') + "\r\n").empty());
   casty::testkit::test_system without_threads;
   CHECK(has(refusal_of(without_threads, {}), "needs a system with threads"));

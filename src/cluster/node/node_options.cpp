@@ -2,11 +2,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "casty/config/settings.hpp"
 #include "cluster/node/store_options.hpp"
 #include "cluster/state/cluster_state.hpp"
+#include "config/secret_file.hpp"
 #include "net/peer/identity.hpp"
 #include "net/transport/host_and_port.hpp"
 
@@ -75,6 +77,12 @@ void check_client_access(const cluster_options& options) {
   }
 }
 
+bool ignores_credentials(const client_options& options, const cluster_settings& given) {
+  const bool has_tls = given.tls.ca && given.tls.certificate && given.tls.key;
+  const bool has_secret = !given.client_secret.value_or("").empty() || given.client_secret_file;
+  return (has_tls && !options.tls) || (has_secret && options.secret.empty());
+}
+
 }  // namespace
 
 bool is_member(const cluster_options& options) {
@@ -138,8 +146,8 @@ cluster_options node_options_of(const client_options& options) {
                                         " bytes; the limit is " +
                                         std::to_string(cluster_state::name_bytes_max));
   }
-  if (const cluster_options given = cluster_options_of(options.config);
-      (given.tls && !options.tls) || (!given.client_secret.empty() && options.secret.empty())) {
+  if (const configuration* const given = options.config.get();
+      given != nullptr && ignores_credentials(options, given->cluster)) {
     throw error(errc::bad_argument,
                 "these options ignore the credentials in their configuration; begin with "
                 "client_options_of(config)");
@@ -161,7 +169,18 @@ cluster_options node_options_of(const client_options& options) {
 
 namespace casty {
 
-cluster_options cluster_options_of(const shared_configuration& from) {
+namespace {
+
+std::string configured_secret(const std::string& key, const std::optional<std::string>& text,
+                              const std::optional<std::string>& file) {
+  if (text && file) {
+    throw error(errc::bad_argument, key + " and " + key + "_file are both set; remove one of them");
+  }
+  return file ? detail::read_secret_file(key + "_file", *file) : text.value_or("");
+}
+
+// A client may lack the right to read the files of the other three secrets.
+cluster_options options_with_client_secret(const shared_configuration& from) {
   if (from.get() == nullptr) {
     return {};
   }
@@ -172,8 +191,6 @@ cluster_options cluster_options_of(const shared_configuration& from) {
   made.host = section.host;
   made.port = static_cast<std::uint16_t>(section.port);
   made.advertise = section.advertise.value_or("");
-  made.secret = section.secret.value_or("");
-  made.previous_secret = section.previous_secret.value_or("");
   if (section.tls.ca && section.tls.certificate && section.tls.key) {
     made.tls = tls_files{*section.tls.ca, *section.tls.certificate, *section.tls.key,
                          section.tls.crl.value_or("")};
@@ -196,14 +213,30 @@ cluster_options cluster_options_of(const shared_configuration& from) {
   made.awaits_import = section.awaits_import;
   made.waits_for_started = section.waits_for_started;
   made.started_after = std::chrono::duration<double>(section.started_after_seconds);
-  made.client_secret = section.client_secret.value_or("");
-  made.previous_client_secret = section.previous_client_secret.value_or("");
+  made.client_secret =
+      configured_secret("client_secret", section.client_secret, section.client_secret_file);
   made.clients_max = section.clients_max;
   return made;
 }
 
+}  // namespace
+
+cluster_options cluster_options_of(const shared_configuration& from) {
+  cluster_options made = options_with_client_secret(from);
+  if (from.get() != nullptr) {
+    const cluster_settings& section = from.get()->cluster;
+    made.secret = configured_secret("secret", section.secret, section.secret_file);
+    made.previous_secret =
+        configured_secret("previous_secret", section.previous_secret, section.previous_secret_file);
+    made.previous_client_secret =
+        configured_secret("previous_client_secret", section.previous_client_secret,
+                          section.previous_client_secret_file);
+  }
+  return made;
+}
+
 client_options client_options_of(const shared_configuration& from) {
-  const cluster_options node = cluster_options_of(from);
+  const cluster_options node = options_with_client_secret(from);
   return {.name = node.name,
           .seed_nodes = node.seed_nodes,
           .secret = node.client_secret,

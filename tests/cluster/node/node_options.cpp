@@ -7,6 +7,7 @@
 #include <doctest/doctest.h>
 
 #include "casty/config/load.hpp"
+#include "support/folder.hpp"
 
 namespace {
 
@@ -83,6 +84,51 @@ TEST_CASE("cluster/node/node_options: members and clients take their keys of the
   CHECK(client.config.get() != nullptr);
   check_client_fails({.seed_nodes = {"a:1"}, .secret = "new", .config = config}, "ignore the cred");
   check_client_fails({.seed_nodes = {"a:1"}, .tls = files, .config = config}, "ignore the cred");
+}
+
+TEST_CASE("cluster/node/node_options: a member reads each secret from its file") {
+  const support::folder files;
+  std::string text = "[cluster]\n";
+  for (const std::string key :
+       {"secret", "previous_secret", "client_secret", "previous_client_secret"}) {
+    files.put(files.file(key), "sesame " + key + "\r\n");
+    text += key + "_file = '" + files.file(key) + "'\n";
+  }
+  const casty::configuration config = casty::parse_config(text);
+
+  const casty::cluster_options member = casty::cluster_options_of(config);
+
+  CHECK(member.secret == "sesame secret");
+  CHECK(member.previous_secret == "sesame previous_secret");
+  CHECK(member.client_secret == "sesame client_secret");
+  CHECK(member.previous_client_secret == "sesame previous_client_secret");
+  CHECK(config != casty::configuration());
+  CHECK(casty::to_toml(*member.config.get()).find("sesame") == std::string::npos);
+}
+
+TEST_CASE("cluster/node/node_options: a client reads only client_secret_file") {
+  const support::folder files;
+  files.put(files.file("client"), "sesame\n");
+  casty::configuration config;
+  config.cluster.seed_nodes = {"a:1"};
+  config.cluster.client_secret_file = files.file("client");
+  config.cluster.secret_file = files.file("missing");
+  config.cluster.previous_secret_file = files.file("missing");
+  config.cluster.previous_client_secret_file = files.file("missing");
+
+  CHECK(node_options_of(casty::client_options_of(config)).secret == "sesame");
+  check_client_fails({.seed_nodes = {"a:1"}, .config = config}, "ignore the cred");
+  CHECK_THROWS_WITH_AS((void)casty::cluster_options_of(config), doctest::Contains("cannot be read"),
+                       casty::error);
+}
+
+TEST_CASE("cluster/node/node_options: a secret together with its file is refused") {
+  casty::configuration config;
+  config.cluster.secret = "sesame";
+  config.cluster.secret_file = "file";
+
+  CHECK_THROWS_WITH_AS((void)casty::cluster_options_of(config),
+                       doctest::Contains("secret and secret_file are both set"), casty::error);
 }
 
 }  // namespace

@@ -1,0 +1,43 @@
+#include "config/secret_file.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstddef>
+#include <fstream>
+#include <system_error>
+
+#include "casty/core/error.hpp"
+
+namespace casty::detail {
+
+std::string read_secret_file(const std::string& key, const std::string& path) {
+  constexpr std::size_t file_bytes_max = 4096;
+  const std::string place = key + " '" + path + "' ";
+  const auto refusal = [&](const std::string& reason) {
+    return error(errc::bad_argument,
+                 place + reason + "; it needs one line, such as `openssl rand -hex 16` prints");
+  };
+  std::string text(file_bytes_max + 1, '\0');
+  std::ifstream file(path, std::ios::binary);
+  if (!file || file.read(text.data(), std::ssize(text)).bad()) {
+    const std::string reason = std::generic_category().message(errno);
+    throw error(errc::unavailable, place + "cannot be read: " + reason);
+  }
+  text.resize(static_cast<std::size_t>(file.gcount()));
+  if (text.size() > file_bytes_max) {
+    throw refusal("has more than " + std::to_string(file_bytes_max) + " bytes");
+  }
+  text.erase(0, text.starts_with("\xEF\xBB\xBF") ? 3 : 0);
+  text.erase(text.find_last_not_of(" \t\r\n") + 1);
+  text.erase(0, text.find_first_not_of(" \t\r\n"));
+  if (text.empty()) {
+    throw refusal("is empty");
+  }
+  // Otherwise the secret would depend on the line breaks and the encoding of an editor.
+  if (std::ranges::any_of(text, [](unsigned char letter) { return letter < ' '; })) {
+    throw refusal("has several lines or control characters, or is in UTF-16");
+  }
+  return text;
+}
+
+}  // namespace casty::detail
