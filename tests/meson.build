@@ -986,6 +986,7 @@ test(
   timeout: 600,
 )
 if not sanitized
+  test('alerts', python, args: files('observe/alerts.py'), suite: 'monitoring', timeout: 300)
   test(
     'monitoring',
     find_program('/usr/bin/python3', 'python3'),  # Debian installs Selenium for its own Python

@@ -2,6 +2,30 @@
 groups:
   - name: casty
     rules:
+      # Service discovery drops dead targets with their series `up`, so this compares with the last day.
+      # The terms: a job has lost all members, though clients may run; it has lost all programs;
+      # no job has a program.
+      - alert: CastyAllNodesDown
+        expr: >-
+          (group by (cluster, namespace, job) (last_over_time(casty_cluster_has_leader[1d]))
+            unless group by (cluster, namespace, job) (casty_cluster_has_leader))
+          or
+          (group by (cluster, namespace, job) (last_over_time(casty_actors_started_total[1d]))
+            unless group by (cluster, namespace, job) (casty_actors_started_total))
+          or on () absent(casty_actors_started_total)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Prometheus reaches no node{{ with $labels.job }} of the job {{ . }}{{ end }}."
+
+      - alert: CastyNodeDown
+        expr: >-
+          up == 0 and on (cluster, namespace, job, instance) last_over_time(casty_actors_started_total[1d])
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Prometheus does not reach the node {{ $labels.instance }}."
+
       - alert: CastyWorkerBlocked
         expr: >-
           casty_worker_delay_seconds > 5
@@ -41,6 +65,15 @@ groups:
         annotations:
           summary: "The journal {{ $labels.journal }} takes more than 1 s for 1 % of its operations."
 
+      # One failure sets the gauge for 40 s, so `for` must be longer.
+      - alert: CastyJournalDown
+        expr: >-
+          casty_journal_failing > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The journal {{ $labels.journal }} has not worked for a minute. See casty top."
+
       - alert: CastyJournalFails
         expr: >-
           rate(casty_journal_failures_total[5m]) > 0
@@ -64,6 +97,38 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Members are unreachable, and the cluster has not removed them."
+
+      - alert: CastyMemberMissing
+        expr: >-
+          max by (cluster, namespace, job) (casty_cluster_missing_members) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Members have failed, and have neither returned nor been replaced."
+
+      - alert: CastyClusterWaits
+        expr: >-
+          casty_cluster_waiting{reason!="disk_full"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The node waits: {{ $labels.reason }}. See casty cluster members."
+
+      - alert: CastyDiskFull
+        expr: >-
+          casty_cluster_waiting{reason="disk_full"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of data_dir is full, so the node does not vote or lead."
+
+      - alert: CastyTypeUnusable
+        expr: >-
+          casty_type_usable == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The node reaches no shard of {{ $labels.entity_type }}. See casty top."
 
       - alert: CastyShardsWithoutOwner
         expr: >-
