@@ -4,27 +4,6 @@
 #     --from-literal=secret=$(openssl rand -hex 16) --from-literal=token=$(openssl rand -hex 16)
 #   kubectl apply -f deployment.yaml
 #   kubectl scale deployment ledger --replicas=5
-apiVersion: v1
-kind: ConfigMap
-metadata: {name: ledger}
-data:
-  casty.toml: |
-    [system]
-    name = "ledger"
-
-    [cluster]
-    host = "@POD@"
-    secret = "@SECRET@"
-
-    [cluster.log]
-    engine = "postgres"
-    conninfo = "dbname=ledger"  # libpq takes the rest from the environment
-
-    [observe]
-    host = "0.0.0.0"
-    port = 9464
-    token_file = "/etc/token/token"
----
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: {name: ledger}
@@ -57,21 +36,36 @@ spec:
             matchLabels: {app: ledger}
       containers:
         - name: ledger
-          image: ledger
+          image: ledger:1.0.0
           imagePullPolicy: IfNotPresent
           command:
             - sh
             - -ec
             - |
-              sed -e "s/@POD@/$POD/" -e "s/@SECRET@/$SECRET/" /etc/ledger/casty.toml >/run/ledger/casty.toml
+              case $POD_IP in *:*) any=:: ;; *) any=0.0.0.0 ;; esac
+              cat >/run/ledger/casty.toml <<END
+              [system]
+              name = "ledger"
+
+              [cluster]
+              host = "$POD_IP"
+              secret_file = "/etc/ledger/secret"
+              version = "${VERSION:?build the image with --build-arg VERSION=1.0.0}"
+
+              [cluster.log]
+              engine = "postgres"
+              conninfo = "dbname=ledger"  # libpq takes the rest from the environment
+
+              [observe]
+              host = "$any"
+              port = 9464
+              token_file = "/etc/ledger/token"
+              END
               exec ledger node --config /run/ledger/casty.toml --journal postgres:dbname=ledger
           env:
             - name: XDG_RUNTIME_DIR  # for the socket of the program casty
               value: /run/ledger
-            - name: SECRET
-              valueFrom:
-                secretKeyRef: {name: ledger, key: secret}
-            - name: POD
+            - name: POD_IP
               valueFrom:
                 fieldRef: {fieldPath: status.podIP}
             - {name: PGHOST, value: postgres}
@@ -96,15 +90,12 @@ spec:
           resources:
             requests: {cpu: "1", memory: 512Mi}
           volumeMounts:
-            - {name: config, mountPath: /etc/ledger}
-            - {name: token, mountPath: /etc/token}
+            - {name: secrets, mountPath: /etc/ledger}
             - {name: run, mountPath: /run/ledger}
       volumes:
-        - name: config
-          configMap: {name: ledger}
-        - name: token
+        - name: secrets
           secret:
             secretName: ledger
-            items: [{key: token, path: token}]
+            items: [{key: secret, path: secret}, {key: token, path: token}]
         - name: run
           emptyDir: {medium: Memory}

@@ -4,27 +4,6 @@
 #     --from-literal=secret=$(openssl rand -hex 16) --from-literal=token=$(openssl rand -hex 16)
 #   kubectl apply -f statefulset.yaml
 apiVersion: v1
-kind: ConfigMap
-metadata: {name: ledger}
-data:
-  casty.toml: |
-    [system]
-    name = "ledger"
-
-    [cluster]
-    host = "0.0.0.0"
-    advertise = "@POD@.ledger:25520"  # a pod keeps its name, but not its IP address
-    seed_nodes = ["ledger-0.ledger:25520", "ledger-1.ledger:25520", "ledger-2.ledger:25520"]
-    secret = "@SECRET@"
-    data_dir = "/var/lib/ledger/cluster"
-    waits_for_started = true  # no account begins empty because a volume is slow
-
-    [observe]
-    host = "0.0.0.0"
-    port = 9464
-    token_file = "/etc/token/token"
----
-apiVersion: v1
 kind: Service
 metadata: {name: ledger}
 spec:
@@ -66,21 +45,39 @@ spec:
             matchLabels: {app: ledger}
       containers:
         - name: ledger
-          image: ledger
+          image: ledger:1.0.0
           imagePullPolicy: IfNotPresent
           command:
             - sh
             - -ec
             - |
-              sed -e "s/@POD@/$POD/" -e "s/@SECRET@/$SECRET/" /etc/ledger/casty.toml >/run/ledger/casty.toml
+              case $POD_IP in *:*) any=:: ;; *) any=0.0.0.0 ;; esac
+              cat >/run/ledger/casty.toml <<END
+              [system]
+              name = "ledger"
+
+              [cluster]
+              host = "$any"
+              advertise = "$POD_NAME.ledger:25520"  # a pod keeps its name, but not its IP address
+              seed_nodes = ["ledger-0.ledger:25520", "ledger-1.ledger:25520", "ledger-2.ledger:25520"]
+              secret_file = "/etc/ledger/secret"
+              version = "${VERSION:?build the image with --build-arg VERSION=1.0.0}"
+              data_dir = "/var/lib/ledger/cluster"
+              waits_for_started = true  # no account begins empty because a volume is slow
+
+              [observe]
+              host = "$any"
+              port = 9464
+              token_file = "/etc/ledger/token"
+              END
               exec ledger node --config /run/ledger/casty.toml --journal sqlite:/var/lib/ledger/node.sqlite
           env:
             - name: XDG_RUNTIME_DIR  # for the socket of the program casty
               value: /run/ledger
-            - name: SECRET
+            - name: POD_IP
               valueFrom:
-                secretKeyRef: {name: ledger, key: secret}
-            - name: POD
+                fieldRef: {fieldPath: status.podIP}
+            - name: POD_NAME
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
           ports:
@@ -100,17 +97,14 @@ spec:
           resources:
             requests: {cpu: "1", memory: 512Mi}
           volumeMounts:
-            - {name: config, mountPath: /etc/ledger}
-            - {name: token, mountPath: /etc/token}
+            - {name: secrets, mountPath: /etc/ledger}
             - {name: run, mountPath: /run/ledger}
             - {name: data, mountPath: /var/lib/ledger}
       volumes:
-        - name: config
-          configMap: {name: ledger}
-        - name: token
+        - name: secrets
           secret:
             secretName: ledger
-            items: [{key: token, path: token}]
+            items: [{key: secret, path: secret}, {key: token, path: token}]
         - name: run
           emptyDir: {medium: Memory}
   volumeClaimTemplates:

@@ -87,7 +87,7 @@ if is_variable('ledger_core_dep') and ledger_tests.length() > 0
     test(
       'ledger_deploy_cli',
       find_program('/usr/bin/python3', 'python3'),  # Debian installs PyYAML for its own Python
-      args: [files('deploy_cli.py'), ledger, fs.parent(postgres_tools.full_path())],
+      args: [files('deploy_cli.py'), ledger, casty_tool, fs.parent(postgres_tools.full_path())],
       suite: 'processes',
       timeout: 400,
     )
