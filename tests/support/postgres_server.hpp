@@ -23,7 +23,8 @@
 
 namespace support {
 
-/// The macro `CASTY_POSTGRES_BIN` is the folder of `initdb` and `pg_ctl`.
+/// The macro `CASTY_POSTGRES_BIN` is the folder of `initdb` and `pg_ctl`. The environment
+/// variable of that name takes precedence.
 class postgres_server {
  public:
   /// With a primary, the server is its standby.
@@ -79,7 +80,9 @@ class postgres_server {
   void run(std::vector<std::string> command) {
     // `argv[0]` needs the full path: initdb and pg_ctl search for the server next to themselves.
     std::string& program = command.front();
-    program = std::filesystem::canonical(CASTY_POSTGRES_BIN "/pg_ctl").replace_filename(program);
+    const char* const chosen = std::getenv("CASTY_POSTGRES_BIN");
+    const std::filesystem::path programs = chosen == nullptr ? CASTY_POSTGRES_BIN : chosen;
+    program = std::filesystem::canonical(programs / "pg_ctl").replace_filename(program);
     const pid_t child = ::fork();
     if (child == 0) {
       if (user_ != nullptr && (::setgid(user_->pw_gid) != 0 || ::setuid(user_->pw_uid) != 0)) {
