@@ -5,7 +5,8 @@
 --   GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA casty_cluster TO app;
 
 DO $$ BEGIN
-  PERFORM pg_advisory_xact_lock(7161121870144);
+  -- The journal uses the three numbers before this one.
+  PERFORM pg_advisory_xact_lock(7161121870145);
   IF to_regnamespace('casty_cluster') IS NULL THEN
     CREATE SCHEMA casty_cluster;
   END IF;
