@@ -7,6 +7,7 @@ if libpq.found()
     'persistence/postgres/layout.cpp',
     'persistence/postgres/lookups.cpp',
     'persistence/postgres/position_reader.cpp',
+    'persistence/postgres/server_limits.cpp',
     'persistence/postgres/session.cpp',
     'persistence/postgres/sql_text.cpp',
     'persistence/postgres/store.cpp',

@@ -104,7 +104,7 @@ class administrator {
 
   /// Returns the first value of the last result, or an empty text.
   std::string run(const std::string& sql) {
-    const std::vector<casty::postgres::rows> results = session_.execute(sql);
+    const std::vector<casty::postgres::rows> results = session_.send_message(sql);
     return results.empty() || results.back().count() == 0 ? ""
                                                           : std::string(results.back().text(0, 0));
   }
@@ -139,7 +139,13 @@ class administrator {
       "FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'casty' AND "
       "pid <> pg_backend_pid()";
 
-  casty::postgres::connection session_;
+  // Statements such as CREATE DATABASE must be alone in their message.
+  struct unlimited_connection : casty::postgres::connection {
+    using connection::connection;
+    using connection::send_message;
+  };
+
+  unlimited_connection session_;
 };
 
 /// An empty database on a server that all tests share. The user `teller` has no rights in it.

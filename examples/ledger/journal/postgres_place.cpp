@@ -54,7 +54,7 @@ class server {
     PQconninfoFree(parsed);
   }
   result execute(const std::string& sql) {
-    result got(PQexec(open_.get(), sql.c_str()));
+    result got(PQexec(open_.get(), ("SET LOCAL statement_timeout = '30s';" + sql).c_str()));
     const ExecStatusType status = PQresultStatus(got.get());
     if (status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK) {
       fail();

@@ -100,7 +100,7 @@ class postgres_store final : public store_client {
 
   static void create_tables(postgres::connection& server) {
     try {
-      server.execute(cluster_sql);
+      server.execute(cluster_sql, postgres::work_length::lengthy);
     } catch (const postgres::refusal& refused) {
       if (!has_tables(server)) {  // otherwise, another node was faster
         throw error(errc::unavailable,
@@ -197,10 +197,9 @@ class postgres_store final : public store_client {
 
   // An update that has waited for the lock of the row checks its condition again.
   store_reply write(const std::string& head, const std::string& entries = "SELECT") {
-    const std::vector<postgres::rows> results =
-        server_->execute(postgres::begin_write(store_timeout) + "WITH head AS (" + head +
-                         " RETURNING name, last), changed AS (" + entries + ") SELECT count(*), " +
-                         std::string(server_start) + " FROM head");
+    const std::vector<postgres::rows> results = server_->execute(
+        postgres::begin_write() + "WITH head AS (" + head + " RETURNING name, last), changed AS (" +
+        entries + ") SELECT count(*), " + std::string(server_start) + " FROM head");
     return {.server = static_cast<std::uint64_t>(results.back().number(0, 1)),
             .is_written = results.back().number(0, 0) == 1};
   }

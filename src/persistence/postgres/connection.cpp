@@ -25,6 +25,9 @@ constexpr unsigned type_int8 = 20;
 
 constexpr int binary = 1;
 constexpr std::size_t large_message_bytes = 10'000'000;
+constexpr std::size_t lengthy_message_bytes = 1'000'000;
+constexpr std::string_view canceled_state = "57014";
+constexpr std::string_view lock_timeout_state = "55P03";
 
 [[nodiscard]] errc meaning_of(std::string_view state) noexcept {
   if (state == "53100") {
@@ -140,6 +143,7 @@ connection::connection(const std::string& conninfo, wait_limit limit, wanted_hos
     fail();
   }
   ::PQsetNoticeReceiver(handle_.get(), take_notice, this);
+  can_check_client_ = ask(watch_client_sql, parameters().add(announced_pid())).truth(0, 0);
 }
 
 // After a cancellation, the server reports a successful commit with only a warning. libpq also
@@ -252,7 +256,10 @@ std::vector<rows> connection::finish(outcome& ended) {
     return std::move(ended.results);
   }
   if (::PQtransactionStatus(handle_.get()) != PQTRANS_IDLE) {
-    execute("ROLLBACK");
+    send_message("ROLLBACK");
+  }
+  if (ended.state == lock_timeout_state) {
+    ended.reason += "; the view pg_locks shows the session that holds the lock";
   }
   throw refusal(ended.state, ended.reason);
 }
@@ -282,7 +289,18 @@ void connection::send_large(const std::string& sql) {
   }
 }
 
-std::vector<rows> connection::execute(const std::string& sql) {
+std::vector<rows> connection::execute(std::string sql, work_length length) {
+  if (sql.size() >= lengthy_message_bytes) {
+    length = work_length::lengthy;
+  }
+  std::string limits;
+  for (const std::string& each : transaction_limits(limit_.timeout(), length, can_check_client_)) {
+    limits += each;
+  }
+  return send_message(sql.insert(0, limits));
+}
+
+std::vector<rows> connection::send_message(const std::string& sql) {
   if (sql.size() >= large_message_bytes) {
     send_large(sql);
   } else if (::PQsendQuery(handle_.get(), sql.c_str()) == 0) {
@@ -310,11 +328,32 @@ void connection::send(const statement& sent) {
   }
 }
 
+// The deadline of a statement includes the transfer of its result. It is later than the timeout, so
+// the client meets it only while a large result keeps arriving.
 std::vector<rows> connection::read(std::span<const statement> statements) {
+  const auto start = std::chrono::steady_clock::now();
+  try {
+    return send_pipeline(statements, work_length::brief);
+  } catch (const refusal& refused) {
+    if (!refused.has_state(canceled_state) ||
+        duration(std::chrono::steady_clock::now() - start) < limit_.timeout()) {
+      throw;
+    }
+  }
+  return send_pipeline(statements, work_length::lengthy);
+}
+
+std::vector<rows> connection::send_pipeline(std::span<const statement> statements,
+                                            work_length length) {
+  const std::vector<std::string> limits =
+      transaction_limits(limit_.timeout(), length, can_check_client_);
   if (::PQenterPipelineMode(handle_.get()) == 0) {
     fail();
   }
   send({"BEGIN ISOLATION LEVEL READ COMMITTED"});
+  for (const std::string& each : limits) {
+    send({each.c_str()});
+  }
   for (const statement& each : statements) {
     send(each);
   }
@@ -324,7 +363,8 @@ std::vector<rows> connection::read(std::span<const statement> statements) {
   }
   flush();
   outcome ended;
-  for (std::size_t left = statements.size() + 3; left != 0; --left) {  // BEGIN, COMMIT and the sync
+  // With BEGIN, COMMIT and the sync.
+  for (std::size_t left = limits.size() + statements.size() + 3; left != 0; --left) {
     receive_results(ended);
   }
   if (::PQexitPipelineMode(handle_.get()) == 0) {

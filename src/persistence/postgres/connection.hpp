@@ -13,6 +13,7 @@
 
 #include "casty/wire/bytes.hpp"
 #include "persistence/postgres/connector.hpp"
+#include "persistence/postgres/server_limits.hpp"
 #include "persistence/store_requests.hpp"
 
 struct pg_result;
@@ -76,7 +77,8 @@ class rows {
   std::unique_ptr<pg_result, closer> result_;
 };
 
-/// Leaves no state in its session, so a pooler may give each transaction to another one.
+/// Leaves no state in the session of a pooler, which may give each transaction to another one.
+/// Each transaction begins with `transaction_limits`, in the same round trip.
 ///
 /// The functions throw `refusal`, after which the connection can be used again. After any other
 /// `failure` it is not good any more, and the transaction may or may not be committed.
@@ -98,15 +100,21 @@ class connection {
 
   /// Sends statements as one message, and returns their results. The server begins when it has the
   /// whole message, and runs it as one transaction. It commits without the client, as long as the
-  /// results fit into its buffer of 8 KiB.
-  std::vector<rows> execute(const std::string& sql);
+  /// results fit into its buffer of 8 KiB. A large message counts as lengthy.
+  std::vector<rows> execute(std::string sql, work_length length = work_length::brief);
   /// Runs statements that only read, in one transaction and one round trip.
   [[nodiscard]] std::vector<rows> read(std::span<const statement> statements);
   [[nodiscard]] rows ask(const char* sql, const parameters& values = {});
 
+ protected:
+  /// `execute` without limits, for statements that cannot follow others in a transaction.
+  std::vector<rows> send_message(const std::string& sql);
+
  private:
   struct outcome;
 
+  [[nodiscard]] std::vector<rows> send_pipeline(std::span<const statement> statements,
+                                                work_length length);
   static void take_notice(void* self, const pg_result* notice) noexcept;
   void send(const statement& sent);
   void send_large(const std::string& sql);
@@ -119,6 +127,7 @@ class connection {
 
   wait_limit limit_;
   connection_handle handle_;
+  bool can_check_client_ = false;
   bool has_failed_ = false;
   bool has_timed_out_ = false;
   bool is_dismissed_ = false;     // the server has sent the reason for which it closes

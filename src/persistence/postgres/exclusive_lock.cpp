@@ -47,6 +47,7 @@ void exclusive_lock::take(connection& server, const std::string& conninfo,
   // The server must notice a machine that has failed, to release its lock.
   server.execute(
       "SET tcp_keepalives_idle = 5; SET tcp_keepalives_interval = 2; SET tcp_keepalives_count = 3; "
+      "SET tcp_user_timeout = 11000; "
       "SELECT set_config(name, '0', false) FROM pg_settings WHERE name = 'idle_session_timeout'");
   // Shorter than the timeout of the journal, which would end the connection.
   const std::int64_t timeout_ms =

@@ -33,7 +33,7 @@ bool find_append_functions(connection& server) {
 
 layout create_tables(connection& server, layout found) {
   try {
-    server.execute(journal_sql);
+    server.execute(journal_sql, work_length::lengthy);
   } catch (const refusal& refused) {
     if (find_layout(server) == found) {  // otherwise, another user was faster
       throw failure(
@@ -50,11 +50,11 @@ layout create_tables(connection& server, layout found) {
 }
 
 // The lock waits for the appends that follow the former layout.
-void switch_layout(connection& server, layout wanted, duration timeout) {
+void switch_layout(connection& server, layout wanted) {
   const std::string update =
       "UPDATE casty.layout SET version = " + std::to_string(static_cast<int>(wanted));
   try {
-    server.execute(begin_write(timeout, lock_appends) + update);
+    server.execute(begin_write(lock_appends) + update);
   } catch (const refusal& refused) {
     throw failure(refused.code(),
                   "concurrent_appends cannot be changed; as the owner of the schema casty, run on "

@@ -35,6 +35,6 @@ inline constexpr std::string_view script_remedy =
 /// one state what an administrator can do instead.
 [[nodiscard]] layout create_tables(connection& server, layout found);
 /// Changes between the layouts 2 and 3.
-void switch_layout(connection& server, layout wanted, duration timeout);
+void switch_layout(connection& server, layout wanted);
 
 }  // namespace casty::postgres

@@ -63,7 +63,7 @@ session::session(std::string conninfo, const postgres_options& options)
   if (options.concurrent_appends.value_or(is_shared) != is_shared) {
     need_writers();
     layout_ = is_shared ? layout::exclusive_appends : layout::shared_appends;
-    switch_layout(*server_, layout_, options.timeout);
+    switch_layout(*server_, layout_);
   }
 }
 
@@ -169,13 +169,13 @@ std::vector<rows> session::read(std::vector<statement> statements) {
 
 std::vector<rows> session::write(const std::string& statements) {
   is_writer_ = true;
-  return without_first(execute_write(begin_write(options_.timeout) + statements));
+  return without_first(execute_write(begin_write() + statements, work_length::brief));
 }
 
 // An administrator may have changed the functions or their rights since the last inspection.
-std::vector<rows> session::execute_write(const std::string& sql) {
+std::vector<rows> session::execute_write(std::string sql, work_length length) {
   try {
-    return server_->execute(sql);
+    return server_->execute(std::move(sql), length);
   } catch (const refusal& refused) {
     const bool lacks_function = refused.has_state(missing_function_state);
     if (lacks_function || refused.has_state(missing_right_state)) {
@@ -190,7 +190,8 @@ std::vector<rows> session::execute_write(const std::string& sql) {
 
 // Without the functions, the statements of the layouts 1 and 2 need the exclusive lock. All others
 // work with both.
-std::vector<rows> session::append(const std::string& statements, bool is_exclusive) {
+std::vector<rows> session::append(const std::string& statements, bool is_exclusive,
+                                  work_length length) {
   std::string columns;
   if (has_append_functions_ && !is_exclusive) {
     columns = "casty.lock_appends()";
@@ -204,7 +205,7 @@ std::vector<rows> session::append(const std::string& statements, bool is_exclusi
   is_writer_ = true;
   std::vector<rows> results;
   try {
-    results = execute_write(begin_write(options_.timeout, columns) + statements);
+    results = execute_write(begin_write(columns) + statements, length);
   } catch (const refusal&) {
     throw;
   } catch (...) {
@@ -217,8 +218,8 @@ std::vector<rows> session::append(const std::string& statements, bool is_exclusi
 }
 
 std::vector<rows> session::read_between_appends(const std::string& statements, duration timeout) {
-  return without_first(server_->execute(
-      begin_write(std::min(timeout, options_.timeout), lock_appends) + statements));
+  return without_first(server_->execute(limit_lock_waits(std::min(timeout, options_.timeout)) +
+                                        begin_write(lock_appends) + statements));
 }
 
 void session::need_writers() {

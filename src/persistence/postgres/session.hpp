@@ -47,7 +47,8 @@ class session {
   /// Without the lock of appends.
   [[nodiscard]] std::vector<rows> write(const std::string& statements);
   /// With the lock of appends, in the mode of the layout unless `is_exclusive`.
-  [[nodiscard]] std::vector<rows> append(const std::string& statements, bool is_exclusive = false);
+  [[nodiscard]] std::vector<rows> append(const std::string& statements, bool is_exclusive,
+                                         work_length length);
   /// With the exclusive lock of appends, for which it waits at most for `timeout`.
   [[nodiscard]] std::vector<rows> read_between_appends(const std::string& statements,
                                                        duration timeout);
@@ -62,7 +63,7 @@ class session {
   bool need_connection();
   void lose(const error& failed);
   void end_lost_write();
-  [[nodiscard]] std::vector<rows> execute_write(const std::string& sql);
+  [[nodiscard]] std::vector<rows> execute_write(std::string sql, work_length length);
 
   std::string conninfo_;
   postgres_options options_;

@@ -1,7 +1,5 @@
 #include "persistence/postgres/sql_text.hpp"
 
-#include <algorithm>
-#include <climits>
 #include <cstddef>
 #include <span>
 
@@ -24,14 +22,14 @@ void append_hex(std::string& to, byte_view bytes) {
 // - The statements after a lock must see what its former holder has committed.
 // - A reply means that events are on the disk, also if a reload turns `synchronous_commit` off.
 // - Only a warning shows that the wait for a synchronous standby was canceled.
-std::string begin_write(duration timeout, std::string_view columns) {
-  const std::int64_t lock_ms =
-      std::clamp<std::int64_t>(timeout.count() / 1'000'000 * 9 / 10, 1, INT_MAX);
+// - The session keeps the plans of functions and foreign keys, while a small table grows. So they
+//   must use indexes. A scan without an alternative then looks costly enough to be compiled.
+std::string begin_write(std::string_view columns) {
   return "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SELECT set_config('synchronous_commit', "
          "replace(current_setting('synchronous_commit'), 'off', 'on'), true), "
-         "set_config('client_min_messages', 'warning', true), set_config('lock_timeout', '" +
-         std::to_string(lock_ms) + "', true)" + (columns.empty() ? "" : ", ") +
-         std::string(columns) + ';';
+         "set_config('client_min_messages', 'warning', true), "
+         "set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true)" +
+         std::string(columns.empty() ? "" : ", ") + std::string(columns) + ';';
 }
 
 // Between dollar signs, a backslash does not depend on `standard_conforming_strings`.

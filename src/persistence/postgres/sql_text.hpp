@@ -7,7 +7,6 @@
 #include <string>
 #include <string_view>
 
-#include "casty/core/duration.hpp"
 #include "casty/wire/bytes.hpp"
 
 namespace casty::postgres {
@@ -18,10 +17,8 @@ inline constexpr std::string_view share_appends = "pg_advisory_xact_lock_shared(
 
 /// The settings of a transaction that writes. Its result has one row, and `columns` begin at
 /// `first_own_column`.
-///
-/// @param timeout  Of the client. The server gives up its waits for locks a little earlier.
-[[nodiscard]] std::string begin_write(duration timeout, std::string_view columns = {});
-inline constexpr int first_own_column = 3;
+[[nodiscard]] std::string begin_write(std::string_view columns = {});
+inline constexpr int first_own_column = 4;
 
 [[nodiscard]] std::string literal_of(std::string_view bytes);
 

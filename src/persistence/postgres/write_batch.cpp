@@ -212,7 +212,11 @@ std::vector<write_result> run_writes(session& database, type_table& types,
   const bool is_exclusive = std::ranges::any_of(requests, [](const write_request& each) {
     return entity_of(each).starts_with(detail::status_prefix);
   });
-  return results_in(database.append(sql, is_exclusive), appends);
+  const bool deletes = std::ranges::any_of(requests, [](const write_request& each) {
+    return std::holds_alternative<const detail::delete_request*>(each);
+  });
+  const work_length length = deletes ? work_length::lengthy : work_length::brief;
+  return results_in(database.append(sql, is_exclusive, length), appends);
 }
 
 // Only a new epoch needs the lock, with which `casty.admit` waits for the former writer.

@@ -1,12 +1,14 @@
 #include "consensus/postgres/postgres_store.hpp"
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include <doctest/doctest.h>
 
 #include "support/pgbouncer.hpp"
 #include "support/postgres_journals.hpp"
+#include "support/postgres_passwords.hpp"
 #include "support/source_path.hpp"
 #include "support/store_requests.hpp"
 
@@ -94,6 +96,68 @@ TEST_CASE("consensus/postgres_store: the documented deletion of the log keeps th
   CHECK(store->execute(consensus::read_list{"orders"}).list == "other");
   owner.run("DELETE FROM casty_cluster.heads WHERE starts_with(name, 'bank/types/')");
   CHECK(store->execute(consensus::read_list{"orders"}).list.empty());
+}
+
+TEST_CASE("consensus/postgres_store: creates its tables beside an exclusive journal") {
+  const support::pg::database db;
+  const casty::journal journal = casty::postgres_journal(db.conninfo, {.exclusive = true});
+
+  CHECK_NOTHROW((void)consensus::connect_to_postgres(db.conninfo, "bank"));
+}
+
+TEST_CASE("consensus/postgres_store: reads leave no session behind a locked table") {
+  const support::pg::pgbouncer pooler(support::pg::database::server(), "transaction");
+  support::pg::database db;
+  const auto direct = consensus::connect_to_postgres(db.conninfo, "bank");
+  const auto pooled = consensus::connect_to_postgres(pooler.route(db.conninfo), "bank");
+  db.admin.run("BEGIN; LOCK casty_cluster.heads");
+
+  CHECK_THROWS_AS((void)direct->execute(consensus::read_log{}), casty::error);
+  CHECK_THROWS_AS((void)pooled->execute(consensus::read_list{"orders"}), casty::error);
+
+  CHECK_NOTHROW(db.admin.await_true("count(*) = 0 FROM pg_locks WHERE NOT granted"));
+}
+
+TEST_CASE("consensus/postgres_store: after a long transaction, a plain VACUUM makes reads cheap") {
+  support::pg::database db;
+  const auto store = consensus::connect_to_postgres(db.conninfo, "bank");
+  REQUIRE(store->execute(consensus::first_content(0, 1, 1, {})).is_written);
+  const auto pages_visited = [&] {
+    db.admin.end_journal_sessions();  // they report their counters
+    return std::stoi(
+        db.admin.run("SELECT pg_stat_get_blocks_fetched('casty_cluster.heads'::regclass)"));
+  };
+  {
+    support::pg::administrator other(db.conninfo);
+    other.run("ALTER TABLE casty_cluster.heads SET (autovacuum_enabled = off)");
+    other.run(
+        "DO $$ BEGIN FOR each IN 1..2000 LOOP UPDATE casty_cluster.heads SET beat = each, "
+        "snapshot = repeat('x', 400)::bytea; END LOOP; END $$");
+    other.run("VACUUM casty_cluster.heads");
+    other.run("UPDATE casty_cluster.heads SET beat = beat");
+  }
+  // Before PostgreSQL 15, the counters arrive with a delay.
+  db.admin.await_true("pg_stat_get_tuples_updated('casty_cluster.heads'::regclass) = 2001");
+  REQUIRE(db.admin.run("SELECT pg_relation_size('casty_cluster.heads') / 8192 > 100") == "t");
+  const int before = pages_visited();
+
+  CHECK(store->execute(consensus::read_log{}).head.beat == 2000);
+
+  support::pg::await([&] { return pages_visited() > before; });
+  CHECK(pages_visited() - before < 10);
+}
+
+TEST_CASE("consensus/postgres_store: passwords are turned on and changed while it runs") {
+  support::pg::check_password_changes([](const std::string& conninfo) {
+    const std::shared_ptr store = consensus::connect_to_postgres(conninfo, "bank");
+    return [store] {
+      try {
+        return store->execute(consensus::keep_list{"orders", 1, "list"}).is_written;
+      } catch (const casty::error&) {
+        return false;
+      }
+    };
+  });
 }
 
 }  // namespace

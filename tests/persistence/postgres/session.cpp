@@ -1,11 +1,13 @@
 #include "persistence/postgres/session.hpp"
 
+#include <memory>
 #include <optional>
 #include <string>
 
 #include <doctest/doctest.h>
 
 #include "support/postgres_journals.hpp"
+#include "support/postgres_passwords.hpp"
 
 namespace {
 
@@ -135,6 +137,15 @@ TEST_CASE("persistence/postgres/session: the end of a journal does not wait for 
   journal.reset();
 
   CHECK(has(written.get().detail, "the server has not responded for 2000 ms"));
+}
+
+TEST_CASE("persistence/postgres/session: passwords are turned on and changed while it runs") {
+  check_password_changes([](const std::string& conninfo) {
+    const auto journal = std::make_shared<blocking_journal>(casty::postgres_journal(conninfo));
+    return [journal, count = 0]() mutable {
+      return !journal->persist(std::to_string(++count), 0, entry(1)).failed();
+    };
+  });
 }
 
 }  // namespace

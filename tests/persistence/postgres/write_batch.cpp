@@ -173,4 +173,30 @@ TEST_CASE("persistence/postgres/write_batch: a transaction has few results and f
   CHECK(transactions_for(2, false, 5'000'000) == 2);
 }
 
+TEST_CASE("persistence/postgres/write_batch: writes do not scan tables that were analyzed small") {
+  database db;
+  const auto write = [&](const std::string& prefix) {
+    blocking_journal journal = journal_at(db.conninfo);
+    for (int each = 0; each < 20; ++each) {
+      const std::string name = prefix + std::to_string(each);
+      REQUIRE(journal.admit({name, 1}).detail == "");
+      REQUIRE(journal.persist_as({name, 1}, name, 0, entry(1)).detail == "");
+      REQUIRE(journal.save(name, {1, entry(1).front()}, 1).detail == "");
+    }
+  };
+  // A session reports its counters at its end, at the latest.
+  const auto scans_after = [&](const std::string& snapshots) {
+    db.admin.end_journal_sessions();
+    db.admin.await_true("pg_stat_get_tuples_inserted('casty.snapshots'::regclass) = " + snapshots);
+    return db.admin.run("SELECT sum(seq_scan) FROM pg_stat_user_tables WHERE relname <> 'layout'");
+  };
+  write("a");
+  db.admin.run("ANALYZE casty.entities, casty.writers, casty.snapshots, casty.types");
+  const std::string before = scans_after("20");
+
+  write("b");
+
+  CHECK(scans_after("40") == before);
+}
+
 }  // namespace
