@@ -140,13 +140,14 @@ TEST_CASE("persistence/sqlite_journal: a journal keeps the mode that an administ
   CHECK(mode_of(path) == 0640);
 }
 
-TEST_CASE("persistence/sqlite_journal: a file that is open in one process is refused in others") {
+TEST_CASE("persistence/sqlite_journal: a file that this process has open is refused") {
   const support::folder folder;
   const std::string path = folder.file("journal.sqlite");
   const auto first = casty::sqlite_journal(path);
   const std::string message = refusal(path);
-  CHECK(message ==
-        "casty: unavailable: " + path + ": database is locked: another process has it open");
+  CHECK(message == "casty: unavailable: " + path +
+                       ": database is locked: this process has it open already; share one journal, "
+                       "and give each node its own files");
 }
 
 TEST_CASE("persistence/sqlite_journal: a damaged file is detected when it is opened") {

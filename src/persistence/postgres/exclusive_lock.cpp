@@ -56,7 +56,8 @@ void exclusive_lock::take(connection& server, const std::string& conninfo,
     server.execute("SET LOCAL lock_timeout = " + std::to_string(timeout_ms) +
                    "; SELECT pg_advisory_lock(7161121870144)");
   } catch (const refusal&) {
-    throw failure(errc::unavailable, "another process has the journal in the schema casty", false);
+    throw failure(errc::unavailable, "this or another process has the journal in the schema casty",
+                  false);
   }
 }
 

@@ -32,7 +32,7 @@ namespace {
   switch (code & 0xFF) {
     case SQLITE_BUSY:
     case SQLITE_LOCKED:
-      return ": another process has it open";
+      return ": this or another process has it open";
     case SQLITE_NOTADB:
       return ": it is not a journal of casty";
     default:

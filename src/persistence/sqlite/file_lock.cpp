@@ -1,11 +1,16 @@
 #include "persistence/sqlite/file_lock.hpp"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
+#include <map>
+#include <mutex>
 #include <system_error>
 
+#include "core/fork_locks.hpp"
 #include "persistence/sqlite/database.hpp"
 
 namespace casty::sqlite {
@@ -50,6 +55,37 @@ int open_for_lock(const char* path, const std::string& name, int mode) {
   return moved;
 }
 
+// The kernel does not report the process that has an open file description lock.
+struct held_file_locks {
+  std::mutex mutex;
+  std::map<int, pid_t> owners;  // by descriptor
+};
+
+// Never destroyed: a journal may outlive static objects.
+held_file_locks& file_locks() {
+  static auto* const table = new held_file_locks;
+  return *table;
+}
+
+[[gnu::constructor]] void hold_file_locks_during_fork() {
+  detail::hold_during_fork(file_locks().mutex);
+}
+
+bool is_locked_by_this_process(const char* path) {
+  struct stat wanted = {};
+  if (::stat(path, &wanted) != 0) {
+    return false;
+  }
+  std::unique_lock lock(file_locks().mutex);
+  const std::map<int, pid_t> owners = file_locks().owners;
+  lock.unlock();  // a disk may hang
+  return std::ranges::any_of(owners, [&](const auto& each) {
+    struct stat held = {};
+    return each.second == ::getpid() && ::fstat(each.first, &held) == 0 &&
+           held.st_dev == wanted.st_dev && held.st_ino == wanted.st_ino;
+  });
+}
+
 }  // namespace
 
 file_lock::file_lock(const char* path, const std::string& name, bool allows_readers)
@@ -57,18 +93,27 @@ file_lock::file_lock(const char* path, const std::string& name, bool allows_read
       owner_(::getpid()) {
   const int code = set_file_lock(descriptor_, allows_readers ? F_RDLCK : F_WRLCK);
   if (code == 0) {
+    const std::lock_guard lock(file_locks().mutex);
+    file_locks().owners[descriptor_] = owner_;
     return;
   }
   ::close(descriptor_);
   if (code != EAGAIN && code != EACCES) {
     fail_to_lock(name, code);
   }
-  throw failure(errc::unavailable, name + ": database is locked: another process has it open",
-                false);
+  const char* const holder =
+      is_locked_by_this_process(path)
+          ? "this process has it open already; share one journal, and give each node its own files"
+          : "another process has it open";
+  throw failure(errc::unavailable, name + ": database is locked: " + holder, false);
 }
 
 // A child of `fork` shares the lock. It must neither prolong the lock, nor end it.
 file_lock::~file_lock() {
+  {
+    const std::lock_guard lock(file_locks().mutex);
+    file_locks().owners.erase(descriptor_);
+  }
   if (::getpid() == owner_) {
     (void)set_file_lock(descriptor_, F_UNLCK);
   }

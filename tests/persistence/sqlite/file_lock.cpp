@@ -19,11 +19,12 @@
 
 namespace {
 
-bool journal_is_refused(const std::string& path) {
+bool journal_is_refused(const std::string& path, const std::string& holder = "another") {
   try {
     (void)casty::sqlite_journal(path);
   } catch (const casty::error& failed) {
-    return std::string(failed.what()).ends_with("another process has it open");
+    return std::string(failed.what()).find(": " + holder + " process has it open") !=
+           std::string::npos;
   }
   return false;
 }
@@ -98,7 +99,7 @@ TEST_CASE_FIXTURE(journal_file,
   const casty::sqlite::database held(path, nullptr);
 
   SUBCASE("a copy") { std::filesystem::copy_file(path, folder.file("copy")); }
-  SUBCASE("a second journal") { CHECK(journal_is_refused(path)); }
+  SUBCASE("a second journal") { CHECK(journal_is_refused(path, "this")); }
   SUBCASE("a connection") { CHECK(plain_connection(path, shell_query).code == SQLITE_BUSY); }
 
   CHECK(holds_in_other_process([&] { return journal_is_refused(path); }));
@@ -137,7 +138,7 @@ TEST_CASE_FIXTURE(journal_file, "persistence/sqlite/file_lock: a child cannot ex
     return 0;
   });
 
-  CHECK(journal_is_refused(path));
+  CHECK(journal_is_refused(path, "this"));
   lock.reset();
   CHECK_NOTHROW((void)casty::sqlite_journal(path));
 }
