@@ -298,7 +298,7 @@ void node::refused(const std::string& address, const net::refusal& refusal) {
     if (receiver_ != nullptr && net::is_client_address(self_.address)) {
       receiver_->refused(address, refusal);
     } else {
-      refusals_.add(address, refusal.detail);
+      refusals_.add(address, refusal.detail, refusal.reason == net::refusal_reason::broken);
     }
     return;
   }

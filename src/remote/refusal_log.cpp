@@ -23,15 +23,16 @@ std::string_view shortened(std::string_view text) noexcept {
 
 }  // namespace
 
-void refusal_log::add(std::string_view address, std::string_view reason) {
+void refusal_log::add(std::string_view address, std::string_view reason, bool is_broken) {
   ++total_;
   if (timer_ != nullptr) {
+    are_all_broken_ = is_broken && (count_ == 0 || are_all_broken_);
     ++count_;
     address_ = shortened(address);
     reason_ = shortened(reason);
     return;
   }
-  log_.warning("a node was refused",
+  log_.warning(is_broken ? "a connection has ended in its handshake" : "a node was refused",
                {{"address", shortened(address)}, {"reason", shortened(reason)}});
   timer_ = transport_.after(report_interval, [this] { report(); });
 }
@@ -41,7 +42,8 @@ void refusal_log::report() {
   if (count_ == 0) {
     return;
   }
-  log_.warning("more nodes were refused",
+  log_.warning(are_all_broken_ ? "more connections have ended in their handshakes"
+                               : "more nodes were refused",
                {{"count", count_}, {"last_address", address_}, {"last_reason", reason_}});
   count_ = 0;
   timer_ = transport_.after(report_interval, [this] { report(); });

@@ -18,7 +18,8 @@ class refusal_log {
  public:
   refusal_log(net::transport& transport, logger log) : transport_(transport), log_(log) {}
 
-  void add(std::string_view address, std::string_view reason);
+  /// @param is_broken  The handshake has ended early, for example because one side was paused.
+  void add(std::string_view address, std::string_view reason, bool is_broken = false);
   [[nodiscard]] std::uint64_t total() const noexcept { return total_; }
 
  private:
@@ -28,7 +29,8 @@ class refusal_log {
   logger log_;
   std::uint64_t total_ = 0;
   // Since the last line.
-  std::uint64_t count_ = 0;
+  std::uint32_t count_ = 0;
+  bool are_all_broken_ = false;
   std::string address_;
   std::string reason_;
   std::unique_ptr<net::operation> timer_;

@@ -52,6 +52,19 @@ TEST_CASE(
   CHECK(refusals.lines.back() == "a node was refused b:1 later");
 }
 
+TEST_CASE("remote/refusal_log: a handshake that ends early is not called a refusal") {
+  logged_refusals refusals;
+
+  refusals.log.add("a caller", "End of file", true);
+  refusals.log.add("a caller", "End of file", true);
+  refusals.world.run_for(duration::seconds(10));
+
+  CHECK(refusals.lines ==
+        std::vector<std::string>{
+            "a connection has ended in its handshake a caller End of file",
+            "more connections have ended in their handshakes 1 a caller End of file"});
+}
+
 TEST_CASE("remote/refusal_log: texts are cut to 100 bytes, and not within a character") {
   logged_refusals refusals;
 
