@@ -436,6 +436,25 @@ void read_actors(const toml::table& from, configuration& config, std::vector<pro
   }
 }
 
+// For mistakes that show only when the program uses the configuration.
+void note_places(const toml::table& whole, std::string_view file, configuration& config) {
+  const auto place_of = [file](const toml::key& key) {
+    const toml::source_position position = key.source().begin;
+    return std::string(file) + ':' + std::to_string(position.line) + ':' +
+           std::to_string(position.column);
+  };
+  for (named_actor_settings& each : config.actors) {
+    each.place = place_of(whole["actors"].as_table()->find(each.name)->first);
+  }
+  for (const auto& [path, prefix] : {std::pair("cluster", ""), std::pair("cluster.log", "log.")}) {
+    if (const toml::table* const table = whole.at_path(path).as_table()) {
+      for (const auto& [key, node] : *table) {
+        config.cluster_places[prefix + std::string(key.str())] = place_of(key);
+      }
+    }
+  }
+}
+
 std::string read_file(const std::string& path) {
   const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "rb"),
                                                              &std::fclose);
@@ -493,6 +512,7 @@ configuration parse_config(std::string_view text, std::string_view file) {
   }
   top.refuse_unknown();
   made.warnings = detail::warnings_or_throw(std::move(problems), file);
+  detail::note_places(whole, file, made);
   detail::join_names(made);
   return made;
 }

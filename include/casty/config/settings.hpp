@@ -225,6 +225,9 @@ struct configuration {
   /// About keys without an effect and doubtful values, with their places. A system logs them.
   std::vector<std::string> warnings = {};
   observe_settings observe = {};
+  /// For errors: the places of the keys of `[cluster]` and `[cluster.log]`. The entry "log.engine"
+  /// is "casty.toml:7:1", for example.
+  std::map<std::string, std::string> cluster_places = {};
 
   /// Compares the settings, not the warnings.
   friend bool operator==(const configuration& left, const configuration& right) {

@@ -53,6 +53,19 @@ TEST_CASE("cluster/store_options: one error names all mistakes") {
   CHECK(refusal.find("needs conninfo") != std::string::npos);
 }
 
+TEST_CASE("cluster/store_options: a mistake has its place in the file, unless the code made it") {
+  const std::string etcd = "engine = 'etcd'\nendpoints = ['not a URL']\n";
+  auto changed = casty::cluster_options_of(casty::parse_config("[cluster.log]\nprefix = '/casty'"));
+  changed.agreed_log.prefix = "/other";
+  using doctest::Contains;
+
+  CHECK(refusal_of_keys("data_dir = 'data'", etcd).c_str() == Contains(":3:1: data_dir has no"));
+  CHECK(refusal_of_keys("", "engine = 'postgres'").c_str() == Contains(":5:1: the engine"));
+  CHECK(refusal_of_keys("", etcd).c_str() == Contains(":6:1: 'not a URL' is not"));
+  CHECK(refusal_of_keys("", etcd + "key = 'k'").c_str() == Contains(":7:1: etcd needs"));
+  CHECK_THROWS_WITH(casty::cluster::check_store_options(changed), Contains("bad_argument: prefix"));
+}
+
 TEST_CASE("cluster/store_options: the failure detector follows the member lease of a store") {
   const auto timing_of = [](casty::cluster_profile profile, double seconds) {
     return casty::cluster::timing_of(
