@@ -10,6 +10,9 @@ namespace casty::detail {
 
 // Whether the name must match exactly. Other names are regular expressions.
 [[nodiscard]] bool is_exact(std::string_view name) noexcept;
+// Null if no entry applies to the name.
+[[nodiscard]] const named_actor_settings* entry_for(const configuration& from,
+                                                    std::string_view name);
 // The entry for a name, without the defaults.
 [[nodiscard]] actor_settings own_settings_for(const configuration& from, std::string_view name);
 // Values that `settings` lack come from `below`.

@@ -25,20 +25,6 @@ bool matches(const named_actor_settings& entry, std::string_view name) {
       entry.pattern != nullptr ? entry.pattern.get() : make_pattern(entry.name).get(), name);
 }
 
-const named_actor_settings* entry_for(const configuration& from, std::string_view name) {
-  for (const named_actor_settings& entry : from.actors) {
-    if (entry.name == name && is_exact(entry.name)) {
-      return &entry;
-    }
-  }
-  for (const named_actor_settings& entry : from.actors) {
-    if (!is_exact(entry.name) && matches(entry, name)) {
-      return &entry;
-    }
-  }
-  return nullptr;
-}
-
 template <class Value>
 void take(std::optional<Value>& value, const std::optional<Value>& below) {
   if (!value) {
@@ -54,6 +40,20 @@ actor_settings joined(actor_settings settings) noexcept {
 duration seconds(double count) { return std::chrono::duration<double>(count); }
 
 }  // namespace
+
+const named_actor_settings* entry_for(const configuration& from, std::string_view name) {
+  for (const named_actor_settings& entry : from.actors) {
+    if (entry.name == name && is_exact(entry.name)) {
+      return &entry;
+    }
+  }
+  for (const named_actor_settings& entry : from.actors) {
+    if (!is_exact(entry.name) && matches(entry, name)) {
+      return &entry;
+    }
+  }
+  return nullptr;
+}
 
 actor_settings inherit(actor_settings settings, const actor_settings& below) {
   take(settings.mailbox.capacity, below.mailbox.capacity);

@@ -65,4 +65,11 @@ std::string unknown_key(std::string_view path, std::string_view key,
   return text + "; " + remedy_for(key, known);
 }
 
+bool is_misspelling(std::string written, std::string meant) {
+  const auto is_digit = [](char letter) { return letter >= '0' && letter <= '9'; };
+  std::erase_if(written, is_digit);
+  std::erase_if(meant, is_digit);
+  return written != meant && distance(written, meant) <= std::min<std::size_t>(2, meant.size() / 3);
+}
+
 }  // namespace casty::detail

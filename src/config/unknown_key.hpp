@@ -17,4 +17,7 @@ inline constexpr std::size_t shown_bytes_max = 200;
 [[nodiscard]] std::string unknown_key(std::string_view path, std::string_view key,
                                       std::span<const std::string_view> known);
 
+/// Whether `written` looks like a slip for `meant`. Names that differ only in digits do not.
+[[nodiscard]] bool is_misspelling(std::string written, std::string meant);
+
 }  // namespace casty::detail

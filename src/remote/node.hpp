@@ -335,6 +335,7 @@ class node final : public detail::remote_node,
   void on_tell(const net::node_identity& from, byte_view bytes, byte_view asks);
   void on_reply(const net::node_identity& from, byte_view bytes, byte_view asks);
   void refuse_asks(const net::node_identity& from, byte_view asks, errc error);
+  void on_failed(const net::node_identity& from, wire::byte_reader& reader);
   void on_no_reply(const net::node_identity& from, wire::byte_reader& reader);
   void on_monitor(const net::node_identity& from, wire::byte_reader& reader);
   void on_down(const net::node_identity& from, wire::byte_reader& reader);

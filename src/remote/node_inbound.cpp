@@ -10,6 +10,7 @@
 #include "remote/error_code.hpp"
 #include "remote/node.hpp"
 #include "remote/opcodes.hpp"
+#include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/system/engine.hpp"
 
 namespace casty::remote {
@@ -100,6 +101,8 @@ void node::dispatch(const net::node_identity& from, byte_view bytes, byte_view a
       return on_reply(from, bytes.subspan(1), asks);
     case opcode::no_reply:
       return on_no_reply(from, reader);
+    case opcode::failed:
+      return on_failed(from, reader);
     case opcode::monitor:
       return on_monitor(from, reader);
     case opcode::down:
@@ -242,6 +245,19 @@ void node::on_no_reply(const net::node_identity& from, wire::byte_reader& reader
     if (const auto ask = take_pending(pending_asks_, number, from.address)) {
       ask->asker->fail(error);
     }
+  }
+}
+
+void node::on_failed(const net::node_identity& from, wire::byte_reader& reader) {
+  if (!is_for_this_incarnation(reader)) {
+    return;
+  }
+  const errc error = error_from_peer(reader.read_number<std::uint8_t>());
+  const auto number = reader.read_number<std::uint64_t>();
+  const std::string reason = read_text(reader);
+  if (const auto ask = take_pending(pending_asks_, number, from.address);
+      ask && ask->asker->ask() != nullptr) {
+    detail::fail_with_reason(ask->asker->ask(), error, reason);
   }
 }
 

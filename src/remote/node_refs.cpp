@@ -9,6 +9,7 @@
 #include "remote/node.hpp"
 #include "remote/opcodes.hpp"
 #include "runtime/messaging/ask.hpp"
+#include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/services/system_services.hpp"
 
 namespace casty::remote {
@@ -102,11 +103,8 @@ class node::remote_reply_route final : public wire::reply_route {
     }
   }
   void fail(errc error) override {
-    wire::byte_buffer bytes;
-    write_opcode(bytes, opcode::no_reply);
-    bytes.append_number(incarnation_);
-    bytes.append_number(static_cast<std::uint8_t>(error));
-    bytes.append_number(number_);
+    const wire::byte_buffer bytes = failure_notice(queue_->version(), incarnation_, number_, error,
+                                                   detail::reason_scope::current());
     queue_->enqueue_unbounded(bytes.view());
   }
 

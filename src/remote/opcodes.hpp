@@ -35,11 +35,14 @@ enum class opcode : std::uint8_t {
   goodbye = 12,         ///< run: the sender has terminated, and its refs are invalid
   dropped = 13,         ///< run, then for each message that a full mailbox has dropped: actor of
                         ///< the sender, fingerprint
-  trace = 14            ///< id of a trace, 16 bytes, and of a span: the context of the next `tell`
+  trace = 14,           ///< id of a trace, 16 bytes, and of a span: the context of the next `tell`
+  failed = 15           ///< run, errc, number of the failed ask, 8 bytes, the reason
 };
 
 /// The first version of the protocol with `opcode::trace`.
 inline constexpr std::uint16_t trace_version = 5;
+/// The same for `opcode::failed`.
+inline constexpr std::uint16_t failed_version = 6;
 
 [[nodiscard]] inline opcode kind_of(byte_view message) noexcept {
   return message.empty() ? opcode{}
@@ -83,6 +86,22 @@ inline void write_text(wire::byte_buffer& to, std::string_view text) {
   std::string text(from.read_count(), '\0');
   from.read(text.data(), text.size());
   return text;
+}
+
+/// The message that fails an ask of a peer with this version of the protocol.
+[[nodiscard]] inline wire::byte_buffer failure_notice(std::uint16_t version,
+                                                      std::uint64_t incarnation, std::uint64_t ask,
+                                                      errc failure, std::string_view reason) {
+  const bool has_reason = !reason.empty() && version >= failed_version;
+  wire::byte_buffer bytes;
+  write_opcode(bytes, has_reason ? opcode::failed : opcode::no_reply);
+  bytes.append_number(incarnation);
+  bytes.append_number(static_cast<std::uint8_t>(failure));
+  bytes.append_number(ask);
+  if (has_reason) {
+    write_text(bytes, reason);
+  }
+  return bytes;
 }
 
 }  // namespace casty::remote

@@ -259,6 +259,11 @@ std::size_t outbound_queue::shared_bytes() {
   return shared_bytes_;
 }
 
+std::uint16_t outbound_queue::version() {
+  const std::lock_guard lock(mutex_);
+  return version_;
+}
+
 void outbound_queue::set_version(std::uint16_t version) {
   const std::lock_guard lock(mutex_);
   version_ = version;

@@ -82,6 +82,8 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
   /// An actor of the node refuses messages with this schema. Others may accept them: a third node
   /// can send a ref with a wrong type. Returns true for the first refusal of an announced schema.
   [[nodiscard]] bool refuse_schema(std::uint64_t fingerprint, std::uint64_t actor);
+  /// See `set_version`; 0: unknown.
+  [[nodiscard]] std::uint16_t version();
 
   // On the network's thread.
   /// The version of the protocol that the connection uses.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "casty/remote/detail/protocol_descriptor.hpp"
+#include "runtime/messaging/failure_reasons.hpp"
 
 namespace casty::wire::detail {
 
@@ -40,6 +41,7 @@ void end_ask(ask_state* ended, errc failure) noexcept {
     if (failure == errc{}) {
       send_reply(*asker, ended);
     } else {
+      const casty::detail::reason_scope explained(casty::detail::reason_of_ask(ended, failure));
       asker->route->fail(failure);
     }
   } catch (...) {

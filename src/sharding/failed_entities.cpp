@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "casty/core/detail/fencing_token.hpp"
+#include "runtime/messaging/failure_reasons.hpp"
 
 namespace casty::sharding {
 
@@ -18,8 +19,8 @@ constexpr int forget_after_ticks = 240;
 
 }  // namespace
 
-void failed_entities::add(const std::string& id, unsigned failed_starts,
-                          dead_letter_reason reason) {
+void failed_entities::add(const std::string& id, unsigned failed_starts, dead_letter_reason reason,
+                          std::string text) {
   if (failed_.empty()) {
     host_.wake_after(shard_timer::failed_starts, failure_tick);
   }
@@ -27,7 +28,8 @@ void failed_entities::add(const std::string& id, unsigned failed_starts,
       std::min(failed_starts - detail::failed_starts_max, back_off_doublings_max);
   failed_[id] = {.failed_starts = failed_starts,
                  .reason = reason,
-                 .ticks_left = first_back_off_ticks << doublings};
+                 .ticks_left = first_back_off_ticks << doublings,
+                 .text = std::move(text)};
 }
 
 bool failed_entities::backs_off(const std::string& id) const {
@@ -39,6 +41,7 @@ void failed_entities::hold(parcel_ptr parcel) {
   failure& failed = failed_.at(parcel->entity());
   parcel_queue& waiting = failed.waiting;
   if (parcel->header.sender != sender_kind::unknown) {
+    const detail::reason_scope explained(failed.text);
     parcel->drop(host_.self(), failed.reason);
   } else if (waiting.size() >= waiting_max) {
     parcel->drop(host_.self(), dead_letter_reason::overflow);

@@ -17,8 +17,9 @@ class failed_entities {
  public:
   explicit failed_entities(shard_host& host) noexcept : host_(host) {}
 
-  /// @param reason  For its asks.
-  void add(const std::string& id, unsigned failed_starts, dead_letter_reason reason);
+  /// @param reason  For its asks, like `text`.
+  void add(const std::string& id, unsigned failed_starts, dead_letter_reason reason,
+           std::string text);
   /// Whether the next attempt is not due yet.
   [[nodiscard]] bool backs_off(const std::string& id) const;
   /// For an entity that backs off.
@@ -38,6 +39,7 @@ class failed_entities {
     dead_letter_reason reason = dead_letter_reason::start_failed;
     int ticks_left = 0;  // until the next attempt; then negative, until the failure is forgotten
     parcel_queue waiting = {};
+    std::string text = {};
   };
 
   shard_host& host_;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/assert.hpp"
+#include "runtime/messaging/failure_reasons.hpp"
 
 namespace casty::sharding {
 
@@ -274,7 +275,8 @@ bool shard_entities::ended(const std::string& id, std::uint64_t run) {
   if (found->second.failed_starts != 0) {
     failed_.add(id, found->second.failed_starts,
                 found->second.is_unreadable ? dead_letter_reason::unreadable
-                                            : dead_letter_reason::start_failed);
+                                            : dead_letter_reason::start_failed,
+                detail::start_failure_of(found->second.actor));
   }
   // Another entity may use the memory of this one already.
   if (const auto known = ids_.find(found->second.actor.actor);

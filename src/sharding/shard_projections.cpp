@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "runtime/services/printable_text.hpp"
 #include "sharding/shard_runner.hpp"
 #include "sharding/storage/part_projector.hpp"
 
@@ -94,7 +95,7 @@ void casty::detail::start_projection(const shard_actors& shards, std::string_vie
                                      const projection_factory& factory, dispatcher threads) {
   const std::shared_ptr<sharding::type_storage> storage = sharding::storage_behind(shards);
   const sharding::storage_layout& layout = storage->layout();
-  const std::string subject = "the projection '" + std::string(name) + "' of '" + layout.type + "'";
+  const std::string subject = "the projection " + quoted_name(name) + " of '" + layout.type + "'";
   if (!sharding::is_projection_name(name)) {
     throw error(errc::bad_name,
                 subject + " needs a name of 1 to 100 letters, digits, '-', '_' or '.'");

@@ -114,6 +114,7 @@ void check_shard_type(const shard_type_options& type) {
   if (type.name.empty()) {
     throw error(errc::bad_name, "entities need the name of a type, which is the same on all nodes");
   }
+  check_name(type.name);
   if (type.num_shards == 0 || type.num_shards > shards_of_a_type_max) {
     throw error(errc::bad_argument, "num_shards of '" + type.name + "' is " +
                                         std::to_string(type.num_shards) + "; allowed are 1 to " +

@@ -10,6 +10,7 @@
 
 #include "casty/cluster/system.hpp"
 #include "persistence/admission.hpp"
+#include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/list_dealer.hpp"
 #include "sharding/traced_parcel.hpp"
@@ -30,6 +31,8 @@ using detail::shard_event;
 struct any_entity {};
 
 constexpr duration list_retry_delay = duration::milliseconds(100);
+// An entity may spawn its event-sourced children after its start.
+constexpr duration event_check_delay = duration::seconds(10);
 
 detail::behavior_base supervised_by(detail::behavior_base inner, detail::supervision strategy) {
   return behavior_access::make<void, detail::supervised>(
@@ -135,6 +138,13 @@ actor_handle shard_runner::start_entity(const std::string& id, std::uint64_t run
     has_name = false;
   }
   watch_entity(started, id, run, has_name);
+  if (type_->storage->begin_event_check()) {
+    const auto check = [started, epoch = shard_.epoch()](shard_runner& runner) {
+      runner.type_->storage->end_event_check(runner.has_token() && runner.shard_.epoch() == epoch &&
+                                             detail::start_failure_of(started).empty());
+    };
+    ctx_.timers().once("event check", runner_event(check), event_check_delay);
+  }
   return started;
 }
 
@@ -384,8 +394,21 @@ void start_request(const actor_handle& shard, std::unique_ptr<repeated_request> 
                  }));
 }
 
-shard_event end_of_attempt(std::uint64_t request, errc failure) {
-  return sharding::event_for(&sharding::shard::attempt_ended, request, failure);
+shard_event end_of_attempt(std::uint64_t request, errc failure, const ask_state* attempt) {
+  if (failure != errc::start_failed) {  // after a timeout, the attempt may be freed already
+    return sharding::event_for(&sharding::shard::attempt_ended, request, failure);
+  }
+  return sharding::runner_event(
+      [=, reason = reason_of_ask(attempt, failure)](shard_runner& runner) {
+        const reason_scope explained(reason);
+        runner.logic().attempt_ended(request, failure);
+      });
+}
+
+void fail_request(const ask_state* ask, errc failure) noexcept {
+  if (ask != nullptr) {
+    fail_with_reason(ask, failure, reason_scope::current());
+  }
 }
 
 }  // namespace casty::detail

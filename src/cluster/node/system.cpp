@@ -23,6 +23,7 @@
 #include "cluster/node/node_options.hpp"
 #include "cluster/node/socket_platform.hpp"
 #include "cluster/node/store_options.hpp"
+#include "cluster/node/unused_settings.hpp"
 #include "cluster/services/protocols.hpp"
 #include "core/fork_locks.hpp"
 #include "net/transport/host_and_port.hpp"
@@ -30,6 +31,7 @@
 #include "remote/node_platform.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/messaging/open_requests.hpp"
+#include "runtime/services/printable_text.hpp"
 #include "runtime/state/worker.hpp"
 #include "runtime/system/engine.hpp"
 
@@ -234,6 +236,8 @@ struct clustered_actor_system::parts {
                                   {"used", each.used},
                                   {"reason", each.reason}});
     }
+    unused_entries.emplace(node.facade->log(), platform->transport(), membership->services().shards,
+                           node.system()->config);
     platform->take_requests(
         [this](std::string_view request) { return membership->reply(request); });
   }
@@ -333,6 +337,7 @@ struct clustered_actor_system::parts {
   remote::node node;
   std::atomic<bool> has_cluster = false;  // the membership has started, or is about to
   std::optional<cluster::node_membership> membership;
+  std::optional<cluster::unused_entries> unused_entries;
   std::unique_ptr<cluster::client_host> client;    // in place of `membership`
   std::optional<cluster::node_observer> observer;  // a simulated node has none
   std::optional<cluster::client_observer> client_observer;  // in place of `observer`
@@ -343,6 +348,7 @@ struct clustered_actor_system::parts {
 clustered_actor_system::clustered_actor_system(const cluster_options& options)
     : actor_system(system_options_of(options)) {
   cluster::check_options(options);
+  cluster::warn_of_ignored_keys(log(), options);
   parts_ = std::make_unique<parts>(*this, options,
                                    std::make_unique<cluster::socket_platform>(log(), options));
   parts::check_seed_names(*this, options);
@@ -463,7 +469,7 @@ future<barrier_passed> clustered_actor_system::barrier(std::string_view name, st
   detail::ask_state* const ask = detail::open_ask_for<barrier_passed, barrier_passed>(inside());
   auto passed = detail::ask_access::make<future<barrier_passed>>(ask);
   detail::describe_request(
-      ask, " '" + std::string(name) + "' for " + std::to_string(parties) + " parties");
+      ask, ' ' + detail::quoted_name(name) + " for " + std::to_string(parties) + " parties");
   const duration now = parts_->platform->transport().now();
   parts_->started_membership().arrive(std::string(name),
                                       {.asker = detail::reply_access::make<barrier_passed>(ask),

@@ -32,6 +32,20 @@ std::string text_of(const shard_definition& definition) {
   return text;
 }
 
+// The agreed log keeps a definition beyond the processes that have used it.
+std::string text_of_conflict(const cluster_state& state, const shard_type& agreed,
+                             const shard_definition& own) {
+  const std::string both = text_of(agreed.definition) + ", and this node for " + text_of(own);
+  if (agreed.users.empty()) {
+    return "the agreed log, in data_dir or in the log store, has the type from an earlier run "
+           "for " +
+           both + "; pinned shards must keep their number and their nodes";
+  }
+  const auto* const user = state.find(agreed.users.front());  // a client has no list of users
+  return (user == nullptr ? "a member" : "the member " + user->node.address) +
+         " has spawned the type for " + both + "; a stopped member counts until it is removed";
+}
+
 // A strategy that fails has no effect. Its first failure is logged.
 shard_strategy checked_strategy(const logger& log, const casty::detail::shard_type_options& type) {
   return [=, has_failed = false](const std::vector<cluster_member>& members,
@@ -66,7 +80,7 @@ void node_shards::open(const casty::detail::shard_type_options& type,
     const std::lock_guard lock(mutex_);
     const auto known = definitions_.find(type.name);
     if (known != definitions_.end() && known->second != wanted) {
-      throw error(errc::bad_argument, "other members use '" + type.name + "' for " +
+      throw error(errc::bad_argument, "the agreed log of the cluster has '" + type.name + "' for " +
                                           text_of(known->second) + ", not for " + text_of(wanted));
     }
     observers_[type.name] = observer;
@@ -239,8 +253,7 @@ void node_shards::find_table_obstacle(const cluster_state& state, const std::str
     obstacle = "the cluster has copies of " + text_of(found->second.definition) +
                ", and this node uses the type for " + text_of(own);
   } else if (found->second.definition != own) {
-    obstacle = "other members use the type for " + text_of(found->second.definition) +
-               ", and this node for " + text_of(own);
+    obstacle = text_of_conflict(state, found->second, own);
   } else if (found->second.hosts.empty()) {
     obstacle = type.options.role.empty()
                    ? "no member hosts the type"
@@ -301,7 +314,7 @@ void node_shards::propose_use(const std::string& name, const open_type& type) {
       open_type& refused = types_.at(name);
       refused.refused = last_change_;
       log_.error(
-          "this node cannot use a type of entities yet, because other members define it "
+          "this node cannot use a type of entities yet, because the agreed log defines it "
           "differently, or the cluster has too many shards",
           {{"type", name}, {"here", text_of(definition_of(refused.options))}});
     }

@@ -10,6 +10,7 @@
 #include "casty/persistence/event_sourcing.hpp"
 #include "persistence/current_failure.hpp"
 #include "persistence/messages/entity_messages.hpp"
+#include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
 
@@ -33,6 +34,12 @@ task<void> finish_erasure_early(entity_messages& messages) {
   } catch (const error&) {
     co_return;
   }
+}
+
+// Call it while the failure of the write is being handled.
+void refuse_unwritten(held_replies& replies) noexcept {
+  const reason_scope explained(std::current_exception());
+  replies.refuse(errc::persist_failed);
 }
 
 }  // namespace
@@ -174,7 +181,7 @@ task<void> command_batch::add(entity_base& entity, void* message, command_handle
       auto writing = write(entity);
       co_await writing;
     } catch (...) {
-      made.replies.refuse(errc::persist_failed);
+      refuse_unwritten(made.replies);
       throw;
     }
   }

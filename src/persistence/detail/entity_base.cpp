@@ -14,6 +14,7 @@
 #include "persistence/ordered_journal.hpp"
 #include "persistence/storage_host.hpp"
 #include "runtime/actor/journal_times.hpp"
+#include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/services/system_services.hpp"
 
 namespace casty::detail {
@@ -493,6 +494,8 @@ pending<journal_status> entity_base::begin_write(std::vector<stored_value>& even
 void entity_base::end_write(result<journal_status>&& reply, deferred_replies& replies) {
   refuse_if_closed(reply);
   if (!reply || reply->failed()) {
+    const std::string code(to_string(reply ? reply->failure : reply.error()));
+    const reason_scope explained(code + ": " + (reply ? reply->detail : "the journal is silent"));
     replies.refuse(errc::persist_failed);
     (void)settled(std::move(reply), "persisting events");
   }

@@ -8,6 +8,7 @@
 #include "runtime/actor/timers.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_errors.hpp"
+#include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/services/effect_sink.hpp"
 #include "runtime/services/system_services.hpp"
 
@@ -102,7 +103,7 @@ bool will_have_group_strategy(const cell* actor) noexcept {
 constexpr unsigned failed_starts_counted_max = 100;
 
 // Counts the failed starts of an entity. True if this failure is one.
-bool counts_failed_start(cell* actor) noexcept {
+bool counts_failed_start(cell* actor, const std::exception_ptr& failure) noexcept {
   rare_data* const rare = actor->rare;
   if (rare == nullptr || rare->token == nullptr) {
     return false;
@@ -112,6 +113,9 @@ bool counts_failed_start(cell* actor) noexcept {
       is_starting
           ? static_cast<std::uint8_t>(std::min(rare->failed_starts + 1U, failed_starts_counted_max))
           : 0;
+  if (is_starting) {
+    note_start_failure(handle_of(actor), failure);
+  }
   return is_starting;
 }
 
@@ -195,7 +199,7 @@ void worker::decide(cell* actor, const std::exception_ptr& failure) noexcept {
   bool escalates = false;
   bool together = false;
   bool is_at_limit = false;
-  const bool is_failed_start = counts_failed_start(actor);
+  const bool is_failed_start = counts_failed_start(actor, failure);
   const char* text = "actor failed, it stops";
   for (interceptor* interceptor = actor->rare == nullptr ? nullptr : actor->rare->interceptors;
        interceptor != nullptr; interceptor = interceptor->outer) {

@@ -11,6 +11,7 @@
 #include "runtime/messaging/ask_times.hpp"
 #include "runtime/messaging/dead_letters.hpp"
 #include "runtime/messaging/delivery.hpp"
+#include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
 #include "runtime/messaging/traced_messages.hpp"
 #include "runtime/services/system_services.hpp"
@@ -357,6 +358,7 @@ void drop_reference(ask_state* block) noexcept {
     return;
   }
   block->failure = drop_error();
+  attach_reason(block, block->failure);
   if (block->of_thread) {
     complete_future(block);
     release_holder(block);

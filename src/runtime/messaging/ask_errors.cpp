@@ -16,6 +16,7 @@
 #include "core/error_detail.hpp"
 #include "core/fork_locks.hpp"
 #include "runtime/messaging/ask.hpp"
+#include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
 #include "runtime/services/printable_text.hpp"
 #include "runtime/services/system_services.hpp"
@@ -153,12 +154,26 @@ void describe_entity(const ask_state* block, ask_failure& failure) noexcept {
       std::string text = " to entity '";
       append_printable(text, {stored + 1, std::min<std::size_t>(size, entity_id_text_bytes - 1)});
       text += size == entity_id_text_bytes ? "...' of " : "' of ";
-      failure.generation =
-          last_failed_requests.add(text + entities->place + '\n' + entities->obstacle);
+      const std::string reason = reason_of_ask(block, failure.code);
+      failure.generation = last_failed_requests.add(text + entities->place + '\n' +
+                                                    (reason.empty() ? entities->obstacle : reason));
       failure.receiver = nullptr;
     }
   } catch (const std::bad_alloc&) {  // the text names the shard actor
   }
+}
+
+// The same for an ask to a singleton or a plain actor, if its failure has a reason.
+void describe_reason(const ask_state* block, ask_failure& failure) noexcept try {
+  if (const std::string reason = reason_of_ask(block, failure.code); !reason.empty()) {
+    const std::optional<receiver_text> singleton = receivers().find(failure);
+    const std::string place =
+        singleton ? singleton->place : path_text_of({failure.receiver, failure.generation, 0});
+    failure.generation = last_failed_requests.add(" to " + place + '\n' + reason);
+    failure.receiver = nullptr;
+  }
+} catch (const std::bad_alloc&) {
+  return;  // the text lacks the reason
 }
 
 // A described request has no receiver. Its `generation` is the position of the description in the
@@ -203,7 +218,9 @@ std::string text_of(const ask_failure& failure) {
   if (failure.code == errc::timeout && failure.timeout != UINT16_MAX) {
     text += " after " + text_of_timeout(failure.timeout);
   }
-  return reason.empty() ? text : text + ": " + reason;
+  std::string shown;
+  append_printable(shown, text);
+  return reason.empty() ? shown : shown + ": " + reason;
 }
 
 // For the findings of an observer. A description takes locks, so a flood of failures is sampled.
@@ -360,6 +377,8 @@ ask_failure failure_of(const ask_state* block, errc code) noexcept {
     failure.generation = code == errc{} ? 0 : add_described(block);
   } else if (failure.operations->has_entity_id && code != errc{}) {
     describe_entity(block, failure);
+  } else if (failure.receiver != nullptr) {
+    describe_reason(block, failure);
   }
   if (code != errc{} && (of_thread ? block->head.actor : block->receiver) != nullptr) {
     use_system_of(*block->home, [&](system_services& system) { note_failed_ask(system, failure); });

@@ -4,6 +4,7 @@
 
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_errors.hpp"
+#include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/messaging/traced_messages.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
@@ -154,6 +155,9 @@ void to_dead_letters(system_services* system, envelope* message,
   const errc outer_error = std::exchange(current_drop_error, error_for(reason));
   if (message->kind == envelope_kind::reply) {
     drop_piped_reply(ask_of(message));
+  } else if (reason == dead_letter_reason::start_failed && reason_scope::current().empty()) {
+    const reason_scope explained(start_failure_of({message->actor, message->generation, 0}));
+    discard(message);
   } else {
     discard(message);
   }

@@ -8,6 +8,7 @@
 
 #include "casty/core/detail/ask_state.hpp"
 #include "runtime/messaging/ask.hpp"
+#include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/state/cell.hpp"
 
 namespace casty::detail {
@@ -48,6 +49,7 @@ void deferred_replies::refuse(errc failure) noexcept {
     envelope* reply = actor_->rare->deferred_replies.pop();
     if (reply->kind == envelope_kind::reply) {
       destroy_reply(ask_of(reply));
+      attach_reason(ask_of(reply), failure);
       send_reply(ask_of(reply), failure);
     } else {
       worker& worker = *worker::current();

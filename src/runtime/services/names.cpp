@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "casty/core/error.hpp"
+#include "runtime/services/printable_text.hpp"
 
 namespace casty::detail {
 
@@ -148,11 +149,10 @@ void check_name(std::string_view name) {
   if (name.empty()) {
     return;
   }
-  if (name.size() > 127) {
-    throw error(errc::bad_name, "a name must have at most 127 characters");
-  }
-  if (name.front() == '$' || !std::all_of(name.begin(), name.end(), is_fine)) {
-    throw error(errc::bad_name, name);
+  if (name.size() > 127 || name.front() == '$' || !std::all_of(name.begin(), name.end(), is_fine)) {
+    throw error(errc::bad_name, quoted_name(name) +
+                                    " is not a valid name; use at most 127 ASCII letters, digits "
+                                    "and -_.~:@+=,!*()'&;$, and do not begin with $");
   }
 }
 

@@ -79,4 +79,11 @@ void append_printable(std::string& line, std::string_view text, std::string_view
   }
 }
 
+std::string quoted_name(std::string_view name) {
+  constexpr std::size_t bytes_max = 64;
+  std::string shown = "'";
+  append_printable(shown, name.substr(0, bytes_max));
+  return shown + (name.size() > bytes_max ? "...'" : "'");
+}
+
 }  // namespace casty::detail

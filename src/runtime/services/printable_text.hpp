@@ -14,4 +14,7 @@ namespace casty::detail {
 /// not UTF-8 `\x9B`. The characters in `quoted` get a backslash.
 void append_printable(std::string& line, std::string_view text, std::string_view quoted = {});
 
+/// For errors: the escaped beginning of a name, in quotes.
+[[nodiscard]] std::string quoted_name(std::string_view name);
+
 }  // namespace casty::detail

@@ -9,6 +9,7 @@
 #include "runtime/scheduler/suspended_handlers.hpp"
 #include "runtime/services/default_platform.hpp"
 #include "runtime/services/futex_word.hpp"
+#include "runtime/services/printable_text.hpp"
 #include "runtime/system/signal_wait.hpp"
 
 namespace casty::detail {
@@ -22,7 +23,9 @@ engine::engine(const system_options& options, const casty::platform& requested,
       shutdown_deadline(settled.shutdown_deadline),
       drain_timeout(settled.drain_timeout) {
   if (!is_system_name(name)) {
-    throw error(errc::bad_name, name);
+    throw error(errc::bad_name, quoted_name(name) +
+                                    " is not a valid name of a system; use 1 to 127 ASCII letters, "
+                                    "digits, '-', '_' and '.'");
   }
   constexpr unsigned workers_max = 1024;
   if (options.workers > workers_max) {

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "config/resolving.hpp"
 #include "persistence/streams/stream_store.hpp"
+#include "runtime/services/system_services.hpp"
 #include "sharding/storage/part_server.hpp"
 #include "sharding/storage/shard_access.hpp"
 #include "sharding/storage/status_reader.hpp"
@@ -30,7 +32,23 @@ type_storage::type_storage(clustered_actor_system& node, detail::shard_type_opti
   check_prefix();
   if (options.remember_in) {
     note_use(*options.remember_in);
+  } else if (layout_.kind == storage_kind::replicated && !layout_.is_data) {
+    // `[defaults.replication]` is meant for those types that have events.
+    const configuration* const config = detail::services_of(node)->config.get();
+    lacks_events_ =
+        options.replication.replicas ||
+        (config != nullptr && detail::own_settings_for(*config, type.name).replication.replicas);
   }
+}
+
+void type_storage::end_event_check(bool has_run) {
+  if (has_run && lacks_events_.exchange(false)) {
+    node_->log().warning(
+        "a type has replicas, but none of its entities on this node is event-sourced; replicas "
+        "copy only events, so use behaviors::event_sourced, or remove the replicas",
+        {{"type", layout_.type}});
+  }
+  is_checking_events_ = false;
 }
 
 void type_storage::check_prefix() const {
@@ -116,6 +134,7 @@ void type_storage::note_use(const journal& own) {
 }
 
 void type_storage::note_descendant(const journal& own) {
+  note_events();
   if (!shards_->has_events_of(own)) {
     has_stray_descendants_ = true;
   }

@@ -66,6 +66,14 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   /// An actor with a token of this type names that journal.
   void note_use(const journal& own);
   void note_descendant(const journal& own);
+  /// An entity or a descendant is event-sourced, so the replicas have a use.
+  void note_events() noexcept { lacks_events_.store(false, std::memory_order_relaxed); }
+  /// Call it when an entity starts. If it returns true, call `end_event_check` some time later.
+  [[nodiscard]] bool begin_event_check() noexcept {
+    return lacks_events_ && !is_checking_events_.exchange(true);
+  }
+  /// Warns once of replicas without events, if that entity has run.
+  void end_event_check(bool has_run);
   /// Call it for a descendant whose name lacks the prefix.
   [[nodiscard]] bool is_first_unprefixed() noexcept { return !has_unprefixed_.exchange(true); }
   /// False if the type has a projection with this name already.
@@ -93,6 +101,8 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   std::atomic<bool> has_other_journal_ = false;
   std::atomic<bool> has_stray_descendants_ = false;
   std::atomic<bool> has_unprefixed_ = false;
+  std::atomic<bool> lacks_events_ = false;  // although the user has chosen replicas for this type
+  std::atomic<bool> is_checking_events_ = false;
   detail::actor_handle reader_;
   detail::actor_handle server_;
 

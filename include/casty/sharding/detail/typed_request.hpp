@@ -14,7 +14,10 @@
 namespace casty::detail {
 
 /// @param failure  `errc{}`: there was a reply.
-[[nodiscard]] shard_event end_of_attempt(std::uint64_t request, errc failure);
+[[nodiscard]] shard_event end_of_attempt(std::uint64_t request, errc failure,
+                                         const ask_state* attempt);
+/// Fails the ask of a request, with the reason of the attempt whose end is being handled.
+void fail_request(const ask_state* ask, errc failure) noexcept;
 
 template <class Protocol, class Message>
 class typed_request final : public repeated_request {
@@ -31,19 +34,19 @@ class typed_request final : public repeated_request {
     auto asked = ask_access::make<pending<reply_type>>(block);
     routed<Message> sent{header, entity_, request_};
     detail::reply_field(sent.message) = reply_access::make<reply_type>(block);
-    auto pass_on = [number = header.request,
+    auto pass_on = [number = header.request, block,
                     asker = detail::reply_field(request_)](result<reply_type> reply) {
       if (reply) {
         asker.tell(std::move(*reply));
       }
-      return detail::end_of_attempt(number, reply ? errc{} : reply.error());
+      return detail::end_of_attempt(number, reply ? errc{} : reply.error(), block);
     };
     actor_context<common_shard_messages>(shard.actor)
         .pipe_to_self(std::move(asked), std::move(pass_on));
     return parcel_ptr(new parcel_of<Protocol, Message>(std::move(sent)));
   }
   void fail(errc failure) override {
-    reply_access::fail(detail::reply_field(std::as_const(request_)), failure);
+    detail::fail_request(reply_access::ask_of(detail::reply_field(request_)), failure);
   }
 
  private:

@@ -1,0 +1,148 @@
+#include "runtime/messaging/failure_reasons.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstring>
+#include <mutex>
+#include <new>
+#include <unordered_map>
+#include <utility>
+
+#include "core/fork_locks.hpp"
+#include "runtime/services/printable_text.hpp"
+
+namespace casty::detail {
+
+namespace {
+
+// A value of `ask_state::has_replier`: the key of a reason follows the `ask_state`.
+constexpr std::uint8_t replier_with_reason = 2;
+static_assert(sizeof(ask_state) + sizeof(std::uint64_t) <= reply_bytes<char>);
+
+// casty's journals never repeat a connection string, but a journal of a user may.
+std::string shown_reason(std::string_view reason) {
+  constexpr std::size_t bytes_max = 350;  // an error also names the request
+  std::size_t end = std::min({bytes_max, reason.find("password="), reason.find("password =")});
+  if (const std::size_t scheme = reason.find("://"); reason.find('@', scheme) < reason.size()) {
+    end = std::min(end, scheme);
+  }
+  std::string shown;
+  append_printable(shown, reason.substr(0, end));
+  return end < reason.size() ? shown + "..." : shown;
+}
+
+// Without memory, an ask fails without a reason.
+class recent_reasons {
+ public:
+  void add(std::uint64_t key, std::string_view reason) noexcept try {
+    std::string shown = shown_reason(reason);
+    const std::lock_guard lock(mutex_);
+    if (newer_.size() == kept_min) {
+      older_ = std::exchange(newer_, {});
+    }
+    newer_[key] = std::move(shown);
+  } catch (const std::bad_alloc&) {
+    return;
+  }
+  [[nodiscard]] std::string find(std::uint64_t key) noexcept try {
+    const std::lock_guard lock(mutex_);
+    const auto& texts = newer_.contains(key) ? newer_ : older_;
+    const auto found = texts.find(key);
+    return found == texts.end() ? std::string() : found->second;
+  } catch (const std::bad_alloc&) {
+    return {};
+  }
+  [[nodiscard]] std::mutex& mutex() noexcept { return mutex_; }
+
+ private:
+  static constexpr std::size_t kept_min = 2048;
+
+  std::mutex mutex_;
+  std::unordered_map<std::uint64_t, std::string> newer_;
+  std::unordered_map<std::uint64_t, std::string> older_;
+};
+
+// Never destroyed: errors may be thrown after `main`.
+recent_reasons& reason_table() {
+  static auto* const table = new recent_reasons;
+  return *table;
+}
+
+[[gnu::constructor]] void hold_reasons_during_fork() { hold_during_fork(reason_table().mutex()); }
+
+constinit thread_local std::uint64_t current_reason_key = 0;  // 0: none
+
+bool takes_reason(errc failure) noexcept {
+  return failure == errc::start_failed || failure == errc::persist_failed;
+}
+
+std::uint64_t reason_key_of(const actor_handle& entity) noexcept {
+  return reinterpret_cast<std::uintptr_t>(entity.actor) * 0x9E3779B97F4A7C15U + entity.generation;
+}
+
+// Other exceptions may contain any data of the program, so their texts stay on their node.
+std::string_view reason_in(const std::exception_ptr& failure) noexcept {
+  try {
+    std::rethrow_exception(failure);
+  } catch (const error& failed) {
+    return failed.what() + std::string_view("casty: ").size();
+  } catch (...) {
+    return "the program has thrown an exception; the log of that node has its text";
+  }
+}
+
+}  // namespace
+
+reason_scope::reason_scope(std::string_view reason) noexcept
+    : outer_key_(std::exchange(current_reason_key, 0)) {
+  if (!reason.empty()) {
+    current_reason_key = std::hash<std::string_view>()(reason);
+    reason_table().add(current_reason_key, reason);
+  }
+}
+
+reason_scope::reason_scope(const std::exception_ptr& failure) noexcept
+    : reason_scope(reason_in(failure)) {}
+
+reason_scope::~reason_scope() { current_reason_key = outer_key_; }
+
+std::string reason_scope::current() noexcept {
+  return current_reason_key == 0 ? std::string() : reason_table().find(current_reason_key);
+}
+
+void attach_reason(ask_state* block, errc failure) noexcept {
+  if (takes_reason(failure) && current_reason_key != 0) {
+    std::memcpy(reinterpret_cast<char*>(block + 1), &current_reason_key, sizeof(std::uint64_t));
+    __atomic_store_n(&block->has_replier, replier_with_reason, __ATOMIC_RELEASE);
+  }
+}
+
+void fail_with_reason(const ask_state* ask, errc failure, std::string_view reason) noexcept {
+  auto* const block = const_cast<ask_state*>(ask);
+  add_reference(block);
+  if (begin_reply(block, *block->head.operations)) {
+    const reason_scope explained(reason);
+    attach_reason(block, failure);
+    finish_reply(block, failure);
+  }
+}
+
+std::string reason_of_ask(const ask_state* block, errc failure) noexcept {
+  if (!takes_reason(failure) ||
+      __atomic_load_n(&block->has_replier, __ATOMIC_ACQUIRE) != replier_with_reason) {
+    return {};
+  }
+  std::uint64_t key = 0;
+  std::memcpy(&key, reinterpret_cast<const char*>(block + 1), sizeof(key));
+  return reason_table().find(key);
+}
+
+void note_start_failure(const actor_handle& entity, const std::exception_ptr& failure) noexcept {
+  reason_table().add(reason_key_of(entity), reason_in(failure));
+}
+
+std::string start_failure_of(const actor_handle& entity) noexcept {
+  return reason_table().find(reason_key_of(entity));
+}
+
+}  // namespace casty::detail

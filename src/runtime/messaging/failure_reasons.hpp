@@ -1,0 +1,48 @@
+/// @file
+/// Carries the reason of `start_failed` and `persist_failed` to the asker.
+///
+/// A failed ask stores a key in the place of its reply, and a table of the process has the recent
+/// texts. So an ask that succeeds needs no further byte or instruction.
+#pragma once
+
+#include <cstdint>
+#include <exception>
+#include <string>
+#include <string_view>
+
+#include "casty/core/detail/ask_state.hpp"
+
+namespace casty::detail {
+
+/// While it exists, asks that this thread drops or refuses with one of the two codes get a reason.
+/// It must not exist across an await.
+class reason_scope {
+ public:
+  /// Escapes and shortens the text, and cuts it before a password.
+  explicit reason_scope(std::string_view reason) noexcept;
+  explicit reason_scope(const std::exception_ptr& failure) noexcept;
+  reason_scope(const reason_scope&) = delete;
+  reason_scope& operator=(const reason_scope&) = delete;
+  ~reason_scope();
+
+  /// The reason of the innermost scope of this thread; empty without one.
+  [[nodiscard]] static std::string current() noexcept;
+
+ private:
+  std::uint64_t outer_key_;
+};
+
+/// Gives an ask the current reason. The caller has the right to reply, and the ask has no reply.
+void attach_reason(ask_state* block, errc failure) noexcept;
+/// Fails an ask, unless it has a reply. The caller keeps its `reply_to`.
+void fail_with_reason(const ask_state* ask, errc failure, std::string_view reason) noexcept;
+/// For an ask that has ended with `failure`. Empty if it has no reason, or if thousands of other
+/// reasons have followed. The block is only read for the two codes.
+[[nodiscard]] std::string reason_of_ask(const ask_state* block, errc failure) noexcept;
+
+/// Remembers why the start of an entity has failed, also beyond the end of its actor.
+void note_start_failure(const actor_handle& entity, const std::exception_ptr& failure) noexcept;
+/// Empty if no start of this actor has failed lately.
+[[nodiscard]] std::string start_failure_of(const actor_handle& entity) noexcept;
+
+}  // namespace casty::detail
