@@ -311,6 +311,7 @@ if libcrypto.found() and libssl.found()
     'cluster/state/copy_placement.cpp',
     'cluster/state/copy_table.cpp',
     'cluster/state/shard_table.cpp',
+    'consensus/etcd/endpoint_list.cpp',
     'consensus/etcd/etcd_gateway.cpp',
     'consensus/etcd/etcd_store.cpp',
     'consensus/etcd/http_client.cpp',

@@ -469,6 +469,7 @@ has_stores = libpq.found() and postgres_tools.found() and etcd.found()
 if has_stores
   unit_tests += {
     'stores': [
+      'consensus/etcd/endpoint_list.cpp',
       'consensus/etcd/etcd_store.cpp',
       'consensus/postgres/postgres_store.cpp',
     ],

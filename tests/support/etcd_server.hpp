@@ -49,6 +49,7 @@ class etcd_server {
            std::to_string((::getpid() % 250) + 1);
   }
   [[nodiscard]] const std::string& url() const noexcept { return url_; }
+  [[nodiscard]] std::string address() const { return url_.substr(url_.rfind('/') + 1); }
 
   void start() {
     std::vector<char*> words;
@@ -79,19 +80,21 @@ class etcd_server {
   }
   void send_signal(int number) const noexcept { ::kill(process_, number); }
 
-  /// A request of an administrator, while no password is required. Returns the reply.
-  std::string post(const std::string& target, const std::string& json) const {
+  /// A request of an administrator. Returns the reply.
+  std::string post(const std::string& target, const std::string& json,
+                   const casty::consensus::http_client::headers& headers = {}) const {
     const casty::duration timeout = casty::duration::seconds(30);
-    casty::consensus::http_client client(casty::consensus::http_endpoint::parse(url_), client_,
-                                         timeout);
-    return client.post("/v3/" + target, json, {}, timeout).body;
+    casty::consensus::http_client client(client_);
+    client.connect(casty::consensus::http_endpoint::parse(url_), {address()}, timeout);
+    return client.post("/v3/" + target, json, headers, timeout).body;
   }
 
  private:
   [[nodiscard]] bool is_ready() const {
     try {
       const std::string reply = post("kv/range", R"({"key": "AA=="})");
-      return pg::has(reply, "header") || pg::has(reply, "user name is empty");
+      return pg::has(reply, "header") || pg::has(reply, "user name is empty") ||
+             pg::has(folder::text_of(folder_.file("log")), "incompatible key usage");
     } catch (const casty::error&) {
       return false;
     }

@@ -21,6 +21,10 @@ namespace json = boost::casty_json;
 
 // etcd hashes the password with bcrypt.
 constexpr duration login_timeout = duration::seconds(5);
+// The system waits 5 s for each name server that is down.
+constexpr duration first_lookup_timeout = duration::seconds(30);
+// Users may change again between a login and its request.
+constexpr int logins_max = 3;
 constexpr std::size_t password_bytes_max = 4096;
 constexpr std::size_t shown_reply_bytes_max = 200;
 
@@ -81,14 +85,47 @@ Type field_of(const json::value& parent, std::string_view name) {
   return found == nullptr ? Type() : json::value_to<Type>(*found);
 }
 
-json::value content_of(const http_reply& reply) {
+bool fails_with(const http_reply& reply, std::string_view text) {
+  return reply.status != 200 && reply.body.find(text) != std::string::npos;
+}
+
+// A token is missing, has expired, or is older than a change of users. Nothing was written then.
+bool needs_login(const http_reply& reply) {
+  return reply.status == 401 || fails_with(reply, "user name is empty") ||
+         fails_with(reply, "revision of auth store is old");
+}
+
+std::string remedy_for(const http_reply& reply, bool has_tls) {
+  if (fails_with(reply, "database space exceeded")) {
+    return "; run `etcdctl compact REVISION`, `etcdctl defrag --cluster` and `etcdctl alarm "
+           "disarm`, "
+           "and start etcd with --auto-compaction-retention=1h";
+  }
+  if (fails_with(reply, "user name is empty")) {
+    return "; set user and password_file in [cluster.log]";
+  }
+  // The gateway cannot reach its own server. The text depends on the version and on timing.
+  if (has_tls && reply.status == 503 && !fails_with(reply, "etcdserver:")) {
+    return "; if this lasts, give the certificate of etcd (--cert-file) the usage clientAuth and "
+           "an "
+           "authority in --trusted-ca-file, because its gateway presents it as a client";
+  }
+  return {};
+}
+
+json::value content_of(const http_reply& reply, bool has_tls) {
   boost::system::error_code failure;
   json::value content = json::parse(reply.body, failure);
   if (reply.status == 200 && content.is_object() && content.get_object().contains("header")) {
     return content;
   }
   if (const auto message = field_of<std::string>(content, "message"); !message.empty()) {
-    throw error(errc::unavailable, message);
+    throw error(errc::unavailable, message + remedy_for(reply, has_tls));
+  }
+  if (fails_with(reply, "CommonName")) {
+    throw error(errc::unavailable,
+                "with passwords, the gateway refuses a certificate that has a common name; use a "
+                "certificate without one");
   }
   const std::string shown =
       reply.body.substr(0, std::min(reply.body.find('\n'), shown_reply_bytes_max));
@@ -136,29 +173,32 @@ std::string without_code(const std::exception& failed) {
 
 }  // namespace
 
-etcd_gateway::etcd_gateway(const agreed_log_settings& settings)
-    : files_{settings.ca, settings.certificate, settings.key},
+etcd_gateway::etcd_gateway(const agreed_log_settings& settings, net::name_lookup look_up)
+    : endpoints_(settings.endpoints, std::move(look_up)),
+      client_({settings.ca, settings.certificate, settings.key}),
       user_(settings.user),
-      password_(settings.password_file.empty() ? settings.password
-                                               : password_in(settings.password_file)) {
+      password_file_(settings.password_file),
+      password_(password_file_.empty() ? settings.password : password_in(password_file_)) {
   for (const std::string& each : settings.endpoints) {
-    endpoints_.push_back(http_endpoint::parse(each));
-    if (!endpoints_.back().has_tls && !(settings.ca + settings.certificate).empty()) {
+    if (!http_endpoint::parse(each).has_tls && !(settings.ca + settings.certificate).empty()) {
       throw error(errc::bad_argument, "ca and certificate have no effect for the endpoint '" +
                                           each + "'; begin it with https://");
     }
   }
+  endpoints_.await_any(first_lookup_timeout);
 }
 
 etcd_result etcd_gateway::execute(const etcd_transaction& transaction, duration timeout) {
   const std::string request = json::serialize(json::object{
       {"compare", json_of(transaction.conditions)}, {"success", json_of(transaction.steps)}});
-  const http_endpoint& endpoint = endpoints_[current_];
+  const http_endpoint& endpoint = endpoints_.current();
   try {
-    if (client_ == nullptr) {
+    endpoints_.poll();
+    if (client_.address().empty()) {
       ++connections_;
-      client_ = std::make_unique<http_client>(endpoint, files_, timeout);
-      log_in();
+      has_replied_ = false;
+      token_.clear();  // a restored server would wait for the log index that is part of the token
+      client_.connect(endpoint, endpoints_.addresses(timeout), timeout);
     }
     etcd_result result = send(request, timeout);
     if (result.has_succeeded && result.ranges.size() != transaction.steps.size()) {
@@ -166,37 +206,76 @@ etcd_result etcd_gateway::execute(const etcd_transaction& transaction, duration 
     }
     return result;
   } catch (const std::exception& failed) {  // also of Boost, for an unexpected reply
-    client_.reset();
-    current_ = (current_ + 1) % endpoints_.size();
+    endpoints_.failed(client_.address(), !has_replied_);
+    client_.close();
     throw error(errc::unavailable, "etcd at " + endpoint.authority + ": " + without_code(failed));
   }
 }
 
-// A token expires, or is outdated after a change of users. The transaction has not run then.
+// The login follows a refusal. So it needs no knowledge of whether etcd has passwords, and its long
+// timeout is not spent on a server that is silent or has no leader.
 etcd_result etcd_gateway::send(const std::string& request, duration timeout) {
-  const auto post = [&] { return client_->post("/v3/kv/txn", request, token_, timeout); };
-  http_reply reply = post();
-  const bool is_outdated =
-      reply.status != 200 && reply.body.find("revision of auth store is old") != std::string::npos;
-  if (!user_.empty() && (reply.status == 401 || is_outdated)) {
+  http_reply reply = post("/v3/kv/txn", request, timeout);
+  for (int logins = 0; logins < logins_max && !user_.empty() && needs_login(reply); ++logins) {
     log_in();
-    reply = post();
+    reply = post("/v3/kv/txn", request, timeout);
   }
-  etcd_result result = result_of(content_of(reply));
+  etcd_result result = result_of(content_of(reply, endpoints_.current().has_tls));
   result.connection = connections_;
   return result;
 }
 
-void etcd_gateway::log_in() {
-  if (!user_.empty()) {
-    const json::object request{{"name", user_}, {"password", password_}};
-    const http_reply reply =
-        client_->post("/v3/auth/authenticate", json::serialize(request), {}, login_timeout);
-    if (reply.status != 200 && reply.body.find(password_) != std::string::npos) {
-      throw error(errc::unavailable, "the user '" + user_ + "' is refused");
-    }
-    token_ = field_of<std::string>(content_of(reply), "token");
+// The server gives up first, so that its error distinguishes it from a silent server.
+http_reply etcd_gateway::post(const std::string& target, const std::string& request,
+                              duration timeout) {
+  const std::int64_t server_timeout_ms = timeout.count() / 1'000'000 * 9 / 10;
+  http_client::headers headers{"Grpc-Timeout: " + std::to_string(server_timeout_ms) + 'm'};
+  if (!token_.empty()) {
+    headers.push_back("Authorization: " + token_);
+  } else if (!user_.empty()) {
+    // Without this header, etcd takes the name in its own certificate as the user.
+    headers.emplace_back("Accept: application/json");
   }
+  has_replied_ = false;
+  http_reply reply = client_.post(target, request, headers, timeout);
+  has_replied_ = true;
+  return reply;
+}
+
+// The file gets a new password before etcd does. Until then, the former password is valid.
+void etcd_gateway::log_in() {
+  token_.clear();
+  std::string password = password_;
+  std::string remedy = "; check user and password";
+  if (!password_file_.empty()) {
+    try {
+      password = password_in(password_file_);
+      remedy = "; write the password into '" + password_file_ + "'";
+    } catch (const error&) {
+      remedy = "; password_file '" + password_file_ + "' is empty, too long or not readable";
+    }
+  }
+  const auto authenticate = [&] {
+    const json::object request{{"name", user_}, {"password", password}};
+    return post("/v3/auth/authenticate", json::serialize(request), login_timeout);
+  };
+  const std::string refusal = "invalid user ID or password";
+  http_reply reply = authenticate();
+  if (fails_with(reply, refusal) && password != password_) {
+    password = password_;
+    reply = authenticate();
+  }
+  if (fails_with(reply, "authentication is not enabled")) {
+    return;
+  }
+  if (fails_with(reply, refusal)) {
+    throw error(errc::unavailable, refusal + " for the user '" + user_ + "'" + remedy);
+  }
+  if (fails_with(reply, password)) {
+    throw error(errc::unavailable, "the user '" + user_ + "' is refused");
+  }
+  token_ = field_of<std::string>(content_of(reply, endpoints_.current().has_tls), "token");
+  password_ = password;
 }
 
 }  // namespace casty::consensus

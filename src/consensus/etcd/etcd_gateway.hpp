@@ -4,13 +4,13 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "casty/config/agreed_log_settings.hpp"
+#include "consensus/etcd/endpoint_list.hpp"
 #include "consensus/etcd/http_client.hpp"
 
 namespace casty::consensus {
@@ -43,27 +43,31 @@ struct etcd_result {
 /// @thread  One at a time.
 class etcd_gateway {
  public:
+  /// Waits for the name servers.
+  ///
   /// @throws  `casty::error` with bad_argument.
-  explicit etcd_gateway(const agreed_log_settings& settings);
+  etcd_gateway(const agreed_log_settings& settings, net::name_lookup look_up);
 
-  [[nodiscard]] std::size_t endpoints() const noexcept { return endpoints_.size(); }
-  /// After an error, the next call uses the next endpoint.
+  [[nodiscard]] std::size_t servers() const noexcept { return endpoints_.servers(); }
+  /// After an error, the next call uses the next server.
   ///
   /// @throws  `casty::error` with unavailable, whose text has the endpoint and no password.
   [[nodiscard]] etcd_result execute(const etcd_transaction& transaction, duration timeout);
 
  private:
   [[nodiscard]] etcd_result send(const std::string& request, duration timeout);
+  [[nodiscard]] http_reply post(const std::string& target, const std::string& request,
+                                duration timeout);
   void log_in();
 
-  std::vector<http_endpoint> endpoints_;
-  http_tls_files files_;
+  endpoint_list endpoints_;
+  http_client client_;
   std::string user_;
-  std::string password_;
+  std::string password_file_;
+  std::string password_;  // the last one that etcd has accepted, or the first one
 
-  std::size_t current_ = 0;
-  std::unique_ptr<http_client> client_;
   std::uint64_t connections_ = 0;
+  bool has_replied_ = false;  // to the last request
   std::string token_;
 };
 

@@ -20,6 +20,8 @@ using step = etcd_transaction::step;
 
 constexpr std::size_t digits = 20;
 constexpr std::size_t piece_bytes = std::size_t{512} * 1024;
+// An entry has up to 1 MiB, and a reply of an early etcd 3.4 at most 4 MiB.
+constexpr std::size_t page_entries_min = 3;
 constexpr duration first_request_timeout = duration::seconds(5);
 
 std::string padded(std::uint64_t number) {
@@ -60,23 +62,27 @@ std::string end_of(std::string folder) {
 
 class etcd_store final : public store_client {
  public:
-  etcd_store(const agreed_log_settings& settings, const std::string& cluster)
-      : gateway_(settings),
+  etcd_store(const agreed_log_settings& settings, const std::string& cluster,
+             net::name_lookup look_up)
+      : gateway_(settings, std::move(look_up)),
         root_(settings.prefix + (settings.prefix.ends_with('/') ? "" : "/") + cluster + '/') {}
 
   // etcd checks the rights for all steps, also if a condition fails.
   void prepare() {
     const etcd_transaction never{
         .conditions = {{root_ + "head", std::nullopt}, {root_ + "head", "?"}},
-        .steps = {read_folder(""), remove_range(root_, end_of(root_))}};
+        .steps = {{step::kind::read, root_, end_of(root_)}, remove_range(root_, end_of(root_))}};
     std::string reasons;
-    for (std::size_t attempt = 0; attempt < gateway_.endpoints(); ++attempt) {
+    for (std::size_t attempt = 0; attempt < gateway_.servers(); ++attempt) {
       try {
         (void)gateway_.execute(never, first_request_timeout);
         return;
       } catch (const error& failed) {
         const std::string text = failed.what();
-        reasons += (reasons.empty() ? "" : "; ") + text.substr(text.find("etcd at "));
+        const std::string reason = text.substr(text.find("etcd at "));
+        if (reasons.find(reason) == std::string::npos) {
+          reasons += (reasons.empty() ? "" : "; ") + reason;
+        }
       }
     }
     if (reasons.find("permission denied") != std::string::npos) {
@@ -91,9 +97,6 @@ class etcd_store final : public store_client {
 
  private:
   [[nodiscard]] step read_key(const char* name) const { return {step::kind::read, root_ + name}; }
-  [[nodiscard]] step read_folder(const char* name) const {
-    return {step::kind::read, root_ + name, end_of(root_ + name)};
-  }
   [[nodiscard]] step put(const std::string& name, std::string value) const {
     return {step::kind::put, root_ + name, std::move(value)};
   }
@@ -118,10 +121,13 @@ class etcd_store final : public store_client {
     return {reply, std::move(found.ranges)};
   }
 
+  // A read may have failed because of its size, so the next one is small.
   store_reply run(const read_log& request) {
+    const std::size_t count = std::exchange(page_entries_, page_entries_min);
     const std::string first = entry_key(request.previous + 1);
-    auto [reply, ranges] = read_with_head(
-        {{step::kind::read, first, entry_key(request.previous + 1 + read_log::entries_max)}});
+    auto [reply, ranges] =
+        read_with_head({{step::kind::read, first, entry_key(request.previous + 1 + count)}});
+    page_entries_ = std::min(2 * count, read_log::entries_max);
     const etcd_result::pairs& entries = ranges.at(3);
     if (reply.head.last > request.previous && (entries.empty() || entries.front().first != first)) {
       return read_snapshot(reply.head.cluster_id);
@@ -132,16 +138,24 @@ class etcd_store final : public store_client {
     return reply;
   }
 
+  // Each piece has its own request and timeout. Its key has the checksum of the whole snapshot.
   store_reply read_snapshot(std::uint64_t cluster_id) {
-    auto [reply, ranges] = read_with_head({read_key("snapshot"), read_folder("pieces/")});
+    auto [reply, ranges] = read_with_head({read_key("snapshot")});
     if (reply.head.cluster_id != cluster_id) {
       throw error(errc::unavailable, "etcd: the log was replaced during a read");
     }
     const etcd_result::pairs& last = ranges.at(3);
-    const std::string folder = root_ + "pieces/" + padded(number_in(last)) + '/';
+    const std::string folder = "pieces/" + padded(number_in(last)) + '/';
     std::string whole;
-    for (const auto& [key, value] : ranges.at(4)) {
-      whole += key.starts_with(folder + '0') ? value : "";
+    for (std::uint64_t piece = 0; piece < number_in(last, 1); ++piece) {
+      const etcd_result::pairs found = stored(folder + padded(piece));
+      if (found.empty()) {
+        if (stored("snapshot") != last) {
+          throw error(errc::unavailable, "etcd: the snapshot was replaced during a read");
+        }
+        break;
+      }
+      whole += found.front().second;
     }
     if (last.empty() || whole.size() != number_in(last, 1) * piece_bytes) {
       throw error(errc::corrupt, "etcd: the snapshot below " + root_ + " is incomplete");
@@ -186,13 +200,13 @@ class etcd_store final : public store_client {
                                      remove_range(entry_key(0), end_of(root_ + "log/"))}});
   }
 
-  etcd_result::pairs stored_list(const std::string& type) {
-    return gateway_.execute({.steps = {{step::kind::read, root_ + "types/" + type}}}, store_timeout)
+  etcd_result::pairs stored(const std::string& name) {
+    return gateway_.execute({.steps = {{step::kind::read, root_ + name}}}, store_timeout)
         .ranges.at(0);
   }
 
   store_reply run(const read_list& request) {
-    const etcd_result::pairs found = stored_list(request.type);
+    const etcd_result::pairs found = stored("types/" + request.type);
     (void)number_in(found);  // checks the form
     return {.list = found.empty() ? std::string() : found.front().second.substr(digits)};
   }
@@ -201,7 +215,7 @@ class etcd_store final : public store_client {
   store_reply run(const keep_list& request) {
     const std::string name = "types/" + request.type;
     while (true) {
-      const etcd_result::pairs found = stored_list(request.type);
+      const etcd_result::pairs found = stored(name);
       if (number_in(found) > request.version) {
         return {};
       }
@@ -248,13 +262,15 @@ class etcd_store final : public store_client {
 
   etcd_gateway gateway_;
   std::string root_;
+  std::size_t page_entries_ = read_log::entries_max;
 };
 
 }  // namespace
 
 std::unique_ptr<store_client> connect_to_etcd(const agreed_log_settings& settings,
-                                              const std::string& cluster) {
-  auto store = std::make_unique<etcd_store>(settings, cluster);
+                                              const std::string& cluster,
+                                              net::name_lookup look_up) {
+  auto store = std::make_unique<etcd_store>(settings, cluster, std::move(look_up));
   store->prepare();
   return store;
 }

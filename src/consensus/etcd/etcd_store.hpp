@@ -17,13 +17,15 @@
 
 #include "casty/config/agreed_log_settings.hpp"
 #include "consensus/log_store.hpp"
+#include "net/transport/name_resolver.hpp"
 
 namespace casty::consensus {
 
 /// Connects to the first endpoint that replies, and checks the rights of the user.
 ///
 /// @throws  `casty::error` with bad_argument or unavailable.
-[[nodiscard]] std::unique_ptr<store_client> connect_to_etcd(const agreed_log_settings& settings,
-                                                            const std::string& cluster);
+[[nodiscard]] std::unique_ptr<store_client> connect_to_etcd(
+    const agreed_log_settings& settings, const std::string& cluster,
+    net::name_lookup look_up = net::look_up_name);
 
 }  // namespace casty::consensus

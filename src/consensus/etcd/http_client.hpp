@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "casty/core/duration.hpp"
 
@@ -11,8 +12,7 @@ namespace casty::consensus {
 
 struct http_endpoint {
   bool has_tls = false;
-  std::string host = {};  // an IPv6 address has no brackets
-  std::string port = {};
+  std::string host = {};       // an IPv6 address has no brackets
   std::string authority = {};  // HOST:PORT
 
   /// @param url  http://HOST:PORT or https://HOST:PORT.
@@ -32,24 +32,37 @@ struct http_reply {
   std::string body = {};
 };
 
-/// All functions throw `casty::error` with unavailable. The connection is then useless.
+/// `connect` and `post` throw `casty::error` with unavailable. The connection is then useless.
 ///
 /// @thread  One at a time.
 class http_client {
  public:
-  /// Reads the files, and checks that the certificate of the server has the name of the host.
-  http_client(const http_endpoint& endpoint, const http_tls_files& files, duration timeout);
+  using headers = std::vector<std::string>;  // each is NAME: VALUE
+
+  explicit http_client(http_tls_files files);
   http_client(const http_client&) = delete;
   http_client& operator=(const http_client&) = delete;
   ~http_client();
 
-  /// @param authorization  Empty: no such header.
+  /// Reads the files, and checks that the certificate of the server has the name of the host.
+  /// While the files are unusable, as in the middle of a renewal, their last content counts.
+  ///
+  /// @param addresses  Of the endpoint: see `net::connect_to_any`.
+  void connect(const http_endpoint& endpoint, const std::vector<std::string>& addresses,
+               duration timeout);
+  void close() noexcept;
+  /// The address that has accepted the connection, also after a failure. Empty if there is none.
+  [[nodiscard]] std::string address() const;
+
   [[nodiscard]] http_reply post(const std::string& target, const std::string& json,
-                                const std::string& authorization, duration timeout);
+                                const headers& more, duration timeout);
 
  private:
   struct parts;
+  struct loaded_files;
 
+  http_tls_files files_;
+  std::unique_ptr<loaded_files> loaded_;
   std::unique_ptr<parts> parts_;
 };
 
