@@ -154,6 +154,16 @@ void long_lease(const Run& run) {
   run.c.check("no lease lapses", !run.seen.has_lapsed);
 }
 
+// With its defaults, etcd has a new leader after 1 to 2 s. This is the slowest case.
+void store_election(const Run& run) {
+  run.settle();
+  run.c.set_log_store(database_state::down);
+  run.c.run_for(duration::seconds(2));
+  run.c.set_log_store(database_state::good);
+  run.c.run_for(duration::seconds(8));
+  run.c.check("no lease lapses", !run.seen.has_lapsed);
+}
+
 // The backup is from before the first node, or lacks a failover.
 void restore(const Run& run) {
   simulation::cluster& c = run.c;
@@ -218,14 +228,16 @@ void member_without_store(const Run& run) {
 }
 
 TEST_CASE("cluster/store_engine: a cluster outlasts faults of its nodes and its store") {
-  const std::array scenarios{Scenario{"0, 1, 5, 1, 0 and 3 nodes", scale, 8},
-                             Scenario{"an outage removes nobody", outage},
-                             Scenario{"member_lease_seconds bridges an outage", long_lease, 2,
-                                      "member_lease_seconds = 20"},
-                             Scenario{"the store goes back to a backup", restore},
-                             Scenario{"the leader reaches only the store", isolated_leader},
-                             Scenario{"all nodes reach only the store", no_links},
-                             Scenario{"a member does not reach the store", member_without_store}};
+  const std::array scenarios{
+      Scenario{"0, 1, 5, 1, 0 and 3 nodes", scale, 8},
+      Scenario{"an outage removes nobody", outage},
+      Scenario{"member_lease_seconds bridges an outage", long_lease, 2,
+               "member_lease_seconds = 20"},
+      Scenario{"6 s outlast an election of etcd", store_election, 3, "member_lease_seconds = 6"},
+      Scenario{"the store goes back to a backup", restore},
+      Scenario{"the leader reaches only the store", isolated_leader},
+      Scenario{"all nodes reach only the store", no_links},
+      Scenario{"a member does not reach the store", member_without_store}};
 
   support::run_scenarios(scenarios, run_scenario);
 }
