@@ -11,7 +11,7 @@ namespace casty {
 enum class agreed_log_engine : std::uint8_t {
   raft,      ///< among the nodes; needs `seed_nodes`, and a majority of the voters
   postgres,  ///< in PostgreSQL 12 or later, also behind PgBouncer
-  etcd,      ///< in etcd 3.4 or later
+  etcd,      ///< in etcd 3.4.21, 3.5.5 or later
 };
 
 /// `[cluster.log]`. With `postgres` and `etcd`, nodes find each other through the service, and any

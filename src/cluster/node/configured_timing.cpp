@@ -112,7 +112,7 @@ configured_timing timing_of(const cluster_settings& file, cluster_profile profil
 
   const bool has_store = log.engine != agreed_log_engine::raft;
   if (has_store) {
-    // Longer than with Raft, so that it outlasts an election of etcd and then one of casty.
+    // Longer than with Raft, so that it outlasts most elections of etcd and then one of casty.
     const double usual_seconds = profile == cluster_profile::fast ? 1.2 : 4;
     timing.member_lease =
         from_ms(1000 * limits.clamp(

@@ -49,9 +49,10 @@ void warn_of_ignored_keys(const logger& log, const cluster_options& options) {
   check("advertise", file.advertise.has_value(), &code::advertise);
   check("address_map", !file.address_map.empty(), &code::address_map);
   check("secret", file.secret || file.secret_file, &code::secret);
-  check("previous_secret", file.previous_secret.has_value(), &code::previous_secret);
+  check("previous_secret", file.previous_secret || file.previous_secret_file,
+        &code::previous_secret);
   check("client_secret", file.client_secret || file.client_secret_file, &code::client_secret);
-  check("previous_client_secret", file.previous_client_secret.has_value(),
+  check("previous_client_secret", file.previous_client_secret || file.previous_client_secret_file,
         &code::previous_client_secret);
   check("clients_max", file.clients_max != unset.clients_max, &code::clients_max);
   check("roles", !file.roles.empty(), &code::roles);

@@ -107,8 +107,7 @@ std::string remedy_for(const http_reply& reply, bool has_tls) {
   // The gateway cannot reach its own server. The text depends on the version and on timing.
   if (has_tls && reply.status == 503 && !fails_with(reply, "etcdserver:")) {
     return "; if this lasts, give the certificate of etcd (--cert-file) the usage clientAuth and "
-           "an "
-           "authority in --trusted-ca-file, because its gateway presents it as a client";
+           "an authority in --trusted-ca-file, because its gateway presents it as a client";
   }
   return {};
 }
