@@ -8,6 +8,7 @@
 
 #include "observe/actor_rows.hpp"
 #include "observe/json_text.hpp"
+#include "runtime/state/own_messages.hpp"
 
 namespace casty::observe {
 
@@ -80,12 +81,21 @@ std::string workers_json(detail::worker_pool& system, const interval& span) {
 
 std::string messages_json(const interval& span) {
   std::vector<std::tuple<double, double, std::string>> types;  // load, rate and name
+  double own_load = 0;
+  double own_rate = 0;
   for (const metric_series& each : span.metrics().find("casty_messages_handled_total")->series) {
     const double load = span.rate("casty_handler_seconds_total", each.labels);
     const double rate = span.rate("casty_messages_handled_total", each.labels);
-    if (load + rate > 0) {
-      types.emplace_back(load, rate, each.labels.front().second);
+    const std::string& name = each.labels.front().second;
+    if (detail::is_own_label(name)) {
+      own_load += load;
+      own_rate += rate;
+    } else if (load + rate > 0) {
+      types.emplace_back(load, rate, name);
     }
+  }
+  if (own_load + own_rate > 0) {
+    types.emplace_back(own_load, own_rate, "(casty's own)");
   }
   std::ranges::sort(types, std::greater());
   types.resize(std::min(types.size(), ranked_max));

@@ -20,6 +20,7 @@
 #include "runtime/messaging/inflight_sends.hpp"
 #include "runtime/services/printable_text.hpp"
 #include "runtime/services/system_services.hpp"
+#include "runtime/state/own_messages.hpp"
 
 namespace casty::detail {
 
@@ -227,12 +228,10 @@ std::string text_of(const ask_failure& failure) {
 // casty repeats its own requests, and a wait for a lock or a barrier may time out by design.
 void note_failed_ask(system_services& system, const ask_failure& failure) noexcept try {
   constexpr std::int64_t interval_ns = 10'000'000;
-  constexpr std::array<std::string_view, 4> own{"data_request", "part_request", "get_entities",
-                                                "edit_entities"};
   system_measures& measures = system.measures;
   const std::string_view request = failure.operations->request;
   if (!measures.is_observed.load(std::memory_order_relaxed) || request.empty() ||
-      std::ranges::count(own, request) != 0) {
+      is_own_request(request)) {
     return;
   }
   if (const std::int64_t now = system.now().count(); now >= measures.next_failed_ask_at) {

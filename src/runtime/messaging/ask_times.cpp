@@ -3,10 +3,15 @@
 #include <mutex>
 
 #include "runtime/services/system_services.hpp"
+#include "runtime/state/own_messages.hpp"
 
 namespace casty::detail {
 
+// casty's own requests include long polls, which would also keep other asks from being timed.
 void begin_timing(worker& worker, const ask_state* block) noexcept {
+  if (is_own_request(static_cast<const reply_operations*>(block->head.operations)->request)) {
+    return;
+  }
   worker.stats.may_time_ask = false;
   worker.stats.timed_ask = block;
   worker.stats.timed_since = worker.system.now().count();

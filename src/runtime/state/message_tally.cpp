@@ -1,8 +1,10 @@
 #include "runtime/state/message_tally.hpp"
 
+#include <algorithm>
 #include <mutex>
 
 #include "core/fork_locks.hpp"
+#include "runtime/state/own_messages.hpp"
 
 namespace casty::detail {
 
@@ -14,6 +16,7 @@ constexpr std::size_t probes_max = 32;
 struct label_text {
   std::uint8_t size = 0;
   std::array<char, 127> letters = {};
+  bool is_own = false;  // needs the mutex
 
   [[nodiscard]] std::string_view view() const noexcept { return {letters.data(), size}; }
 };
@@ -25,6 +28,18 @@ constinit std::size_t labels_used = 1;
 
 [[gnu::constructor]] void hold_labels_during_fork() { hold_during_fork(labels_mutex); }
 
+// The name of a message is always a `meta::type_name`. So it points into the signature of a
+// function, where "Type = " and the namespaces stand before it.
+constexpr bool is_own_type(std::string_view name) noexcept {
+  std::string_view scopes = name.substr(0, 0);
+  while (!scopes.starts_with("Type = ")) {
+    scopes = {scopes.data() - 1, scopes.size() + 1};
+  }
+  return scopes.starts_with("Type = casty::");
+}
+static_assert(is_own_type(meta::type_name<label_text>));
+static_assert(!is_own_type(meta::type_name<std::array<label_text, 1>>));
+
 }  // namespace
 
 message_label label_of_message(const message_operations* type) noexcept {
@@ -35,6 +50,7 @@ message_label label_of_message(const message_operations* type) noexcept {
   const std::lock_guard lock(labels_mutex);
   for (std::size_t at = 1; at < labels_used; ++at) {
     if (label_texts[at].view() == name) {
+      label_texts[at].is_own = label_texts[at].is_own && is_own_type(type->name);
       return static_cast<message_label>(at);
     }
   }
@@ -43,7 +59,14 @@ message_label label_of_message(const message_operations* type) noexcept {
   }
   label_text& added = label_texts[labels_used];
   added.size = static_cast<std::uint8_t>(name.copy(added.letters.data(), name.size()));
+  added.is_own = is_own_type(type->name);
   return static_cast<message_label>(labels_used++);
+}
+
+bool is_own_label(std::string_view name) noexcept {
+  const std::lock_guard lock(labels_mutex);
+  return std::ranges::any_of(
+      label_texts, [name](const label_text& each) { return each.is_own && each.view() == name; });
 }
 
 std::string_view name_of_label(message_label label) noexcept {
