@@ -31,7 +31,8 @@ bool names_loopback(const std::string& host_header) {
   const std::size_t colon = host_header.rfind(':');
   const bool has_port = colon != std::string::npos && !host_header.ends_with(']');
   const auto address = ip_address_of(has_port ? host_header.substr(0, colon) : host_header);
-  return address && address->is_loopback();
+  // In "localhost:1@example.org", the loopback is only the name of a user.
+  return address && address->is_loopback() && host_header.find('@') == std::string::npos;
 }
 
 std::string read_token(const std::string& path) {

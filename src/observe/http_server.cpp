@@ -43,6 +43,22 @@ std::string head_of(const http_response& response) {
   return text;
 }
 
+// The host in an absolute target replaces the header Host (RFC 9112, 3.2.2). Browsers send such
+// targets only to proxies, so a foreign site cannot choose the host in this way.
+http_request request_of(const http::request_header<>& header) {
+  http_request request{std::string(header.target()), std::string(header[http::field::host]),
+                       std::string(header[http::field::authorization])};
+  for (const std::string scheme : {"http://", "https://"}) {
+    if (boost::beast::iequals(request.target.substr(0, scheme.size()), scheme)) {
+      const std::string rest = request.target.substr(scheme.size());
+      request.host = rest.substr(0, rest.find_first_of("/?"));
+      const std::string path = rest.substr(request.host.size());
+      request.target = path.starts_with('/') ? path : '/' + path;
+    }
+  }
+  return request;
+}
+
 // A child process must not keep the port.
 template <class Socket>
 void close_on_exec(Socket& socket) noexcept {
@@ -91,9 +107,7 @@ class exchange : public std::enable_shared_from_this<exchange> {
     } else if (!parser_.is_done()) {
       send({413, "a request cannot have a body\n"});
     } else {
-      const auto& header = parser_.get();
-      reply_to({std::string(header.target()), std::string(header[http::field::host]),
-                std::string(header[http::field::authorization])});
+      reply_to(request_of(parser_.get()));
     }
   }
 

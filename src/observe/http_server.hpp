@@ -16,7 +16,7 @@ namespace casty::observe {
 
 struct http_request {
   std::string target;
-  std::string host;  // the header; empty if it is missing
+  std::string host;  // of an absolute target, or else the header; empty if it is missing
   std::string authorization;
 };
 
