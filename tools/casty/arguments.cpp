@@ -90,6 +90,13 @@ class parser {
     return added;
   }
 
+  // Scripts pass --yes to each change, also to one that does not ask.
+  CLI::App& add_change(CLI::App& group, const std::string& name, command asked) {
+    CLI::App& added = add_command(group, name, asked);
+    added.add_flag("--yes", result_.is_confirmed);
+    return added;
+  }
+
   void add_inspections() {
     add_command(program_, "top", command::top).add_flag("--once", result_.is_once);
     CLI::App& tree = add_command(program_, "tree", command::tree);
@@ -120,22 +127,17 @@ class parser {
 
   void add_cluster() {
     CLI::App& group = add_group("cluster");
-    const auto add_change = [&](const std::string& name, command asked) -> CLI::App& {
-      CLI::App& added = add_command(group, name, asked);
-      added.add_flag("--yes", result_.is_confirmed);
-      return added;
-    };
     add_command(group, "members", command::members);
     add_command(group, "leader", command::leader);
     add_command(group, "clients", command::clients);
     add_command(group, "shards", command::shards);
     add_command(group, "data", command::data);
-    add_change("leave", command::leave);
-    add_text(add_change("remove", command::remove), "ADDRESS", result_.address)->required();
-    add_text(add_change("form", command::form), "--without", result_.excluded)->required();
-    add_change("take-over", command::take_over);
-    add_text(add_change("claim", command::claim), "TYPE", result_.type)->required();
-    CLI::App& recover = add_change("recover", command::recover);
+    add_change(group, "leave", command::leave);
+    add_text(add_change(group, "remove", command::remove), "ADDRESS", result_.address)->required();
+    add_text(add_change(group, "form", command::form), "--without", result_.excluded)->required();
+    add_change(group, "take-over", command::take_over);
+    add_text(add_change(group, "claim", command::claim), "TYPE", result_.type)->required();
+    CLI::App& recover = add_change(group, "recover", command::recover);
     add_text(recover, "TYPE", result_.type)->required();
     recover.add_option("SHARD", result_.shards)->check([](const std::string& text) {
       return !text.empty() && text.find_first_not_of("0123456789,-") == std::string::npos
@@ -143,12 +145,12 @@ class parser {
                  : "'" + text + "' is not a shard; use a number, or a list such as 0-3,7";
     });
     add_text(recover, "--keep", result_.history)->excludes("SHARD");
-    add_text(add_change("forget", command::forget), "ADDRESS", result_.address)->required();
-    CLI::App& discard = add_change("discard", command::discard);
+    add_text(add_change(group, "forget", command::forget), "ADDRESS", result_.address)->required();
+    CLI::App& discard = add_change(group, "discard", command::discard);
     add_text(discard, "TYPE", result_.type)->required();
     add_text(discard, "HISTORY", result_.history)->required();
-    add_change("drain", command::drain).add_flag("--cancel", result_.is_cancelled);
-    CLI::App& backup = add_command(group, "backup", command::backup);
+    add_change(group, "drain", command::drain).add_flag("--cancel", result_.is_cancelled);
+    CLI::App& backup = add_change(group, "backup", command::backup);
     add_text(backup, "TYPE", result_.type)->required();
     add_text(backup, "PATH", result_.path)->required();
     add_transfers(group);
@@ -156,16 +158,16 @@ class parser {
 
   // An option takes one value each time, so that a path can follow it.
   void add_transfers(CLI::App& group) {
-    CLI::App& exporting = add_command(group, "export", command::export_archive);
+    CLI::App& exporting = add_change(group, "export", command::export_archive);
     add_text(exporting, "PATH", result_.path)->required();
     exporting.add_flag("--final", result_.is_final);
     add_text(exporting, "--skip", result_.skipped)->allow_extra_args(false);
-    CLI::App& importing = add_command(group, "import", command::import_archive);
+    CLI::App& importing = add_change(group, "import", command::import_archive);
     add_text(importing, "PATH", result_.paths)->required();
     add_text(importing, "--skip", result_.skipped)->allow_extra_args(false);
     add_text(importing, "--skip-names", result_.skipped_names)->allow_extra_args(false);
     add_text(importing, "--rename", result_.renamed)->allow_extra_args(false);
-    add_command(group, "resume", command::resume);
+    add_change(group, "resume", command::resume);
     add_command(group, "status", command::status);
   }
 
