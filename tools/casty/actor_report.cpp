@@ -80,19 +80,41 @@ std::string section(const row& heading, const json::value& list, std::size_t row
   return rows.size() == 1 ? "" : '\n' + table(rows);
 }
 
-std::string findings_text(const json::object& overview) {
+std::string title_text(const json::object& overview) {
   const json::value& program = overview.at("program");
   const json::value& unready = overview.at("not_ready");
-  std::string text =
-      text_at(program, "system") + "  " + text_at(program, "name") + "  up for " +
-      time_text(number_at(program, "uptime_seconds")) + "  " +
-      (unready.is_null() ? "ready" : "not ready (" + text_at(unready, "kind") + ')') + "\n\n";
-  for (const json::value& each : overview.at("findings").as_array()) {
-    text += (each.at("is_problem").as_bool() ? "PROBLEM  " : "NOTE     ") + text_at(each, "text") +
-            '\n';
+  return text_at(program, "system") + "  " + text_at(program, "name") + "  up for " +
+         time_text(number_at(program, "uptime_seconds")) + "  " +
+         (unready.is_null() ? "ready" : "not ready (" + text_at(unready, "kind") + ')') + "\n\n";
+}
+
+// `findingsOf` of the page has the same rules.
+std::string findings_text(const json::object& overview) {
+  const std::string problem = "PROBLEM  ";
+  const std::string note = "NOTE     ";
+  const json::array& findings = overview.at("findings").as_array();
+  const auto lacks = [&](const std::string& kind) {
+    return std::ranges::none_of(
+        findings, [&](const json::value& each) { return text_at(each, "kind") == kind; });
+  };
+  const json::value& death = overview.at("not_alive");
+  std::string text = death.is_null() ? "" : problem + text_at(death, "text") + '\n';
+  for (const json::value& each : findings) {
+    text += (each.at("is_problem").as_bool() ? problem : note) + text_at(each, "text") + '\n';
   }
-  return text +
-         (overview.at("findings").as_array().empty() ? "Nothing is stuck, slow or failing.\n" : "");
+  if (const json::value& unready = overview.at("not_ready"); !unready.is_null()) {
+    const std::string kind = text_at(unready, "kind");
+    if (kind != "starting" && kind != "not_ready" && lacks(kind)) {
+      text += note + text_at(unready, "text") + '\n';
+    }
+  }
+  if (number_at(overview.at("activity").at("rates"), "ask_failures") > 0 && lacks("failing_asks")) {
+    text += note + "Asks have failed since the last look.\n";
+  }
+  if (!overview.at("is_complete").as_bool()) {
+    text += note + incomplete;
+  }
+  return text.empty() ? "Nothing is stuck, slow or failing.\n" : text;
 }
 
 std::string rates_text(const json::value& activity) {
@@ -187,7 +209,7 @@ std::string top_text(const json::object& overview) {
   const auto actor_row = [](const json::value& each) -> row {
     return {text_at(each, "shown_path"), load_of(each), text_at(each, "message")};
   };
-  return findings_text(overview) + rates_text(activity) +
+  return title_text(overview) + findings_text(overview) + rates_text(activity) +
          section({"WORKER", "LOAD", "BLOCKED BY"}, activity.at("workers"), SIZE_MAX, worker_row) +
          section({"MESSAGE", "LOAD", "MESSAGES/S"}, activity.at("messages"), 5, message_row) +
          section({"BUSIEST ACTOR", "LOAD", "MESSAGE"}, activity.at("actors"), 5, actor_row) +
@@ -196,8 +218,7 @@ std::string top_text(const json::object& overview) {
                  queue_row) +
          section({"ENTITY TYPE", "RUNNING", "WAITING", "MESSAGES/S", "BUSIEST"},
                  activity.at("entity_types"), SIZE_MAX, entity_type_row) +
-         stored_work_text(activity) +
-         (overview.at("is_complete").as_bool() ? "" : std::string("\n") + incomplete);
+         stored_work_text(activity);
 }
 
 // A child on a dedicated thread may be listed although its parent is not.

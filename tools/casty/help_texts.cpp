@@ -45,8 +45,8 @@ Prints the findings of a program first: blocked handlers, a slow journal, actors
 each other or keep failing, hot entities, long mailboxes, and the troubles of its cluster.
 Then follow rates, workers, messages and the busiest actors. LOAD is the share of one worker.
 
-In a terminal, it repeats each second until Ctrl-C. Otherwise, and with --once or --json, it
-prints once.
+In a terminal, it repeats each second until Ctrl-C, and waits for a node that restarts or does
+not reply. Otherwise, and with --once or --json, it prints once.
 
 example:
   casty top --node 10.0.0.1:25520
@@ -157,7 +157,8 @@ example:
 
 Prints the members as the node knows them: their roles and status, who is unreachable, who
 votes and who leads. Times begin when the node learned of the change. If the cluster waits
-for something, the last lines give the reason.
+for something, the last lines give the reason. A member that was removed after a failure is
+listed as missing.
 
 example:
   casty cluster members --node 10.0.0.1:25520

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <future>
 #include <optional>
 #include <sstream>
 #include <string>
@@ -19,6 +20,7 @@
 #include "node_client.hpp"
 #include "observe/query.hpp"
 #include "output.hpp"
+#include "table.hpp"
 
 namespace tool {
 
@@ -28,29 +30,63 @@ namespace json = boost::json;
 using casty::observe::percent_encoded;
 
 constexpr std::chrono::seconds refresh_interval{1};
+constexpr std::chrono::seconds late_reply{2};
 constexpr std::chrono::milliseconds page_poll_interval{5};
 
 // Overwrites the last screen, which does not flicker. Lines beyond the terminal are left out.
 std::string screen_of(const std::string& text) {
   winsize size = {};
-  if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_row == 0 || size.ws_col == 0) {
+  if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_row == 0 || size.ws_col < 2) {
     size = {.ws_row = 50, .ws_col = 120, .ws_xpixel = 0, .ws_ypixel = 0};
   }
-  std::istringstream lines(text);
+  // Erasing the rest of a full line would erase its last character.
+  std::istringstream lines(wrapped(text, size.ws_col - 1U));
   std::string screen = "\x1B[H";
   std::size_t rows = 0;
   for (std::string line; std::getline(lines, line);) {
-    rows += 1 + (line.size() / size.ws_col);
-    if (rows >= size.ws_row) {
+    if (++rows >= size.ws_row) {
       break;
     }
     if (line.starts_with("PROBLEM") || line.starts_with("NOTE")) {
-      line.insert(line.find(' '), "\x1B[0m");
+      line.insert(std::min(line.find(' '), line.size()), "\x1B[0m");
       line.insert(0, line.starts_with("NOTE") ? "\x1B[33m" : "\x1B[1;31m");
     }
     screen += line + "\x1B[K\n";
   }
   return screen + "\x1B[J";
+}
+
+// Each look searches for the program, because a restart may change its socket.
+[[noreturn]] void repeat_top(const std::string& wanted, json::object overview) {
+  using std::chrono::steady_clock;
+  print(screen_of(top_text(overview)));
+  auto replied_at = steady_clock::now();
+  std::string reason;
+  const auto show_silence = [&] {
+    const auto seconds = (steady_clock::now() - replied_at) / std::chrono::seconds(1);
+    print(screen_of("PROBLEM  " + text_at(overview.at("program"), "name") +
+                    " has not replied for " + std::to_string(seconds) +
+                    " s. casty top keeps trying.\n\n" + reason));
+  };
+  for (;;) {
+    std::this_thread::sleep_for(refresh_interval);
+    const std::string name = reason.empty() ? text_at(overview.at("program"), "name") : wanted;
+    auto reply = std::async(std::launch::async,
+                            [&name] { return node_client::of_program(name).get("/api/overview"); });
+    while (reply.wait_for(late_reply) != std::future_status::ready) {
+      show_silence();
+    }
+    try {
+      overview = reply.get();
+    } catch (const std::runtime_error& failed) {
+      reason = failed.what();
+      show_silence();
+      continue;
+    }
+    replied_at = steady_clock::now();
+    reason.clear();
+    print(screen_of(top_text(overview)));
+  }
 }
 
 }  // namespace
@@ -67,10 +103,9 @@ int show_top(const arguments& asked) {
     print(asked.is_json ? json::serialize(overview) + '\n' : top_text(overview));
     return exit_done;
   }
-  for (;; overview = program.get("/api/overview")) {
-    print(screen_of(top_text(overview)));
-    std::this_thread::sleep_for(refresh_interval);
-  }
+  // A node keeps its address, but SYSTEM:PID ends with the process.
+  const json::value& shown = overview.at("program");
+  repeat_top(shown.at("has_cluster").as_bool() ? text_at(shown, "name") : asked.node, overview);
 }
 
 int show_tree(const arguments& asked) {

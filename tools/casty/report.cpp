@@ -166,6 +166,12 @@ std::string members_text(const json::object& status) {
   for (const json::value& each : status.at("members").as_array()) {
     rows.push_back(member_row(each.as_object(), leader));
   }
+  if (const json::value* const missing = status.if_contains("missing")) {  // since release 0.4
+    for (const json::value& each : missing->as_array()) {
+      rows.push_back({text(each.as_object(), "address"), "-", "-",
+                      "missing for " + span_text(each.at("seconds")), "no", "no", "no"});
+    }
+  }
   if (rows.size() > 1) {
     result += '\n' + table(rows);
   }

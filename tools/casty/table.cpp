@@ -2,15 +2,16 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <sstream>
 
 namespace tool {
 
 namespace {
 
 // The characters of UTF-8.
+bool begins_character(char byte) { return (static_cast<unsigned char>(byte) & 0xC0U) != 0x80U; }
 std::size_t width_of(const std::string& text) {
-  return static_cast<std::size_t>(std::ranges::count_if(
-      text, [](char each) { return (static_cast<unsigned char>(each) & 0xC0U) != 0x80U; }));
+  return static_cast<std::size_t>(std::ranges::count_if(text, begins_character));
 }
 
 }  // namespace
@@ -29,6 +30,27 @@ std::string table(const std::vector<row>& rows) {
       line += each[column] + std::string(widths[column] - width_of(each[column]) + 2, ' ');
     }
     line.erase(line.find_last_not_of(' ') + 1);
+    result += line + '\n';
+  }
+  return result;
+}
+
+std::string wrapped(const std::string& text, std::size_t columns) {
+  const std::size_t indent = std::min(sizeof("PROBLEM "), columns / 4);
+  std::istringstream lines(text);
+  std::string result;
+  for (std::string line; std::getline(lines, line);) {
+    while (width_of(line) > columns) {
+      std::size_t end = 0;
+      for (std::size_t width = 0; width < columns || !begins_character(line[end]); ++end) {
+        width += begins_character(line[end]) ? 1U : 0U;
+      }
+      if (const std::size_t space = line.rfind(' ', end); space > indent && space < end) {
+        end = space;
+      }
+      result += line.substr(0, end) + '\n';
+      line.replace(0, line.find_first_not_of(' ', end), indent, ' ');
+    }
     result += line + '\n';
   }
   return result;

@@ -1,8 +1,9 @@
 // Polls the observer once a second, and shows the chosen view.
 import { counted, element, patch, soft, time } from "./parts.js";
-import { views } from "./views.js";
+import { findingsOf, views } from "./views.js";
 
 const HISTORY_MS = 300000;
+const LATE_REPLY_MS = 2000;
 const byId = (id) => document.getElementById(id);
 
 const state = {
@@ -39,13 +40,16 @@ function showStatus(text, tone) {
 }
 
 function takeOverview(overview) {
-  const { program, findings, activity } = overview;
+  const { program, activity } = overview;
+  const findings = findingsOf(overview);
   const at = Date.now();
+  if (program.uptime_seconds < state.overview?.program.uptime_seconds) state.history = [];
   state.overview = overview;
   state.history = [...state.history.filter((each) => at - each.at < HISTORY_MS), { at, activity }];
   document.title = `${program.system} · ${program.name}`;
   byId("system").textContent = program.system;
-  patch(byId("program"), element("span", `${program.name} · up for ${time(program.uptime_seconds)}`));
+  const readiness = overview.not_ready ? `not ready (${overview.not_ready.kind})` : "ready";
+  patch(byId("program"), element("span", `${program.name} · up for ${time(program.uptime_seconds)} · ${readiness}`));
   const problems = findings.filter((each) => each.is_problem).length;
   if (problems > 0) showStatus(counted(problems, "problem"), "bad");
   else if (findings.length > 0) showStatus(counted(findings.length, "note"), "note");
@@ -60,6 +64,10 @@ function showFailure(failed) {
   document.body.classList.add("stale");
   const age = last ? ` for ${time(Math.floor((Date.now() - last.at) / 1000))}` : "";
   showStatus(needsToken ? "needs a token" : `no reply${age}`, needsToken ? "note" : "bad");
+  if (last) {
+    byId("program").textContent = state.overview.program.name;
+    byId("outdated").textContent = `The figures below are old: the last reply is from ${new Date(last.at).toLocaleTimeString()}. The page keeps trying.`;
+  }
   if (!last && !needsToken) patch(byId("view"), element("div", soft(failed.message)));
 }
 
@@ -70,6 +78,7 @@ async function refresh() {
   for (const link of document.querySelectorAll("nav a")) {
     link.hash === `#${name}` ? link.setAttribute("aria-current", "page") : link.removeAttribute("aria-current");
   }
+  const late = setTimeout(showFailure, LATE_REPLY_MS, new Error("The node has not replied yet."));
   try {
     takeOverview(await get("overview"));
     if (own !== refreshes) return;
@@ -84,6 +93,8 @@ async function refresh() {
     byId("view").dataset.name = name;
   } catch (failed) {
     showFailure(failed);
+  } finally {
+    clearTimeout(late);
   }
   if (own === refreshes) timer = setTimeout(refresh, 1000);
 }

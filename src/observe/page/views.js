@@ -3,6 +3,20 @@ import { amount, card, chart, counted, element, load, mono, pill, queued, soft, 
 
 const MOVE_SHOWN_MS = 20000;
 const INCOMPLETE = "A busy worker has not replied, so its actors are missing here.";
+const LOCAL_KINDS = ["blocked_handler", "slow_journal", "await_cycle", "restart_loop", "hot_entity", "long_mailbox", "busy_actor",
+  "failing_asks", "failing_journal", "failing_entities", "slow_entity", "stuck_worker", "incomplete"];
+
+// Adds the other signs of trouble to the findings. `findings_text` of casty top has the same rules.
+export function findingsOf({ findings: found, not_alive: death, not_ready: unready, is_complete: isComplete, activity }) {
+  const note = (kind, text) => !found.some((each) => each.kind === kind) && { kind, text, is_problem: false };
+  return [
+    death,
+    ...found,
+    unready && !["starting", "not_ready"].includes(unready.kind) && note(unready.kind, unready.text),
+    activity.rates.ask_failures > 0 && note("failing_asks", "Asks have failed since the last look."),
+    !isComplete && note("incomplete", INCOMPLETE),
+  ].filter(Boolean);
+}
 
 function findings(list) {
   const line = (tone, label, text) => element("div.finding", pill(label, tone), element("p", text));
@@ -49,7 +63,7 @@ function stats(history) {
 function overview({ overview: shown, history }) {
   const { workers, messages } = shown.activity;
   return [
-    findings(shown.findings),
+    findings(findingsOf(shown)),
     stats(history),
     element("div.pair",
       card("Workers", "", table(["Worker", "#Load"], workers.map((each) => [
@@ -163,6 +177,7 @@ function shardType(state, status, type) {
 }
 
 function memberRow(state, status, member) {
+  if (member.isMissing) return [memberName(state, member.address), pill("missing", "bad"), "", "", time(member.seconds)];
   const duties = [member.address === status.leader ? "leader" : member.votes && "voter", member.address === status.node && "this node",
     member.address === status.node && !status.may_act && "lease lapsed", ...member.roles];
   const condition = member.is_reachable ? pill(member.status, member.status === "up" ? "good" : "note") : pill("unreachable", "bad");
@@ -173,13 +188,13 @@ function memberRow(state, status, member) {
 async function cluster(state, get) {
   const status = await get("cluster");
   if (!status) return card("Cluster", "", soft("This program is not a node of a cluster."));
-  const members = status.members.sort((left, right) => left.address.localeCompare(right.address));
-  const local = ["blocked_handler", "slow_journal", "await_cycle", "restart_loop", "hot_entity", "long_mailbox", "busy_actor"];
-  const found = state.overview.findings.filter((each) => !local.includes(each.kind));
+  const missing = (status.missing ?? []).map((each) => ({ ...each, isMissing: true }));
+  const members = [...status.members, ...missing].sort((left, right) => left.address.localeCompare(right.address));
+  const found = findingsOf(state.overview).filter((each) => !LOCAL_KINDS.includes(each.kind));
   const types = status.shards.sort((left, right) => right.num_shards - left.num_shards);
   return [
     found.length > 0 && findings(found),
-    card("Members", status.leader ? "" : "no leader", table(["Address", "Status", "Roles", "Version", "#Since"],
+    card("Members", status.leader ? "" : "no leader", table(["Address", "Status", "Roles", "Version", "#Seen for"],
       members.map((each) => memberRow(state, status, each)), "This node is not a member.")),
     types.map((type) => shardType(state, status, type)),
     types.length > 0 && soft("A square is a shard, in the color of its owner. A dot marks a move in the last 20 s, and a dashed square has no owner."),
