@@ -12,6 +12,7 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import socket
 import subprocess
 import sys
@@ -24,7 +25,9 @@ from selenium.webdriver.common.by import By
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 sys.path.insert(0, str(ROOT / "tests/support"))
-from observed_programs import HOSTILE, HOSTILE_SHOWN, ObserverTest, Troubles, main  # noqa: E402
+from observed_programs import (  # noqa: E402
+    HOSTILE, HOSTILE_SHOWN, ObserverTest, Program, Troubles, main,
+)
 
 RULES = ROOT / "tools/monitoring/alerts.yml"
 DASHBOARD = ROOT / "tools/monitoring/dashboard.json"
@@ -95,11 +98,31 @@ class Page(Troubles, ObserverTest):
 
         self.eventually(lambda: set(self.owners()) == {first.name, second.name})
         self.assertGreaterEqual(self.script("document.querySelectorAll('.moved').length"), 20)
-        self.shows("fewer than 3 copies in sync")
+        self.shows("fewer than 3 copies in sync", f"{killed.name}\tmissing")
         self.assertGreaterEqual(first.metric('casty_shard_moves_total{entity_type="accounts"'), 20)
         self.check_layouts("cluster")
         first.kill()
         self.shows("no reply for")
+
+    def test_the_figures_of_a_frozen_or_ended_program_are_marked_as_old(self):
+        program = self.start()
+        self.await_finding(program, "Nothing is stuck")
+        program.process.send_signal(signal.SIGSTOP)
+        self.assertNotIn("Nothing is stuck", self.shows("no reply for", "figures below are old"))
+        self.check_layouts("frozen")
+        program.process.send_signal(signal.SIGCONT)
+        self.assertNotIn("are old", self.shows("Nothing is stuck"))
+        program.kill()
+        self.shows("are old")
+        restarted = Program(self, f"[observe]\nport = {program.port}", workers=1)
+        self.shows("Nothing is stuck", restarted.name)
+
+    def test_trouble_without_a_finding_is_not_called_healthy(self):
+        program = self.start()
+        self.await_finding(program, "Nothing is stuck", "healthy", "not ready (starting)")
+        for expected, overview in program.overviews_with_trouble().items():
+            self.script(f"void (window.fetch = async () => Response.json({json.dumps(overview)}))")
+            self.assertNotRegex(self.shows(expected), "Nothing is stuck|healthy")
 
     def test_each_view_shows_hostile_text_as_text(self):
         [node] = self.start_nodes(1)

@@ -9,11 +9,16 @@ import json
 import os
 import pathlib
 import pty
+import re
+import select
+import signal
 import socket
 import sqlite3
 import subprocess
 import sys
 import tarfile
+import termios
+import threading
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent.parent / "support"))
 from observed_programs import HOSTILE, HOSTILE_SHOWN, ObserverTest, Troubles, main  # noqa: E402
@@ -40,17 +45,95 @@ class Top(Troubles, ObserverTest):
         node.run("repair")
         self.eventually(lambda: "deliveries" not in self.casty("top").lower())
 
-    def test_a_terminal_gets_one_screen_after_the_other(self):
-        self.start()
+    def start_top(self, columns=100):
+        """In a terminal. Returns a function that reads the next screen."""
         ours, theirs = pty.openpty()
         self.addCleanup(os.close, ours)
-        with subprocess.Popen([self.CASTY, "top"], env=self.environment, stdout=theirs) as top:
-            os.close(theirs)
+        termios.tcsetwinsize(ours, (60, columns))
+        top = subprocess.Popen([self.CASTY, "top"], env=self.environment, stdout=theirs)
+        self.addCleanup(top.wait)
+        self.addCleanup(top.kill)
+        os.close(theirs)
+
+        def screen():
             shown = b""
-            while shown.count(b"\x1b[H") < 2:
-                shown += os.read(ours, 4096)
-            top.kill()
-        self.assertIn(b"Nothing is stuck", shown)
+            while not shown.endswith(b"\x1b[J"):
+                self.assertTrue(select.select([ours], [], [], 60)[0])
+                shown += os.read(ours, 1)
+            self.assertTrue(shown.startswith(b"\x1b[H"))
+            return re.sub("\x1b.*?[HJKm]", "", shown.decode())
+
+        return screen
+
+    def test_a_terminal_outlasts_a_freeze_and_a_restart_and_shows_no_old_figures(self):
+        [node] = self.start_nodes(1)
+        screen = self.start_top()
+        self.await_text(screen, "WORKER")
+        self.start()
+        node.process.send_signal(signal.SIGSTOP)
+        self.assertNotIn("WORKER", self.await_text(screen, f"{node.name} has not replied for"))
+        node.process.send_signal(signal.SIGCONT)
+        self.await_text(screen, "WORKER", node.name)
+        node.kill()
+        self.assertNotIn("WORKER", self.await_text(screen, f"no program {node.name}"))
+        node.start_again()
+        self.await_text(screen, "WORKER", node.name)
+
+    def test_a_terminal_follows_the_only_program_to_its_next_process(self):
+        program = self.start()
+        screen = self.start_top()
+        self.await_text(screen, "Nothing is stuck")
+        program.kill()
+        self.await_text(screen, "Nothing is stuck", program.start_again().name)
+
+    def test_a_terminal_wraps_between_words(self):
+        self.start().run("fail", "größenwahn " * 6 + "é" * 45)
+        text = self.await_text(self.start_top(columns=40), "failing:")
+        self.assertLess(max(map(len, text.splitlines())), 40)
+        self.assertEqual((text.split().count("größenwahn"), text.count("é")), (6, 45))
+
+    def test_trouble_without_a_finding_is_not_called_healthy(self):
+        program = self.start()
+        overviews = program.overviews_with_trouble()
+        program.kill()
+
+        def serve(server, *replies):
+            for reply in replies:
+                with server.accept()[0] as client:
+                    client.recv(4096)
+                    client.sendall(json.dumps(reply).encode())
+
+        with socket.socket(socket.AF_UNIX) as server:
+            server.bind(str(self.folder / "casty/recorded.sock"))
+            server.listen()
+            for expected, overview in overviews.items():
+                arguments = (server, overview["program"], overview)
+                threading.Thread(target=serve, args=arguments, daemon=True).start()
+                text = self.casty("top")
+                self.assertIn(expected, text)
+                self.assertNotIn("Nothing is stuck", text)
+
+    def test_own_messages_share_one_row_and_a_killed_member_keeps_one(self):
+        first, second, killed = self.start_nodes(3)
+        first.run("load", 100)
+        for node in (first, second):
+            self.await_finding(node, "(casty's own)", "Deposit")
+            names = {each["name"] for each in node.view("overview")["activity"]["messages"]}
+            self.assertLessEqual(names, {"(casty's own)", "Deposit", "Tick", "other"})
+        killed.kill()
+        self.await_text(lambda: " ".join(self.casty("cluster", "members").split()),
+                        f"{killed.name} - - missing for")  # fmt: skip
+
+    def test_the_polls_of_a_subscription_are_not_timed(self):
+        [node] = self.start_nodes(1)
+        node.run("subscribe", "news")
+        asks, timed = node.metric("casty_asks_total"), node.metric("casty_ask_seconds_count")
+        self.eventually(lambda: node.metric("casty_asks_total") >= asks + 2)
+        self.assertEqual(node.metric("casty_ask_seconds_count"), timed)
+
+    def test_each_change_of_a_cluster_accepts_yes(self):
+        for words in ("backup accounts file", "export archive", "import archive", "resume"):
+            self.assertIn("no node", self.casty("cluster", *words.split(), "--yes", status=1))
 
     def test_the_choice_of_a_program(self):
         self.assertIn("no node, and no program", self.casty("top", status=1))
@@ -249,6 +332,22 @@ class Http(ObserverTest):
         page = program.request("/")
         self.assertIn("default-src 'self'", page.headers["Content-Security-Policy"])
         self.assertEqual(page.headers["X-Content-Type-Options"], "nosniff")
+
+    def test_the_host_of_an_absolute_target_replaces_the_header(self):
+        program = self.start()
+        for target, host, status in (
+            ("http://localhost:1/metrics", "shop.example", 200),
+            ("HTTPS://[::1]/api/tree?depth=65", "localhost", 400),
+            ("http://localhost?a=/b", "localhost", 200),
+            ("http://shop.example/alive", "shop.example", 200),
+            ("http://shop.example/metrics", "localhost", 403),
+            ("http://localhost:1@shop.example/metrics", "localhost", 403),
+            ("http:///metrics", "localhost", 403),
+            ("//localhost/metrics", "shop.example", 403),
+            ("/http://localhost/metrics", "shop.example", 403),
+        ):
+            request = f"GET {target} HTTP/1.1\r\nHost: {host}\r\n\r\n"
+            self.assertEqual(self.status_of(program, request.encode()), status, target)
 
     def test_a_token_guards_all_but_health_and_files(self):
         token = "0123456789abcdef"

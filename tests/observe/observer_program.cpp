@@ -191,6 +191,10 @@ class program {
       agents[text].tell(Call{"left"});
     } else if (command == "poison") {
       pay_broken_wallet();
+    } else if (command == "subscribe") {
+      const auto reader = system_.spawn(
+          behaviors::receive<Break>([](const Break& /*news*/) { return behaviors::same; }));
+      (void)node_->distributed().topic<Break>(text).subscribe(reader).get();
     } else if (command == "repair") {
       is_broken_ = false;
     } else if (command == "million") {

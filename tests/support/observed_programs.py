@@ -20,6 +20,7 @@ HOSTILE_SHOWN = "<script>window.hacked=1</script> \"'\\n\\x1B[31m"
 class Program:
     def __init__(self, test, sections, workers, address=None):
         folder = pathlib.Path(tempfile.mkdtemp(dir=test.folder))
+        self.start_again = lambda: Program(test, sections, workers, address)
         config = folder / "casty.toml"
         config.write_text(f'[system]\nname = "shop"\nworkers = {workers}\n{sections}')
         self.journal = folder / "journal.db"
@@ -55,6 +56,19 @@ class Program:
 
     def view(self, name, **parameters):
         return json.loads(self.request(f"/api/{name}?{urllib.parse.urlencode(parameters)}").body)
+
+    def overviews_with_trouble(self):
+        """Variants of the overview that have no finding, by the text that each must cause."""
+        healthy = {**self.view("overview"), "findings": []}
+        activity = healthy["activity"]
+        activity["interval_seconds"] = 1
+        failing = {**activity, "rates": {**activity["rates"], "ask_failures": 0.5}}
+        death = {"kind": "stuck_worker", "is_problem": True, "text": "Worker 0 is stuck."}
+        return {
+            death["text"]: {**healthy, "not_alive": death},
+            "Asks have failed": {**healthy, "activity": failing},
+            "A busy worker has not replied": {**healthy, "is_complete": False},
+        }
 
     def metric(self, beginning):
         """The sum of the series whose lines begin like this."""
@@ -138,6 +152,12 @@ class Troubles:
         program.run("keep-saving", "savings")
         program.run("hold", "yes")
         self.await_finding(program, "A journal is slow: /user/savings has waited")
+
+    def test_a_condition_that_does_not_hold(self):
+        program = self.start()
+        program.run("ready", "yes")
+        program.run("hold", "yes")
+        self.await_finding(program, "The condition 'journal' does not hold")
 
     def test_a_hot_entity(self):
         [node] = self.start_nodes(1)
