@@ -151,9 +151,13 @@ int remove(const arguments& asked, const tool::node_client& node) {
                      : asked.address +
                            " is unreachable. The leader removes it as soon as its member lease has "
                            "ended. If its process still runs, it joins again later.");
-  return show(asked, change(node, "remove " + std::to_string(id), [&](const json::object& status) {
-                return !tool::has_member(status, id);
-              }));
+  json::object after =
+      change(node, "remove " + std::to_string(id),
+             [&](const json::object& status) { return !tool::has_member(status, id); });
+  if (!asked.is_json) {
+    after.erase("missing");  // its row would suggest that the removal has failed
+  }
+  return show(asked, after);
 }
 
 // Such a node refuses `form` and `take-over`, so there is no change to confirm.
