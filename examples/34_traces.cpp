@@ -40,6 +40,7 @@ void print_otlp(const casty::span& span) {
   line += R"(,"startTimeUnixNano":)" + json(std::to_string(end - span.took.count()));
   line += R"(,"endTimeUnixNano":)" + json(std::to_string(end));
   line += R"(,"attributes":[)" + attribute("casty.actor", span.actor) + ',';
+  line += span.structure.empty() ? "" : attribute("casty.structure", span.structure) + ',';
   line += attribute("casty.waited_ns", std::to_string(span.waited.count())) + ']';
   line += span.error.empty() ? "" : R"(,"status":{"code":2,"message":)" + json(span.error) + '}';
   std::puts((line + "}]}]}]}").c_str());

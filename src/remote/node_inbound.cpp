@@ -144,9 +144,16 @@ void node::refuse_asks(const net::node_identity& from, byte_view asks, errc erro
 }
 
 void node::on_trace(wire::byte_reader& reader) {
-  inbound_.sender()->next_trace = {.high = reader.read_number<std::uint64_t>(),
-                                   .low = reader.read_number<std::uint64_t>(),
-                                   .span = reader.read_number<std::uint64_t>()};
+  detail::trace_context trace;
+  do {
+    trace = {.high = reader.read_number<std::uint64_t>(),
+             .low = reader.read_number<std::uint64_t>(),
+             .span = reader.read_number<std::uint64_t>()};
+  } while (!trace.is_active() && reader.left() != 0);
+  if (reader.left() != 0) {
+    trace.flags = reader.read_number<std::uint8_t>();
+  }
+  inbound_.sender()->next_trace = trace;
 }
 
 void node::on_tell(const net::node_identity& from, byte_view bytes, byte_view asks) {

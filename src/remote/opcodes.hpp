@@ -35,7 +35,8 @@ enum class opcode : std::uint8_t {
   goodbye = 12,         ///< run: the sender has terminated, and its refs are invalid
   dropped = 13,         ///< run, then for each message that a full mailbox has dropped: actor of
                         ///< the sender, fingerprint
-  trace = 14,           ///< id of a trace, 16 bytes, and of a span: the context of the next `tell`
+  trace = 14,           ///< id of a trace, 16 bytes, and of a span: the context of the next `tell`.
+                        ///< Flags other than 1 follow. Ids of zeros precede an unsampled context.
   failed = 15           ///< run, errc, number of the failed ask, 8 bytes, the reason
 };
 

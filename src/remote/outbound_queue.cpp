@@ -221,12 +221,23 @@ bool outbound_queue::append(byte_view message) {
   return true;
 }
 
+// Release 0.3 reads only the first ids, and takes them as sampled.
 void outbound_queue::append_trace() {
+  const detail::trace_context& trace = detail::current_trace;
   wire::byte_buffer note;
   write_opcode(note, opcode::trace);
-  note.append_number(detail::current_trace.high);
-  note.append_number(detail::current_trace.low);
-  note.append_number(detail::current_trace.span);
+  const auto append_ids = [&note](const detail::trace_context& context) {
+    note.append_number(context.high);
+    note.append_number(context.low);
+    note.append_number(context.span);
+  };
+  if (!trace.is_sampled()) {
+    append_ids({});
+  }
+  append_ids(trace);
+  if (trace.flags != detail::trace_context::sampled) {
+    note.append_number(trace.flags);
+  }
   (void)append(note.view());
 }
 

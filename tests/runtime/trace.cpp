@@ -205,8 +205,18 @@ TEST_CASE("runtime/trace: an invalid or unsampled traceparent has no effect") {
     const casty::trace_scope scope(each);
     CHECK(casty::current_traceparent().empty());
   }
-  const casty::trace_scope later_version("01" + ids + "03-more");
+  const casty::trace_scope later_version("01" + ids + "09-more");
   CHECK(casty::current_traceparent() == valid);
+}
+
+TEST_CASE("runtime/trace: a scope keeps the known flags, and restores the outer ones") {
+  const std::string ids(a_traceparent, 53);
+  const casty::trace_scope outer(ids + "03");
+  {
+    const casty::trace_scope inner(ids + "fe", casty::unsampled_trace::pass_on);
+    CHECK(casty::current_traceparent() == ids + "02");
+  }
+  CHECK(casty::current_traceparent() == ids + "03");
 }
 
 TEST_CASE("runtime/trace: the configured share of asks begins a trace") {

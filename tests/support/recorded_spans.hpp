@@ -24,6 +24,7 @@ struct recorded_spans {
     casty::duration waited;
     casty::duration took;
     std::string error;
+    std::string structure;
   };
 
   [[nodiscard]] casty::trace_options options(double share = 0) {
@@ -31,7 +32,7 @@ struct recorded_spans {
       entries.push_back({std::string(ended.trace_id), std::string(ended.span_id),
                          std::string(ended.parent_id), std::string(ended.name),
                          std::string(ended.actor), ended.waited, ended.took,
-                         std::string(ended.error)});
+                         std::string(ended.error), std::string(ended.structure)});
     };
     return {keep, share};
   }

@@ -146,7 +146,7 @@ void end_journal_call(cell* actor, std::uint64_t events, errc failure,
   if (current_trace.is_active()) [[unlikely]] {
     report_span(worker, actor,
                 {.parent = current_trace,
-                 .name = span_names[operation],
+                 .name = std::string(span_names[operation]),
                  .began = begin_of(call),
                  .error = failure == errc{} ? "" : std::string(to_string(failure))});
   }

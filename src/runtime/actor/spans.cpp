@@ -23,8 +23,22 @@ namespace {
          (step != nullptr && step->above == nullptr);
 }
 
-[[nodiscard]] std::uint64_t new_span_id(const worker& worker) noexcept {
-  return std::max<std::uint64_t>(worker.system.platform.random->next(), 1);
+[[nodiscard]] std::uint64_t new_span_id(const system_services& system) noexcept {
+  return std::max<std::uint64_t>(system.platform.random->next(), 1);
+}
+
+// Returns the context for the work within the span.
+[[nodiscard]] trace_context open_span_of(system_services& system, cell* actor,
+                                         trace_context context, std::string_view name) noexcept {
+  if (context.is_sampled() && system.measures.spans_to.get() != nullptr) {
+    const std::int64_t began = system.now().count();
+    const open_span& opened = actor->rare->traces->span.emplace(
+        open_span{context, new_span_id(system), std::string(name), began,
+                  std::max<std::int64_t>(began - context.sent_at, 0)});
+    context.span = opened.id;
+  }
+  context.sent_at = 0;
+  return context;
 }
 
 void end_span(worker& worker, cell* actor) noexcept {
@@ -49,19 +63,32 @@ void worker::enter_trace(cell* actor) noexcept {
 }
 
 void worker::begin_span(cell* actor, envelope* message) noexcept {
-  trace_context context = detach_trace(message);
+  const trace_context context = detach_trace(message);
   enter_trace(actor);
-  if (!is_relayed(actor, message)) {
-    if (system.measures.spans_to.get() != nullptr) {
-      const std::int64_t began = system.now().count();
-      const open_span& opened = actor->rare->traces->span.emplace(
-          open_span{context, new_span_id(*this), message->operations->name, began,
-                    std::max<std::int64_t>(began - context.sent_at, 0)});
-      context.span = opened.id;
-    }
-    context.sent_at = 0;
+  set_trace(is_relayed(actor, message)
+                ? context
+                : open_span_of(system, actor, context, message->operations->name));
+}
+
+void begin_inner_span(cell* actor, const trace_context& parent, std::string_view name) noexcept {
+  if (parent.is_active()) {
+    worker& worker = *worker::current();
+    worker.enter_trace(actor);
+    trace_context context = parent;
+    context.sent_at = worker.system.now().count();
+    set_trace(open_span_of(worker.system, actor, context, name));
   }
-  set_trace(context);
+}
+
+void end_inner_span(cell* actor, std::string_view error) noexcept {
+  set_trace({});
+  if (actor->rare == nullptr || actor->rare->traces == nullptr) {
+    return;
+  }
+  if (std::optional<open_span>& open = actor->rare->traces->span) {
+    open->error = error;
+  }
+  end_span(*worker::current(), actor);
 }
 
 void worker::resume_trace(cell* actor) noexcept {
@@ -84,23 +111,28 @@ void worker::leave_trace(cell* actor) noexcept {
 }
 
 void report_span(worker& worker, const cell* actor, const open_span& ended) noexcept {
-  system_services& system = worker.system;
+  report_span(worker.system, handle_of(actor), ended, {});
+}
+
+void report_span(system_services& system, const actor_handle& actor, const open_span& ended,
+                 std::string_view structure) noexcept {
   const std::shared_ptr<const system_measures::span_hook> hook = system.measures.spans_to.get();
-  if (hook == nullptr) {
+  if (hook == nullptr || !ended.parent.is_sampled()) {
     return;
   }
   const trace_switch untraced;  // the hook may send messages
   const no_turn outside;
   try {
     (*hook)({.trace_id = ended.parent.trace_id(),
-             .span_id = span_id_text(ended.id != 0 ? ended.id : new_span_id(worker)),
+             .span_id = span_id_text(ended.id != 0 ? ended.id : new_span_id(system)),
              .parent_id = ended.parent.span == 0 ? "" : span_id_text(ended.parent.span),
              .name = ended.name,
              .system = system.name,
-             .actor = shown_path_of(system, handle_of(actor)),
+             .actor = actor.actor == nullptr ? "" : shown_path_of(system, actor),
              .waited = duration::nanoseconds(ended.waited),
              .took = system.now() - duration::nanoseconds(ended.began),
-             .error = ended.error});
+             .error = ended.error,
+             .structure = structure});
   } catch (...) {
     return;  // an actor does not fail because of its trace
   }

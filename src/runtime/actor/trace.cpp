@@ -1,7 +1,6 @@
 // The functions of casty/runtime/trace.hpp.
 #include "casty/runtime/trace.hpp"
 
-#include <charconv>
 #include <memory>
 #include <utility>
 
@@ -12,63 +11,51 @@ namespace casty {
 
 namespace {
 
-using trace_words = std::array<std::uint64_t, 3>;
+using trace_words = std::array<std::uint64_t, 4>;
 
-// "00-TRACE-PARENT-FLAGS". Later versions may add further fields.
-// @source  W3C 2021, "Trace Context", section 3.2.
-trace_words parse_traceparent(std::string_view text) noexcept {
-  constexpr std::size_t size = 55;
-  if (text.size() < size || text.starts_with("ff") ||
-      (text.size() > size && (text.starts_with("00") || text[size] != '-'))) {
-    return {};
-  }
-  for (std::size_t at = 0; at < size; ++at) {
-    const std::string_view valid = at == 2 || at == 35 || at == 52 ? "-" : "0123456789abcdef";
-    if (valid.find(text[at]) == std::string_view::npos) {
-      return {};
-    }
-  }
-  const auto number = [text](std::size_t first, std::size_t digits) {
-    std::uint64_t value = 0;
-    std::from_chars(text.data() + first, text.data() + first + digits, value, 16);
-    return value;
-  };
-  const trace_words words{number(3, 16), number(19, 16), number(36, 16)};
-  const bool is_sampled = (number(53, 2) & 1U) != 0;
-  return is_sampled && (words[0] | words[1]) != 0 && words[2] != 0 ? words : trace_words();
-}
+// The header must have zeros in place of all other flags.
+constexpr std::uint8_t w3c_flags =
+    detail::trace_context::sampled | detail::trace_context::random_id;
 
-trace_words current_words() noexcept {
-  return {detail::current_trace.high, detail::current_trace.low, detail::current_trace.span};
+trace_words words_of(const detail::trace_context& context) noexcept {
+  return {context.high, context.low, context.span, context.flags};
 }
 
 }  // namespace
 
-trace_scope::trace_scope(std::string_view traceparent) noexcept
-    : own_(parse_traceparent(traceparent)), outer_(current_words()) {
-  if (own_ == trace_words()) {
+trace_scope::trace_scope(std::string_view traceparent, unsampled_trace unsampled) noexcept {
+  detail::trace_context context = detail::parse_trace(traceparent);
+  if (!context.is_active() || context.span == 0 ||
+      (!context.is_sampled() && unsampled == unsampled_trace::ignore)) {
     return;
   }
+  context.flags &= w3c_flags;
+  own_ = words_of(context);
+  outer_ = words_of(detail::current_trace);
   if (detail::worker* const worker = detail::worker::current();
       worker != nullptr && worker->running != nullptr) {
     worker->enter_trace(worker->running);
   }
-  detail::set_trace({own_[0], own_[1], own_[2]});
+  detail::set_trace(context);
 }
 
 // A suspended handler that is destroyed is not in its trace.
 trace_scope::~trace_scope() {
-  if (own_ != trace_words() && own_ == current_words()) {
-    detail::set_trace({outer_[0], outer_[1], outer_[2]});
+  if (own_ != trace_words() && own_ == words_of(detail::current_trace)) {
+    detail::set_trace({.high = outer_[0],
+                       .low = outer_[1],
+                       .span = outer_[2],
+                       .flags = static_cast<std::uint8_t>(outer_[3])});
   }
 }
 
 std::string current_traceparent() {
-  const detail::trace_context& context = detail::current_trace;
+  detail::trace_context context = detail::current_trace;
   if (!context.is_active() || context.span == 0) {
     return {};
   }
-  return "00-" + context.trace_id() + '-' + detail::span_id_text(context.span) + "-01";
+  context.flags &= w3c_flags;
+  return context.text();
 }
 
 void set_tracing(actor_system& system, trace_options options) {

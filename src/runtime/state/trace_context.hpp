@@ -15,16 +15,30 @@ struct pipe;
 struct worker_inbox;
 
 struct trace_context {
+  // In `flags`. The first two are the flags of W3C. The other bits count the stored messages that
+  // the trace has passed, and stay within casty.
+  static constexpr std::uint8_t sampled = 1;
+  static constexpr std::uint8_t random_id = 2;
+  static constexpr std::uint8_t one_hop = 4;
+
   std::uint64_t high = 0;  // the id of the trace
   std::uint64_t low = 0;
   std::uint64_t span = 0;    // the parent of further spans; 0: none
   std::int64_t sent_at = 0;  // of the message that is passed on; 0: none
   bool ends_with_send = false;
+  std::uint8_t flags = sampled;
 
   [[nodiscard]] bool is_active() const noexcept { return (high | low) != 0; }
+  [[nodiscard]] bool is_sampled() const noexcept { return (flags & sampled) != 0; }
+  [[nodiscard]] unsigned hops() const noexcept { return unsigned{flags} / one_hop; }
+  /// In the format of `traceparent`, with all bits of `flags`.
+  [[nodiscard]] std::string text() const;
   /// 32 hexadecimal digits.
   [[nodiscard]] std::string trace_id() const;
 };
+
+/// The inverse of `text`. The result is not active if the text is invalid.
+[[nodiscard]] trace_context parse_trace(std::string_view text) noexcept;
 
 /// 16 hexadecimal digits.
 [[nodiscard]] std::string span_id_text(std::uint64_t number);
@@ -64,7 +78,7 @@ class trace_switch {
 struct open_span {
   trace_context parent;
   std::uint64_t id = 0;
-  std::string_view name;
+  std::string name;
   std::int64_t began = 0;
   std::int64_t waited = 0;
   std::string error = {};
