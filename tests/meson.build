@@ -310,6 +310,7 @@ unit_tests = {
     'ddata/client/client.cpp',
     'ddata/client/client_port.cpp',
     'ddata/client/listing.cpp',
+    'ddata/client/open_reply.cpp',
     'ddata/conversion.cpp',
     'ddata/counter.cpp',
     'ddata/distributed.cpp',

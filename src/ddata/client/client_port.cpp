@@ -45,9 +45,10 @@ bool client_port::is_valid(const grant_basis& basis, std::uint32_t shard) {
          services_->sessions.grant_period() == basis.period;
 }
 
-detail::ask_state* client_port::open_future(const structure& target, data_call function,
+detail::ask_state* client_port::open_future(operation& made, data_call function,
                                             const detail::data_reply& reply,
                                             duration shown_timeout) const {
+  const structure& target = *made.target;
   detail::ask_state* const ask = detail::open_future(*settings_.home, reply, duration::max());
   calls_[code_of(function)].fetch_add(1, std::memory_order_relaxed);
   ask->head.tag = detail::pack_timeout(shown_timeout);
@@ -55,6 +56,11 @@ detail::ask_state* client_port::open_future(const structure& target, data_call f
   std::size_t size = call_names[code_of(function)].copy(text.data(), text.size());
   size += target.subject.copy(text.data() + size, text.size() - size);
   detail::describe_request(ask, {text.data(), size});
+  made.reply = open_reply(ask);
+  if (detail::current_trace.is_active()) [[unlikely]] {
+    made.reply.begin_span(std::string(name_of(target.kind())).append(call_names[code_of(function)]),
+                          std::string_view(target.id).substr(1));
+  }
   return ask;
 }
 
@@ -82,6 +88,7 @@ bool client_port::charge(operation& added, std::uint32_t shard) noexcept {
 void client_port::notify(std::unique_lock<std::mutex>& lock) {
   if (!std::exchange(is_notified_, true) && client_) {
     lock.unlock();
+    const detail::trace_switch untraced;  // the client works for all callers
     client_->tell(client_wakeup{});
   }
 }
@@ -106,6 +113,7 @@ void client_port::request_survey(survey_request request) {
   std::unique_lock lock(mutex_);
   if (!is_closed_ && surveyor_) {
     lock.unlock();
+    const detail::trace_switch untraced;
     surveyor_->tell(std::move(request));
   }
 }

@@ -83,8 +83,8 @@ class client_port final : public cluster::data_object, public detail::metric_sou
   void connect(const actor_ref<client_wakeup>& client) { client_ = client; }
   void connect_surveyor(const actor_ref<survey_request>& actor) { surveyor_ = actor; }
 
-  /// A future without a deadline: the client ends it in time.
-  [[nodiscard]] detail::ask_state* open_future(const structure& target, data_call function,
+  /// Opens the reply of an operation. Its future has no deadline: the client ends it in time.
+  [[nodiscard]] detail::ask_state* open_future(operation& made, data_call function,
                                                const detail::data_reply& reply,
                                                duration shown_timeout) const;
   /// Counts an operation until it completes. False, and the future has failed, if it does not fit.

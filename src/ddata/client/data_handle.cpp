@@ -200,8 +200,7 @@ inline ask_state* submit_or_fail(ddata::submission& added, data_call function,
                                  const char* flaw) {
   ddata::operation& made = added.content;
   const ddata::structure& target = *made.target;
-  ask_state* const ask = target.port->open_future(target, function, reply, target.timeout);
-  made.reply = ddata::open_reply(ask);
+  ask_state* const ask = target.port->open_future(made, function, reply, target.timeout);
   if (!excess.empty()) {
     made.reply.fail(errc::too_large, excess);
   } else if (flaw != nullptr) {

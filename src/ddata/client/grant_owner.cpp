@@ -64,12 +64,12 @@ detail::ask_state* submit_claim(const structure_ptr& target, const detail::data_
   auto listener = wait > duration() && call != data_call::enqueue
                       ? std::make_unique<wait_listener>(target, added.content.claim)
                       : nullptr;
-  detail::ask_state* const ask =
-      port.open_future(*target, call, reply, ends_at_wait ? wait : std::max(wait, target->timeout));
+  detail::ask_state* const ask = port.open_future(
+      added.content, call, reply, ends_at_wait ? wait : std::max(wait, target->timeout));
   if (listener != nullptr) {
     detail::listen_for_abandonment(ask, std::move(listener));
   }
-  open_reply& result = added.content.reply = open_reply(ask);
+  open_reply& result = added.content.reply;
   if (call == data_call::arrive && added.claim->count == 0) {
     result.fail(errc::bad_argument, "a barrier needs at least one party");
   } else if (!port.settings().allows_claims && (call != data_call::dequeue || wait > duration())) {
@@ -110,8 +110,8 @@ detail::ask_state* grant_owner::end_oldest(data_call function, const detail::dat
       std::make_unique<claim_request>(claim_request{
           .wanted = action::end_oldest, .call = function, .owner_id = id_, .delay = delay})};
   detail::ask_state* const ask =
-      target_->port->open_future(*target_, function, reply, target_->timeout);
-  open_reply& result = added.content.reply = open_reply(ask);
+      target_->port->open_future(added.content, function, reply, target_->timeout);
+  open_reply& result = added.content.reply;
   if (const char* const flaw = flaw_of_delay(delay)) {
     result.fail(errc::bad_argument, flaw);
   } else if (function == data_call::extend && target_->reserve_for == duration()) {

@@ -93,8 +93,12 @@ future<data_page<structure_info>> distributed_data::structures(const page_cursor
   ask->head.tag = detail::pack_timeout(structure_options().timeout);
   detail::describe_request(ask, " structures");
   auto listed = detail::ask_access::make<future<page>>(ask);
-  port_->request_survey({.page = std::make_shared<ddata::listing>(ddata::open_reply(ask), cursor,
-                                                                  settings.num_shards)});
+  ddata::open_reply reply(ask);
+  if (detail::current_trace.is_active()) [[unlikely]] {
+    reply.begin_span("data structures", {});
+  }
+  port_->request_survey(
+      {.page = std::make_shared<ddata::listing>(std::move(reply), cursor, settings.num_shards)});
   return listed;
 }
 

@@ -4,11 +4,14 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
+#include <string>
 #include <string_view>
 #include <utility>
 
 #include "casty/ddata/detail/data_handle.hpp"
 #include "ddata/client/operation_budget.hpp"
+#include "runtime/state/trace_context.hpp"
 
 namespace casty::ddata {
 
@@ -32,6 +35,10 @@ class open_reply {
     }
   }
 
+  /// Gives the operation a span in the trace of this thread, which must be active. Callbacks of the
+  /// future continue that trace.
+  void begin_span(std::string name, std::string_view structure);
+
   [[nodiscard]] bool is_open() const noexcept { return ask_ != nullptr; }
   /// The future has expired, or was destroyed.
   [[nodiscard]] bool is_abandoned() const noexcept;
@@ -52,16 +59,25 @@ class open_reply {
   void fail(errc failure, std::string_view reason) noexcept;
 
  private:
+  struct operation_span {
+    detail::open_span span;
+    std::string structure;
+    detail::actor_handle caller = {};
+  };
+
   void swap(open_reply& other) noexcept {
     std::swap(ask_, other.ask_);
     std::swap(budget_, other.budget_);
     std::swap(amount_, other.amount_);
+    traced_.swap(other.traced_);
   }
   bool finish(errc failure) noexcept;
+  bool complete_traced(detail::ask_state* ask) noexcept;
 
   detail::ask_state* ask_ = nullptr;
   operation_budget::share* budget_ = nullptr;
   std::uint64_t amount_ = 0;
+  std::unique_ptr<operation_span> traced_;
 };
 
 }  // namespace casty::ddata
