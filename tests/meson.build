@@ -293,6 +293,7 @@ unit_tests = {
     'cluster/clients/client_session.cpp',
   ],
   'messages': [
+    'persistence/messages/stored_trace.cpp',
     'sharding/wake/courier.cpp',
     'sharding/wake/wake_list.cpp',
     'sharding/wake/wake_list_faults.cpp',

@@ -26,6 +26,12 @@ constexpr std::size_t record_overhead_bytes = 32;
          next.as_outcome() == outcome::restart;
 }
 
+// Callbacks of futures run now, and do not belong to the trace of the last command.
+void release_untraced(deferred_replies& replies) {
+  const trace_switch untraced;
+  replies.release();
+}
+
 // The command has succeeded. After a failure, the next wake-up tries again, and reports it.
 task<void> finish_erasure_early(entity_messages& messages) {
   try {
@@ -270,7 +276,7 @@ task<void> command_batch::write(entity_base& entity) {
   result<journal_status> reply = co_await pending_reply;
   entity.end_write(std::move(reply), replies);
   entity.is_current_ = was_current;
-  replies.release();
+  commands_max_ > 1 ? release_untraced(replies) : replies.release();
   if (messages != nullptr) {
     messages->committed();
   }

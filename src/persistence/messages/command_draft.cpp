@@ -4,6 +4,7 @@
 
 #include "casty/persistence/command_context.hpp"
 #include "casty/persistence/detail/entity_base.hpp"
+#include "persistence/messages/stored_trace.hpp"
 #include "persistence/messages/wake_host.hpp"
 #include "persistence/storage_host.hpp"
 
@@ -128,6 +129,13 @@ messages_record command_draft::take_record() {
 // The functions of `command_context`.
 
 void add_after_commit(command_draft& draft, shared_function<void()> action) {
+  if (current_trace.is_active()) [[unlikely]] {
+    draft.add(shared_function<void()>([trace = current_trace, action = std::move(action)] {
+      const trace_switch traced(trace);
+      action();
+    }));
+    return;
+  }
   draft.add(std::move(action));
 }
 
@@ -143,6 +151,7 @@ void set_reminder(command_draft& draft, std::string_view key, stored_message&& m
     throw error(errc::bad_argument, "the interval of the reminder '" + std::string(key) +
                                         "' is under 1 s; use ctx.timers() for that");
   }
+  store_current_trace(message);
   draft.set({std::string(key), std::move(message), rounded_up(since_1970),
              rounded_up(interval.value_or(duration()))});
 }
@@ -154,6 +163,7 @@ bool has_reminder(command_draft& draft, std::string_view key) { return draft.is_
 void add_delivery(command_draft& draft, std::string type, std::string id,
                   stored_message&& message) {
   draft.check_outbox();
+  store_current_trace(message);
   draft.add(stored_delivery{std::move(type), std::move(id), std::move(message)});
 }
 

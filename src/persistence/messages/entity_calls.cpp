@@ -11,7 +11,9 @@
 #include "core/check.hpp"
 #include "persistence/current_failure.hpp"
 #include "persistence/messages/entity_messages.hpp"
+#include "persistence/messages/stored_trace.hpp"
 #include "persistence/storage_host.hpp"
+#include "runtime/actor/spans.hpp"
 #include "runtime/services/system_services.hpp"
 
 namespace casty::detail {
@@ -40,6 +42,12 @@ void report_poison(system_services& system, const stored_message_failed& failed,
         {{"entity", failed.entity}, {"message", failed.message}, {"reason", failed.reason}});
   }
   event_stream(&system).publish(failed);
+}
+
+// The name has no namespace, as in the spans of other messages.
+void begin_stored_span(cell* entity, const stored_message& message) noexcept {
+  begin_inner_span(entity, stored_trace_of(message),
+                   std::string_view(message.name).substr(message.name.rfind(':') + 1));
 }
 
 }  // namespace
@@ -91,6 +99,9 @@ task<void> entity_messages::commit(messages_record record) {
 // Returns the failure of a poison message. Only a failure of the journal is one of the actor.
 task<journal_status> entity_messages::handle(message_readers readers, const stored_message& message,
                                              command_draft& draft) {
+  if (message.trace_bytes() != 0) [[unlikely]] {
+    begin_stored_span(self_, message);
+  }
   command_batch::stored_command stored{&draft};
   std::optional<decoded_message> decoded;
   try {
@@ -103,6 +114,9 @@ task<journal_status> entity_messages::handle(message_readers readers, const stor
     auto adding = batch().add(entity_, decoded->message.get(),
                               entity_.commands().handlers[decoded->position], &stored);
     co_await adding;
+  }
+  if (message.trace_bytes() != 0) [[unlikely]] {
+    end_inner_span(self_, stored.failure.detail);
   }
   co_return std::move(stored.failure);
 }
@@ -164,8 +178,8 @@ task<void> entity_messages::fire(message_readers readers, stored_reminder remind
     (void)draft.cancel(reminder.key);
   } else {
     const wall_ms missed = std::max<wall_ms>(now() - reminder.due, 0) / reminder.interval;
-    draft.set({reminder.key, reminder.message, reminder.due + ((missed + 1) * reminder.interval),
-               reminder.interval});
+    draft.set({reminder.key, without_trace(reminder.message),
+               reminder.due + ((missed + 1) * reminder.interval), reminder.interval});
   }
   auto handling = handle(readers, reminder.message, draft);
   const journal_status status = co_await handling;
@@ -173,6 +187,9 @@ task<void> entity_messages::fire(message_readers readers, stored_reminder remind
     report_poison(*system_of(self_), {entity_.settings().id, reminder.message.name, status.detail},
                   reminder.retry_at == 0);
     reminder.retry_at = time_of_retry(reminder.due, now());
+    if (reminder.retry_at - reminder.due > traced_lateness_max) {
+      drop_trace(reminder.message);
+    }
     auto postponing = commit({.reminders = std::vector(1, reminder)});
     co_await postponing;
   }

@@ -8,6 +8,7 @@
 #include "casty/runtime/context.hpp"
 #include "core/check.hpp"
 #include "core/error_detail.hpp"
+#include "persistence/messages/stored_trace.hpp"
 #include "persistence/storage_host.hpp"
 #include "runtime/services/system_services.hpp"
 
@@ -135,6 +136,7 @@ void entity_messages::accept(command_draft& draft) {
 }
 
 void entity_messages::run_actions() noexcept {
+  const trace_switch untraced;  // the actions belong to several commands
   for (const shared_function<void()>& action : std::exchange(state_.actions, {})) {
     try {
       action();
@@ -250,7 +252,13 @@ void entity_messages::committed() {
 void entity_messages::send_deliveries() {
   if (list_ != nullptr && !state_.records.deliveries().empty()) {
     for (const stored_delivery* const each : state_.records.take_attempts(now())) {
-      list_->send(self_of(self_), *each);
+      if (each->message.trace_bytes() != 0 && now() - each->added_at > traced_lateness_max) {
+        stored_delivery late = *each;
+        drop_trace(late.message);
+        list_->send(self_of(self_), late);
+      } else {
+        list_->send(self_of(self_), *each);
+      }
     }
   }
 }

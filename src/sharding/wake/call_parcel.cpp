@@ -152,10 +152,11 @@ step handle_shard_call(cell* /*self*/, void* slot, envelope* message) {
 
 void* read_sendable(const stored_message& stored, const wire::type_label& local,
                     void* (*make)(wire::input_archive& from)) {
-  const bool is_same = stored.description == local.description;
+  const std::string_view description = stored.label().description;
+  const bool is_same = description == local.description;
   std::shared_ptr<const wire::field_plan> plan;
-  if (!is_same && !wire::extends(local.description, stored.description)) {
-    plan = wire::detail::plan_for_stored(local.description, stored.description, nullptr);
+  if (!is_same && !wire::extends(local.description, description)) {
+    plan = wire::detail::plan_for_stored(local.description, description, nullptr);
     if (plan == nullptr) {
       wire::detail::throw_unreadable(stored.label(), local);
     }

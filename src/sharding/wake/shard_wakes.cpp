@@ -20,6 +20,7 @@ constexpr duration list_search_pause = duration::milliseconds(500);
 // Only the shard actor has the id of an entity. It forgets the entities of an earlier token.
 template <class Request, class... Fields>
 void tell_list(const actor_handle& shard_actor, const actor_handle& entity, Fields... fields) {
+  const detail::trace_switch untraced;  // the list works for all entities of the shard
   tell(shard_actor,
        single_event([entity, ... fields = std::move(fields)](shard_runner& runner) mutable {
          if (const std::string* const id = runner.logic().id_of(entity)) {
@@ -78,6 +79,7 @@ void shard_wakes::send(const actor_handle& entity, const detail::stored_delivery
 
 void shard_wakes::erased(const actor_handle& entity) const {
   if (!type_->layout().is_singleton) {
+    const detail::trace_switch untraced;
     tell(shard_actor_, event_for(&shard::passivate, entity));
   }
 }

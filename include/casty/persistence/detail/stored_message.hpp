@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <cstddef>
 #include <cstdint>
 #include <span>
 #include <string>
@@ -15,12 +16,21 @@ namespace casty::detail {
 
 /// Journals contain it, so new fields come last.
 struct stored_message {
+  /// The `description` of a traced message begins with this mark, the trace and a space. A further
+  /// field would also enlarge untraced messages.
+  static constexpr char trace_mark = '\t';
+
   std::string name = {};
   std::uint32_t version = 1;
   std::string description = {};
   std::string bytes = {};
 
-  [[nodiscard]] wire::type_label label() const noexcept { return {name, version, description}; }
+  [[nodiscard]] std::size_t trace_bytes() const noexcept {
+    return description.starts_with(trace_mark) ? description.find(' ') + 1 : 0;
+  }
+  [[nodiscard]] wire::type_label label() const noexcept {
+    return {name, version, std::string_view(description).substr(trace_bytes())};
+  }
   [[nodiscard]] byte_view view() const noexcept { return std::as_bytes(std::span(bytes)); }
 };
 
