@@ -151,9 +151,10 @@ std::string inspector::overview() {
   const std::shared_ptr<const timed_survey> surveyed = survey();
   std::vector<finding> findings = finder_.findings_of(pool_, surveyed->actors, surveyed->taken_at);
   if (const std::shared_ptr<const node_report> reported = report()) {
-    // The causes come before this symptom.
-    findings.insert(std::ranges::find(findings, "failing_asks", &finding::kind),
-                    reported->findings.begin(), reported->findings.end());
+    // A fault of another node is often the cause of slow journals and failed asks here.
+    const auto place = std::ranges::find_if(
+        findings, [](const finding& each) { return each.kind != "blocked_handler"; });
+    findings.insert(place, reported->findings.begin(), reported->findings.end());
   }
   const std::vector<actor_row>& waiting = surveyed->actors.waiting;
   const auto shown = static_cast<std::ptrdiff_t>(std::min(waiting.size(), waiting_rows_max));

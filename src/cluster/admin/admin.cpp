@@ -428,17 +428,17 @@ std::vector<admin::obstacle> admin::obstacles(duration now) const {
     if (const std::string problem = journals_.problem_of(name); !problem.empty()) {
       found.push_back({"journal", "Entities of '" + name + "': " + problem + "."});
     }
-    if (const std::string problem = copies_.obstacle_of(name); !problem.empty()) {
-      found.push_back({"copies", "Entities of '" + name + "': " + problem + "."});
-    } else if (const std::string catch_up = copies_.catch_up_of(name); !catch_up.empty()) {
-      found.push_back({"copies", "Entities of '" + name + "': " + catch_up + "."});
-    }
     if (const std::vector<std::string> slow = copies_.slow_stores(name); !slow.empty()) {
       found.push_back(
           {"slow_store",
            "The store of '" + name + "' on " + listed(slow) +
                " is slow or hangs. Other copies serve its shards where they can. Check that disk.",
            slow});
+    }
+    if (const std::string problem = copies_.obstacle_of(name); !problem.empty()) {
+      found.push_back({"copies", "Entities of '" + name + "': " + problem + "."});
+    } else if (const std::string catch_up = copies_.catch_up_of(name); !catch_up.empty()) {
+      found.push_back({"copies", "Entities of '" + name + "': " + catch_up + "."});
     }
   }
   if (now >= core->may_act_until() && members.at(core->self()).status != member_status::leaving) {

@@ -235,7 +235,8 @@ void note_failed_ask(system_services& system, const ask_failure& failure) noexce
     return;
   }
   if (const std::int64_t now = system.now().count(); now >= measures.next_failed_ask_at) {
-    measures.next_failed_ask_at = now + interval_ns;
+    // Two pass at once, so that a single burst counts as repeated.
+    measures.next_failed_ask_at = std::max(measures.next_failed_ask_at + interval_ns, now);
     measures.failing_asks.add(now, request, error_of(failure).what());
   }
 } catch (const std::bad_alloc&) {  // the asker still gets its error

@@ -28,18 +28,6 @@ constinit std::size_t labels_used = 1;
 
 [[gnu::constructor]] void hold_labels_during_fork() { hold_during_fork(labels_mutex); }
 
-// The name of a message is always a `meta::type_name`. So it points into the signature of a
-// function, where "Type = " and the namespaces stand before it.
-constexpr bool is_own_type(std::string_view name) noexcept {
-  std::string_view scopes = name.substr(0, 0);
-  while (!scopes.starts_with("Type = ")) {
-    scopes = {scopes.data() - 1, scopes.size() + 1};
-  }
-  return scopes.starts_with("Type = casty::");
-}
-static_assert(is_own_type(meta::type_name<label_text>));
-static_assert(!is_own_type(meta::type_name<std::array<label_text, 1>>));
-
 }  // namespace
 
 message_label label_of_message(const message_operations* type) noexcept {
@@ -50,7 +38,7 @@ message_label label_of_message(const message_operations* type) noexcept {
   const std::lock_guard lock(labels_mutex);
   for (std::size_t at = 1; at < labels_used; ++at) {
     if (label_texts[at].view() == name) {
-      label_texts[at].is_own = label_texts[at].is_own && is_own_type(type->name);
+      label_texts[at].is_own = label_texts[at].is_own && type->is_own;
       return static_cast<message_label>(at);
     }
   }
@@ -59,7 +47,7 @@ message_label label_of_message(const message_operations* type) noexcept {
   }
   label_text& added = label_texts[labels_used];
   added.size = static_cast<std::uint8_t>(name.copy(added.letters.data(), name.size()));
-  added.is_own = is_own_type(type->name);
+  added.is_own = type->is_own;
   return static_cast<message_label>(labels_used++);
 }
 

@@ -53,6 +53,7 @@ struct message_operations {
   std::uint32_t bytes;              // size of the block
   std::uint32_t chain;              // offset of the free list for the block
   std::string_view name;
+  bool is_own = false;  // the type is in the namespace casty
 };
 
 struct envelope {
@@ -88,8 +89,11 @@ void destroy_message(void* storage) noexcept {
 template <class Message>
 inline constexpr message_operations operations_of{
     std::is_trivially_destructible_v<Message> ? nullptr : &destroy_message<Message>,
-    message_offset<Message>, message_bytes<Message>, detail::chain_of(message_bytes<Message>),
-    meta::type_name<Message>};
+    message_offset<Message>,
+    message_bytes<Message>,
+    detail::chain_of(message_bytes<Message>),
+    meta::type_name<Message>,
+    meta::detail::pretty<Message>().starts_with("casty::")};
 
 template <class Message>
 [[nodiscard, gnu::always_inline]] inline Message& payload_of(envelope* message) noexcept {
