@@ -38,9 +38,7 @@ bool lacks_voters(const membership& core) {
   return voting < consensus::wanted_voters(staying);
 }
 
-bool has_lasted(const spawned_type& type) {
-  return type.hindered_for.value_or(type_grace) >= type_grace;
-}
+bool has_lasted(const spawned_type& type) { return type.unchanged_for >= type_grace; }
 
 std::string unusable_text(const spawned_type& type, const std::string& reason) {
   return "This node cannot use '" + type.name + "': " + reason + '.';

@@ -285,7 +285,7 @@ void node_shards::report_obstacles() {
       obstacle = type.table_obstacle.empty() ? journals_.problem_of(name) : type.table_obstacle;
     }
     if (type.obstacle.empty() && !obstacle.empty()) {
-      type.hindered_since = transport_.now();
+      type.changed_at = transport_.now();
     }
     if (std::exchange(type.obstacle, obstacle) != obstacle) {
       type.observer->obstacle_changed(obstacle);
@@ -297,10 +297,7 @@ std::vector<spawned_type> node_shards::spawned_types() const {
   std::vector<spawned_type> found;
   found.reserve(types_.size());
   for (const auto& [name, type] : types_) {
-    found.push_back({name, type.table_obstacle, std::nullopt});
-    if (!type.obstacle.empty()) {
-      found.back().hindered_for = transport_.now() - type.hindered_since;
-    }
+    found.push_back({name, type.table_obstacle, transport_.now() - type.changed_at});
   }
   return found;
 }
@@ -454,7 +451,9 @@ void node_shards::update(const cluster_state& state, const std::string& name, op
                                            .address = owner == nullptr ? "" : owner->node.address,
                                            .is_tentative = is_tentative});
       type.is_tentative[shard] = is_tentative;
-      type.rows[shard] = row;
+      if (std::exchange(type.rows[shard], row).owner != row.owner) {
+        type.changed_at = transport_.now();
+      }
     }
   }
 }

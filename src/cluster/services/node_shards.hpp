@@ -9,7 +9,6 @@
 #include <map>
 #include <memory>
 #include <mutex>
-#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -40,8 +39,8 @@ using placed_types = std::map<std::string, placed_type>;
 /// A type that this node has spawned.
 struct spawned_type {
   std::string name;
-  std::string table_obstacle;            // if not empty, no shard serves this node
-  std::optional<duration> hindered_for;  // while any obstacle is known
+  std::string table_obstacle;  // if not empty, no shard serves this node
+  duration unchanged_for;      // since an obstacle has appeared, or an owner has changed
 };
 
 /// @thread  The network's, except for the functions of `shard_directory`.

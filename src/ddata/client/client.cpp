@@ -96,7 +96,7 @@ class client {
   void receive(claims_due /*due*/) {
     claims_due_at_ = duration::max();
     review();
-    claims_.expire(now_, [this](std::uint32_t shard) { return explain_timeout(shard); });
+    claims_.expire(now_, [this](std::uint32_t shard) { return obstacle_of(shard); });
     send_changes();
   }
 

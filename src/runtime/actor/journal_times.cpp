@@ -131,7 +131,7 @@ void end_journal_call(cell* actor, std::uint64_t events, errc failure,
   journal_stats& stats = worker.stats.journals[call.journal];
   if (failure != errc{}) [[unlikely]] {
     ++stats.failures[operation];
-    if (failure != errc::conflict) {  // then the journal works, and refuses a former writer
+    if (failure != errc::conflict && failure != errc::corrupt) {  // those concern one entity
       add_journal_failure(worker, call.journal, failure, reason);
     }
   } else if (call.operation == journal_operation::persist) {

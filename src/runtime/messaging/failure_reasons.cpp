@@ -19,18 +19,6 @@ namespace {
 constexpr std::uint8_t replier_with_reason = 2;
 static_assert(sizeof(ask_state) + sizeof(std::uint64_t) <= reply_bytes<char>);
 
-// casty's journals never repeat a connection string, but a journal of a user may.
-std::string shown_reason(std::string_view reason) {
-  constexpr std::size_t bytes_max = 350;  // an error also names the request
-  std::size_t end = std::min({bytes_max, reason.find("password="), reason.find("password =")});
-  if (const std::size_t scheme = reason.find("://"); reason.find('@', scheme) < reason.size()) {
-    end = std::min(end, scheme);
-  }
-  std::string shown;
-  append_printable(shown, reason.substr(0, end));
-  return end < reason.size() ? shown + "..." : shown;
-}
-
 // Without memory, an ask fails without a reason.
 class recent_reasons {
  public:

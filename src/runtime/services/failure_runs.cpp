@@ -4,11 +4,12 @@
 #include <iterator>
 #include <new>
 
+#include "runtime/services/printable_text.hpp"
+
 namespace casty::detail {
 
 void failure_runs::add(std::int64_t now, std::string_view subject, std::string_view reason) noexcept
     try {
-  constexpr std::size_t reason_bytes_max = 500;
   const std::lock_guard lock(mutex_);
   std::erase_if(runs_, [now](const auto& each) { return now - each.last_at >= pause_ns_max; });
   auto run = std::ranges::find(runs_, subject, &failure_run::subject);
@@ -20,7 +21,7 @@ void failure_runs::add(std::int64_t now, std::string_view subject, std::string_v
   }
   run->last_at = std::max(run->last_at, now);
   ++run->count;
-  run->reason = reason.substr(0, reason_bytes_max);
+  run->reason = shown_reason(reason);
 } catch (const std::bad_alloc&) {
   return;  // the caller has its own failure to report
 }

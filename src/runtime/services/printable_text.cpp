@@ -1,5 +1,6 @@
 #include "runtime/services/printable_text.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
@@ -84,6 +85,17 @@ std::string quoted_name(std::string_view name) {
   std::string shown = "'";
   append_printable(shown, name.substr(0, bytes_max));
   return shown + (name.size() > bytes_max ? "...'" : "'");
+}
+
+std::string shown_reason(std::string_view reason) {
+  constexpr std::size_t bytes_max = 350;  // an error also names the request
+  std::size_t end = std::min({bytes_max, reason.find("password="), reason.find("password =")});
+  if (const std::size_t scheme = reason.find("://"); reason.find('@', scheme) < reason.size()) {
+    end = std::min(end, scheme);
+  }
+  std::string shown;
+  append_printable(shown, reason.substr(0, end));
+  return end < reason.size() ? shown + "..." : shown;
 }
 
 }  // namespace casty::detail

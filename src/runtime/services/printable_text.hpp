@@ -17,4 +17,8 @@ void append_printable(std::string& line, std::string_view text, std::string_view
 /// For errors: the escaped beginning of a name, in quotes.
 [[nodiscard]] std::string quoted_name(std::string_view name);
 
+/// The beginning of a journal's reason, up to a password. casty's journals never repeat a
+/// connection string, but a journal of a user may.
+[[nodiscard]] std::string shown_reason(std::string_view reason);
+
 }  // namespace casty::detail
