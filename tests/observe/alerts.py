@@ -118,6 +118,10 @@ class Alerts(unittest.TestCase):
         faulty = {FAULTS[name][1]: 1 for name in ("JournalDown", "JournalFails")}
         self.check(target("a", faulty=faulty, end=BEGIN + 1), {})
 
+    def test_a_journal_that_stores_events_is_not_down(self):
+        busy = {**MEMBER, 'journal_events_total{journal="main"}': 1000}
+        self.check(target("a", busy, faulty={FAULTS["JournalDown"][1]: 1}), {})
+
     def test_one_dead_node_is_a_warning(self):
         self.check(target("a") + target("b", up=0), NODE_DOWN)
 

@@ -68,7 +68,7 @@ groups:
       # One failure sets the gauge for 40 s, so `for` must be longer.
       - alert: CastyJournalDown
         expr: >-
-          casty_journal_failing > 0 unless rate(casty_journal_events_total[1m]) > 0
+          casty_journal_failing > 0 unless rate(casty_journal_events_total[2m]) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
