@@ -475,7 +475,9 @@ admin::obstacle admin::missing_leader(duration now) const {
   }
   if (voters.size() - missing.size() >= needed ||
       now - core.leader_seen_at() <= core.heartbeats_to_all_delay() + silent_after) {
-    return {"no_leader", "The cluster has no leader. An election should end this within seconds."};
+    return {"no_leader",
+            "The cluster has no leader. If no election ends this within seconds, run casty top on "
+            "each voter: a full disk or a broken link keeps it from voting."};
   }
   return {lost_majority,
           "The cluster has no leader: " + std::to_string(needed) + " of " +

@@ -134,7 +134,7 @@ class admin {
   [[nodiscard]] std::string describe_findings(duration now) const;
   /// Empty if some shard of the type can serve this member.
   [[nodiscard]] std::string why_unusable(const spawned_type& type) const;
-  void add_types(observe::node_report& report) const;
+  void add_types(observe::node_report& report, duration now) const;
   void add_peers(observe::node_report& report, duration now) const;
   [[nodiscard]] std::vector<obstacle> obstacles(duration now) const;
   [[nodiscard]] std::vector<obstacle> membership_obstacles(duration now) const;

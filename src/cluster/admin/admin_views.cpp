@@ -66,7 +66,10 @@ std::optional<observe::finding> admin::unreadiness(duration now,
     return reported("missing_quorum");
   }
   if (now - lease_grace >= core->may_act_until()) {
-    return reported("lease_lapsed");
+    observe::finding lapsed = reported("lease_lapsed");
+    const std::string cause = blockage(now);
+    lapsed.text += cause.empty() ? "" : ' ' + cause;
+    return lapsed;
   }
   if (std::string lacking = copies_.unreadiness(); !lacking.empty()) {
     return observe::finding{"copies", std::move(lacking)};
@@ -116,13 +119,14 @@ std::string admin::why_unusable(const spawned_type& type) const {
              : reason;
 }
 
-void admin::add_types(observe::node_report& report) const {
+void admin::add_types(observe::node_report& report, duration now) const {
+  const bool has_lapsed = now - lease_grace >= driver_.core()->may_act_until();
   std::size_t count = 0;
   for (const spawned_type& each : shards_.spawned_types()) {
     const std::string reason = has_lasted(each) ? why_unusable(each) : "";
     if (++count <= detail::entity_type_labels_max) {
       report.metrics.add({"type_usable", "0 while no shard of a type can serve this node."},
-                         {{"entity_type", each.name}}, reason.empty());
+                         {{"entity_type", each.name}}, reason.empty() && !has_lapsed);
     }
     const auto has_reason = [&](const auto& known) { return known.text.ends_with(reason + '.'); };
     if (!reason.empty() && std::ranges::none_of(report.findings, has_reason)) {
@@ -158,8 +162,8 @@ void admin::add_peers(observe::node_report& report, duration now) const {
   }
   if (!addresses.empty()) {
     report.findings.push_back({"bad_link", "Messages from this node to " + addresses +
-                                               " take seconds, or do not arrive. Check the network "
-                                               "between them, and the load there."});
+                                               " take seconds, or do not arrive. Check that the "
+                                               "node runs, its load, and the network."});
   }
 }
 
@@ -212,7 +216,7 @@ observe::node_report admin::report(duration now) const {
       {"cluster_lease_seconds", "Time until the member lease of this node lapses."}, {},
       has_lease ? static_cast<double>((core->may_act_until() - now).count()) / 1e9 : 0);
   if (is_member) {
-    add_types(made);
+    add_types(made, now);
     add_peers(made, now);
     cluster_report_.add_to(made, *core->state(), copies_.reports());
     add_projections(made, *core->state(), journals_);

@@ -148,10 +148,12 @@ void check_store_options(const cluster_options& options) {
   mistakes.add_if(!log.password.empty() && !log.password_file.empty(),
                   "password and password_file are both set; remove one of them",
                   {"password", "password_file"});
-  mistakes.add_if(log.user.empty() != (log.password.empty() && log.password_file.empty()),
-                  "etcd needs user together with password or password_file",
-                  {"user", "password", "password_file"});
-  mistakes.add_if(log.certificate.empty() != log.key.empty(),
+  const bool is_etcd = log.engine == agreed_log_engine::etcd;
+  mistakes.add_if(
+      is_etcd && log.user.empty() != (log.password.empty() && log.password_file.empty()),
+      "etcd needs user together with password or password_file",
+      {"user", "password", "password_file"});
+  mistakes.add_if(is_etcd && log.certificate.empty() != log.key.empty(),
                   "etcd needs certificate and key together", {"certificate", "key"});
   mistakes.throw_any();
 }

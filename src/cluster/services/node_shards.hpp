@@ -131,7 +131,7 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
     bool has_journal_change = false;  // a `host` or `raise_epochs` is open
     std::string table_obstacle = {};  // the part of `obstacle` that follows from the shard table
     std::string obstacle = {};
-    duration hindered_since = {};                  // by any obstacle
+    duration changed_at = {};                      // see `spawned_type`
     std::unique_ptr<net::operation> warning = {};  // logs `table_obstacle` if it lasts
   };
 

@@ -66,6 +66,9 @@ class postgres_store final : public store_client {
           "UPDATE casty_cluster.heads SET beat = beat WHERE false; "
           "DELETE FROM casty_cluster.entries WHERE false");
     } catch (const postgres::refusal& refused) {
+      if (!refused.has_state("42501")) {  // insufficient_privilege
+        throw error(errc::unavailable, postgres::reason_of(refused));
+      }
       throw error(errc::unavailable,
                   "the role needs USAGE on the schema casty_cluster, and SELECT, INSERT, UPDATE "
                   "and DELETE on its tables; the reason: " +
@@ -73,7 +76,7 @@ class postgres_store final : public store_client {
     }
   }
 
-  // After any error, another host may be the primary server.
+  // After any error but the timeout of a lock, another host may be the primary server.
   store_reply execute(const store_request& request) override {
     try {
       if (server_ == nullptr || server_->is_closed()) {
@@ -83,7 +86,10 @@ class postgres_store final : public store_client {
       }
       return std::visit([this](const auto& each) { return run(each); }, request);
     } catch (const error& failed) {
-      server_.reset();
+      const auto* const refused = dynamic_cast<const postgres::refusal*>(&failed);
+      if (refused == nullptr || !refused->has_state("55P03")) {
+        server_.reset();
+      }
       throw error(failed.code(), "PostgreSQL: " + postgres::reason_of(failed));
     }
   }

@@ -38,7 +38,9 @@ void add_journal_failure(worker& worker, std::size_t number, errc failure,
   });
   measures.failing_journals.add(
       worker.now, name,
-      std::string(to_string(failure)) + (reason.empty() ? "" : ": ") + std::string(reason));
+      reason.starts_with("casty: ")
+          ? std::string(reason)
+          : std::string(to_string(failure)) + (reason.empty() ? "" : ": ") + std::string(reason));
 }
 
 void report_slow_call(worker& worker, const cell* actor, std::string_view text) noexcept {

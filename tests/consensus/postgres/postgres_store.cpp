@@ -118,6 +118,30 @@ TEST_CASE("consensus/postgres_store: reads leave no session behind a locked tabl
   CHECK_NOTHROW(db.admin.await_true("count(*) = 0 FROM pg_locks WHERE NOT granted"));
 }
 
+TEST_CASE("consensus/postgres_store: a locked table costs no session, and is no lack of rights") {
+  support::pg::database db;
+  const auto store = consensus::connect_to_postgres(db.conninfo, "bank");
+  (void)store->execute(consensus::read_log{});
+  const std::string newest =
+      "SELECT max(backend_start) FROM pg_stat_activity WHERE datname = current_database() AND "
+      "backend_type = 'client backend'";
+  const std::string before = db.admin.run(newest);
+  db.admin.run("BEGIN; LOCK casty_cluster.heads");
+
+  CHECK_THROWS_AS((void)store->execute(consensus::read_log{}), casty::error);
+  CHECK_THROWS_AS((void)store->execute(consensus::read_log{}), casty::error);
+
+  CHECK(db.admin.run(newest) == before);
+  std::string refusal;
+  try {
+    (void)consensus::connect_to_postgres(db.conninfo, "bank");
+  } catch (const casty::error& failed) {
+    refusal = failed.what();
+  }
+  CHECK(refusal.find("pg_locks") != std::string::npos);
+  CHECK(refusal.find("USAGE") == std::string::npos);
+}
+
 TEST_CASE("consensus/postgres_store: after a long transaction, a plain VACUUM makes reads cheap") {
   support::pg::database db;
   const auto store = consensus::connect_to_postgres(db.conninfo, "bank");
