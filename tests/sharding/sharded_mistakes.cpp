@@ -41,7 +41,7 @@ class PickyJournal : public faulty_journal {
   void load(std::string_view entity, std::uint64_t previous, std::size_t count_max,
             casty::reply_to<casty::event_page> done) override {
     if (entity.starts_with("accounts/bad")) {
-      done.tell({.status = {errc::corrupt, "page 7 is damaged"}});
+      done.tell({.status = {errc::corrupt, "page 7 is damaged"}, .events = {}});
     } else {
       faulty_journal::load(entity, previous, count_max, std::move(done));
     }
