@@ -159,7 +159,8 @@ TEST_CASE("consensus/etcd_store: no request fails while passwords begin, change 
   REQUIRE(writer->execute(consensus::first_content(0, 1, 1, {})).is_written);
   std::uint64_t beat = 10;
   const auto serves = [&] {
-    return writer->execute(consensus::renew_lead{0, ++beat}).is_written &&
+    ++beat;
+    return writer->execute(consensus::renew_lead{0, beat}).is_written &&
            reader->execute(consensus::read_log{1}).head.beat == beat;
   };
 
