@@ -34,11 +34,9 @@ void subscribe(ddata::client_subscriptions& client, const std::shared_ptr<ddata:
                  .bytes = std::string(1, '\0'),
                  .claim = sent.claim},
                 subscriber);
-  detail::ask_state* const ask =
-      port->open_future(*target, ddata::data_call::subscribe,
-                        detail::data_reply_of<bool, &detail::number_in<bool>>, {});
+  detail::ask_state* const ask = port->open_future(
+      sent, ddata::data_call::subscribe, detail::data_reply_of<bool, &detail::number_in<bool>>, {});
   const auto subscribed = detail::ask_access::make<casty::future<bool>>(ask);
-  sent.reply = ddata::open_reply(ask);
   client.receive(sent, {code_of(ddata::reply_code::absent)}, {});
 }
 
