@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <numeric>
+#include <stdexcept>
 #include <string>
 
 #include <doctest/doctest.h>
@@ -260,6 +261,59 @@ TEST_CASE("ddata/topic: an event-sourced entity confirms the messages after thei
         }
       },
       open_in_memory, data_nodes(1));
+}
+
+casty::behavior<Listener> stored_listener(const casty::journal& journal, received& log,
+                                          std::uint32_t commands_per_write) {
+  return behaviors::event_sourced(casty::event_sourcing{
+      .entity_id = "listener",
+      .journal = journal,
+      .initial_state = received(),
+      .on_event = casty::on_event<Line>([&log](received state, const Line& line) {
+        state.push_back(line.number);
+        return log = state;
+      }),
+      .on_command = casty::on_command<Listener>(
+          [](const received& /*state*/, const Line& line) {
+            return line.padding.empty() ? behaviors::persisted(line)
+                                        : throw std::runtime_error(line.padding);
+          },
+          [](const received& /*state*/, const casty::messages_missed& /*gap*/) {
+            return behaviors::persisted(Line{missed});
+          },
+          [](const received& /*state*/, const Rest& /*rest*/) { return behaviors::same; },
+          [](const received& /*state*/, const LineChanged& /*change*/) { return behaviors::same; }),
+      .commands_per_write = commands_per_write});
+}
+
+TEST_CASE("ddata/topic: a failed write or handler of an entity is a gap, and its report is kept") {
+  for (const std::uint32_t commands_per_write : {1U, 100U}) {
+    CAPTURE(commands_per_write);
+    received log;
+    const auto disk = std::make_shared<faulty_journal>(casty::in_memory_journal());
+    const auto entity = [&](const std::string& /*id*/) {
+      return stored_listener(casty::journal(disk), log, commands_per_write);
+    };
+    const auto scenario = [&](data_cluster& nodes) {
+      const auto lobby = nodes[0].topic<Line>("lobby");
+      const auto publish = [&](const Line& line) {
+        lobby.publish(line).get();
+        nodes.c.run_for(20s);
+      };
+      CHECK(lobby.subscribe(nodes.c[0].system().spawn(behaviors::sharded(entity), "logs")["a"])
+                .get());
+      publish({1});
+
+      disk->fail_with({errc::unavailable, "no disk"});
+      publish({2});
+      publish({3});
+      publish({4, "a bad line"});
+      publish({5});
+
+      CHECK(log == received{1, missed, 3, missed, 5});
+    };
+    with_data(scenario, open_in_memory, data_nodes(1));
+  }
 }
 
 TEST_CASE_FIXTURE(chat, "ddata/topic: limits, another type and a remote actor are refused") {

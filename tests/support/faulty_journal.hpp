@@ -67,6 +67,10 @@ class faulty_journal : public casty::event_journal {
   void persist_as(const casty::journal_writer& writer, std::string_view entity,
                   std::uint64_t previous, std::vector<casty::stored_value> events,
                   casty::reply_to<casty::journal_status> done) override {
+    if (failure_.failed()) {
+      done.tell(std::exchange(failure_, {}));
+      return;
+    }
     run([this, writer, name = std::string(entity), previous, events = std::move(events), done] {
       inner_->persist_as(writer, name, previous, events, done);
     });

@@ -21,7 +21,8 @@ class mailbox_window {
     detail::post_past_bound(message);
     sent_ += bytes + feed_entry_overhead;
     if (sent_ - marked_ >= bytes_max / 16) {
-      detail::post_marker(to, [handled = handled_, part = sent_ - marked_] { *handled += part; });
+      detail::post_marker(to, [handled = handled_, part = sent_ - marked_](
+                                  std::uint32_t /*failures*/) { *handled += part; });
       marked_ = sent_;
     }
   }

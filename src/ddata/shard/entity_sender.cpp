@@ -76,6 +76,8 @@ void entity_sender::receive(const delivery_ended& ended) {
                   reply ? reply->reason
                   : reply.error() == errc::unknown_type
                       ? "this node has the data, but has not spawned the type of the entity"
+                  : reply.error() == errc::persist_failed
+                      ? "a handler or a write of the entity has failed; see the log of its node"
                       : std::string(to_string(reply.error())));
   } else if (ended.values == 0) {
     meter.log_gap(*from_.system, ended.to.topic, subscriber(),

@@ -175,6 +175,9 @@ void worker::stop_without_lease(cell* entity) noexcept {
 void worker::fail(cell* actor, envelope* message, const std::exception_ptr& failure) noexcept {
   record_failure(system, actor, message, failure);
   fail_span(actor, failure);
+  if (actor->rare != nullptr) {
+    ++actor->rare->failures;
+  }
   if (message != nullptr) {
     to_dead_letters(message, dead_letter_reason::failed);
   }

@@ -10,17 +10,18 @@ namespace casty::detail {
 namespace {
 
 struct mailbox_marker : worker_call {
-  std::function<void()> reached;
+  marker_handler reached;
   unsigned routers_max;
 };
 
 void reach_marker(worker& /*worker*/, cell* actor, worker_call& call) {
   auto& marker = static_cast<mailbox_marker&>(call);
-  const std::shared_ptr<void> last_copy(
-      nullptr, [reached = std::move(marker.reached)](void* /*null*/) { reached(); });
+  const std::uint32_t failures = actor->rare == nullptr ? 0 : actor->rare->failures;
+  const std::shared_ptr<void> last_copy(nullptr, [reached = std::move(marker.reached),
+                                                  failures](void* /*null*/) { reached(failures); });
   for (const actor_handle& each : routees_of(actor)) {
     if (marker.routers_max != 0 && any_ref(each).path().view().starts_with('/')) {
-      post_marker(each, [last_copy] {}, marker.routers_max - 1);
+      post_marker(each, [last_copy](std::uint32_t /*failures*/) {}, marker.routers_max - 1);
     }
   }
 }
@@ -35,7 +36,7 @@ void enqueue_marker(worker& worker, cell* actor, worker_call& call) {
 
 }  // namespace
 
-void post_marker(const actor_handle& to, std::function<void()> reached, unsigned routers_max) {
+void post_marker(const actor_handle& to, marker_handler reached, unsigned routers_max) {
   post(make_system_message<mailbox_marker>(system_message::call, to, worker_call{&enqueue_marker},
                                            std::move(reached), routers_max));
 }

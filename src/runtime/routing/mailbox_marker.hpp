@@ -2,6 +2,7 @@
 /// Markers in mailboxes: a sender can limit its own waiting messages, whatever the mailbox is.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 
 #include "casty/core/detail/envelope.hpp"
@@ -14,11 +15,15 @@ inline void post_past_bound(envelope* message) noexcept {
   post(message);
 }
 
+/// @param failures  How often a supervised actor has failed so far. Its mailbox outlasts a failure,
+///                  so only the difference between two markers shows a message without effect.
+using marker_handler = std::function<void(std::uint32_t failures)>;
+
 /// Calls `reached`, on any thread, when a local actor has handled the earlier messages of this
 /// sender. If the actor stops first, `reached` is only destroyed. It must not throw.
 /// A router has handled them when each of its local routees has done so, or has stopped.
 ///
 /// @param routers_max  The marker passes so many routers in a row, because groups may form a cycle.
-void post_marker(const actor_handle& to, std::function<void()> reached, unsigned routers_max = 3);
+void post_marker(const actor_handle& to, marker_handler reached, unsigned routers_max = 3);
 
 }  // namespace casty::detail

@@ -284,6 +284,7 @@ struct rare_data {
   bool needs_lease = false;     // see `entity_traits`
   std::uint8_t failed_starts = 0;                                // in a row; only of an entity
   dead_letter_reason stop_reason = dead_letter_reason::stopped;  // for its mailbox
+  std::uint32_t failures = 0;  // of all incarnations; see `post_marker`
   std::unique_ptr<restart_plan> restart;
   std::list<std::exception_ptr> escalated;  // failures of children
   waiting_handler waiting;

@@ -1,6 +1,8 @@
 #include "sharding/wake/call_parcel.hpp"
 
 #include <algorithm>
+#include <atomic>
+#include <cstdint>
 #include <exception>
 #include <memory>
 #include <span>
@@ -22,8 +24,11 @@ bool is_for_any_node(call_kind kind) noexcept {
 }
 
 // The reply follows when the entity has handled the messages, so a slow entity gets no more.
+// A failure in between, such as that of a write, fails the call, and so becomes a gap.
 void post_publication(const actor_handle& entity, const detail::open_call& call,
                       const detail::message_sealer* sealers) {
+  const auto first_count = std::make_shared<std::atomic<std::uint32_t>>();
+  detail::post_marker(entity, [first_count](std::uint32_t failures) { *first_count = failures; });
   detail::call_result outcome;
   try {
     detail::stored_message stored = call.content.message;
@@ -38,10 +43,13 @@ void post_publication(const actor_handle& entity, const detail::open_call& call,
   } catch (...) {
     outcome = {errc::schema_mismatch, "decoding has thrown an unknown exception"};
   }
-  // At the first marker, a `command_batch` may be open. Its end precedes the second marker.
-  detail::post_marker(entity, [entity, to = call.reply_to, outcome] {
-    detail::post_marker(entity, [to, outcome] { to.tell(detail::call_result(outcome)); });
-  });
+  const auto reply = [first_count, to = call.reply_to, outcome](std::uint32_t failures) {
+    failures == *first_count ? to.tell(detail::call_result(outcome))
+                             : detail::reply_access::fail(to, errc::persist_failed);
+  };
+  // At this marker, a `command_batch` may be open. Its end precedes the next marker.
+  detail::post_marker(
+      entity, [entity, reply](std::uint32_t /*failures*/) { detail::post_marker(entity, reply); });
 }
 
 class call_parcel final : public shard_parcel {
