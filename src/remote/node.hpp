@@ -169,6 +169,8 @@ class node final : public detail::remote_node,
   // node_link
   void publish(const detail::actor_handle& actor, const void* protocol) override;
   void watched(const detail::actor_handle& actor) override;
+  [[nodiscard]] bool is_congested(const detail::actor_handle& actor,
+                                  std::function<void()> retry) override;
   void system_terminated() override;
 
   // remoting

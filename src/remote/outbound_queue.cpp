@@ -18,6 +18,8 @@ constexpr std::size_t frame_overhead = 64;
 // The most bytes of messages that wait for a connection. More of them open it, so that the node can
 // report the actors that have stopped.
 constexpr std::size_t notices_bytes_max = 16U << 10;
+// Keeps a link busy, and is far below the limits at which a peer is given up.
+constexpr std::size_t congested_bytes = 4U << 20;
 
 std::uint32_t length_at(byte_view bytes, std::size_t at) {
   std::uint32_t length = 0;
@@ -133,11 +135,20 @@ void outbound_queue::when_writable(reply_to<bool> waiter) {
   {
     const std::lock_guard lock(mutex_);
     if (waiting_.size() != 0) {
-      writable_waiters_.push_back(std::move(waiter));
+      waiters_.writable.push_back(std::move(waiter));
       return;
     }
   }
   waiter.tell(true);
+}
+
+bool outbound_queue::is_congested(std::function<void()> retry) {
+  const std::lock_guard lock(mutex_);
+  if (waiting_.size() < congested_bytes) {
+    return false;
+  }
+  waiters_.congested.push_back(std::move(retry));
+  return true;
 }
 
 bool outbound_queue::announce_schema(const wire::message_descriptor& descriptor,
@@ -302,13 +313,13 @@ void outbound_queue::drain() {
     }
     outgoing_bytes_ = 0;
     clear(outgoing_);
-    std::vector<reply_to<bool>> waiters;
+    waiter_lists waiters;
     {
       const std::lock_guard lock(mutex_);
       std::swap(outgoing_, waiting_);
       moved_bytes_ = outgoing_.size();
       count_shared(moved_bytes_);
-      waiters.swap(writable_waiters_);
+      std::swap(waiters, waiters_);
       is_scheduled_ = outgoing_.size() != 0;
     }
     notify_writable(std::move(waiters));
@@ -342,7 +353,7 @@ outbound_queue::losses outbound_queue::forget(const net::lost_messages& unacknow
                    [&](byte_view message) { sift(message, false); });
   outgoing_ = wire::byte_buffer();
   outgoing_bytes_ = 0;
-  std::vector<reply_to<bool>> waiters;
+  waiter_lists waiters;
   {
     const std::lock_guard lock(mutex_);
     for_each_message(waiting_.view(), [&](byte_view message) { sift(message, false); });
@@ -358,7 +369,7 @@ outbound_queue::losses outbound_queue::forget(const net::lost_messages& unacknow
     count_shared(0);
     shared_.is_exceeded = false;  // this queue may end before its report of an overflow runs
     epoch_.fetch_add(1, std::memory_order_release);
-    waiters.swap(writable_waiters_);
+    std::swap(waiters, waiters_);
     is_scheduled_ = false;
     if (waiting_.size() != 0) {
       drain_soon();
@@ -368,9 +379,13 @@ outbound_queue::losses outbound_queue::forget(const net::lost_messages& unacknow
   return lost;
 }
 
-void outbound_queue::notify_writable(std::vector<reply_to<bool>> waiters) noexcept {
-  for (const reply_to<bool>& each : waiters) {
+// Messages come first, because large replies would fill the queue again.
+void outbound_queue::notify_writable(waiter_lists waiters) noexcept {
+  for (const reply_to<bool>& each : waiters.writable) {
     each.tell(true);
+  }
+  for (const std::function<void()>& retry : waiters.congested) {
+    retry();
   }
 }
 

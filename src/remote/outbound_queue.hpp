@@ -70,6 +70,8 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
   void enqueue_if_connected(byte_view message);
   /// Replies true when the queue may accept messages again, or when the node is lost.
   void when_writable(reply_to<bool> waiter);
+  /// See `node_link::is_congested`.
+  [[nodiscard]] bool is_congested(std::function<void()> retry);
   /// Sends the schema of a message type once, before its first message. Returns false if the actor
   /// has refused the schema.
   [[nodiscard]] bool announce_schema(const wire::message_descriptor& descriptor,
@@ -116,6 +118,11 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
   void send_notices();
 
  private:
+  struct waiter_lists {
+    std::vector<reply_to<bool>> writable;
+    std::vector<std::function<void()>> congested;
+  };
+
   void check_size(byte_view message) const;
   void count_shared(std::size_t waiting);
   void report_shared_overflow();
@@ -124,7 +131,7 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
   void append_trace();
   void append_notices();
   void drain_soon();
-  void notify_writable(std::vector<reply_to<bool>> waiters) noexcept;
+  void notify_writable(waiter_lists waiters) noexcept;
 
   net::endpoint& endpoint_;
   std::string address_;
@@ -137,7 +144,7 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
   std::uint16_t version_ = 0;  // 0: unknown
   std::uint64_t losses_ = 0;
   std::uint64_t incarnation_ = 0;  // the incarnation after the last loss
-  std::vector<reply_to<bool>> writable_waiters_;
+  waiter_lists waiters_;
   std::map<std::uint64_t, std::set<std::uint64_t>> refusing_actors_;  // of each announced schema
   std::atomic<std::uint64_t> epoch_{0};
   bool is_scheduled_ = false;

@@ -186,9 +186,21 @@ class sink_side final : public source_side {
     }
   }
 
+  // Replies do not wait for capacity. Without this wait, the batches of many streams would fill the
+  // queue to a slow link, until this node gives up its peer.
+  [[nodiscard]] bool awaits_link() {
+    if (!is_notified_ && !batches_.empty() && reader_ && !reader_path_.starts_with('/') &&
+        node() != nullptr) {
+      is_notified_ = node()->is_congested(ref_access::get(*reader_), [self = actor()] {
+        ref_access::make<sink_signal>(self).tell(sink_signal{sink_signal::event::written});
+      });
+    }
+    return is_notified_;
+  }
+
   // Replies to the open pull, if there are elements or an end.
   outcome serve(std::unique_lock<std::mutex>& lock) {
-    if (!is_open() || !pull_ || (batches_.empty() && !end_.is_last)) {
+    if (!is_open() || !pull_ || (batches_.empty() && !end_.is_last) || awaits_link()) {
       return next_behavior();
     }
     batch taken;
@@ -230,7 +242,7 @@ class sink_side final : public source_side {
   batch_sender pull_;  // empty unless the reader waits for a batch
   std::uint64_t sent_ = 0;
   bool has_sent_end_ = false;
-  bool is_notified_ = false;  // the signal `written` is in transit
+  bool is_notified_ = false;  // the signal `written` is in transit, or waits for the link
 };
 
 sink_side& as_sink(source_side& side) noexcept { return static_cast<sink_side&>(side); }

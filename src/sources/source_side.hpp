@@ -58,6 +58,7 @@ class source_side : public std::enable_shared_from_this<source_side> {
   [[nodiscard]] bool is_open() const noexcept { return system_ != nullptr; }
   [[nodiscard]] ask_state* open_future(const reply_operations& operations, duration timeout);
   [[nodiscard]] ask_state* open_wait(std::string name, duration timeout);
+  [[nodiscard]] node_link* node() const noexcept { return system_->node.load(); }
   void wake() noexcept { waiter_ = ignored; }
   void set_blocker(std::uint64_t number) noexcept { blocker_ = number; }
   void count_elements(std::size_t count) noexcept { counts_->elements += count; }

@@ -1,9 +1,11 @@
 #include "casty/sources/reader.hpp"
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstdint>
 #include <future>
+#include <iterator>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -146,6 +148,38 @@ TEST_CASE("sources/reader: a side may rest for minutes, and no actor or proxy re
     c.eventually("the stream is complete", [&] { return transfer.is_complete(); }, 16min);
     c.run_for(1s);
     CHECK(running_actors(c[0].system()) + running_actors(c[1].system()) == before);
+  });
+}
+
+TEST_CASE("sources/reader: streams with 200 MB of batches share a slow link") {
+  explore(1, [](cluster& c, Transfer& /*transfer*/) {
+    const Row row{7, std::string(1'000'000, 'x')};
+    c[0].system().spawn(casty::behaviors::receive<Export>(
+                            [&row](casty::actor_context<Export>& ctx, const Export& m) {
+                              auto rows = casty::open_sink<Row>(ctx);
+                              m.reply_to.tell(rows.source());
+                              (void)rows.write(row);
+                              rows.close();
+                              return casty::behaviors::same;
+                            }),
+                        "writer");
+    auto& node = c[1].system();
+    const auto writer = node.lookup<Export>("/user/writer", c[0].address()).get();
+    std::vector<casty::source<Row>> sources;
+    std::generate_n(std::back_inserter(sources), 200,
+                    [&] { return node.ask<Export>(writer).get(); });
+    c[1].set_bandwidth(10'000'000);
+
+    std::vector<casty::source_reader<Row>> readers;
+    std::ranges::transform(sources, std::back_inserter(readers),
+                           [&](const auto& each) { return casty::read(node, each); });
+    c.run_for(100ms);
+
+    CHECK(node.ask<Export>(writer).within(10s).wait());  // all batches take 20 s
+    for (auto& each : readers) {
+      CHECK(each.next().get().value_or(Row()).number == 7);
+      CHECK_FALSE(each.next().get());
+    }
   });
 }
 

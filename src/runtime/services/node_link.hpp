@@ -21,6 +21,10 @@ class node_link {
   virtual void publish(const actor_handle& actor, const void* protocol) = 0;
   /// An actor of this system watches `actor`, which may be the proxy of a remote actor.
   virtual void watched(const actor_handle& actor) = 0;
+  /// True if `actor` is a proxy, and a large reply to its node should wait. `retry` is then called
+  /// once, on any thread, when the queue has drained or the node is lost.
+  [[nodiscard]] virtual bool is_congested(const actor_handle& actor,
+                                          std::function<void()> retry) = 0;
   /// Called when all actors have stopped, or have not stopped in time.
   virtual void system_terminated() = 0;
 
