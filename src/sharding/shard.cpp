@@ -449,7 +449,8 @@ void shard::retry_failed() {
 }
 
 void shard::switch_path(std::uint64_t former_owner, std::uint64_t former_epoch) {
-  flushing_ = epoch_;
+  last_flush_ = std::max(last_flush_ + 1, epoch_);  // a late reply must not end a later flush
+  flushing_ = last_flush_;
   former_owner_ = former_owner;
   peers_.send(former_owner,
               pack(host_, shard_flush{.header = {.epoch = former_epoch, .origin = self_},
@@ -550,8 +551,7 @@ void shard::woken(shard_timer timer) {
       start_listed();
       break;
     case shard_timer::flush_timeout:
-      has_sent_ |= flush_hold_ != nullptr;  // the last flush of a client is repeated
-      flushed(flushing_);
+      flush_timed_out();
       break;
     case shard_timer::newer_table:
       expire_early();

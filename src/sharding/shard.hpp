@@ -90,8 +90,8 @@ class shard {
   void receive(parcel_ptr parcel);
   void receive(const shard_flush& flush);
   void flushed(std::uint64_t number);
-  /// Keeps the flag until the tells of this client have reached the owner. Sets it if that owner is
-  /// removed first.
+  /// Keeps the flag until the tells of this client have reached the owner. Sets it if they may be
+  /// lost.
   void flush(std::shared_ptr<std::atomic<bool>> has_failed);
 
   /// @param self  0: this node is not a member.
@@ -163,6 +163,7 @@ class shard {
   void keep(parcel_queue& queue, parcel_ptr parcel);
   void drop(parcel_ptr parcel, dead_letter_reason reason);
   void drop_all();
+  void flush_timed_out();
   void owner_removed();
   void forget_sent_tells() noexcept;
   void fail_waiting_asks();
@@ -219,6 +220,7 @@ class shard {
   bool has_sent_ = false;                          // to the current owner
   std::uint64_t flushing_ = 0;                     // the number of the open flush; 0: none
   std::uint64_t former_owner_ = 0;                 // which receives that flush
+  std::uint64_t last_flush_ = 0;
   std::uint64_t sent_tells_ = 0;                   // since the last removal of an owner
   std::shared_ptr<std::atomic<bool>> flush_hold_;
   // Epochs and senders of direct messages. Forwarded ones of the same sender come too late.

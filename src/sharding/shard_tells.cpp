@@ -18,6 +18,18 @@ void shard::flush(std::shared_ptr<std::atomic<bool>> has_failed) {
   }
 }
 
+// The last flush of a client is repeated. Its reply then proves nothing about the tells that have
+// left this node, because the link or the owner may have dropped them with the first flush.
+void shard::flush_timed_out() {
+  if (flush_hold_ != nullptr && flushing_ != 0) {
+    has_sent_ = true;
+    if (sent_tells_ != 0 && peers_.find(former_owner_) != nullptr) {
+      *flush_hold_ = true;
+    }
+  }
+  flushed(flushing_);
+}
+
 // A tell that has never left this node can wait for the next owner, before all later messages.
 void shard::owner_removed() {
   parcel_queue unsent = peers_.take_waiting(std::exchange(owner_, 0));

@@ -96,6 +96,29 @@ TEST_CASE(
   }
 }
 
+TEST_CASE("cluster/clients/client_session: last tells that a link has dropped cause a warning") {
+  unsigned warnings = 0;
+  run_settings chosen;
+  chosen.options.client.log = casty::log_level::warning;
+  chosen.options.client.log_to = [&](const casty::log_line& entry) {
+    warnings += entry.text.starts_with("this client terminates") ? 1U : 0U;
+  };
+  const auto scenario = [&](client_run& run) {
+    const unsigned follower = (run.seen.leader + 1) % 3;
+    (void)run.locate(3, run.recorder_on(follower));
+    run.c.inject({.kind = fault_kind::one_way_cut, .lasts = 16s, .nodes = {3, follower}});
+    run.c.reset(3, follower);
+    run.c.run_for(5s);
+    tell_all_recorders(run, 3);
+
+    CHECK(time_to_stop(run, 3) < 15s);  // a repeated flush has succeeded
+
+    CHECK_FALSE(run.have_all_notes_arrived());
+    CHECK(warnings == 1);
+  };
+  with_clients(scenario, chosen);
+}
+
 TEST_CASE("cluster/clients/client_session: the last tells arrive during a hand-off") {
   const auto scenario = [](client_run& run) {
     const auto clerk = run.c[3].client().singleton<Recorder>("clerk").get();
