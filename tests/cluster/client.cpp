@@ -168,6 +168,15 @@ TEST_CASE("cluster/client: a client reads a source, and each side notices the en
       run.c[1].cut_power();
       CHECK_THROWS_WITH(reader.next().within(20s).get(), doctest::Contains("unavailable"));
     }
+    SUBCASE("the member erases the client, whose session outlasts a cluster without a leader") {
+      run.c.run_for(1s);
+      for (const unsigned each : {0U, 2U, 3U}) {
+        run.c[each].pause();
+      }
+      run.c.run_for(40s);
+      run.c.heal();
+      CHECK_THROWS_WITH(reader.next().within(30s).get(), doctest::Contains("unavailable"));
+    }
     SUBCASE("the client dies") {
       run.c[3].cut_power();
       sink.close();

@@ -198,7 +198,9 @@ void channel::connected(const authenticated_peer& remote) {
   delay_.changed(unacknowledged_.messages(), endpoint_.used_transport());
   if (!is_possible) {
     session_ = endpoint_.new_session();
-    reset_session(remote.peer.incarnation);
+    // A member erases an absent client with its asks and refs, and cannot send a notice of that.
+    reset_session(
+        is_client_address(endpoint_.credentials().self.address) ? 0 : remote.peer.incarnation);
     throw error(errc::corrupt, "the peer claims to have received messages that were never sent");
   }
   wait_ = {};
