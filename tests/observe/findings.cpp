@@ -168,6 +168,21 @@ TEST_CASE("observe/findings: a link that only actors need is named, if it is cut
   }
 }
 
+TEST_CASE("observe/findings: the errors of asks name a failed log store") {
+  simulation::options options = support::three_founders(1);
+  options.node.seed_nodes.clear();
+  options.node.agreed_log.engine = casty::agreed_log_engine::etcd;
+  with_bank(options, stored(support::in_database), [](cluster& c, watched_bank& bank) {
+    bank.run(c, 2);
+    c.set_log_store(simulation::database_state::down);
+
+    bank.run(c, 20);
+
+    expect(c, {"Deposit to entity", "the leader, and cannot use the store of the agreed log: "});
+    expect_recovery(c, bank);
+  });
+}
+
 casty::behavior<Account> unstartable() {
   return behaviors::setup<Account>([](casty::actor_context<Account>&) -> casty::behavior<Account> {
     throw std::runtime_error("no tariff");

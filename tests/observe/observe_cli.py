@@ -319,9 +319,12 @@ class Http(ObserverTest):
         self.await_text(lambda: first.request("/ready").body, "ok")
         self.casty("cluster", "leave", "--yes", "--node", leaving.name)
         self.await_text(lambda: leaving.request("/ready").body, "left")
+        usable = 'casty_type_usable{entity_type="accounts"} '
+        self.await_text(lambda: first.request("/metrics").body, usable + "1")
         second.kill()
         third.kill()
         self.await_text(lambda: first.request("/ready").body, "lease_lapsed")
+        self.assertIn(usable + "0", first.request("/metrics").body)
         self.assertEqual(first.metric("casty_cluster_lease_seconds"), 0)
         self.assertEqual(first.request("/alive").status, 200)
 

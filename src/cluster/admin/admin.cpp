@@ -311,7 +311,8 @@ std::string admin::describe(duration now, const member& described) const {
 // For each type: the shards that the members own, and the moves that the leader requests next.
 std::vector<std::string> admin::describe_shards() const {
   const cluster_state& state = *driver_.core()->state();
-  const std::map<member_id, std::vector<shard_move>> moves = plan_moves(state, &strategies_);
+  const shard_strategies* const strategies = &shards_.strategies();
+  const std::map<member_id, std::vector<shard_move>> moves = plan_moves(state, strategies);
   std::vector<std::string> types;
   for (const auto& [name, type] : state.get().shards) {
     const auto owned_by = [&](member_id owner) {
@@ -324,7 +325,7 @@ std::vector<std::string> admin::describe_shards() const {
       const auto moving = planned == moves.end()
                               ? std::ptrdiff_t{0}
                               : std::ranges::count(planned->second, name, &shard_move::type);
-      const std::string reason = moving == 0 ? "" : reason_of_moves(state, &strategies_, name, id);
+      const std::string reason = moving == 0 ? "" : reason_of_moves(state, strategies, name, id);
       const journal_record record = journals_.record_of(name, id);
       is_replaced = is_replaced || !record.successors.empty();
       std::vector<std::string> journal_ids;
@@ -347,7 +348,7 @@ std::vector<std::string> admin::describe_shards() const {
                      {"is_replaced", json_bool(is_replaced)},
                      {"hosts", json_array(hosts)},
                      {"copies", copies_.describe(name)},
-                     {"moves", json_array(describe_moves(state, &strategies_, name, moves))}}));
+                     {"moves", json_array(describe_moves(state, strategies, name, moves))}}));
   }
   return types;
 }

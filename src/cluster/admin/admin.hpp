@@ -82,7 +82,6 @@ class admin {
         driver_(driver),
         journals_(journals),
         shards_(shards),
-        strategies_(shards.strategies()),
         copies_(std::move(copies)),
         data_(std::move(data)),
         transfers_(std::move(transfers)),
@@ -154,7 +153,6 @@ class admin {
   membership_driver& driver_;
   node_journals& journals_;
   const node_shards& shards_;
-  const shard_strategies& strategies_;
   copy_admin copies_;
   data_admin data_;
   transfer_admin transfers_;

@@ -361,6 +361,7 @@ void node_membership::level_missing(const missing_level& missing) {
 
 // The reason may change with each attempt, for example between the endpoints of etcd.
 void node_membership::store_changed(const std::string& failure) {
+  shards_.store_changed(failure);
   if (failure.empty()) {
     if (std::exchange(is_store_failure_logged_, false)) {
       system_.log().info("the store of the agreed log works again");

@@ -274,6 +274,12 @@ void node_shards::flush(const std::shared_ptr<void>& hold) {
   }
 }
 
+void node_shards::store_changed(const std::string& failure) {
+  if (std::exchange(store_failure_, failure) != failure) {
+    report_obstacles();
+  }
+}
+
 void node_shards::report_obstacles() {
   const char* const outside = host_.is_client() ? "this client has no session with its cluster"
                                                 : "this node is not a member of a cluster";
@@ -283,6 +289,8 @@ void node_shards::report_obstacles() {
                                          : copies_.obstacle_of(name);
     if (obstacle.empty()) {
       obstacle = type.table_obstacle.empty() ? journals_.problem_of(name) : type.table_obstacle;
+    } else if ((self_ == 0 || has_lapsed_) && !store_failure_.empty()) {
+      obstacle += ", and cannot use the store of the agreed log: " + store_failure_;
     }
     if (type.obstacle.empty() && !obstacle.empty()) {
       type.changed_at = transport_.now();

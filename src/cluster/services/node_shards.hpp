@@ -105,6 +105,8 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
     return !observers_.empty();
   }
 
+  /// @param failure  Of the log store; empty if it works. Errors of asks name it after a lapse.
+  void store_changed(const std::string& failure);
   /// See `shard_observer::flush`.
   void flush(const std::shared_ptr<void>& hold);
 
@@ -159,6 +161,7 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
 
   member_id self_ = 0;
   bool has_lapsed_ = false;  // the member lease; stays set after a removal, until the next join
+  std::string store_failure_;
   bool is_requiring_level_ = false;
   std::map<std::string, open_type> types_;
   shard_strategies strategies_;

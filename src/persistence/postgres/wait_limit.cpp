@@ -22,10 +22,12 @@ void wait_limit::wait(const std::function<bool(int)>& is_ready_within) const {
       if (is_ready_within(0)) {  // this process may have been suspended
         return;
       }
-      throw detail::store_failure(
-          errc::unavailable,
-          "the server has not responded for " + std::to_string(limit.count() / millisecond) + " ms",
-          false);
+      // Each wait for a lock has its own deadline in the server, so several can exceed this one.
+      throw detail::store_failure(errc::unavailable,
+                                  "the server has not responded for " +
+                                      std::to_string(limit.count() / millisecond) +
+                                      " ms; it is unreachable, or waits for locks or a disk",
+                                  false);
     }
   }
 }

@@ -10,6 +10,7 @@
 
 #include <doctest/doctest.h>
 
+#include "runtime/services/system_services.hpp"
 #include "support/data_cluster.hpp"
 
 namespace {
@@ -120,6 +121,23 @@ TEST_CASE("ddata/client/client: waits end with the termination, and a hung job d
     CHECK(consumer.wait().error() == errc::system_terminated);
     CHECK(waiter.wait().error() == errc::system_terminated);
     CHECK(nodes[0].queue<int>("q").dequeue(10s).get() == 1);
+  });
+}
+
+TEST_CASE("ddata/client/client: operations that time out count as failing asks, with their cause") {
+  with_data([](data_cluster& nodes) {
+    casty::detail::system_services& system = *casty::detail::services_of(nodes.c[0].system());
+    const auto counter = nodes[0].counter("a");
+    (void)counter.increment().get();
+    CHECK(system.measures.failing_asks.read(system.now().count()).empty());
+    nodes.c[1].kill();
+    nodes.c[2].kill();
+
+    CHECK(counter.increment().wait().error() == errc::timeout);
+
+    const auto runs = system.measures.failing_asks.read(system.now().count());
+    REQUIRE(runs.size() == 1);
+    CHECK(has(runs[0].reason, "this node has no contact with the leader"));
   });
 }
 
