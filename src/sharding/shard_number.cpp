@@ -22,7 +22,10 @@ std::uint32_t first_word(const Digest& digest) noexcept {
 
 std::uint32_t shard_number(std::string_view entity_id, std::uint32_t num_shards) {
   boost::uuids::detail::md5 hash;
-  hash.process_bytes(entity_id.data(), entity_id.size());
+  // An empty view can have a null pointer, which Boost would pass to `memcpy`.
+  if (!entity_id.empty()) {
+    hash.process_bytes(entity_id.data(), entity_id.size());
+  }
   boost::uuids::detail::md5::digest_type digest = {};
   hash.get_digest(digest);
   return first_word(digest) % num_shards;

@@ -242,6 +242,7 @@ TEST_CASE("sharding/sharded: the shard of an entity never changes") {
   CHECK(shard_number("queue:emails", 256) == 140);
   CHECK(shard_number("queue:reports", 256) == 63);
   CHECK(shard_number("", 10) == 3);
+  CHECK(shard_number({}, 10) == 3);
   CHECK(shard_number("users:alice", 50) == 16);
 }
 
