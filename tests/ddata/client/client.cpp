@@ -126,7 +126,7 @@ TEST_CASE("ddata/client/client: waits end with the termination, and a hung job d
 
 TEST_CASE("ddata/client/client: operations that time out count as failing asks, with their cause") {
   with_data([](data_cluster& nodes) {
-    casty::detail::system_services& system = *casty::detail::services_of(nodes.c[0].system());
+    const auto& system = *casty::detail::services_of(nodes.c[0].system());
     const auto counter = nodes[0].counter("a");
     (void)counter.increment().get();
     CHECK(system.measures.failing_asks.read(system.now().count()).empty());
