@@ -26,8 +26,8 @@ class page_cursor {
   [[nodiscard]] bool is_at_end() const noexcept { return is_at_end_; }
 
  private:
-  friend ddata::gathering;
-  friend ddata::listing;
+  friend class ddata::gathering;
+  friend class ddata::listing;
 
   std::uint32_t part_ = 0;
   std::optional<std::string> last_key_;

@@ -122,8 +122,8 @@ class scheduler {
   /// True if the scheduler chooses each turn. Otherwise actors run in round-robin order, and each
   /// turn handles all messages that the actor had at its beginning. Constant.
   [[nodiscard]] virtual bool chooses() const noexcept { return false; }
-  /// @param runnable  Number of runnable actors, counted only up to `choices_max`, so that the cost
-  ///                  of a turn does not depend on their number.
+  /// The argument is the number of runnable actors, counted only up to `choices_max`, so that the
+  /// cost of a turn does not depend on their number.
   [[nodiscard]] virtual turn choose(unsigned /*runnable*/) noexcept { return {}; }
   static constexpr unsigned choices_max = 64;
 
