@@ -194,8 +194,6 @@ std::size_t node::owed() {
   return pending_asks_.size() + pending_lookups_.size();
 }
 
-// Throws for an invalid address here, because an error on the network's thread would reach no
-// caller.
 bool node::is_congested(const detail::actor_handle& actor, std::function<void()> retry) {
   const std::lock_guard lock(mutex_);
   const auto remote = origins_.find({actor.actor, actor.generation});
@@ -203,6 +201,8 @@ bool node::is_congested(const detail::actor_handle& actor, std::function<void()>
          channel_to(remote->second->first.node)->is_congested(std::move(retry));
 }
 
+// Throws for an invalid address here, because an error on the network's thread would reach no
+// caller.
 std::shared_ptr<outbound_queue> node::channel_to(const std::string& address) {
   const std::lock_guard lock(queues_mutex_);
   if (const auto known = queues_.find(address); known != queues_.end()) {

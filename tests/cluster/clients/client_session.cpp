@@ -70,16 +70,20 @@ TEST_CASE("cluster/clients/client_session: tells just before the termination arr
   });
 }
 
+run_settings counting_lost_tells(unsigned& warnings) {
+  run_settings chosen;
+  chosen.options.client.log = casty::log_level::warning;
+  chosen.options.client.log_to = [&warnings](const casty::log_line& entry) {
+    warnings += entry.text.starts_with("this client terminates") ? 1U : 0U;
+  };
+  return chosen;
+}
+
 TEST_CASE(
     "cluster/clients/client_session: the last tells wait for a failover, or cause a warning") {
   for (unsigned variant = 0; variant < 6; ++variant) {
     const bool has_sent_before = variant >= 3;
     unsigned warnings = 0;
-    run_settings chosen;
-    chosen.options.client.log = casty::log_level::warning;
-    chosen.options.client.log_to = [&](const casty::log_line& entry) {
-      warnings += entry.text.starts_with("this client terminates") ? 1U : 0U;
-    };
     const auto scenario = [&](client_run& run) {
       if (has_sent_before) {
         (void)run.locate(3, run.recorder_on(variant % 3));
@@ -92,17 +96,12 @@ TEST_CASE(
       CHECK(run.have_all_notes_arrived() == !has_sent_before);
       CHECK(warnings == (has_sent_before ? 1 : 0));
     };
-    with_clients(scenario, chosen);
+    with_clients(scenario, counting_lost_tells(warnings));
   }
 }
 
 TEST_CASE("cluster/clients/client_session: last tells that a link has dropped cause a warning") {
   unsigned warnings = 0;
-  run_settings chosen;
-  chosen.options.client.log = casty::log_level::warning;
-  chosen.options.client.log_to = [&](const casty::log_line& entry) {
-    warnings += entry.text.starts_with("this client terminates") ? 1U : 0U;
-  };
   const auto scenario = [&](client_run& run) {
     const unsigned follower = (run.seen.leader + 1) % 3;
     (void)run.locate(3, run.recorder_on(follower));
@@ -116,7 +115,7 @@ TEST_CASE("cluster/clients/client_session: last tells that a link has dropped ca
     CHECK_FALSE(run.have_all_notes_arrived());
     CHECK(warnings == 1);
   };
-  with_clients(scenario, chosen);
+  with_clients(scenario, counting_lost_tells(warnings));
 }
 
 TEST_CASE("cluster/clients/client_session: the last tells arrive during a hand-off") {
