@@ -221,7 +221,7 @@ class shard {
   std::uint64_t flushing_ = 0;                     // the number of the open flush; 0: none
   std::uint64_t former_owner_ = 0;                 // which receives that flush
   std::uint64_t last_flush_ = 0;
-  std::uint64_t sent_tells_ = 0;                   // since the last removal of an owner
+  std::uint64_t sent_tells_ = 0;  // since the last removal of an owner
   std::shared_ptr<std::atomic<bool>> flush_hold_;
   // Epochs and senders of direct messages. Forwarded ones of the same sender come too late.
   std::set<std::pair<std::uint64_t, std::uint64_t>> direct_;

@@ -20,6 +20,19 @@ detail::stored_message message_with_label(std::string_view label) {
   }
 }
 
+std::string reason_of_failure(const result<detail::call_result>& reply) {
+  if (reply) {
+    return reply->reason;
+  }
+  if (reply.error() == errc::unknown_type) {
+    return "this node has the data, but has not spawned the type of the entity";
+  }
+  if (reply.error() == errc::persist_failed) {
+    return "a handler or a write of the entity has failed; see the log of its node";
+  }
+  return std::string(to_string(reply.error()));
+}
+
 }  // namespace
 
 void entity_sender::send_due() {
@@ -72,13 +85,7 @@ void entity_sender::receive(const delivery_ended& ended) {
   subscriber_meter& meter = from_.settings->metrics->subscribers();
   const auto subscriber = [&] { return ended.to.entity.first + '/' + ended.to.entity.second; };
   if (!has_arrived) {
-    meter.log_gap(*from_.system, ended.to.topic, subscriber(),
-                  reply ? reply->reason
-                  : reply.error() == errc::unknown_type
-                      ? "this node has the data, but has not spawned the type of the entity"
-                  : reply.error() == errc::persist_failed
-                      ? "a handler or a write of the entity has failed; see the log of its node"
-                      : std::string(to_string(reply.error())));
+    meter.log_gap(*from_.system, ended.to.topic, subscriber(), reason_of_failure(reply));
   } else if (ended.values == 0) {
     meter.log_gap(*from_.system, ended.to.topic, subscriber(),
                   "the entity was slow or unreachable, or the topic has a new owner");
