@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "casty/remote/events.hpp"
+#include "net/transport/host_and_port.hpp"
 #include "remote/node.hpp"
 #include "remote/opcodes.hpp"
 #include "runtime/messaging/ask_errors.hpp"
