@@ -277,6 +277,10 @@ detail::actor_handle node::resolve_ref(const actor_address& address,
     // A message can contain refs to thousands of addresses. They cost no connection until a local
     // actor sends to them or watches them.
     channel_to(address.node)->enqueue_if_connected(bytes.view());
+    if (net::is_client_address(address.node)) {
+      // The client may have gone before this node met it. Nothing else would end the proxy then.
+      transport_.post([this, client = address.node] { note_client(client); });
+    }
   }
   known->second.proxies.push_back({made, &descriptor, sender == nullptr ? nullptr : sender->host});
   origins_.emplace(cell_key{made.actor, made.generation}, &*known);

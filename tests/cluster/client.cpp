@@ -155,6 +155,30 @@ TEST_CASE("cluster/client: a member sends to a ref of the client, even if it was
   });
 }
 
+TEST_CASE("cluster/client: a ref to a client that has gone ends on a member that never met it") {
+  bool has_ended = false;
+  with_clients([&](client_run& run) {
+    const auto listener = run.c[3].client().spawn(
+        casty::behaviors::receive<Note>([](Note /*m*/) { return casty::behaviors::same; }));
+    const unsigned asked = (run.seen.leader + 1) % 3;
+    const unsigned late = (run.seen.leader + 2) % 3;
+    run.c[late].stop();
+    run.c.cut(3, late);
+    run.c[late].start();
+    run.c.run_for(20s);
+    run[3].recorders[run.recorder_on(asked)].tell(Introduce{listener, run.recorder_on(late)});
+    run.c.run_for(1s);
+    const casty::actor_ref<Note> relayed = run.seen.listeners.at(late);
+    (void)run.c[late].system().event_stream().subscribe(
+        [&has_ended, relayed](const casty::actor_stopped& e) { has_ended |= e.ref == relayed; });
+
+    run.c[3].cut_power();
+    run.c.run_for(60s);
+
+    CHECK(has_ended);
+  });
+}
+
 TEST_CASE("cluster/client: a client reads a source, and each side notices the end of the other") {
   with_clients([](client_run& run) {
     casty::cluster_client& client = run.c[3].client();
