@@ -134,7 +134,8 @@ void import_plan::take_copied(const import_source& source, const entity_row& row
     }
   }
   std::string& characters = id_characters_[route.type->type];
-  for (const char each : route.type->id_in(last_name_).value_or("")) {
+  const std::string_view id = route.type->id_in(last_name_).value_or("");
+  for (const char each : id) {
     if (characters.find(each) == std::string::npos) {
       characters += each;
     }
