@@ -42,8 +42,8 @@ struct sharding_options {
   /// one more.
   shard_strategy strategy = {};
   /// Addresses of nodes that each keep a fixed part of the shards, for a journal file on each node.
-  /// The shards never move: while a node is down, its entities are unavailable. Neither this list
-  /// nor `num_shards` may change later.
+  /// The shards never move: while a node is down, its entities are unavailable. To change this list
+  /// or `num_shards`, export the data, and import it into a new cluster.
   std::vector<std::string> pinned_to = {};
   /// Of each entity. `backpressure` and `throw_error` act like `drop_new`.
   casty::mailbox mailbox = {.capacity = mailbox::as_configured};
