@@ -4,22 +4,22 @@ clang-tidy spends most of its time in the headers that a file includes. In a uni
 share that time.
 """
 
-import json
 import math
 import pathlib
 import re
-import shlex
 import shutil
 import subprocess
 import sys
 import tempfile
 from typing import NamedTuple
 
+from lint_sources import Commands, text_of
+
 # More files would save little, and leave a core idle at the end.
-ISOLATED_FILES_MAX = 12
-PLAIN_FILES_MAX = 60
-# What works only in the global namespace.
-GLOBAL_CODE = re.compile(r'^(template <>|namespace (casty|std|cereal|support)\b|#\s*(define|if)'
+ISOLATED_FILES_MAX = 16
+PLAIN_FILES_MAX = 90
+# What works only in the global namespace. A unit can end with one such file.
+GLOBAL_CODE = re.compile(r'^(template <>|namespace (casty|std|cereal|support)\b|#\s*define'
                          r'|extern "C"|CEREAL_|void\* operator new)', re.MULTILINE)
 ERROR = re.compile(r"^(\S+?):\d+:\d+: error: ", re.MULTILINE)
 
@@ -38,29 +38,46 @@ class Unit(NamedTuple):
     files: list[str]
 
 
+def is_global(file: str) -> bool:
+    return GLOBAL_CODE.search(text_of(pathlib.Path(file))) is not None
+
+
+def divide(files: list[str], limit: int) -> list[list[str]]:
+    """Parts of about the same size, which keep neighbours together."""
+    count = math.ceil(len(files) / limit)
+    return [files[at * len(files) // count : (at + 1) * len(files) // count] for at in range(count)]
+
+
+def divide_isolated(files: list[str]) -> list[list[str]]:
+    """Each global file ends a part with files of its own folder, if such a part is left."""
+    parts = divide([each for each in files if not is_global(each)], ISOLATED_FILES_MAX)
+    for file in filter(is_global, files):
+        layer = file.split("/")[:2]
+        free = [part for part in parts if not is_global(part[-1])]
+        near = [part for part in free if any(each.split("/")[:2] == layer for each in part)]
+        if free:
+            (near or free)[0].append(file)
+        else:
+            parts.append([file])
+    return parts
+
+
 class Units:
-    def __init__(self, build: pathlib.Path, include_folders: list[pathlib.Path]) -> None:
+    def __init__(self, build: pathlib.Path, commands: Commands) -> None:
         self.build = build
-        self.defines: dict[pathlib.Path, tuple[str, ...]] = {}
-        folders = [each.resolve() for each in [pathlib.Path(), *include_folders]]
-        for entry in json.loads((build / "compile_commands.json").read_text()):
-            words = shlex.split(entry["command"])
-            own = tuple(each for each in words if each.startswith(("-DCASTY", "-DDOCTEST")))
-            self.defines[(build / entry["file"]).resolve()] = own
-            folders += [(build / each[2:]).resolve() for each in words if each.startswith("-I")]
-        present = [each for each in dict.fromkeys(folders) if each.is_dir()]
-        self.flags = ["-std=c++20", "-w", *(f"-I{each}" for each in present)]
+        self.commands = commands
 
     def kind_of(self, file: str) -> Kind:
         path = pathlib.Path(file)
-        text = path.read_text(errors="replace")
         settings = tuple(each for each in path.parents[:-1] if (each / ".clang-tidy").is_file())
-        defines = self.defines.get(path.resolve(), ())
         if path.suffix != ".cpp":
             return Kind(f"headers of {path.parts[0]}", False, settings, ())
-        if path.parts[0] != "tests" and not re.search(r"^int main\(", text, re.MULTILINE):
-            return Kind(str(path.parent), False, settings, defines)
-        return Kind(file if GLOBAL_CODE.search(text) else path.parts[0], True, settings, defines)
+        defines = self.commands.defines_of(file)
+        is_test = path.parts[0] == "tests" and path.parts[1] != "support"
+        if is_test or re.search(r"^int main\(", text_of(path), re.MULTILINE):
+            return Kind(path.parts[0], True, settings, defines)
+        # The build compiles the sources of a target as a unit, too.
+        return Kind(self.commands.target_of(file) or str(path.parent), False, settings, defines)
 
     def split(self, files: list[str]) -> list[Unit]:
         """The largest units come first."""
@@ -69,9 +86,8 @@ class Units:
             kinds.setdefault(self.kind_of(file), []).append(file)
         units = []
         for kind, members in kinds.items():
-            limit = ISOLATED_FILES_MAX if kind.isolates else PLAIN_FILES_MAX
-            size = math.ceil(len(members) / math.ceil(len(members) / limit))
-            units += [Unit(kind, members[at : at + size]) for at in range(0, len(members), size)]
+            parts = divide_isolated(members) if kind.isolates else divide(members, PLAIN_FILES_MAX)
+            units += [Unit(kind, part) for part in parts]
         return sorted(units, key=lambda unit: (not unit.kind.isolates, -len(unit.files)))
 
     def suspects_in(self, unit: Unit, clang_tidy: str) -> list[str]:
@@ -80,8 +96,12 @@ class Units:
             source = self.write(unit, pathlib.Path(temporary))
             names = "|".join(re.escape(each).replace(r"\-", "-") for each in unit.files)
             command = [clang_tidy, "--quiet", f"--header-filter=/({names})$", str(source), "--"]
+            # clang-tidy skips the code of system headers. Only a unit of sources can treat casty's
+            # headers so, because no header includes one of its files.
+            has_sources = unit.files[0].endswith(".cpp")
+            flags = self.commands.flags("-isystem" if has_sources else "-I")
             done = subprocess.run(
-                [*command, *self.flags, *unit.kind.defines], capture_output=True, text=True
+                [*command, *flags, *unit.kind.defines], capture_output=True, text=True
             )
         if done.returncode == 0:
             return []
@@ -101,12 +121,13 @@ class Units:
             (root / each).mkdir(parents=True, exist_ok=True)
             shutil.copy(each / ".clang-tidy", root / each)
         folder = root / unit.kind.settings[0] if unit.kind.settings else root
-        if unit.kind.isolates:
-            unity = ["tools/unity.py", "--isolate", "--into", str(folder), "unit", "."]
-            subprocess.run([sys.executable, *unity, *unit.files], check=True)
+        isolated = [each for each in unit.files if unit.kind.isolates and not is_global(each)]
+        text = ""
+        if isolated:
+            unity = ["tools/unity.py", "--isolate", "--one", "--into", str(folder), "unit", "."]
+            subprocess.run([sys.executable, *unity, *isolated], check=True)
             text = (folder / "unit_0.cpp").read_text()
-        else:
-            text = "".join(f'#include "{each}"\n' for each in unit.files)
+        text += "".join(f'#include "{each}"\n' for each in unit.files if each not in isolated)
         source = folder / "unit.cpp"
         source.write_text(f"// NOLINTBEGIN\n{text}// NOLINTEND\n")
         return source

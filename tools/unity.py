@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Writes the units of a unity build: source files that each include several others.
 
-usage: unity.py [--isolate] [--into OUTPUT_FOLDER] NAME FOLDER SOURCE...
+usage: unity.py [--isolate [--one]] [--into OUTPUT_FOLDER] NAME FOLDER SOURCE...
 
 Without --into, it prints the names of the units. All sources are in one unit, NAME.cc. Each SOURCE
 is relative to FOLDER, which must be on the include path. Unlike the units of Meson, these contain
@@ -9,7 +9,8 @@ no absolute path, so clones can share a compiler cache.
 
 --isolate puts each source into a namespace of its own, so that tests can use the same names. Their
 headers are included first, outside these namespaces. Such a source cannot specialize a template or
-open a namespace of casty. Many sources are dealt out to several units, NAME_0.cpp and so on.
+open a namespace of casty. Many sources are dealt out to several units, NAME_0.cpp and so on;
+with --one, all are in NAME_0.cpp.
 """
 
 import argparse
@@ -22,11 +23,11 @@ INCLUDE = re.compile(r'^#include ([<"])(.+?)[>"]', re.MULTILINE)
 ISOLATED_SOURCES_MAX = 12
 
 
-def units_of(name: str, sources: list[str], isolates: bool) -> dict[str, list[str]]:
+def units_of(name: str, sources: list[str], isolates: bool, one: bool) -> dict[str, list[str]]:
     if not isolates:
         return {f"{name}.cc": sources}
     units: dict[str, list[str]] = {}
-    count = math.ceil(len(sources) / ISOLATED_SOURCES_MAX)
+    count = 1 if one else math.ceil(len(sources) / ISOLATED_SOURCES_MAX)
     for at, source in enumerate(sources):
         units.setdefault(f"{name}_{at * count // len(sources)}.cpp", []).append(source)
     return units
@@ -58,12 +59,13 @@ def text_of(folder: pathlib.Path, sources: list[str], isolates: bool) -> str:
 def main() -> None:
     parser = argparse.ArgumentParser(usage=__doc__)
     parser.add_argument("--isolate", action="store_true")
+    parser.add_argument("--one", action="store_true")
     parser.add_argument("--into", type=pathlib.Path)
     parser.add_argument("name")
     parser.add_argument("folder", type=pathlib.Path)
     parser.add_argument("sources", nargs="*")
     given = parser.parse_args()
-    for unit, sources in units_of(given.name, given.sources, given.isolate).items():
+    for unit, sources in units_of(given.name, given.sources, given.isolate, given.one).items():
         if given.into is None:
             print(unit)
             continue

@@ -12,8 +12,8 @@ import sys
 import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-COPIED = [".ci/lint", ".ci/lint_units.py", "tools/unity.py", ".clang-tidy", "tests/.clang-tidy",
-          ".clang-format", ".gitignore", "meson_options.txt"]
+COPIED = [".ci/lint", ".ci/lint_sources.py", ".ci/lint_units.py", "tools/unity.py", ".clang-tidy",
+          "tests/.clang-tidy", ".clang-format", ".gitignore", "meson_options.txt"]
 BAD_NAME = "int BadName() { return 0; }\n"
 UNTYPED = "def twice(number):\n    return 2 * number\n"
 OLD_LINES = [f"int OldName{number}() {{ return {number}; }}\n" for number in range(10)]
@@ -65,7 +65,7 @@ def each_linter_fails_a_new_file(repository):
     repository.write("tests/untyped.py", UNTYPED)
     repository.write("tests/unused.py", "import os\n")
     assert repository.failures() == {
-        "clang-tidy-19 src/name.cpp",
+        "clang-tidy-22 src/name.cpp",
         "clang-format-19 src/format.hpp",
         "shellcheck tools/script",
         "mypy tools/untyped.py",
@@ -87,7 +87,7 @@ def a_changed_header_ends_a_cached_result(repository):
     repository.write("src/user.cpp", '#include "old.hpp"\n\ntext first() { return 0; }\n')
     assert repository.failures() == set()
     repository.write("src/old.hpp", "using text = char*;\n")
-    assert repository.failures() == {"clang-tidy-19 src/user.cpp"}
+    assert repository.failures() == {"clang-tidy-22 src/user.cpp"}
 
 
 def units_have_the_findings_of_their_files(repository):
@@ -98,10 +98,19 @@ def units_have_the_findings_of_their_files(repository):
     repository.write("src/conflict.cpp", "int good_0() { return 1; }\n")
     repository.write("src/user.cpp", '#include "old.hpp"\n')
     bad = {"src/name.cpp": BAD_NAME, "src/name.hpp": "struct Message {};\n",
+           "tests/global.cpp": f"namespace casty {{\n{BAD_NAME}}}  // namespace casty\n",
            "tests/name.cpp": BAD_NAME, "src/broken.cpp": "int broken() { return missing; }\n"}
     for name, text in bad.items():
         repository.write(name, text)
-    assert repository.failures() == {f"clang-tidy-19 {name}" for name in bad}
+    expected = {f"clang-tidy-22 {name}" for name in bad} | {"clang++-19 src/broken.cpp"}
+    assert repository.failures() == expected
+
+
+def a_changed_source_must_compile_without_its_unit(repository):
+    repository.write("src/base.cpp", "int base() { return OldName0(); }\n")
+    assert repository.failures() == {"clang++-19 src/base.cpp"}
+    repository.write("src/base.cpp", '#include "old.hpp"\nint base() { return OldName0(); }\n')
+    assert repository.failures() == set()
 
 
 CASES = [
@@ -109,6 +118,7 @@ CASES = [
     an_old_file_stays_old_when_it_moves_and_changes,
     a_changed_header_ends_a_cached_result,
     units_have_the_findings_of_their_files,
+    a_changed_source_must_compile_without_its_unit,
 ]
 
 
