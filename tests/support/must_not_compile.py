@@ -5,7 +5,8 @@ usage: must_not_compile.py SOURCE [FLAG...] -- COMPILER...
        must_not_compile.py SOURCE --like TARGET COMPILE_COMMANDS.json
 
 The second form takes the compiler, include folders and defines from the first entry
-for TARGET in COMPILE_COMMANDS.json, so that they agree with the build.
+for TARGET in COMPILE_COMMANDS.json, so that they agree with the build. With g++, it also
+uses a precompiled header: see precompiled_includes.py.
 
 Comments in the source state the expected output. `*` matches any characters of a line:
 
@@ -27,6 +28,10 @@ import re
 import shlex
 import subprocess
 import sys
+
+sys.dont_write_bytecode = True
+
+from precompiled_includes import precompiled_flags
 
 DIAGNOSTIC = re.compile(r"^\S.*?:\d+:\d+: (?P<kind>fatal error|error|note|warning):")
 EXPECT = re.compile(
@@ -112,6 +117,19 @@ def mistakes(source, text, output, is_clang):
             yield f"lacks '{expected['text']}'" + ("" if expected["where"] else " in an error line")
 
 
+def problem_of(source, text, command, folder, is_clang):
+    """The reason why the program fails this test, or None."""
+    command = [*command, "-fsyntax-only", source]
+    status, output = run([*command, "-DCASTY_CONTROL"], folder)
+    if status != 0:
+        return f"{source}: the control does not compile\n{output}"
+    status, output = run(command, folder)
+    if status == 0:
+        return f"{source}: compiled, and must not"
+    found = [f"{source}: {mistake}" for mistake in mistakes(source, text, output, is_clang)]
+    return "\n".join([*found, output]) if found else None
+
+
 def main():
     source, command, folder = parse_arguments(sys.argv[1:])
     text = pathlib.Path(source).read_text()
@@ -121,16 +139,12 @@ def main():
         "clang" in subprocess.run([command[0], "--version"], capture_output=True, text=True).stdout
     )
     flags = match[1].split() if (match := FLAGS.search(text)) else []
-    command = [*command, *flags, "-fsyntax-only", source]
-    status, output = run([*command, "-DCASTY_CONTROL"], folder)
-    if status != 0:
-        sys.exit(f"{source}: the control does not compile\n{output}")
-    status, output = run(command, folder)
-    if status == 0:
-        sys.exit(f"{source}: compiled, and must not")
-    found = [f"{source}: {mistake}" for mistake in mistakes(source, text, output, is_clang)]
-    if found:
-        sys.exit("\n".join([*found, output]))
+    if folder and not is_clang and not flags:
+        faster = precompiled_flags(source, command, folder)
+        if faster and not problem_of(source, text, [*command, *faster], folder, is_clang):
+            return
+    # A precompiled header loses its pragmas for warnings, so a failure counts only without it.
+    sys.exit(problem_of(source, text, [*command, *flags], folder, is_clang))
 
 
 main()
