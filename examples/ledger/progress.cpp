@@ -12,6 +12,8 @@ namespace ledger {
 namespace {
 
 constexpr std::size_t bar_columns = 24;
+// tools/demo kills the ledger when it reports half of such a job, also on a fast machine.
+constexpr std::uint64_t large_total = 1'000'000;
 
 std::string clock_text(double seconds) {
   const long long whole = std::llround(std::max(seconds, 0.0));
@@ -64,7 +66,9 @@ progress::progress(std::string_view verb, std::optional<std::uint64_t> total)
 
 void progress::update(std::uint64_t lines, std::uint64_t done) {
   const double now = seconds();
-  if (now >= next_seconds_) {
+  const std::uint64_t quarters = total_ >= large_total ? 4 * done / (*total_ + 1) : 0;
+  if (now >= next_seconds_ || quarters > quarters_) {
+    quarters_ = quarters;
     next_seconds_ = now + (terminal_ ? 0.1 : 1.0);
     print({lines, done, total_, now}, false);
   }

@@ -23,7 +23,7 @@ struct progress_state {
 [[nodiscard]] std::string progress_text(const progress_state& state, bool bar);
 
 /// On a terminal, draws a bar that is updated in place. Otherwise prints a line about once a
-/// second.
+/// second, and after each quarter of a large job.
 class progress {
  public:
   /// @param verb   Describes the job, such as "settling".
@@ -46,6 +46,7 @@ class progress {
   bool terminal_;
   std::chrono::steady_clock::time_point start_;
   double next_seconds_;
+  std::uint64_t quarters_ = 0;
 };
 
 /// Prints a line to stderr: "ledger: text".

@@ -886,6 +886,13 @@ class Progress(LedgerTest):
         done = self.ledger("run", "in.csv")
         self.assertRegex(done.stderr.decode(), r"^ledger: settling: 100 %, 2 lines, \d+ a second\n$")
 
+    def test_has_a_line_for_each_quarter_of_a_large_file(self):
+        self.ledger("generate", "--transactions", 50_000, "--accounts", 500, "--seed", 1, "in.csv")
+        done = self.ledger("run", "in.csv")
+        shown = [int(each) for each in re.findall(r"settling: (\d+) %", done.stderr.decode())]
+        for quarter in (25, 50, 75):
+            self.assertTrue(any(quarter <= each < quarter + 5 for each in shown), shown)
+
     def test_is_a_bar_on_a_terminal(self):
         self.put("in.csv", HEADER + b"1,deposit,a,1,\n")
         terminal, far_end = os.openpty()
