@@ -1,7 +1,7 @@
 project(
   'casty',
   'cpp',
-  version: '0.4.0',
+  version: '0.5.0',
   license: 'MIT',
   meson_version: '>=1.0.1',
   default_options: [
@@ -18,28 +18,94 @@ cpp = meson.get_compiler('cpp')
 pkg = import('pkgconfig')
 python = find_program('python3')
 
-# Found in the system, or through the wrap of the same name in subprojects/.
-# Boost: Hana and PFR stand in public headers, Asio in src/ only, all of them without a library.
-# cereal: headers too, seen by whoever includes casty/wire.
-threads = dependency('threads')
-boost_version_min = '1.81'
-cereal_version_min = '1.3.2'
-boost = dependency('boost', version: '>=' + boost_version_min)
-spdlog = dependency('spdlog', version: '>=1.10')
-sqlite = dependency('sqlite3', version: '>=3.40')
-libpq = dependency('libpq', version: '>=14', required: get_option('postgres'))
-# What is to be casty-cluster, and the ledger.
-libcrypto = dependency('libcrypto', version: '>=3', required: get_option('cluster'))
-libssl = dependency('libssl', version: '>=3', required: get_option('cluster'))
-tomlplusplus = dependency('tomlplusplus', version: '>=3.3')
-# Headers alone, which only CMake would find: so they are looked for as such.
-cereal = cpp.compiles(
+# src/cmake reads these versions, too.
+versions_min = {
+  'gcc': '12',
+  'clang': '19',
+  'boost': '1.81',
+  'cereal': '1.3.2',
+  'spdlog': '1.10',
+  'tomlplusplus': '3.3',
+  'sqlite3': '3.40',
+  'libpq': '14',
+  'openssl': '3',
+  'CLI11': '2.1',
+}
+# How an error ends that names something missing.
+remedy = '; docs/installing.md shows how to get it, also without root'
+
+if cpp.version().version_compare('<' + versions_min.get(cpp.get_id(), '0'))
+  error(
+    'casty needs g++ @0@ or later, or clang @1@ or later, but the compiler is @2@ @3@'.format(
+      versions_min['gcc'], versions_min['clang'], cpp.get_id(), cpp.version(),
+    ) + remedy,
+  )
+endif
+
+# Each dependency comes from the system, or else from the wrap of the same name in subprojects/.
+# Boost and cereal are only headers, and casty's public headers include them.
+needed = {'boost': 'Boost', 'spdlog': 'spdlog', 'sqlite3': 'SQLite', 'tomlplusplus': 'toml++'}
+# Only CMake would find cereal's package.
+forces_cereal = (
+  get_option('wrap_mode') == 'forcefallback' or 'cereal' in get_option('force_fallback_for')
+)
+has_cereal = not forces_cereal and cpp.compiles(
   '''#include <cereal/version.hpp>
     #if CEREAL_VERSION < 10302
     #error too old
     #endif''',
   name: 'cereal >= 1.3.2 is there',
-) ? declare_dependency() : dependency('cereal')
+)
+needed += has_cereal ? {} : {'cereal': 'cereal'}
+# A project that uses casty gets the libraries, and nothing else.
+if not meson.is_subproject() and (get_option('cli').allowed() or get_option('examples').allowed())
+  needed += {'CLI11': 'CLI11'}
+endif
+found = {}
+foreach name, title : needed
+  each = dependency(
+    name,
+    version: '>=' + versions_min[name],
+    # Otherwise toml++ builds a shared library, which nothing installs.
+    default_options: name == 'tomlplusplus' ? ['compile_library=false'] : [],
+    required: false,
+    allow_fallback: true,
+  )
+  if not each.found()
+    error('casty needs @0@ @1@ or later, and has neither found nor downloaded it'.format(
+      title, versions_min[name]) + remedy)
+  endif
+  found += {name: each}
+endforeach
+threads = dependency('threads')
+boost = found['boost']
+cereal = found.get('cereal', declare_dependency())
+spdlog = found['spdlog']
+sqlite = found['sqlite3']
+tomlplusplus = found['tomlplusplus']
+cli11 = found.get('CLI11', [])
+public_dependencies = [threads, boost.partial_dependency(compile_args: true, includes: true), cereal]
+
+# Without these, casty leaves a part out, unless an option demands that part.
+foreach name, use : {
+  'libpq': {'title': 'libpq', 'version': versions_min['libpq'], 'option': 'postgres'},
+  'libcrypto': {'title': 'OpenSSL', 'version': versions_min['openssl'], 'option': 'cluster'},
+  'libssl': {'title': 'OpenSSL', 'version': versions_min['openssl'], 'option': 'cluster'},
+}
+  wanted = get_option(use['option'])
+  each = dependency(name, version: '>=' + use['version'], required: wanted.disabled() ? wanted : false)
+  if wanted.enabled() and not each.found()
+    error('casty needs @0@ @1@ or later for -D@2@=enabled, and has not found it'.format(
+      use['title'], use['version'], use['option']) + remedy)
+  endif
+  set_variable(name, each)
+endforeach
+has_cluster = libcrypto.found() and libssl.found()
+
+shared = get_option('default_library') == 'shared'
+# A program contains its static subprojects, so it needs none of their files.
+is_contained = meson.is_subproject() and get_option('default_library') == 'static'
+installs = get_option('install').disable_auto_if(is_contained).allowed()
 
 # On casty's own targets only: whoever builds casty as a subproject keeps his own taste.
 casty_warnings = cpp.get_supported_arguments(
@@ -74,7 +140,7 @@ subdir('src')
 
 # The loader finds libraries in /usr/local/lib through its cache, which only root can update.
 ldconfig = find_program('ldconfig', dirs: ['/sbin', '/usr/sbin'], required: false)
-if ldconfig.found()
+if installs and ldconfig.found()
   meson.add_install_script(
     'sh', '-c', 'test "$(id -u)" -ne 0 || "$0"', ldconfig,
     install_tag: 'runtime',
@@ -82,16 +148,15 @@ if ldconfig.found()
   )
 endif
 
-# A project that uses casty gets the library and nothing else.
 if not meson.is_subproject()
-  if get_option('cli').allowed() or get_option('examples').allowed()
-    cli11 = dependency('CLI11')
-  endif
   if get_option('cli').allowed()
     subdir('tools/casty')
   else
     casty_tool = disabler()  # leaves out the tests that run it
   endif
+  # `meson install` would build the tests and examples first. tools/install builds only this target.
+  alias_target('installable', installed_targets)
+  subdir('tests/precompiled')
   if get_option('examples').allowed()
     subdir('examples')
   endif

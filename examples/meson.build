@@ -24,7 +24,7 @@ example_programs = [
 ]
 
 # The small programs run for a moment, so optimizing them would only slow down the build.
-unoptimized = ['optimization=0']
+small = {'cpp_args': casty_warnings, 'override_options': unoptimized}
 
 example_dependencies = {'33_observing.cpp': casty_observe_dep}
 foreach program : example_programs
@@ -49,9 +49,8 @@ foreach program, dependency : example_dependencies
   example = executable(
     program.split('.')[0].split('/')[0],
     program,
-    cpp_args: casty_warnings,
-    dependencies: dependency,
-    override_options: unoptimized,
+    dependencies: [dependency, precompiled['unoptimized']],
+    kwargs: small,
   )
   if get_option('tests').allowed()
     test(
@@ -66,9 +65,8 @@ foreach program, dependency : example_dependencies
     shop_client = executable(
       'shop_client',
       'shop/client.cpp',
-      cpp_args: casty_warnings,
-      dependencies: dependency,
-      override_options: unoptimized,
+      dependencies: [dependency, precompiled['unoptimized']],
+      kwargs: small,
     )
     if get_option('tests').allowed()
       test(
@@ -86,16 +84,14 @@ endforeach
 getting_started = executable(
   'getting_started',
   'getting_started/main.cpp',
-  cpp_args: casty_warnings,
-  dependencies: casty_core_dep,
-  override_options: unoptimized,
+  dependencies: [casty_core_dep, precompiled['unoptimized']],
+  kwargs: small,
 )
 getting_started_test = executable(
   'getting_started_test',
   'getting_started/counter_test.cpp',
-  cpp_args: casty_warnings,
-  dependencies: casty_core_dep,
-  override_options: unoptimized,
+  dependencies: [casty_core_dep, precompiled['unoptimized']],
+  kwargs: small,
 )
 if get_option('tests').allowed()
   test(
@@ -118,10 +114,9 @@ if libcrypto.found() and libssl.found()
     executable(
       program.underscorify(),
       program,
-      cpp_args: casty_warnings,
-      dependencies: casty_cluster_dep,
-      override_options: unoptimized,
+      dependencies: [casty_cluster_dep, precompiled['unoptimized']],
       build_by_default: false,
+      kwargs: small,
     )
   endforeach
 endif
@@ -141,9 +136,8 @@ if libpq.found()
       program: executable(
         program.split('.')[0],
         program,
-        cpp_args: casty_warnings,
-        dependencies: dependency,
-        override_options: unoptimized,
+        dependencies: [dependency, precompiled['unoptimized']],
+        kwargs: small,
       ),
     }
   endforeach
@@ -153,9 +147,8 @@ if libcrypto.found() and libssl.found()
   two_nodes_example = executable(
     '19_two_nodes',
     '19_two_nodes.cpp',
-    cpp_args: casty_warnings,
-    dependencies: casty_cluster_dep,
-    override_options: unoptimized,
+    dependencies: [casty_cluster_dep, precompiled['unoptimized']],
+    kwargs: small,
   )
   if get_option('tests').allowed()
     test(

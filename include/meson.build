@@ -179,4 +179,6 @@ if libcrypto.found() and libssl.found()
     'casty/simulation/run.hpp',
   ]
 endif
-install_headers(public_headers, preserve_path: true)
+if installs
+  install_headers(public_headers, preserve_path: true)
+endif

@@ -1,4 +1,3 @@
-fs = import('fs')
 doctest = dependency('doctest', required: get_option('tests'))
 rapidcheck = dependency('rapidcheck', required: get_option('tests'))
 if not (doctest.found() and rapidcheck.found())
@@ -9,8 +8,6 @@ endif
 # Tests that gain nothing from a sanitizer are built only without one.
 sanitized = get_option('b_sanitize') != 'none'
 
-is_optimized = get_option('optimization') not in ['0', 'plain']
-
 # With these assertions of doctest, an exception ends the test case. They compile to less code.
 test_args = [
   casty_warnings,
@@ -18,9 +15,6 @@ test_args = [
   sanitized ? '-DCASTY_SANITIZED' : [],
   sanitized or not is_optimized ? '-DCASTY_FEW_SEEDS' : [],
 ]
-# Tests examine the optimized library. Optimizing them, too, only saves time in long simulations.
-unoptimized = ['optimization=0']
-simulation_level = is_optimized ? ['optimization=1'] : []
 
 # One program per suite. Each test has the path of its header or source. Tests on threads are apart
 # from those in virtual time, because only they need the thread sanitizer.
@@ -369,7 +363,6 @@ unit_tests = {
     'net/peer/frame.cpp',
     'net/peer/handshake.cpp',
     'net/transport/blocking_thread.cpp',
-    'net/transport/blocking_thread.cpp',
     'net/transport/host_and_port.cpp',
     'net/transport/loop_ownership.cpp',
     'net/transport/event_loop.cpp',
@@ -498,28 +491,46 @@ cluster_suites = [
   'cluster', 'consensus', 'membership', 'net', 'observe', 'remote', 'replication', 'sharding',
   'archive', 'clients', 'engines', 'messages', 'simulation', 'sources', 'stores',
 ]
-# The suites messages and clients share these with their planted bugs.
-messages_support = static_library(
-  'messages_support',
-  'support/messages_faults.cpp',
-  'support/messages_journals.cpp',
-  'support/messages_program.cpp',
-  'support/messages_races.cpp',
-  cpp_args: test_args,
-  include_directories: [public, private, include_directories('.')],
-  dependencies: [public_dependencies, doctest],
-  override_options: simulation_level,
-)
-clients_support = static_library(
-  'clients_support',
-  'support/clients_program.cpp',
-  'support/clients_scenarios.cpp',
-  cpp_args: test_args,
-  include_directories: [public, private, include_directories('.')],
-  dependencies: [public_dependencies, doctest],
-  override_options: simulation_level,
-)
-suite_support = {'clients': clients_support, 'messages': messages_support}
+# Support that several programs share is compiled once. Each entry is one unit.
+support = {}
+foreach name, listed : {
+  'cluster': [
+    'support/real_stack_program.cpp',
+    'support/replicated_program.cpp',
+    'support/simulated_members.cpp',
+  ],
+  'data': ['support/data_program.cpp'],
+  'clients': ['support/clients_program.cpp', 'support/clients_scenarios.cpp'],
+  'messages': [
+    'support/messages_faults.cpp',
+    'support/messages_journals.cpp',
+    'support/messages_program.cpp',
+    'support/messages_races.cpp',
+  ],
+}
+  sources = listed
+  if unity_build
+    sources = custom_target(
+      output: name + '_support.cc',
+      command: [unity, '--into', '@OUTDIR@', name + '_support', meson.current_source_dir(), listed],
+    )
+  endif
+  support += {
+    name: static_library(
+      name + '_support',
+      sources,
+      cpp_args: test_args,
+      include_directories: [public, private, include_directories('.')],
+      link_with: [support.get('cluster', []), name == 'clients' ? support['data'] : []],
+      dependencies: [public_dependencies, doctest, precompiled['simulation']],
+      override_options: simulation_level,
+      pic: false,
+    ),
+  }
+endforeach
+suite_support = {
+  'clients': support['clients'], 'ddata': support['data'], 'messages': support['messages'],
+}
 # These tests cannot be in a namespace of tools/unity.py: they specialize templates, replace
 # functions of the C library, depend on the full names of their types, or repeat a name of support/.
 compiled_alone = [
@@ -581,12 +592,15 @@ foreach suite, listed : unit_tests
       suite == 'core' ? '-Wno-psabi' : [],  # g++ has a note for each over-aligned parameter
     ],
     include_directories: [private, include_directories('.')],
-    link_with: [doctest_main, suite_support.get(suite, [])],
+    link_with: [
+      doctest_main, suite_support.get(suite, suite in cluster_suites ? support['cluster'] : []),
+    ],
     dependencies: [
       suite in cluster_suites ? casty_cluster_dep : casty_core_dep,
       suite in ['archive', 'clients', 'ddata', 'messages', 'replication'] ? casty_ddata_dep : [],
       doctest,
       rapidcheck,
+      precompiled[is_simulation ? 'simulation' : 'unoptimized'],
       suite == 'journal' ? sqlite : [],
       suite == 'net' ? [libcrypto, libssl] : [],
     ],
@@ -753,7 +767,7 @@ if libcrypto.found() and libssl.found() and not sanitized
       ),
       cpp_args: '-w',
       include_directories: [private, include_directories('.')],
-      link_with: doctest_main,
+      link_with: [doctest_main, support['cluster']],
       dependencies: [casty_cluster_dep, doctest],
       override_options: unoptimized,
     ),
@@ -781,7 +795,7 @@ if libcrypto.found() and libssl.found() and not sanitized
       ),
       cpp_args: '-w',
       include_directories: [private, include_directories('.')],
-      link_with: doctest_main,
+      link_with: [doctest_main, support['cluster']],
       objects: [
         unit_objects['remote'], unit_objects['node'], unit_objects['consensus'],
         unit_objects['storage'], unit_objects['archive'], unit_objects['ddata'],
@@ -828,7 +842,7 @@ if libcrypto.found() and libssl.found() and not sanitized
       ),
       cpp_args: '-w',
       include_directories: [private, include_directories('.')],
-      link_with: doctest_main,
+      link_with: [doctest_main, support['cluster']],
       objects: [
         unit_objects['remote'], unit_objects['sharding'], unit_objects['membership'],
         unit_objects['node'], unit_objects['clients'], unit_objects['consensus'], unit_objects['ddata'],
@@ -853,7 +867,7 @@ if libcrypto.found() and libssl.found() and not sanitized
       ),
       cpp_args: '-w',
       include_directories: [private, include_directories('.')],
-      link_with: [doctest_main, clients_support],
+      link_with: [doctest_main, support['clients']],
       objects: [
         unit_objects['remote'], unit_objects['sharding'], unit_objects['membership'],
         unit_objects['node'], unit_objects['consensus'], unit_objects['ddata'],
@@ -886,7 +900,7 @@ if libcrypto.found() and libssl.found() and not sanitized
       ),
       cpp_args: '-w',
       include_directories: [private, include_directories('.')],
-      link_with: [doctest_main, messages_support],
+      link_with: [doctest_main, support['messages']],
       objects: [
         unit_objects['remote'], unit_objects['sharding'], unit_objects['membership'],
         unit_objects['node'], unit_objects['clients'], unit_objects['consensus'], unit_objects['ddata'],
@@ -912,7 +926,7 @@ if libcrypto.found() and libssl.found() and not sanitized
       ),
       cpp_args: '-w',
       include_directories: [private, include_directories('.')],
-      link_with: doctest_main,
+      link_with: [doctest_main, support['data']],
       dependencies: [casty_cluster_dep, doctest],
       override_options: unoptimized,
     ),
@@ -928,7 +942,7 @@ foreach build, define : {'two_schemas': [], 'two_schemas_later': ['-DCASTY_LATER
     build,
     'remote/two_schemas.cpp',
     cpp_args: casty_warnings + define,
-    dependencies: casty_cluster_dep,
+    dependencies: [casty_cluster_dep, precompiled['unoptimized']],
     override_options: unoptimized,
   )
 endforeach
@@ -946,7 +960,7 @@ admin_node = executable(
   'cluster/admin/admin_node.cpp',
   cpp_args: [casty_warnings, libpq.found() ? '-DCASTY_HAS_POSTGRES' : []],
   include_directories: private,
-  dependencies: casty_cluster_dep,
+  dependencies: [casty_cluster_dep, precompiled['unoptimized']],
   override_options: unoptimized,
 )
 test(
@@ -968,7 +982,7 @@ test(
       'cluster/admin/copy_admin_node.cpp',
       cpp_args: casty_warnings,
       include_directories: [private, include_directories('.')],
-      dependencies: casty_cluster_dep,
+      dependencies: [casty_cluster_dep, precompiled['unoptimized']],
       override_options: unoptimized,
     ),
   ],
@@ -982,7 +996,7 @@ observer_program = executable(
   'observe/observer_program.cpp',
   cpp_args: casty_warnings,
   include_directories: [private, include_directories('.')],
-  dependencies: casty_ddata_dep,
+  dependencies: [casty_ddata_dep, precompiled['unoptimized']],
   override_options: unoptimized,
 )
 test(
@@ -1237,7 +1251,7 @@ if libcrypto.found() and libssl.found() and not sanitized
       'sharding/sharded_many.cpp',
       cpp_args: casty_warnings + '-DCASTY_MANY_MEMBERS',
       include_directories: [private, include_directories('.')],
-      link_with: doctest_main,
+      link_with: [doctest_main, support['cluster']],
       dependencies: [casty_cluster_dep, doctest],
     ),
     suite: 'slow',

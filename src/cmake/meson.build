@@ -7,8 +7,10 @@ package_settings = {
   'VERSION': meson.project_version(),
   'LIBDIR_TO_PREFIX': '/'.join(libdir_to_prefix),
   'INCLUDEDIR': get_option('includedir'),
-  'BOOST_VERSION_MIN': boost_version_min,
-  'CEREAL_VERSION_MIN': cereal_version_min,
+  'BOOST_VERSION_MIN': versions_min['boost'],
+  'CEREAL_VERSION_MIN': versions_min['cereal'],
+  'BUNDLED': ' '.join(bundled_headers),
+  'BUNDLED_FOLDER': get_option('includedir') / bundled_folder,
 }
 # The users of static libraries link their dependencies, too. Meson puts the objects of a wrap into
 # casty's own archive.

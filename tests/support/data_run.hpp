@@ -99,7 +99,7 @@ class checked_run {
     seen.successes.clear();
     const auto do_all_succeed = [&] {
       return std::ranges::all_of(running_nodes(), [&](unsigned node) {
-        return seen.successes[node].size() == workloads.size();
+        return seen.successes[node].size() == workload_count;
       });
     };
     c.check("each operation succeeds on each node in time", wait_until(do_all_succeed, timeout));

@@ -2,7 +2,6 @@
 /// Simulated nodes that are members of one cluster.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <vector>
 
@@ -16,40 +15,14 @@ namespace support {
 namespace simulation = casty::simulation;
 
 /// Options of a run. The first three nodes form the cluster, and the others join it.
-inline simulation::options three_founders(std::uint64_t seed, unsigned nodes = 3) {
-  return {.seed = seed,
-          .nodes = nodes,
-          .node = {.seed_nodes = {simulation::address_of(0), simulation::address_of(1),
-                                  simulation::address_of(2)},
-                   .roles = {"worker"}}};
-}
+simulation::options three_founders(std::uint64_t seed, unsigned nodes = 3);
 
-inline std::vector<unsigned> nodes_up(const simulation::cluster& c) {
-  std::vector<unsigned> nodes;
-  for (unsigned each = 0; each < c.size(); ++each) {
-    if (c[each].is_up()) {
-      nodes.push_back(each);
-    }
-  }
-  return nodes;
-}
+std::vector<unsigned> nodes_up(const simulation::cluster& c);
 
 /// These nodes have the same members: themselves, up and reachable.
-inline bool is_whole(simulation::cluster& c, const std::vector<unsigned>& nodes) {
-  const std::vector<casty::cluster_member> first = c[nodes.front()].system().members();
-  return first.size() == nodes.size() && std::ranges::all_of(nodes, [&](unsigned each) {
-           return c[each].system().members() == first &&
-                  std::ranges::any_of(first, [&](const casty::cluster_member& member) {
-                    return member.address == c[each].address() &&
-                           member.status == casty::member_status::up && member.is_reachable;
-                  });
-         });
-}
+bool is_whole(simulation::cluster& c, const std::vector<unsigned>& nodes);
 /// The same for all running nodes.
-inline bool is_whole(simulation::cluster& c) {
-  const std::vector<unsigned> running = nodes_up(c);
-  return running.empty() || is_whole(c, running);
-}
+bool is_whole(simulation::cluster& c);
 
 /// Runs a scenario on whole clusters, some time after their start: all members have leases.
 template <class State, class Program, class Scenario>

@@ -99,6 +99,7 @@ DIAGNOSTIC = re.compile(r"^[ \t]*// diagnostic[ \t]*$", re.MULTILINE)
 EXPECT = re.compile(r"^// expect(?:-note)?(?:\([^)]*\))?: (.+)$", re.MULTILINE)
 AGGREGATE_IN_CO_AWAIT = re.compile(r"(?<!operator )\bco_await\b[^;{]*?[\w>]\s*\{")
 LISTED = re.compile(r"'([\w./+-]+\.(?:cpp|hpp|py))'")
+SOURCE = re.compile(r"^[\w./]+\.cpp\b", re.MULTILINE)
 
 
 def blank(match):
@@ -370,10 +371,16 @@ def wrong_lists(tree):
                 listed.add(path.relative_to(tree.root.resolve()).as_posix())
             elif not (build.parent / f"{match}.in").is_file():
                 yield f"{folder}/meson.build: lists '{match}', which does not exist"
+    sources = tree.root / "src/sources.txt"
+    for name in SOURCE.findall(sources.read_text()) if sources.is_file() else []:
+        listed.add(f"src/{name}")
+        if not (sources.parent / name).is_file():
+            yield f"src/sources.txt: lists '{name}', which does not exist"
     for name in tree.texts:
         is_listed_kind = name.endswith(".cpp") or name.startswith("include/")
         if is_listed_kind and not name.startswith("tests/install/") and name not in listed:
-            yield f"{name}: no meson.build lists it"
+            build_file = "src/sources.txt" if name.startswith("src/") else "meson.build"
+            yield f"{name}: no {build_file} lists it"
 
 
 def stale_readme(tree):

@@ -14,7 +14,7 @@ TIDY = pathlib.Path(__file__).with_name("tidy.py")
 GOOD = {
     "include/meson.build": "['casty/actor.hpp', 'casty/core/ref.hpp',\n"
     " 'casty/runtime/system.hpp']\n",
-    "src/meson.build": "['core/ref.cpp', 'runtime/system/system.cpp']\n",
+    "src/sources.txt": "unit runtime core full\ncore/ref.cpp\nruntime/system/system.cpp postgres\n",
     "tests/meson.build": "['core/ref.cpp', 'core/ref_narrowed.cpp', 'compile_fail/core/ref.cpp']\n",
     "include/casty/actor.hpp": '#pragma once\n#include "casty/runtime/system.hpp"\n',
     "include/casty/core/ref.hpp": "#pragma once\n#include <utility>\n// diagnostic\n/// Told.\n"
@@ -146,8 +146,10 @@ BAD = [
         "// expect: x\n",
         "lacks a correct program",
     ),
-    ("an unlisted source", "src/core/lost.cpp", "int x;\n", "no meson.build lists it"),
-    ("a listed ghost", "src/meson.build", "['core/ghost.cpp']\n", "which does not exist"),
+    ("an unlisted source", "src/core/lost.cpp", "int x;\n", "no src/sources.txt lists it"),
+    ("an unlisted example", "examples/02_lost.cpp", "int x;\n", "no meson.build lists it"),
+    ("a listed ghost", "src/sources.txt", "core/ghost.cpp\n", "which does not exist"),
+    ("a listed ghost of a test", "tests/meson.build", "['ghost.cpp']\n", "which does not exist"),
     (
         "an old quote",
         "docs/page.md",
