@@ -1,8 +1,3 @@
-installed_targets = [core_lib]
-if libcrypto.found() and libssl.found()
-  installed_targets += [cluster_lib, ddata_lib, casty_tool]
-endif
-
 # casty as others use it. `static`, `subproject` and `wrap` compile the libraries again.
 ways = {'installed': 'install', 'static': 'slow', 'subproject': 'slow', 'wrap': 'wrap'}
 # The commands of the tutorial link shared libraries, and need a network namespace.
@@ -22,7 +17,7 @@ foreach way, suite : ways
       meson.current_build_dir() / way,
       cpp.cmd_array(),
     ],
-    depends: installed_targets,
+    depends: [installed_targets, casty_tool],
     suite: suite,
     is_parallel: way != 'tutorial',
     timeout: 1800,
@@ -57,6 +52,23 @@ if shared and libcrypto.found() and libssl.found()
     suite: 'install',
   )
 endif
+
+meson_program = find_program('meson').full_path()
+test('getting', python, args: [files('getting.py'), meson_program], suite: 'install', timeout: 300)
+test(
+  'fetching',
+  python,
+  args: [files('fetching.py'), meson.current_build_dir() / 'fetching', cpp.cmd_array()],
+  suite: 'wrap',
+  timeout: 1800,
+)
+test(
+  'fallbacks',
+  python,
+  args: [files('fallbacks.py'), meson_program, meson.current_build_dir() / 'fallbacks', cpp.cmd_array()],
+  suite: 'wrap',
+  timeout: 1800,
+)
 
 test(
   'wraps',
