@@ -1,8 +1,23 @@
-# Functions of tools/test and tools/demo: install packages and configure build folders.
+# Functions of tools/test, tools/demo and tools/install: install packages and configure build folders.
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 
-debian=$(. /etc/os-release && echo "${VERSION_ID:-}")
+debian=$([ ! -f /etc/os-release ] || (. /etc/os-release && echo "${VERSION_ID:-}"))
+
+# The folder of an active conda environment with build tools, as tools/environment.yml describes one.
+environment=
+if [ -n "${CONDA_PREFIX:-}" ] && [ -x "$CONDA_PREFIX/bin/meson" ]; then
+  environment=$CONDA_PREFIX
+  # Otherwise Meson prefers the Boost of the system, and a pkg-config of the system its libraries.
+  export BOOST_ROOT=${BOOST_ROOT:-$environment}
+  PKG_CONFIG_PATH=$environment/lib/pkgconfig:$environment/share/pkgconfig${PKG_CONFIG_PATH:+:$PKG_CONFIG_PATH}
+  export PKG_CONFIG_PATH
+fi
+
+uses_apt=false
+if [ -z "$environment" ] && command -v apt-get >/dev/null && command -v dpkg-query >/dev/null; then
+  uses_apt=true
+fi
 
 # libboost-dev of Debian 12 is Boost 1.74, which is too old.
 boost_package=libboost-dev
@@ -16,13 +31,15 @@ demo_packages=("${library_packages[@]}" libpq-dev libutf8proc-dev)
 # Meson needs cmake to find doctest and rapidcheck, which have no pkg-config files.
 test_packages=("${demo_packages[@]}" cmake doctest-dev etcd-server iproute2 librapidcheck-dev
   libbenchmark-dev nftables openssl pgbouncer postgresql python3-yaml)
+lint_packages=(clang-19 clang-format-19 clang-tidy-22 flake8 git mypy shellcheck)
 
-# The Meson of Debian, also if another one comes first in PATH.
-meson=/usr/bin/meson
+meson=meson
+# The packages that `install_missing` was not allowed to install.
+uninstalled=()
 
-# With these, ccache does not preprocess a file before it compiles it, and clones share objects that
-# have debug information.
-export CCACHE_DEPEND=yes CCACHE_NOHASHDIR=yes
+# With these, ccache does not preprocess a file before it compiles it, clones share objects that have
+# debug information, and it keeps precompiled headers.
+export CCACHE_DEPEND=yes CCACHE_NOHASHDIR=yes CCACHE_SLOPPINESS=pch_defines,time_macros
 
 # quietly COMMAND...: shows the output only if the command fails.
 quietly() {
@@ -58,51 +75,103 @@ build() {
   with_short_progress ninja -C "$@"
 }
 
-# install_missing PACKAGE...: needs root only if a package is missing.
+# install_missing PACKAGE...: installs packages of Debian, as root or through sudo. Without apt or
+# without that right, it installs nothing: the dependencies may be there anyway, and Meson decides.
 install_missing() {
+  $uses_apt || return 0
   local missing=() package
   for package in "$@"; do
     if [ "$(dpkg-query -W -f='${db:Status-Status}' "$package" 2>/dev/null)" != installed ]; then
       missing+=("$package")
     fi
   done
-  if [ ${#missing[@]} -eq 0 ]; then
-    return
-  fi
   local as_root=()
-  if [ "$(id -u)" -ne 0 ]; then
-    if ! command -v sudo >/dev/null || ! sudo -v; then
-      echo "Some packages are missing, and installing them takes root or sudo. As root:" >&2
-      echo "apt-get install --no-install-recommends ${missing[*]}" >&2
-      exit 2
-    fi
+  if [ ${#missing[@]} -ne 0 ] && [ "$(id -u)" -ne 0 ]; then
     as_root=(sudo)
+    if ! command -v sudo >/dev/null || ! sudo -v; then
+      echo "-- not installed, because that takes root or sudo: ${missing[*]}"
+      uninstalled+=("${missing[@]}")
+      missing=()
+    fi
   fi
-  echo "-- installing ${missing[*]}"
-  quietly "${as_root[@]}" apt-get update -qq -o Acquire::Retries=3 || exit 2
-  quietly "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive \
-    apt-get install -y -qq -o Acquire::Retries=3 --no-install-recommends "${missing[@]}" || exit 2
+  if [ ${#missing[@]} -ne 0 ]; then
+    echo "-- installing ${missing[*]}"
+    if ! quietly "${as_root[@]}" apt-get update -qq -o Acquire::Retries=3 ||
+      ! quietly "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive \
+        apt-get install -y -qq -o Acquire::Retries=3 --no-install-recommends "${missing[@]}"; then
+      uninstalled+=("${missing[@]}")
+      end_for_lack 'apt-get has failed.'
+    fi
+  fi
+  # The Meson of Debian, also if another one comes first in PATH.
+  if [ -x /usr/bin/meson ]; then
+    meson=/usr/bin/meson
+  fi
+}
+
+# end_for_lack PROBLEM: shows the ways to get the compiler and the dependencies, and exits.
+end_for_lack() {
+  {
+    echo "$1"
+    if [ ${#uninstalled[@]} -ne 0 ]; then
+      echo 'As root, you can install the missing packages:'
+      echo "  apt-get install --no-install-recommends ${uninstalled[*]}"
+    fi
+    if [ -z "$environment" ]; then
+      echo 'Without root, micromamba or conda can get the compiler and all dependencies:'
+      echo '  micromamba create -y -p build/env -f tools/environment.yml'
+      echo "  micromamba run -p build/env tools/$(basename "$0")"
+    fi
+  } >&2
+  exit 2
 }
 
 # use_compiler COMPILER: for folders that are configured afterwards. Uses ccache if it is installed.
 use_compiler() {
   export CXX=$1
-  if command -v ccache >/dev/null; then
+  if [[ $CXX != *ccache* ]] && command -v ccache >/dev/null; then
     CXX="ccache $1"
   fi
 }
 
-# configure BUILD OPTION...: configures a folder, again only if the options have changed.
+# configure BUILD OPTION...: configures a folder, again only if the options have changed. It starts
+# anew if the compiler or the environment has changed, because Meson keeps the first ones.
 configure() {
-  local build=$1
+  local build=$1 again=() program lacking=() output
   shift
-  if [ ! -f "$build/build.ninja" ]; then
+  for program in "$meson" ninja pkg-config "$(cut -d' ' -f1 <<<"${CXX#ccache }")"; do
+    command -v "$program" >/dev/null || lacking+=("$program")
+  done
+  [ ${#lacking[@]} -eq 0 ] || end_for_lack "These programs are missing: ${lacking[*]}. casty needs\
+ g++ 12 or clang 19, Meson 1.0.1, or later versions of them, and Ninja and pkg-config."
+  if ! is_configured "$build"; then
     rm -rf "$build"
-    echo "-- configuring $build"
-    quietly "$meson" setup "$build" "$root" "$@" || return
   elif [ "$(cat "$build/casty_options" 2>/dev/null)" != "$*" ]; then
-    echo "-- configuring $build"
-    quietly "$meson" setup --reconfigure "$build" "$root" "$@" || return
+    again=(--reconfigure)
+  else
+    return 0
+  fi
+  echo "-- configuring $build"
+  if ! output=$("$meson" setup "${again[@]}" "$build" "$root" "$@" 2>&1); then
+    # A dependency that is missing gives one error. Other failures need their context.
+    end_for_lack "$(grep -o 'casty needs .*' <<<"$output" | tail -n 1 || echo "$output")"
   fi
   echo "$*" >"$build/casty_options"
+  toolchain >"$build/casty_toolchain"
+}
+
+toolchain() {
+  echo "${CXX#ccache } $environment"
+}
+
+# is_configured BUILD: for the present compiler and environment.
+is_configured() {
+  [ -f "$1/build.ninja" ] && [ "$(cat "$1/casty_toolchain" 2>/dev/null || toolchain)" = "$(toolchain)" ]
+}
+
+# configure_release [OPTION...]: build/release without tests, unless tools/test has configured it.
+configure_release() {
+  use_compiler "${CXX:-g++}"
+  is_configured build/release || configure build/release -Ddebug=false -Doptimization=2 \
+    -Db_ndebug=true -Dexamples=enabled -Dtests=disabled -Dbench=disabled "$@"
 }

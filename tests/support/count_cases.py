@@ -1,14 +1,16 @@
 #!/usr/bin/env python3
 """Counts the passed and failed cases of a test run.
 
-usage: count_cases.py TESTLOG.json
+usage: count_cases.py TESTLOG.json ['SUITE: REASON'...]
 
 Each case of a doctest program counts. For a script that prints `N passed, N failed`, these numbers
 count. Every other test is one case. Skipped cases count as failed.
+Each SUITE has not run. If the variable CI is set, it counts as a failed case.
 Prints the names of failed tests, and finally `N passed, N failed`.
 """
 
 import json
+import os
 import pathlib
 import re
 import sys
@@ -45,6 +47,9 @@ def main():
         total_failed += failed
         if failed:
             print(f"failed: {entry['name']}: {failed} ({entry['result']})")
+    for suite in sys.argv[2:]:
+        print(f"{'failed' if os.environ.get('CI') else 'not run'}: {suite}")
+        total_failed += bool(os.environ.get("CI"))
     if total_passed + total_failed == 0:
         total_failed = 1  # a run without tests must not pass
     print(f"{total_passed} passed, {total_failed} failed")
