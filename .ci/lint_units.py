@@ -73,7 +73,7 @@ class Units:
         if path.suffix != ".cpp":
             return Kind(f"headers of {path.parts[0]}", False, settings, ())
         defines = self.commands.defines_of(file)
-        is_test = path.parts[0] == "tests" and path.parts[1] != "support"
+        is_test = path.parts[0] in ("tests", "bench") and path.parts[1] != "support"
         if is_test or re.search(r"^int main\(", text_of(path), re.MULTILINE):
             return Kind(path.parts[0], True, settings, defines)
         # The build compiles the sources of a target as a unit, too.
