@@ -11,6 +11,8 @@ namespace casty::detail {
 inline void relax() noexcept {
 #if defined(__x86_64__) || defined(__i386__)
   __builtin_ia32_pause();
+#elif defined(__aarch64__)
+  __asm__ __volatile__("isb");  // most cores take no time for `yield`
 #endif
 }
 

@@ -369,12 +369,14 @@ void store(Word& word, std::type_identity_t<Word> value) noexcept {
 }
 
 // The number of an incarnation, unique in its system. Paths show it for actors without a name. 48
-// bits last for nine years at a million actors a second.
+// bits last for nine years at a million actors a second. A thread that reads a half of a later
+// actor's number must also read the later generation: see `read_cell`.
 [[nodiscard]] inline std::uint64_t number_of(const cell* actor) noexcept {
-  return std::uint64_t{load(actor->number_high)} << 32 | load(actor->number_low);
+  return std::uint64_t{__atomic_load_n(&actor->number_high, __ATOMIC_ACQUIRE)} << 32 |
+         __atomic_load_n(&actor->number_low, __ATOMIC_ACQUIRE);
 }
 inline void give_number(cell* actor, std::uint64_t number) noexcept {
-  store(actor->number_high, static_cast<std::uint16_t>(number >> 32));
+  __atomic_store_n(&actor->number_high, static_cast<std::uint16_t>(number >> 32), __ATOMIC_RELEASE);
   __atomic_store_n(&actor->number_low, static_cast<std::uint32_t>(number), __ATOMIC_RELEASE);
 }
 
