@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -37,9 +38,11 @@ std::string unused_backup_path(const std::string& path) {
   return std::filesystem::absolute(path);
 }
 
-// Fails if `to` exists. Some file systems have only one of the two functions.
+// Fails if `to` exists. Some file systems have only one of the two functions. musl has no
+// wrapper for `renameat2`.
 void rename_to_unused(const std::string& from, const std::string& to) {
-  if (::renameat2(AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), RENAME_NOREPLACE) == 0) {
+  constexpr unsigned no_replace = 1;  // RENAME_NOREPLACE
+  if (::syscall(SYS_renameat2, AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), no_replace) == 0) {
     return;
   }
   if ((errno != EINVAL && errno != ENOSYS) || ::link(from.c_str(), to.c_str()) != 0) {
