@@ -45,6 +45,7 @@ public_headers = [
   'casty/meta/argument_pack.hpp',
   'casty/meta/fields.hpp',
   'casty/meta/initializers.hpp',
+  'casty/meta/requirements.hpp',
   'casty/meta/type_list.hpp',
   'casty/meta/type_name.hpp',
   'casty/observe.hpp',

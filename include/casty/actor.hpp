@@ -2,9 +2,9 @@
 /// Includes the actor API of casty, except the test kit.
 #pragma once
 
-#if __cplusplus < 202002L
-#error "casty needs C++20: compile with -std=c++20"
-#else
+#include "casty/meta/requirements.hpp"
+
+#ifdef CASTY_REQUIREMENTS_MET
 
 // These headers come first, in this order: errors in them then have a short chain of includes.
 #include "casty/core/detail/envelope.hpp"  // IWYU pragma: keep

@@ -3,9 +3,9 @@
 /// `casty/actor.hpp`, because this header includes Boost.Asio.
 #pragma once
 
-#if __cplusplus < 202002L
-#error "casty needs C++20: compile with -std=c++20"
-#else
+#include "casty/meta/requirements.hpp"
+
+#ifdef CASTY_REQUIREMENTS_MET
 
 #include <utility>
 

@@ -2,9 +2,9 @@
 /// Includes the actor API and `clustered_actor_system`, for programs with several nodes.
 #pragma once
 
-#if __cplusplus < 202002L
-#error "casty needs C++20: compile with -std=c++20"
-#else
+#include "casty/meta/requirements.hpp"
+
+#ifdef CASTY_REQUIREMENTS_MET
 
 #include "casty/actor.hpp"              // IWYU pragma: export
 #include "casty/cluster/broadcast.hpp"  // IWYU pragma: export

@@ -5,9 +5,9 @@
 /// Includes cereal.
 #pragma once
 
-#if __cplusplus < 202002L
-#error "casty needs C++20: compile with -std=c++20"
-#else
+#include "casty/meta/requirements.hpp"
+
+#ifdef CASTY_REQUIREMENTS_MET
 
 #include "casty/cluster.hpp"            // IWYU pragma: export
 #include "casty/ddata/distributed.hpp"  // IWYU pragma: export

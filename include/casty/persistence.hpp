@@ -3,9 +3,9 @@
 /// takes long to compile.
 #pragma once
 
-#if __cplusplus < 202002L
-#error "casty needs C++20: compile with -std=c++20"
-#else
+#include "casty/meta/requirements.hpp"
+
+#ifdef CASTY_REQUIREMENTS_MET
 
 #include "casty/actor.hpp"                       // IWYU pragma: export
 #include "casty/persistence/effect.hpp"          // IWYU pragma: export

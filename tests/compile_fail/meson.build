@@ -1,5 +1,8 @@
 # <folder>/<header>_<mistake>.cpp: a program that must not compile, and why; see must_not_compile.py.
 compile_fail_programs = [
+  'with_old_boost.cpp',
+  'with_old_cereal.cpp',
+  'with_old_compiler.cpp',
   'without_cpp20.cpp',
   'cluster/client_barrier.cpp',
   'cluster/client_spawn_sharded.cpp',

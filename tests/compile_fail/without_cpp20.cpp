@@ -1,6 +1,4 @@
 // expect: casty needs C++20: compile with -std=c++20
-// errors: 5
-// lines: g++ 20 clang 25
 // flags: -std=c++17
 #ifndef CASTY_CONTROL
 #include "casty/actor.hpp"

@@ -18,6 +18,12 @@
 #include <boost/hana/second.hpp>
 #include <boost/hana/string.hpp>
 #include <cereal/cereal.hpp>
+#if __has_include(<cereal/version.hpp>)
+#include <cereal/version.hpp>
+#endif
+#if !defined(CEREAL_VERSION) || CEREAL_VERSION < 10302
+#error "casty needs cereal 1.3.2 or later"
+#endif
 
 #include "casty/meta/fields.hpp"
 #include "casty/meta/type_list.hpp"
