@@ -9,6 +9,8 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/thread_pool.hpp>
 
+#include "runtime/services/thread_name.hpp"
+
 namespace casty::observe {
 
 namespace asio = boost::asio;
@@ -19,7 +21,10 @@ struct io_threads::pools {
   std::array<std::optional<asio::thread_pool>, 2> lanes;
 };
 
-io_threads::io_threads() : pools_(std::make_unique<pools>()) {}
+// The thread of the sockets starts the threads of the lanes, which inherit its name.
+io_threads::io_threads() : pools_(std::make_unique<pools>()) {
+  asio::post(pools_->sockets, [] { detail::name_this_thread("casty-observe"); });
+}
 
 io_threads::~io_threads() {
   pools_->sockets.stop();

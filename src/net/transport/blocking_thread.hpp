@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "net/transport/transport.hpp"
+#include "runtime/services/thread_name.hpp"
 
 namespace casty::net {
 
@@ -63,6 +64,7 @@ class blocking_thread {
   };
 
   static void run_tasks(task_queue& queue, transport& transport) {
+    detail::name_this_thread("casty-agreedlog");
     std::unique_lock lock(queue.mutex);
     while (true) {
       queue.changed.wait(lock, [&] { return !queue.tasks.empty(); });

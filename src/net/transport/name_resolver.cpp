@@ -15,6 +15,7 @@
 
 #include "net/transport/host_and_port.hpp"
 #include "net/transport/ip_address.hpp"
+#include "runtime/services/thread_name.hpp"
 
 namespace casty::net {
 
@@ -140,6 +141,7 @@ bool name_resolver::start(const std::string& address) {
     return false;
   }
   const auto work = [link = link_, look_up = look_up_, address] {
+    detail::name_this_thread("casty-resolver");
     reply resolution;
     try {
       resolution.addresses = look_up(address);

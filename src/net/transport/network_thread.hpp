@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "net/transport/tcp.hpp"
+#include "runtime/services/thread_name.hpp"
 
 namespace casty::net {
 
@@ -16,7 +17,10 @@ namespace casty::net {
 class network_thread {
  public:
   explicit network_thread(tcp_transport& transport)
-      : transport_(transport), thread_([this] { transport_.run(); }) {}
+      : transport_(transport), thread_([this] {
+          detail::name_this_thread("casty-network");
+          transport_.run();
+        }) {}
   network_thread(const network_thread&) = delete;
   network_thread& operator=(const network_thread&) = delete;
   ~network_thread() {

@@ -15,6 +15,8 @@
 #include <libpq-fe.h>
 #include <boost/endian/conversion.hpp>
 
+#include "runtime/services/thread_name.hpp"
+
 namespace casty::postgres {
 
 namespace {
@@ -272,7 +274,10 @@ void connection::send_large(const std::string& sql) {
   if (socket.number < 0 || ::PQsetnonblocking(handle_.get(), 0) != 0) {
     fail("the socket cannot be prepared for a large write");
   }
-  std::future<int> sent = std::async(std::launch::async, ::PQsendQuery, handle_.get(), sql.c_str());
+  std::future<int> sent = std::async(std::launch::async, [handle = handle_.get(), &sql] {
+    detail::name_this_thread("casty-pg-send");
+    return ::PQsendQuery(handle, sql.c_str());
+  });
   const duration transfer = duration::seconds(std::ssize(sql) / 1'000'000);
   try {
     limit_.with_timeout(limit_.timeout() + transfer).wait([&](int milliseconds) {

@@ -12,6 +12,7 @@
 #include <libpq-fe.h>
 
 #include "persistence/store_requests.hpp"
+#include "runtime/services/thread_name.hpp"
 
 namespace casty::postgres {
 
@@ -75,6 +76,7 @@ connection_handle open_connection(const std::string& conninfo, const wait_limit&
                                   wanted_host wanted) {
   const bool hides_reason = may_quote_password(conninfo);
   std::packaged_task<connection_handle()> attempt([conninfo, timeout = limit.timeout(), wanted] {
+    detail::name_this_thread("casty-pg-open");
     return connect_blocking(conninfo, timeout, wanted);
   });
   std::future<connection_handle> opened = attempt.get_future();

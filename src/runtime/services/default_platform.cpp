@@ -16,6 +16,7 @@
 #include "runtime/services/boot_time_cache.hpp"
 #include "runtime/services/futex_word.hpp"
 #include "runtime/services/processor_count.hpp"
+#include "runtime/services/thread_name.hpp"
 
 casty::duration casty::clock::wall_time() const noexcept {
   return std::chrono::system_clock::now().time_since_epoch();
@@ -78,6 +79,11 @@ void default_platform::run(unsigned worker) {
   running_.fetch_add(1, std::memory_order_acq_rel);
   try {
     threads_[worker]->thread = std::thread([this, worker] {
+      if (worker < shared_) {
+        name_this_thread("casty-work-", worker);
+      } else {
+        name_this_thread("casty-ded-", worker - shared_);
+      }
       begin_work();
       loops_->run(worker);
       threads_[worker]->awake_since_ns.store(INT64_MAX, std::memory_order_relaxed);
@@ -94,7 +100,10 @@ void default_platform::run(unsigned worker) {
 
 void default_platform::start(worker_loop& loops) {
   loops_ = &loops;
-  interrupter_ = std::thread([this] { interrupt_turns(); });
+  interrupter_ = std::thread([this] {
+    name_this_thread("casty-turns");
+    interrupt_turns();
+  });
   for (unsigned each = 0; each < shared_; ++each) {
     run(each);
   }

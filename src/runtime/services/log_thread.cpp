@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "core/fork_locks.hpp"
+#include "runtime/services/thread_name.hpp"
 
 namespace casty::detail {
 
@@ -51,7 +52,10 @@ class stderr_writer {
   stderr_writer() : process_(::getpid()) {
     stderr_.set_pattern("%Y-%m-%d %H:%M:%S.%e %^%l%$ %v");
     const blocked_signals blocked;
-    std::thread([this] { run(); }).detach();
+    std::thread([this] {
+      name_this_thread("casty-log");
+      run();
+    }).detach();
   }
 
   [[nodiscard]] bool is_of_this_process() const noexcept { return process_ == ::getpid(); }

@@ -9,6 +9,8 @@
 #include <thread>
 #include <utility>
 
+#include "runtime/services/thread_name.hpp"
+
 namespace casty::detail {
 
 /// A step that takes longer counts as stuck. It may contain several syncs of a busy disk.
@@ -44,6 +46,7 @@ class watched_thread {
     ended_ = end.get_future();
     thread_ = std::thread([progress = progress_, end = std::move(end),
                            owned = std::make_unique<Work>(std::move(work))]() mutable {
+      name_this_thread("casty-journal");
       progress->begin_step();
       (*owned)(*progress);
       progress->begin_step();
