@@ -221,8 +221,10 @@ class actor_system {
   bool terminate(duration deadline = duration::seconds(10));
 
   /// Waits for SIGINT or SIGTERM, then terminates the system within its shutdown deadline. For
-  /// servers. A second signal during the termination ends the process. Also returns if another
-  /// thread terminates the system.
+  /// servers. Also returns if another thread terminates the system.
+  ///
+  /// During the termination, SIGTERM has no effect, and SIGINT ends the process. A signal that is
+  /// repeated within 100 ms counts once.
   ///
   /// @returns  The result of `terminate`. Also false if a node has left with the last copy of
   ///           replicated data in memory, which the other nodes have failed to take.

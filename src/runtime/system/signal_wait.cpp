@@ -3,13 +3,57 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <csignal>
+#include <mutex>
+#include <thread>
+#include <utility>
 
 #include "casty/core/error.hpp"
 #include "runtime/services/node_link.hpp"
 #include "runtime/system/engine.hpp"
 
 namespace casty::detail {
+
+namespace {
+
+using signal_clock = std::chrono::steady_clock;
+
+// A process gets one signal twice if a wrapper forwards what their process group has received.
+constexpr std::chrono::milliseconds signal_repetition_max{100};
+
+// The first `signal_wait` of a process replaces the handler of Asio, and the last one restores it.
+constinit std::mutex handler_mutex;
+constinit unsigned handler_users = 0;
+constinit std::atomic<void (*)(int)> handler_of_asio = nullptr;
+constinit std::atomic<unsigned> waiting_systems = 0;
+constinit std::atomic<signal_clock::time_point> interrupt_repetitions_end =
+    signal_clock::time_point();
+
+// The status that a shell reports for a process that a signal has ended.
+void exit_as_by_signal(int number) { ::_exit(128 + number); }
+
+void handle_signal(int number) {
+  if (number != SIGINT || waiting_systems.load() != 0 ||
+      signal_clock::now() < interrupt_repetitions_end.load()) {
+    handler_of_asio.load()(number);
+  } else if (::getpid() == 1) {
+    exit_as_by_signal(number);
+  } else {
+    (void)std::signal(number, SIG_DFL);
+    (void)std::raise(number);
+  }
+}
+
+void install_signal_handler(void (*handler)(int)) noexcept {
+  struct sigaction action = {};
+  action.sa_handler = handler;
+  action.sa_flags = SA_RESTART;  // a further SIGTERM must not fail the system calls of a hook
+  ::sigaction(SIGINT, &action, nullptr);
+  ::sigaction(SIGTERM, &action, nullptr);
+}
+
+}  // namespace
 
 void let_signals_end_first_process() noexcept {
   if (::getpid() != 1) {
@@ -18,19 +62,48 @@ void let_signals_end_first_process() noexcept {
   for (const int signal : {SIGINT, SIGTERM}) {
     struct sigaction action = {};
     if (::sigaction(signal, nullptr, &action) == 0 && action.sa_handler == SIG_DFL) {
-      // The status that a shell reports for a process that a signal has ended.
-      action.sa_handler = [](int number) { ::_exit(128 + number); };
+      action.sa_handler = &exit_as_by_signal;
       action.sa_flags = 0;
       ::sigaction(signal, &action, nullptr);
     }
   }
 }
 
+// While `signals_` exists, no signal has its default action.
 signal_wait::signal_wait() : signals_(context_, SIGINT, SIGTERM) {
-  signals_.async_wait([](const boost::system::error_code&, int) {});
+  signals_.async_wait([this](const boost::system::error_code&, int number) {
+    repetitions_end_ = signal_clock::now() + signal_repetition_max;
+    if (number == SIGINT) {
+      interrupt_repetitions_end.store(repetitions_end_);
+    }
+  });
+  ++waiting_systems;
+  const std::lock_guard lock(handler_mutex);
+  if (handler_users++ == 0) {
+    struct sigaction installed = {};
+    ::sigaction(SIGINT, nullptr, &installed);
+    handler_of_asio.store(installed.sa_handler);
+    install_signal_handler(&handle_signal);
+  }
 }
 
-void signal_wait::run() { context_.run(); }
+signal_wait::~signal_wait() {
+  end_waiting();
+  std::this_thread::sleep_until(repetitions_end_);
+  const std::lock_guard lock(handler_mutex);
+  if (--handler_users == 0) {
+    install_signal_handler(handler_of_asio.load());
+  }
+}
+
+void signal_wait::run() {
+  context_.run();
+  end_waiting();
+}
+
+void signal_wait::end_waiting() noexcept {
+  waiting_systems -= std::exchange(is_waiting_, false) ? 1U : 0U;
+}
 
 void signal_wait::interrupt() { context_.stop(); }
 
@@ -42,6 +115,7 @@ bool engine::run_until_signal() {
     throw error(errc::bad_argument, "a system with a custom platform cannot wait for signals");
   }
   const node_link* const link = node.load(std::memory_order_acquire);
+  bool has_terminated = false;
   {
     signal_wait wait;
     if (link != nullptr) {
@@ -51,14 +125,18 @@ bool engine::run_until_signal() {
       const std::lock_guard lock(signal_mutex_);
       signal_waits_.push_back(&wait);
     }
-    if (!is_terminating.load(std::memory_order_acquire)) {
-      wait.run();
+    if (is_terminating.load(std::memory_order_acquire)) {
+      wait.interrupt();
     }
-    const std::lock_guard lock(signal_mutex_);
-    std::erase(signal_waits_, &wait);
+    wait.run();
+    {
+      const std::lock_guard lock(signal_mutex_);
+      std::erase(signal_waits_, &wait);
+    }
+    has_terminated = terminate(shutdown_deadline);
   }
   let_signals_end_first_process();  // the wait has removed all handlers
-  return terminate(shutdown_deadline) && (link == nullptr || !link->has_lost_copies);
+  return has_terminated && (link == nullptr || !link->has_lost_copies);
 }
 
 void engine::interrupt_signal_waits() {

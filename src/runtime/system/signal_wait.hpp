@@ -2,6 +2,8 @@
 /// Waits for SIGINT or SIGTERM.
 #pragma once
 
+#include <chrono>
+
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
 
@@ -11,20 +13,28 @@ namespace casty::detail {
 /// the signals for which that process has no handler. Handlers of the program stay in place.
 void let_signals_end_first_process() noexcept;
 
-/// Handles SIGINT and SIGTERM while it exists. Afterwards they end the process again, so that a
-/// second signal ends a program that hangs while it stops.
+/// Handles SIGINT and SIGTERM while it exists. After `run`, SIGTERM has no effect, and SIGINT ends
+/// a program that hangs while it stops.
 class signal_wait {
  public:
   signal_wait();
+  signal_wait(const signal_wait&) = delete;
+  signal_wait& operator=(const signal_wait&) = delete;
+  /// Waits until no repetition of the signal is expected any more.
+  ~signal_wait();
 
-  /// Returns when a signal arrives, or after `interrupt`.
+  /// Returns when a signal arrives, or after `interrupt`. Call it once.
   void run();
   /// @thread  Any.
   void interrupt();
 
  private:
+  void end_waiting() noexcept;
+
   boost::asio::io_context context_{1};
   boost::asio::signal_set signals_;
+  bool is_waiting_ = true;
+  std::chrono::steady_clock::time_point repetitions_end_;
 };
 
 }  // namespace casty::detail
