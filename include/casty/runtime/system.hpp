@@ -48,6 +48,12 @@ struct any_protocol {
 };
 inline void register_protocol(any_protocol /*protocol*/) noexcept {}
 
+// Warns if the program runs with the address sanitizer, and casty does not annotate its containers.
+bool check_container_annotations() noexcept;
+#if defined(_GLIBCXX_SANITIZE_VECTOR) || defined(_LIBCPP_VERSION)
+inline const bool are_annotations_consistent = check_container_annotations();
+#endif
+
 }  // namespace detail
 
 /// Runs actors on worker threads. A process may have several actor systems.

@@ -24,7 +24,7 @@ class record_pool {
 
   void give(stream_record* ended) noexcept {
     std::unique_ptr<stream_record> owned(ended);
-    if (!detail::blocks_bypass_the_pool && is_small(*ended) &&
+    if (!detail::blocks_bypass_the_pool() && is_small(*ended) &&
         !is_busy_.test_and_set(std::memory_order_acquire)) {
       if (count_ < records_.size()) {
         records_[count_++] = owned.release();

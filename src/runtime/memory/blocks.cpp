@@ -156,7 +156,12 @@ thread_blocks::~thread_blocks() {
 }
 
 // For the first block that a thread frees, and for blocks that it frees after the end of its cache.
+// If blocks bypass the pool, no thread registers, so the usual path needs no check for that.
 [[gnu::noinline]] void put_unregistered(void* block, unsigned index) noexcept {
+  if (blocks_bypass_the_pool()) {
+    free_directly(block);
+    return;
+  }
   if (!have_ended) {
     (void)own_thread_blocks();
     put(block, index);
@@ -197,7 +202,7 @@ __attribute__((tls_model("initial-exec"))) constinit thread_local free_chain<idl
         {nullptr, unregistered}, {nullptr, unregistered}, {nullptr, unregistered}};
 
 void* allocate_block_slowly(std::uint32_t bytes) {
-  if (units_of(bytes) > pooled_units || blocks_bypass_the_pool) {
+  if (units_of(bytes) > pooled_units || blocks_bypass_the_pool()) {
     return allocate_directly(bytes);
   }
   const unsigned index = units_of(bytes) - 1;
@@ -240,7 +245,7 @@ bool release_idle_blocks(trim_counts& counts) noexcept {
 }
 
 void free_block(void* block, std::uint32_t bytes) noexcept {
-  if (units_of(bytes) > pooled_units || blocks_bypass_the_pool) [[unlikely]] {
+  if (units_of(bytes) > pooled_units) [[unlikely]] {
     free_directly(block);
     return;
   }

@@ -1,6 +1,8 @@
 /// @file
-/// Support for AddressSanitizer: blocks bypass the pool, and free cells are poisoned, so that each
-/// use after free is found.
+/// Support for the address and leak sanitizers, also if only the program is built with them.
+///
+/// The sanitizers do not see into memory that casty maps itself. So blocks bypass the pool, and
+/// free cells are poisoned.
 #pragma once
 
 #if defined(__SANITIZE_ADDRESS__)
@@ -11,24 +13,49 @@
 #endif
 #endif
 
-#ifdef CASTY_RUNTIME_ASAN
-#include <sanitizer/asan_interface.h>
-#endif
-
 #include <cstddef>
+
+// Null in a process without the sanitizer.
+extern "C" {
+[[gnu::weak]] void __asan_poison_memory_region(const volatile void* at, std::size_t bytes);
+[[gnu::weak]] void __asan_unpoison_memory_region(const volatile void* at, std::size_t bytes);
+[[gnu::weak]] void __lsan_register_root_region(const void* at, std::size_t bytes);
+}
 
 namespace casty::detail {
 
 #ifdef CASTY_RUNTIME_ASAN
-inline constexpr bool blocks_bypass_the_pool = true;
-inline void poison(void* at, std::size_t bytes) noexcept { ASAN_POISON_MEMORY_REGION(at, bytes); }
-inline void unpoison(void* at, std::size_t bytes) noexcept {
-  ASAN_UNPOISON_MEMORY_REGION(at, bytes);
-}
+inline constexpr bool is_built_with_address_sanitizer = true;
 #else
-inline constexpr bool blocks_bypass_the_pool = false;
-inline void poison(void*, std::size_t) noexcept {}
-inline void unpoison(void*, std::size_t) noexcept {}
+inline constexpr bool is_built_with_address_sanitizer = false;
 #endif
+
+[[nodiscard]] inline bool has_address_sanitizer() noexcept {
+  return &__asan_poison_memory_region != nullptr;
+}
+// The address sanitizer includes the leak sanitizer.
+[[nodiscard]] inline bool has_leak_sanitizer() noexcept {
+  return &__lsan_register_root_region != nullptr;
+}
+[[nodiscard]] inline bool blocks_bypass_the_pool() noexcept { return has_leak_sanitizer(); }
+
+inline void poison(void* at, std::size_t bytes) noexcept {
+  if (has_address_sanitizer()) [[unlikely]] {
+    __asan_poison_memory_region(at, bytes);
+  }
+}
+inline void unpoison(void* at, std::size_t bytes) noexcept {
+  if (has_address_sanitizer()) [[unlikely]] {
+    __asan_unpoison_memory_region(at, bytes);
+  }
+}
+
+/// Objects to which this memory points are not leaks: actors may still run when the process exits.
+/// An instrumented casty reports them, so that its tests find an actor that was never destroyed.
+inline void search_for_pointers(const void* at, std::size_t bytes) noexcept {
+  if (has_leak_sanitizer() && !is_built_with_address_sanitizer) {
+    __lsan_register_root_region(at, bytes);
+  }
+}
 
 }  // namespace casty::detail

@@ -62,6 +62,7 @@ chunk* take_chunk() {
     throw std::bad_alloc();
   }
   auto* made = ::new (map_aligned(chunk_bytes, chunk_bytes)) chunk{};
+  search_for_pointers(made, chunk_bytes);
   made->group.capacity = chunk_cells;
   made->number = chunks_used;
   chunks[chunks_used++].store(made, std::memory_order_release);

@@ -10,6 +10,7 @@
 #include "runtime/services/default_platform.hpp"
 #include "runtime/services/futex_word.hpp"
 #include "runtime/services/printable_text.hpp"
+#include "runtime/system/sanitizer_check.hpp"
 #include "runtime/system/signal_wait.hpp"
 
 namespace casty::detail {
@@ -32,6 +33,7 @@ engine::engine(const system_options& options, const casty::platform& requested,
     throw error(errc::bad_argument, "system_options.workers must be at most 1024");
   }
   if (platform.clock == nullptr || platform.scheduler == nullptr || platform.random == nullptr) {
+    check_thread_sanitizer();
     let_signals_end_first_process();
     owned_platform = std::make_shared<default_platform>(settled.workers);
     platform = owned_platform->as_platform();
