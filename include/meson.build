@@ -41,6 +41,7 @@ public_headers = [
   'casty/core/task.hpp',
   'casty/core/terminated.hpp',
   'casty/core/detail/diagnostics.hpp',
+  'casty/core/detail/type_key.hpp',
   'casty/core/version.hpp',
   'casty/meta/argument_pack.hpp',
   'casty/meta/fields.hpp',

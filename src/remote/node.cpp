@@ -127,7 +127,7 @@ void node::lookup(std::string_view path, std::string_view address,
                   std::unique_ptr<detail::lookup_request> pending) {
   if (net::is_same_address(std::string(address), self_.address)) {
     const std::optional<published> local = published_at(path);
-    if (local && local->descriptor == &descriptor) {
+    if (local && detail::is_same_type(*local->descriptor->type, *descriptor.type)) {
       pending->resolved(local->actor);
     } else {
       pending->fail(local ? errc::schema_mismatch : errc::dead_target);

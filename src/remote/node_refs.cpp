@@ -222,7 +222,8 @@ std::pair<std::uint64_t, bool> node::export_actor(const detail::actor_handle& ac
   std::vector<std::uint64_t>& known = export_numbers_[{actor.actor, actor.generation}];
   for (const std::uint64_t each : known) {
     const exported& entry = exports_.at(each);
-    if (entry.descriptor == &descriptor && entry.to.table == actor.table) {
+    if (entry.to.table == actor.table &&
+        detail::is_same_type(*entry.descriptor->type, *descriptor.type)) {
       return {each, false};
     }
   }
@@ -252,7 +253,7 @@ detail::actor_handle node::resolve_ref(const actor_address& address,
   auto known = remote_actors_.find(address);
   if (known != remote_actors_.end()) {
     for (const proxy& each : known->second.proxies) {
-      if (each.descriptor == &descriptor) {
+      if (detail::is_same_type(*each.descriptor->type, *descriptor.type)) {
         return each.actor;
       }
     }
@@ -305,7 +306,7 @@ detail::actor_handle node::resolve_local_ref(std::uint64_t number,
   for (unsigned at = 0; at < descriptor.count; ++at) {
     unsigned position = 0;
     while (position < whole.count &&
-           whole.messages[position].type != descriptor.messages[at].type) {
+           !detail::is_same_type(*whole.messages[position].type, *descriptor.messages[at].type)) {
       ++position;
     }
     if (position == whole.count) {

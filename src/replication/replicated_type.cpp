@@ -70,7 +70,7 @@ void replicated_type::spawn(clustered_actor_system& node, shard_hooks hooks) {
   detail::register_protocol(detail::protocol_tag<peer_traffic>{});
   detail::publish_actor(system,
                         detail::ref_access::get(actor_ref<peer_traffic>(ref_of(replicator_))),
-                        &detail::protocol_key<peer_traffic>);
+                        detail::identity_of<peer_traffic>());
 }
 
 void replicated_type::connect() {

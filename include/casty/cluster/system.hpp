@@ -105,7 +105,7 @@ template <class Protocol>
 struct described_protocol {
   described_protocol() {
     if constexpr (can_be_found<Protocol>) {
-      detail::describe_protocol(&protocol_key<Protocol>, wire::detail::descriptor_of<Protocol>());
+      detail::describe_protocol(wire::detail::descriptor_of<Protocol>());
     }
   }
   static const described_protocol at_start;

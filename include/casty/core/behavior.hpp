@@ -42,6 +42,7 @@ struct behavior_operations {
   void (*destroy)(void* slot) noexcept;             // null: trivially destructible
   void (*clone)(const void* from, void* to);        // null: the captures cannot be copied
   const interceptor_operations* layer;              // null: the closure handles messages itself
+  bool is_router = false;  // a flag, because a function may have another address in each binary
 
   [[nodiscard]] const handle_message* handlers() const noexcept {
     return reinterpret_cast<const handle_message*>(this + 1);

@@ -9,6 +9,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "casty/core/detail/type_key.hpp"
 #include "casty/core/ref.hpp"
 
 namespace casty {
@@ -64,22 +65,20 @@ namespace detail {
 
 struct system_services;
 
-template <class Event>
-inline constexpr char event_key = 0;
-
 struct subscriber {
   void (*call)(void* closure, const void* event);
   void (*destroy)(void* closure) noexcept;
 };
 
-// If `actor` is not null, the subscription ends when the actor stops.
+// `key` is the identity of the event's type. If `actor` is not null, the subscription ends when the
+// actor stops.
 [[nodiscard]] std::uint64_t subscribe(system_services* system, const void* key,
                                       subscriber operations, void* closure,
                                       const actor_handle& actor);
 void unsubscribe(system_services* system, std::uint64_t number) noexcept;
 // Returns when no other thread runs the callback any more.
 void unsubscribe_and_wait(system_services* system, std::uint64_t number) noexcept;
-void publish(system_services* system, const void* key, const void* event) noexcept;
+void publish(system_services* system, type_key& type, const void* event) noexcept;
 
 // Makes a message that was not sent a dead letter. Only in an actor.
 void drop_unsent(envelope* message, dead_letter_reason reason) noexcept;
@@ -147,7 +146,7 @@ class event_stream {
   /// Publishes an event of any type, including types of the user.
   template <class Event>
   void publish(const Event& event) {
-    detail::publish(system_, &detail::event_key<Event>, &event);
+    detail::publish(system_, detail::type_key_of<Event>, &event);
   }
 
  private:
@@ -160,8 +159,8 @@ class event_stream {
           (*static_cast<Callback*>(closure))(*static_cast<const Event*>(event));
         },
         [](void* closure) noexcept { delete static_cast<Callback*>(closure); }};
-    return detail::subscribe(system_, &detail::event_key<Event>, operations,
-                             new Callback(std::move(callback)), actor);
+    const void* const key = detail::identity_of<Event>();
+    return detail::subscribe(system_, key, operations, new Callback(std::move(callback)), actor);
   }
 
   detail::system_services* system_;

@@ -8,6 +8,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "casty/core/detail/type_key.hpp"
 #include "casty/core/ref.hpp"
 #include "casty/runtime/ask.hpp"
 #include "casty/runtime/system.hpp"
@@ -85,7 +86,7 @@ template <class Protocol>
 class service_key {
  public:
   explicit service_key(std::string_view name)
-      : key_(detail::make_key(name, &detail::protocol_key<Protocol>)) {
+      : key_(detail::make_key(name, detail::identity_of<Protocol>())) {
     register_protocol(detail::protocol_tag<Protocol>{});
   }
 

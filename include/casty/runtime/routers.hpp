@@ -66,7 +66,7 @@ void destroy_router(void* slot) noexcept;
 
 template <unsigned Messages>
 constexpr auto lay_out_router() {
-  behavior_table<Messages + 1> made{{nullptr, &destroy_router, nullptr, nullptr}, {}};
+  behavior_table<Messages + 1> made{{nullptr, &destroy_router, nullptr, nullptr, true}, {}};
   for (unsigned each = 0; each < Messages; ++each) {
     made.handlers[each] = &route;
   }

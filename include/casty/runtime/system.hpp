@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "casty/core/behaviors.hpp"
+#include "casty/core/detail/type_key.hpp"
 #include "casty/runtime/ask.hpp"
 #include "casty/runtime/context.hpp"
 #include "casty/runtime/events.hpp"
@@ -30,11 +31,9 @@ namespace detail {
                                           std::string_view path, const spawn_options& options);
 [[nodiscard]] actor_handle spawn_top(system_services* system, behavior_base&& first,
                                      std::string_view name, const spawn_options& options);
-// The address identifies a protocol, without instantiating the code that sends its messages.
-template <class Protocol>
-inline char protocol_key = 0;
 
-// Makes an actor available to lookups of other nodes, if the system is a node.
+// Makes an actor available to lookups of other nodes, if the system is a node. `protocol` is the
+// identity of its protocol, which does not instantiate the code that sends the messages.
 void publish_actor(system_services* system, const actor_handle& actor, const void* protocol);
 
 // `casty/cluster.hpp` declares a better overload, with which other nodes can send messages of the
@@ -96,7 +95,7 @@ class actor_system {
     register_protocol(detail::protocol_tag<Protocol>{});
     const detail::actor_handle made = detail::spawn_top(services_, std::move(first), name, options);
     if (!name.empty()) {
-      detail::publish_actor(services_, made, &detail::protocol_key<Protocol>);
+      detail::publish_actor(services_, made, detail::identity_of<Protocol>());
     }
     return detail::ref_access::make<Protocol>(made);
   }

@@ -341,7 +341,7 @@ class sharded_ref {
 /// @throws  `casty::error` with bad_argument if the actor is not an entity of `behaviors::sharded`.
 template <class Protocol>
 void passivate(actor_context<Protocol>& ctx) {
-  detail::passivate_entity(detail::ref_access::get(ctx.self()), &detail::protocol_key<Protocol>);
+  detail::passivate_entity(detail::ref_access::get(ctx.self()), detail::identity_of<Protocol>());
 }
 
 }  // namespace casty

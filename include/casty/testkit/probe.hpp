@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "casty/core/behaviors.hpp"
+#include "casty/core/detail/type_key.hpp"
 #include "casty/testkit/test_system.hpp"
 #include "casty/testkit/unexpected.hpp"
 
@@ -21,7 +22,7 @@ namespace detail {
 
 // A received message.
 struct arrival {
-  explicit arrival(const void* type_key) noexcept : type(type_key) {}
+  explicit arrival(const void* identity) noexcept : type(identity) {}
   arrival(const arrival&) = delete;
   arrival& operator=(const arrival&) = delete;
   virtual ~arrival() = default;
@@ -31,11 +32,9 @@ struct arrival {
 };
 
 template <class Message>
-inline constexpr char arrival_type = 0;
-
-template <class Message>
 struct arrival_of final : arrival {
-  explicit arrival_of(Message&& from) : arrival(&arrival_type<Message>), message(std::move(from)) {}
+  explicit arrival_of(Message&& from)
+      : arrival(casty::detail::identity_of<Message>()), message(std::move(from)) {}
   [[nodiscard]] std::string text() const override { return detail::text_of_value(message); }
 
   Message message;
@@ -170,7 +169,7 @@ class probe : public detail::probe_base {
   template <class Message>
     requires detail::can_expect<Protocol, Message>
   Message expect(duration timeout = duration::seconds(3)) {
-    const auto next_arrival = next(&detail::arrival_type<Message>,
+    const auto next_arrival = next(casty::detail::identity_of<Message>(),
                                    "a message " + std::string(meta::type_name<Message>), timeout);
     return std::move(static_cast<detail::arrival_of<Message>&>(*next_arrival).message);
   }
@@ -179,7 +178,7 @@ class probe : public detail::probe_base {
     requires detail::can_compare<Protocol, Message>
   Message expect(const Message& wanted, duration timeout = duration::seconds(3)) {
     const std::string text = detail::text_of_value(wanted);
-    const auto next_arrival = next(&detail::arrival_type<Message>, text, timeout);
+    const auto next_arrival = next(casty::detail::identity_of<Message>(), text, timeout);
     auto& message = static_cast<detail::arrival_of<Message>&>(*next_arrival).message;
     if (!(message == wanted)) {
       system_.fail("expected " + text + ", but received " + next_arrival->text());
@@ -209,7 +208,7 @@ class probe : public detail::probe_base {
     const duration until = deadline(timeout);
     std::string skipped;
     while (const auto next_arrival = any(until)) {
-      if (next_arrival->type == &detail::arrival_type<Message>) {
+      if (next_arrival->type == casty::detail::identity_of<Message>()) {
         auto& message = static_cast<detail::arrival_of<Message>&>(*next_arrival).message;
         if (fits(std::as_const(message))) {
           return std::move(message);

@@ -13,11 +13,9 @@
 #include <type_traits>
 #include <vector>
 
-namespace casty::wire::detail {
+#include "casty/core/detail/type_key.hpp"
 
-// The address identifies a type.
-template <class Type>
-inline char type_key = 0;
+namespace casty::wire::detail {
 
 class shared_objects {
  public:
@@ -28,7 +26,7 @@ class shared_objects {
   // around the pointer.
   template <class Part>
   void begin(unsigned depth) {
-    begin(&type_key<std::remove_const_t<Part>>, depth);
+    begin(casty::detail::identity_of<std::remove_const_t<Part>>(), depth);
   }
   void end() noexcept;
   // After `find`: the depth of the deepest pointer, as if the found object were nested here.

@@ -90,8 +90,9 @@ member_events::subscription member_events::subscribe(detail::member_subscriber s
       },
       [](void* closure) noexcept { delete static_cast<filter*>(closure); }};
   const std::uint64_t token = ++last_token_;
-  return {detail::subscribe(detail::services_of(system_), &detail::event_key<member_notice>,
-                            operations, new filter{std::move(subscriber), token}, actor),
+  const void* const key = detail::identity_of<member_notice>();
+  return {detail::subscribe(detail::services_of(system_), key, operations,
+                            new filter{std::move(subscriber), token}, actor),
           token};
 }
 

@@ -1,5 +1,7 @@
 #include "casty/cluster/system.hpp"
 
+#include <dlfcn.h>
+
 #include <algorithm>
 #include <array>
 #include <atomic>
@@ -35,6 +37,11 @@
 #include "runtime/state/worker.hpp"
 #include "runtime/system/engine.hpp"
 
+// Before glibc 2.34 they are in libdl, which each program with plugins has.
+#pragma weak dladdr
+#pragma weak dlerror
+#pragma weak dlopen
+
 namespace casty {
 
 namespace {
@@ -52,6 +59,15 @@ protocol_table& protocols() {
 
 [[gnu::constructor]] void hold_protocols_during_fork() {
   detail::hold_during_fork(protocols().mutex);
+}
+
+// The table outlives `dlclose`, and the actors of other binaries use its descriptors, too.
+void keep_loaded(const void* address) noexcept {
+  Dl_info binary = {};
+  if (&::dladdr != nullptr && &::dlopen != nullptr && ::dladdr(address, &binary) != 0 &&
+      ::dlopen(binary.dli_fname, RTLD_LAZY | RTLD_NOLOAD | RTLD_NODELETE) == nullptr) {
+    (void)::dlerror();  // the address is in the executable
+  }
 }
 
 // One hostile host must leave file descriptors for other peers, and for the program.
@@ -82,10 +98,14 @@ cluster::known_protocol cluster::find_protocol(std::string_view name) {
                                      : known_protocol{found->first, found->second};
 }
 
-void detail::describe_protocol(const void* protocol, const wire::protocol_descriptor& descriptor) {
+void detail::describe_protocol(const wire::protocol_descriptor& descriptor) {
+  const void* const protocol = identify(*descriptor.type);
   protocol_table& table = protocols();
-  const std::lock_guard lock(table.mutex);
-  table.by_key.insert_or_assign(protocol, &descriptor);
+  std::unique_lock lock(table.mutex);
+  if (table.by_key.try_emplace(protocol, &descriptor).second) {
+    lock.unlock();  // another thread may hold the lock of the loader, and describe a protocol
+    keep_loaded(&descriptor);
+  }
 }
 
 namespace {
@@ -338,8 +358,8 @@ struct clustered_actor_system::parts {
   std::atomic<bool> has_cluster = false;  // the membership has started, or is about to
   std::optional<cluster::node_membership> membership;
   std::optional<cluster::unused_entries> unused_entries;
-  std::unique_ptr<cluster::client_host> client;    // in place of `membership`
-  std::optional<cluster::node_observer> observer;  // a simulated node has none
+  std::unique_ptr<cluster::client_host> client;             // in place of `membership`
+  std::optional<cluster::node_observer> observer;           // a simulated node has none
   std::optional<cluster::client_observer> client_observer;  // in place of `observer`
   // The system as its actors see it. It outlives the user's object if a thread is left behind.
   alignas(cluster_client) unsigned char facade[sizeof(cluster_client)];

@@ -9,7 +9,7 @@
 namespace casty::cluster {
 
 struct known_protocol {
-  const void* key = nullptr;  // the address of its `protocol_key`
+  const void* key = nullptr;  // the identity of its type
   const wire::protocol_descriptor* descriptor = nullptr;
 };
 

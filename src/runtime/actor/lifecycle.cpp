@@ -52,7 +52,7 @@ void worker::adopt(cell* actor) noexcept {
 void worker::announce_start(cell* actor) noexcept {
   if (!system.events.empty()) {
     const actor_started event{any_ref(handle_of(actor))};
-    publish(&system, &event_key<actor_started>, &event);
+    publish(&system, type_key_of<actor_started>, &event);
   }
 }
 
@@ -251,7 +251,7 @@ void worker::end_stop(cell* actor) noexcept {
   }
   if (!system.events.empty()) {
     const actor_stopped event{ended};
-    publish(&system, &event_key<actor_stopped>, &event);
+    publish(&system, type_key_of<actor_stopped>, &event);
   }
   notify_remote_parent(actor, old_handle);
 }

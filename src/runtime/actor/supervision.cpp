@@ -485,7 +485,7 @@ bool worker::end_restart(cell* actor) {
   const std::unique_ptr<restart_plan> plan = std::move(rare.restart);
   if (!system.events.empty()) {
     const actor_restarted event{any_ref(handle_of(actor)), plan->failure};
-    publish(&system, &event_key<actor_restarted>, &event);
+    publish(&system, type_key_of<actor_restarted>, &event);
   }
   return true;
 }

@@ -341,7 +341,7 @@ void worker::apply_result(cell* actor, envelope* message, step made) noexcept {
     case step::unhandled:
       if (!system.events.empty() && !tells_of_loss(message)) {
         const unhandled_message event{message->operations->name, any_ref(handle_of(actor))};
-        publish(&system, &event_key<unhandled_message>, &event);
+        publish(&system, type_key_of<unhandled_message>, &event);
       }
       to_dead_letters(message, dead_letter_reason::unhandled);
       break;

@@ -128,9 +128,11 @@ void drop_system_message(envelope* message) noexcept {
 
 }  // namespace
 
+// By name, because each shared object may have its own operations of a type.
 bool tells_of_loss(const envelope* message) noexcept {
-  return message->operations == &operations_of<dead_letter> ||
-         message->operations == &operations_of<unhandled_message>;
+  const message_operations& type = *message->operations;
+  return type.is_own && (type.name == meta::type_name<dead_letter> ||
+                         type.name == meta::type_name<unhandled_message>);
 }
 
 errc drop_error() noexcept { return current_drop_error; }
@@ -146,7 +148,7 @@ void to_dead_letters(system_services* system, envelope* message,
       keep_for_observer(*worker::current(), name, to, reason);
     }
     if (!system->events.empty()) {
-      system->events.publish(&event_key<dead_letter>, &event, system->log, sender_of(message));
+      system->events.publish(type_key_of<dead_letter>, &event, system->log, sender_of(message));
     }
   }
   if (message->kind != envelope_kind::reply && (message->flags & traced_flag) != 0) {
@@ -173,7 +175,7 @@ void count_refused(worker& worker, std::string_view name) noexcept {
   keep_for_observer(worker, name, replier, dead_letter_reason::late_reply);
   if (!worker.system.events.empty()) {
     const dead_letter event{name, dead_letter_reason::late_reply, any_ref(replier)};
-    publish(&worker.system, &event_key<dead_letter>, &event);
+    publish(&worker.system, type_key_of<dead_letter>, &event);
   }
 }
 

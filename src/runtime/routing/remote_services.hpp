@@ -16,7 +16,7 @@ struct system_services;
 /// Connects the receptionist to the receptionists of the other members.
 ///
 /// Only the receptionist calls these functions, so they run one at a time. `protocol` is the
-/// address of a `protocol_key`.
+/// identity of a protocol's type.
 class service_sharing {
  public:
   /// Shows the other members which actors of this node are registered under a key.
@@ -42,7 +42,7 @@ void share_services(system_services* system, service_sharing& cluster);
 
 /// Replaces the actors that a member has registered under a key.
 ///
-/// @param protocol  The address of its `protocol_key`.
+/// @param protocol  The identity of its type.
 /// @param encoded   For `service_sharing::resolve`. Empty: the member has no such actors.
 /// @throws          `casty::error` with system_terminated.
 /// @thread          Any.

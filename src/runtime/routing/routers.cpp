@@ -305,7 +305,7 @@ void reroute(worker& worker, cell* actor, const shared<snapshot>& shown) {
     return;
   }
   const key_record* key = key_of(shown.get());
-  if (actor->operations == nullptr || actor->operations->destroy != &destroy_router ||
+  if (actor->operations == nullptr || !actor->operations->is_router ||
       !router_in(actor->slot).is_group_of(key)) {
     // The actor has restarted with another behavior. If it becomes a group again, it subscribes
     // again later.
@@ -372,7 +372,7 @@ void check_pool(unsigned size, const behavior_base* routee) {
 
 std::vector<actor_handle> routees_of(cell* actor) {
   std::vector<actor_handle> found;
-  if (actor->operations != nullptr && actor->operations->destroy == &destroy_router) {
+  if (actor->operations != nullptr && actor->operations->is_router) {
     for (const routee& each : router_in(actor->slot).routees()) {
       found.push_back(each.to);
     }

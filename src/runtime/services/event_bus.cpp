@@ -163,7 +163,7 @@ std::shared_ptr<const event_bus::callbacks> event_bus::callbacks_of(const void* 
   return topic.called;
 }
 
-void event_bus::publish(const void* key, const void* event, const log_sink& log,
+void event_bus::publish(type_key& type, const void* event, const log_sink& log,
                         const actor_key& cause) noexcept {
   if (empty() || depth >= depth_max) {
     return;
@@ -172,7 +172,7 @@ void event_bus::publish(const void* key, const void* event, const log_sink& log,
   const no_turn outside;
   std::shared_ptr<const callbacks> callbacks_now;
   try {
-    callbacks_now = callbacks_of(key);
+    callbacks_now = callbacks_of(identify(type));
   } catch (...) {
     log.write_exception("an event could not be published", std::current_exception());
   }
@@ -224,8 +224,8 @@ void unsubscribe_and_wait(system_services* system, std::uint64_t number) noexcep
   system->events.remove_and_wait(number);
 }
 
-void publish(system_services* system, const void* key, const void* event) noexcept {
-  system->events.publish(key, event, system->log);
+void publish(system_services* system, type_key& type, const void* event) noexcept {
+  system->events.publish(type, event, system->log);
 }
 
 }  // namespace detail

@@ -45,7 +45,7 @@ class event_bus {
   void remove_and_wait(std::uint64_t number) noexcept;
   void remove_all_of(const actor_handle& actor) noexcept;
   /// @param cause  An actor that does not receive the event.
-  void publish(const void* key, const void* event, const log_sink& log,
+  void publish(type_key& type, const void* event, const log_sink& log,
                const actor_key& cause = {}) noexcept;
   [[nodiscard]] bool empty() const noexcept { return count_.load(std::memory_order_relaxed) == 0; }
   /// Ends all subscriptions.

@@ -17,7 +17,7 @@ namespace detail {
 /// It outlives the actors of its system.
 class node_link {
  public:
-  /// Lets other nodes find the actor by its path. `protocol` is the address of its `protocol_key`.
+  /// Lets other nodes find the actor by its path. `protocol` is the identity of its type.
   virtual void publish(const actor_handle& actor, const void* protocol) = 0;
   /// An actor of this system watches `actor`, which may be the proxy of a remote actor.
   virtual void watched(const actor_handle& actor) = 0;

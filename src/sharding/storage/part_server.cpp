@@ -143,7 +143,7 @@ detail::actor_handle spawn_part_server(actor_system& system, std::shared_ptr<typ
   const actor_ref<part_traffic> remote(detail::ref_access::make<server_messages>(server));
   detail::register_protocol(detail::protocol_tag<part_traffic>{});
   detail::publish_actor(detail::services_of(system), detail::ref_access::get(remote),
-                        &detail::protocol_key<part_traffic>);
+                        detail::identity_of<part_traffic>());
   return server;
 }
 

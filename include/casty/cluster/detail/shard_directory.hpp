@@ -40,7 +40,7 @@ using member_list = std::shared_ptr<const std::vector<std::uint64_t>>;
 class shard_observer {
  public:
   virtual ~shard_observer() = default;
-  /// The address of the `protocol_key` of the entities.
+  /// The identity of the protocol of the entities.
   [[nodiscard]] virtual const void* protocol() const noexcept = 0;
   /// This node has become a member, or none (0). It owns no shards at this moment.
   virtual void self_changed(std::uint64_t self) = 0;

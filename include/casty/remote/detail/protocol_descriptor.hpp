@@ -72,7 +72,7 @@ template <class Message>
 inline constexpr message_descriptor message_descriptor_of{label_name_of<Message>,
                                                           description_of<Message>,
                                                           fingerprint_of<Message>,
-                                                          &type_key<Message>,
+                                                          &casty::detail::type_key_of<Message>,
                                                           &message_transfer<Message>::deliver,
                                                           &message_transfer<Message>::write,
                                                           is_exact<Message>,
@@ -116,8 +116,11 @@ struct descriptors_of;
 template <class Protocol, class... Messages>
 struct descriptors_of<Protocol, meta::type_list<Messages...>> {
   static constexpr message_descriptor messages[] = {message_descriptor_of<Messages>...};
-  static constexpr protocol_descriptor descriptor{label_name_of<Protocol>, messages,
-                                                  sizeof...(Messages), &spawn_proxy<Protocol>,
+  static constexpr protocol_descriptor descriptor{label_name_of<Protocol>,
+                                                  &casty::detail::type_key_of<Protocol>,
+                                                  messages,
+                                                  sizeof...(Messages),
+                                                  &spawn_proxy<Protocol>,
                                                   spelling_of<Protocol>};
 };
 

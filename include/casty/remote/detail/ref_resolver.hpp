@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "casty/core/detail/block.hpp"
+#include "casty/core/detail/type_key.hpp"
 #include "casty/core/reply_to.hpp"
 #include "casty/wire/bytes.hpp"
 #include "casty/wire/detail/spelling.hpp"
@@ -140,7 +141,7 @@ struct message_descriptor {
   std::string_view description;
   std::uint64_t fingerprint;
   /// Different types can have the same fingerprint, for example a list and a vector.
-  const void* type;
+  casty::detail::type_key* type;
   /// Decodes a message, and sends it to a local actor. `plan` is null for the same schema.
   void (*deliver)(const casty::detail::actor_handle& to, unsigned position, byte_view bytes,
                   message_source& source, const field_plan* plan);
@@ -175,6 +176,8 @@ class remote_actor {
 
 struct protocol_descriptor {
   std::string_view name;
+  /// Each shared object may have its own descriptor of a protocol.
+  casty::detail::type_key* type;
   const message_descriptor* messages;
   unsigned count;
   /// Spawns a proxy for an actor on another node, which forwards all messages to it. `path` is

@@ -9,11 +9,11 @@
 
 namespace casty::detail {
 
-/// Registers the descriptor of a protocol, so that nodes can receive its messages. `protocol` is
-/// the address of its `protocol_key`.
+/// Registers the descriptor of a protocol, so that nodes can receive its messages. The first
+/// descriptor of a protocol counts, and its shared object stays loaded.
 /// @thread  Any, also before `main`.
-void describe_protocol(const void* protocol, const wire::protocol_descriptor& descriptor);
-/// Null if the protocol was not registered.
+void describe_protocol(const wire::protocol_descriptor& descriptor);
+/// Null if the protocol with this identity was not registered.
 [[nodiscard]] const wire::protocol_descriptor* description_of(const void* protocol);
 
 struct ask_state;

@@ -84,7 +84,7 @@ struct shard_handlers<Protocol, meta::type_list<Messages...>> {
 /// Everything that shard actors need of the protocol of their entities.
 struct shard_protocol {
   std::string_view name;
-  const void* key;          // the address of its `protocol_key`
+  const void* key;          // the identity of the protocol
   const void* traffic_key;  // the same for its `shard_traffic`
   const wire::protocol_descriptor* traffic;
   const behavior_operations* operations;  // of a shard actor
@@ -93,12 +93,12 @@ struct shard_protocol {
 };
 
 template <class Protocol>
-[[nodiscard]] shard_protocol shard_protocol_of() noexcept {
+[[nodiscard]] shard_protocol shard_protocol_of() {
   using traffic = shard_traffic<Protocol>;
   detail::register_protocol(protocol_tag<traffic>{});
   return {meta::type_name<Protocol>,
-          &protocol_key<Protocol>,
-          &protocol_key<traffic>,
+          detail::identity_of<Protocol>(),
+          detail::identity_of<traffic>(),
           &wire::detail::descriptor_of<traffic>(),
           &shard_handlers<Protocol>::table.operations,
           detail::delivery_readers(messages_of<Protocol>{}),

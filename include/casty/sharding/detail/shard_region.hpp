@@ -60,7 +60,7 @@ struct entity_access {
   template <class Protocol>
   [[nodiscard]] static entity_ref<Protocol> read(wire::input_archive& from) {
     std::string id;
-    const actor_handle shard = detail::read_entity(from, &protocol_key<Protocol>, id);
+    const actor_handle shard = detail::read_entity(from, detail::identity_of<Protocol>(), id);
     return entity_ref<Protocol>(shard, std::move(id));
   }
 };
