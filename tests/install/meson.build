@@ -69,6 +69,58 @@ test(
   suite: 'wrap',
   timeout: 1800,
 )
+# Programs with flags of their own. Sanitizers of the whole build would conflict with them.
+if shared and libcrypto.found() and libssl.found() and not sanitized
+  hidden = {
+    'dependencies': [casty_cluster_dep, dependency('dl')],
+    'gnu_symbol_visibility': 'inlineshidden',
+    'override_options': unoptimized,
+  }
+  guest_host = executable(
+    'host',
+    'guest/host.cpp',
+    cpp_args: [casty_warnings, '-fno-pie'],
+    link_args: '-no-pie',
+    kwargs: hidden,
+  )
+  # The loader never unloads a library with the unique symbols of g++.
+  unloadable = [casty_warnings, cpp.get_supported_arguments('-fno-gnu-unique')]
+  guest_events = static_library(
+    'hidden_events',
+    'guest/events.cpp',
+    cpp_args: [unloadable, '-fno-rtti'],
+    pic: true,
+    kwargs: hidden,
+  )
+  guest_plugin = shared_module(
+    'hidden_plugin',
+    'guest/plugin.cpp',
+    cpp_args: unloadable,
+    link_with: guest_events,
+    kwargs: hidden,
+  )
+  test('guest_plugin', python, args: [files('guest.py'), 'plugin', guest_host, guest_plugin], suite: 'install')
+endif
+if not sanitized
+  guest_flags = {
+    'signals': [],
+    'address': ['-fsanitize=address,undefined', '-D_GLIBCXX_SANITIZE_VECTOR'],
+    'thread': ['-fsanitize=thread'],
+  }
+  foreach subject, flags : guest_flags
+    if cpp.links('int main() {}', args: flags, name: 'a program for guest_' + subject)
+      server = executable(
+        subject + '_server',
+        'guest/server.cpp',
+        cpp_args: [casty_warnings, flags],
+        link_args: flags,
+        dependencies: casty_core_dep,
+        override_options: unoptimized,
+      )
+      test('guest_' + subject, python, args: [files('guest.py'), subject, server], suite: 'install')
+    endif
+  endforeach
+endif
 
 test(
   'wraps',
