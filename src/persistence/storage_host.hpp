@@ -26,7 +26,7 @@ enum class descendant_place : std::uint8_t {
   own_journal,
   stream,
   undecided,     // the cluster has not agreed on the level of the stream yet
-  older_member,  // it would look for the events in its local journal
+  older_member,  // it would look for the events in its local journal; or `level_max`
 };
 
 /// The limits that exports and imports put on a shard, as bits.

@@ -136,7 +136,7 @@ detail::descendant_place replicated_type::place_of_descendant(const journal& own
   if (requires_level) {
     services_->shards.require_level(level_of_descendants);
   }
-  return services_->shards.member_below(level_of_descendants).empty() ? undecided : older_member;
+  return services_->shards.level_obstacle(level_of_descendants).empty() ? undecided : older_member;
 }
 
 void replicated_type::release(std::uint32_t shard, std::uint64_t epoch, std::uint64_t to) const {

@@ -56,6 +56,7 @@ struct changer {
   void value(std::string_view, bool& field, const casty::detail::limits&) { field = !field; }
   void value(std::string_view key, std::uint32_t& field, const casty::detail::limits&) {
     field = key == "clients_max" ? field - 1 : field + 1;  // its default is the limit
+    field = key == "level_max" ? 7 : field;
   }
   void value(std::string_view, double& field, const casty::detail::limits&) { field += 0.125; }
   void value(std::string_view, std::vector<std::string>& field, const casty::detail::limits&) {

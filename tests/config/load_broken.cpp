@@ -42,7 +42,7 @@ constexpr Broken broken[] = {
      "secret, previous_secret, client_secret, previous_client_secret, secret_file, "
      "previous_secret_file, client_secret_file, previous_client_secret_file, clients_max, "
      "insecure, unreachable_timeout_seconds, address_map, seed_nodes, "
-     "roles, version, "
+     "roles, version, level_max, "
      "required_quorum, start_timeout_seconds, waits_for_started, started_after_seconds, "
      "awaits_import, "
      "data_dir, zone, profile, log, tls, gossip, "

@@ -9,7 +9,9 @@
 
 #include <doctest/doctest.h>
 
+#include "casty/config/load.hpp"
 #include "cluster/membership/membership.hpp"
+#include "cluster/node/node_options.hpp"
 
 namespace {
 
@@ -171,6 +173,69 @@ TEST_CASE("cluster/levels: a decision of the leader waits until all members have
 
   REQUIRE(member.proposed.size() == 1);
   CHECK(std::holds_alternative<set_reachable>(member.proposed[0]));
+}
+
+TEST_CASE("cluster/levels: a member publishes its level_max behind its true level") {
+  first_member member({.level_max = 7});
+
+  member.receive(2, gossip_versions{});
+
+  REQUIRE(member.sent.size() == 1);
+  const auto& record = std::get<gossip_records>(member.sent[0].content).records.at("casty\nlevel");
+  CHECK(record.value == "8 max 7");
+  CHECK(level_in_record(&record.value.value()) == 8);
+}
+
+TEST_CASE("cluster/levels: the level rises only after the last level_max below it has gone") {
+  first_member member({});
+  member.receive(2, level_record(2, "8 max 7"));
+  member.receive(3, level_record(3, "8 max 8"));
+
+  member.step(change_requested{1, require_level{8}});
+  member.step(change_requested{2, require_level{7}});
+  REQUIRE(member.proposed.size() == 1);
+  member.step(committed{4, encode(command{3, 1, {remove_members{{2}}}})});
+
+  REQUIRE(member.proposed.size() == 2);
+  CHECK(std::get<require_level>(member.proposed[0]).level == 7);
+  CHECK(std::get<require_level>(member.proposed[1]).level == 8);
+  CHECK(member.reported == std::vector<addresses>{{"node2:1"}});
+}
+
+TEST_CASE("cluster/levels: a level_max below the required level holds only the later levels") {
+  cluster_state state = three_members();
+  gossip records;
+  records.set_members(1, {1, 2, 3});
+  records.write(level_key, "8 max 6");
+  records.receive(level_record(2, "8"));
+  records.receive(level_record(3, "8"));
+  REQUIRE(members_below(7, state, records) == addresses{"node1:1"});
+
+  (void)state.apply(4, command{2, 1, {require_level{7}}});
+
+  CHECK(members_below(7, state, records).empty());
+  CHECK(members_below(8, state, records) == addresses{"node1:1"});
+}
+
+TEST_CASE("cluster/levels: an obstacle names the update or the key") {
+  CHECK(published_level{7}.obstacle(8, "a:1") == "casty 0.5 on all members; update a:1");
+  CHECK(published_level{8, 7}.obstacle(8, "a:1") ==
+        "level 8, but level_max is 7 on a:1; raise or remove it on all members");
+}
+
+TEST_CASE("cluster/levels: level_max takes the levels from 6 to the current one") {
+  for (std::uint32_t level = 5; level <= current_level + 1U; ++level) {
+    CAPTURE(level);
+    const std::string text = "[cluster]\nlevel_max = " + std::to_string(level);
+    const casty::cluster_options options{.level_max = level};
+    if (level >= 6 && level <= current_level) {
+      CHECK(casty::cluster_options_of(casty::parse_config(text)).level_max == level);
+      CHECK_NOTHROW(check_options(options));
+    } else {
+      CHECK_THROWS_AS((void)casty::parse_config(text), casty::config_error);
+      CHECK_THROWS_WITH(check_options(options), doctest::Contains("level_max is"));
+    }
+  }
 }
 
 }  // namespace

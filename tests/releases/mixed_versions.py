@@ -124,8 +124,8 @@ def use_messages(cluster, earlier, current):
         for node in cluster.nodes.values():
             for verb in ("remind", "send", "erase"):
                 expect(verb, {"unavailable", "earlier"}, node)
-        cluster.wait_until("the log names the member of 0.3",
-                           lambda: cluster.count_in_logs(f"need casty 0.4; update {last}"))
+        text = f"need casty 0.4 on all members; update {last}"
+        cluster.wait_until("the log names the member of 0.3", lambda: cluster.count_in_logs(text))
         write()
         check(not any(map(cluster.has_stored, reserved)), "a refused command has stored a record")
         cluster.restart_all(earlier)

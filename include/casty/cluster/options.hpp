@@ -113,6 +113,11 @@ struct cluster_options {
   std::string previous_client_secret = {};
   /// The most clients of the cluster at a time, up to 1,000. The value of the leader applies.
   std::uint32_t clients_max = 1000;
+
+  /// Keeps a rollback possible: 6 to release 0.3, 7 to 0.4, and 8 to 0.5. While any member has this
+  /// option, the first use of a later feature fails with `unavailable`. Set it on all nodes. It
+  /// does not lower a level that the cluster already requires. Empty: a first use raises the level.
+  std::optional<std::uint32_t> level_max = {};
 };
 #pragma GCC diagnostic pop
 

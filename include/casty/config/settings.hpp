@@ -199,6 +199,8 @@ struct cluster_settings {
   std::optional<std::string> client_secret_file = {};
   std::optional<std::string> previous_client_secret_file = {};
 
+  std::optional<std::uint32_t> level_max = {};  ///< see `cluster_options`
+
   friend bool operator==(const cluster_settings&, const cluster_settings&);
 };
 

@@ -258,6 +258,7 @@ std::string admin::status(duration now) const {
   noted.findings = copies_.notes();
   if (is_member) {
     add_projections(noted, *core->state(), journals_);
+    add_level_limits(noted, *core->state(), core->records());
   }
   for (const observe::finding& each : noted.findings) {
     notes.push_back(each.text);
@@ -282,6 +283,7 @@ std::string admin::status(duration now) const {
        {"members", json_array(members)},
        {"missing", describe_missing(now)},
        {"client_count", std::to_string(is_member ? core->state()->get().clients.rows.size() : 0)},
+       {"required_level", std::to_string(is_member ? level_of_state(*core->state()) : 0)},
        {"shards", json_array(is_member ? describe_shards() : std::vector<std::string>())},
        {"notes", json_strings(notes)},
        {"backups", copies_.describe_backups()},

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/membership/gossip.hpp"
 #include "cluster/services/copy_reports.hpp"
 #include "cluster/services/node_journals.hpp"
 #include "cluster/state/cluster_state.hpp"
@@ -35,5 +36,8 @@ class cluster_report {
 /// Adds the lag of each projection, and the owners that lack it.
 void add_projections(observe::node_report& report, const cluster_state& state,
                      const node_journals& journals);
+/// Adds a finding for each value of `level_max` among the members.
+void add_level_limits(observe::node_report& report, const cluster_state& state,
+                      const gossip& records);
 
 }  // namespace casty::cluster

@@ -69,11 +69,11 @@ void client_service::admit(const net::node_identity& from, const client_poll& po
   }
   // The record of a new member may not have arrived yet. Then the client polls again.
   for (const auto& [id, each] : state.members()) {
-    const std::string* const level = core_()->records().find(id, level_key);
-    if (level != nullptr && level_in_record(level) < level_of_clients) {
-      reply(from.address, poll,
-            client_refusal{false,
-                           "clients need casty 0.4 on all members; update " + each.node.address});
+    const std::string* const record = core_()->records().find(id, level_key);
+    const auto published = published_level::in_record(record);
+    if (record != nullptr && !published.allows(level_of_clients)) {
+      const std::string obstacle = published.obstacle(level_of_clients, each.node.address);
+      reply(from.address, poll, client_refusal{false, "clients need " + obstacle});
       return;
     }
   }

@@ -64,7 +64,8 @@ void membership_driver::begin(const opened_log& opened) {
                                .failures = failures_,
                                .gossip = settings_.gossip,
                                .is_local = settings_.is_local,
-                               .has_store = has_store()};
+                               .has_store = has_store(),
+                               .level_max = settings_.level_max};
   settings.self.log_id = opened.id;
   CASTY_CHECK(!core_ || has_ended_, "a node has one incarnation at a time");
   ++next_incarnation_;

@@ -34,6 +34,7 @@ struct membership_driver_settings {
   gossip_pace gossip = {};
   bool is_local = false;  // see `formation`
   consensus::log_store* store = nullptr;  // outlives the driver; null: the embedded Raft
+  std::optional<protocol_level> level_max = {};  // see `cluster_options`
 };
 
 /// @thread  The event loop.

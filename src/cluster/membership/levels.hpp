@@ -3,12 +3,18 @@
 ///
 /// A member ends if the agreed log contains a change that it cannot read. So each member publishes
 /// its level as a gossip record, and a change is proposed only if all members have its level.
+///
+/// A member with `cluster_options::level_max` appends that limit to its record, and then counts as
+/// a member without the later levels. Its level stays the true one, because other members also use
+/// it to choose their messages, and the leader to admit the node.
 #pragma once
 
 #include <algorithm>
 #include <charconv>
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -23,10 +29,15 @@ using protocol_level = std::uint16_t;
 inline constexpr protocol_level first_level = 4;
 
 /// The level of this release.
-inline constexpr protocol_level current_level = 7;
+inline constexpr protocol_level current_level = 8;
+
+/// The changes up to this level wait for their members, so a lower limit would give no error.
+inline constexpr protocol_level lowest_level_max = 6;
 
 /// The key of the gossip record. The value begins with the level as a decimal number.
 inline constexpr const char* level_key = "casty\nlevel";
+/// Precedes the limit in that value, as in "8 max 7". Releases up to 0.4 ignore both.
+inline constexpr std::string_view level_max_mark = " max ";
 
 /// The level that introduced each change. A change without an overload does not compile.
 struct change_levels {
@@ -82,7 +93,39 @@ struct change_levels {
   return level_in_record(records.find(id, level_key));
 }
 
-/// The addresses of the members that lack a level, the oldest first. Empty if all members have it.
+/// The content of a member's record.
+struct published_level {
+  protocol_level level = first_level;
+  std::optional<protocol_level> level_max = {};
+
+  [[nodiscard]] static published_level in_record(const std::string* value) {
+    published_level found{level_in_record(value)};
+    if (const auto mark = value == nullptr ? std::string::npos : value->find(level_max_mark);
+        mark != std::string::npos) {
+      const std::string limit = value->substr(mark + level_max_mark.size());
+      found.level_max = level_in_record(&limit);
+    }
+    return found;
+  }
+  [[nodiscard]] std::string record() const {
+    return std::to_string(level) +
+           (level_max ? std::string(level_max_mark) + std::to_string(*level_max) : "");
+  }
+  [[nodiscard]] bool allows(protocol_level needed) const noexcept {
+    return needed <= std::min(level, level_max.value_or(level));
+  }
+  /// For a level that this member does not allow: the text after "it needs ", with the remedy.
+  [[nodiscard]] std::string obstacle(protocol_level needed, const std::string& address) const {
+    if (level_max && level >= needed) {
+      return "level " + std::to_string(needed) + ", but level_max is " +
+             std::to_string(*level_max) + " on " + address + "; raise or remove it on all members";
+    }
+    return std::string(needed <= 7 ? "casty 0.4" : "casty 0.5") + " on all members; update " +
+           address;
+  }
+};
+
+/// The addresses of the members that lack a level, or do not allow it, the oldest first.
 /// Members count while they join, leave or are unreachable, because they may still read the log.
 /// All members have the level of the state, because the leader admits no other nodes.
 [[nodiscard]] inline std::vector<std::string> members_below(protocol_level needed,
@@ -93,7 +136,7 @@ struct change_levels {
     return addresses;
   }
   for (const auto& [id, each] : state.members()) {
-    if (level_of_member(records, id) < needed) {
+    if (!published_level::in_record(records.find(id, level_key)).allows(needed)) {
       addresses.push_back(each.node.address);
     }
   }

@@ -45,7 +45,7 @@ std::shared_ptr<const std::vector<std::byte>> share(std::vector<std::byte> bytes
 membership::membership(membership_settings settings, duration now)
     : settings_(std::move(settings)), now_(now), deadline_(now) {
   quorum_.node_met(identity(settings_.self));  // which may have replaced a voter
-  gossip_.write(level_key, std::to_string(settings_.level));
+  gossip_.write(level_key, published_level{settings_.level, settings_.level_max}.record());
   if (settings_.stored_cluster_id != 0) {
     cluster_id_ = settings_.stored_cluster_id;
     started_at_ = now;

@@ -52,6 +52,7 @@ struct membership_settings {
   gossip_pace gossip = {};
   bool is_local = false;  // see `formation`
   bool has_store = false;  // which keeps the agreed log, and alone decides about the cluster
+  std::optional<protocol_level> level_max = {};  // see `cluster_options`
   // Tests replace these two, to act as a later release.
   protocol_level level = current_level;
   protocol_level (*level_of)(const change&) = level_of_change;

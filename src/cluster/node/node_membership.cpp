@@ -355,8 +355,9 @@ void node_membership::level_missing(const missing_level& missing) {
         {{"address", addresses}, {"level", std::uint64_t{missing.needed}}});
     return;
   }
-  system_.log().warning("a feature waits until these members run a later release of casty",
-                        {{"members", addresses}, {"level", std::uint64_t{missing.needed}}});
+  system_.log().warning(
+      "a feature waits until these members run a later release of casty, without a lower level_max",
+      {{"members", addresses}, {"level", std::uint64_t{missing.needed}}});
 }
 
 // The reason may change with each attempt, for example between the endpoints of etcd.

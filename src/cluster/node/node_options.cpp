@@ -6,6 +6,7 @@
 #include <string>
 
 #include "casty/config/settings.hpp"
+#include "cluster/membership/levels.hpp"
 #include "cluster/node/store_options.hpp"
 #include "cluster/state/cluster_state.hpp"
 #include "config/secret_file.hpp"
@@ -77,6 +78,14 @@ void check_client_access(const cluster_options& options) {
   }
 }
 
+void check_level_max(std::uint32_t level) {
+  if (level < lowest_level_max || level > current_level) {
+    throw error(errc::bad_argument, "level_max is " + std::to_string(level) + "; it must be from " +
+                                        std::to_string(lowest_level_max) + " to " +
+                                        std::to_string(current_level));
+  }
+}
+
 bool ignores_credentials(const client_options& options, const cluster_settings& given) {
   const bool has_tls = given.tls.ca && given.tls.certificate && given.tls.key;
   const bool has_secret = !given.client_secret.value_or("").empty() || given.client_secret_file;
@@ -131,6 +140,7 @@ void check_options(const cluster_options& options) {
   }
   check_store_options(options);
   check_client_access(options);
+  check_level_max(options.level_max.value_or(current_level));
   check_config(options);
 }
 
@@ -216,6 +226,7 @@ cluster_options options_with_client_secret(const shared_configuration& from) {
   made.client_secret =
       configured_secret("client_secret", section.client_secret, section.client_secret_file);
   made.clients_max = section.clients_max;
+  made.level_max = section.level_max;
   return made;
 }
 

@@ -159,7 +159,8 @@ cluster::membership_driver_settings membership_of(const cluster_options& options
                     .required_quorum = options.required_quorum},
           .gossip = configured.gossip,
           .is_local = net::is_loopback(net::parts_of(self.address).host),
-          .store = cluster::has_store(options) ? platform.log_store() : nullptr};
+          .store = cluster::has_store(options) ? platform.log_store() : nullptr,
+          .level_max = options.level_max};
 }
 
 }  // namespace
@@ -197,6 +198,7 @@ struct clustered_actor_system::parts {
         platform->log_volume(), options.zone.empty() ? net::parts_of(address).host : options.zone,
         options.waits_for_started ? std::nullopt : std::optional(options.started_after));
     membership->services().transfers.awaits_import = options.awaits_import;
+    membership->services().shards.set_level_max(options.level_max);
     membership->clients().set_limit(options.clients_max);
     has_cluster = cluster::is_member(options);
     if (detail::services_of(system)->owned_platform != nullptr) {

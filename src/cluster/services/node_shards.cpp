@@ -163,8 +163,18 @@ void node_shards::survey(std::function<void(placed_types)> done) {
 std::string node_shards::member_below(std::uint8_t level) {
   const std::lock_guard lock(mutex_);
   for (const auto& [id, published] : levels_) {
-    if (published < level && addresses_.contains(id)) {
+    if (published.level < level && addresses_.contains(id)) {
       return addresses_.at(id);
+    }
+  }
+  return {};
+}
+
+std::string node_shards::level_obstacle(std::uint8_t level) {
+  const std::lock_guard lock(mutex_);
+  for (const auto& [id, published] : levels_) {
+    if (level > required_level() && !published.allows(level) && addresses_.contains(id)) {
+      return published.obstacle(level, addresses_.at(id));
     }
   }
   return {};
@@ -172,6 +182,11 @@ std::string node_shards::member_below(std::uint8_t level) {
 
 void node_shards::require_level(std::uint8_t level) {
   transport_.post([this, wanted = cluster::require_level{level}] {
+    // A new cluster may find stored reminders, and no caller gets an error while they wait.
+    const std::string obstacle = level_obstacle(wanted.level);
+    if (std::exchange(logged_level_obstacle_, obstacle) != obstacle && !obstacle.empty()) {
+      log_.warning("the cluster cannot require the level of a feature", {{"needs", obstacle}});
+    }
     if (self_ != 0 && required_level() < wanted.level && host_.all_can_read(wanted) &&
         !std::exchange(is_requiring_level_, true)) {
       host_.propose(wanted, [this](change_result /*result*/) { is_requiring_level_ = false; });
@@ -227,7 +242,7 @@ void node_shards::record_changed(member_id writer, const std::string& key,
                                  const std::string* value) {
   if (key == level_key && value != nullptr) {
     const std::lock_guard lock(mutex_);
-    levels_[writer] = level_in_record(value);
+    levels_[writer] = published_level::in_record(value);
   }
   if (key == awaits_import_key) {
     if (value == nullptr) {
@@ -373,6 +388,7 @@ void node_shards::state_changed(const cluster_state& state, member_id self) {
       std::erase_if(levels_, [&](const auto& each) { return state.find(each.first) == nullptr; });
     }
     if (members_ != former_members || self_ != self) {
+      levels_[self] = {current_level, level_max_};
       addresses_.clear();
       for (const auto& [id, each] : state.members()) {
         addresses_[id] = each.node.address;

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -17,6 +18,7 @@
 
 #include "casty/cluster/detail/shard_directory.hpp"
 #include "casty/runtime/log.hpp"
+#include "cluster/membership/levels.hpp"
 #include "cluster/services/node_copies.hpp"
 #include "cluster/services/node_journals.hpp"
 #include "cluster/services/shard_allocator.hpp"
@@ -85,6 +87,11 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   [[nodiscard]] std::uint8_t required_level() const noexcept { return required_level_.load(); }
   /// The address of an older member, or an empty text. A member counts when its record has arrived.
   [[nodiscard]] std::string member_below(std::uint8_t level);
+  /// Why `require_level` has no effect, as the text after "it needs ", or an empty text. A feature
+  /// that raises the level calls this in place of `member_below`, which ignores `level_max`.
+  [[nodiscard]] std::string level_obstacle(std::uint8_t level);
+  /// See `cluster_options`. Call it before the membership starts.
+  void set_level_max(std::optional<protocol_level> level) noexcept { level_max_ = level; }
   /// Whether another member has `cluster_options::awaits_import`. No node owns shards of an empty
   /// journal before it has the records of the other hosts.
   [[nodiscard]] bool is_import_awaited() const noexcept { return is_import_awaited_; }
@@ -163,6 +170,8 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   bool has_lapsed_ = false;  // the member lease; stays set after a removal, until the next join
   std::string store_failure_;
   bool is_requiring_level_ = false;
+  std::optional<protocol_level> level_max_;
+  std::string logged_level_obstacle_;
   std::map<std::string, open_type> types_;
   shard_strategies strategies_;
   unused_data unused_{log_, transport_, [this](const std::string& type) {
@@ -180,7 +189,7 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
 
   std::mutex mutex_;
   std::map<member_id, std::string> addresses_;
-  std::map<member_id, std::uint16_t> levels_;            // as published
+  std::map<member_id, published_level> levels_;
   std::map<std::string, shard_definition> definitions_;  // of types that members use
   casty::detail::member_list members_ = std::make_shared<const std::vector<member_id>>();
   std::map<std::string, std::shared_ptr<casty::detail::shard_observer>, std::less<>> observers_;

@@ -385,16 +385,15 @@ class client {
 
   // From the first terms on, the cluster admits no older node, because it could not read the shard.
   void require_terms(std::uint32_t shard) {
-    const std::string older = settings_.services->shards.member_below(level_of_terms);
-    awaits_level_ = older.empty();
+    const std::string obstacle = settings_.services->shards.level_obstacle(level_of_terms);
+    awaits_level_ = obstacle.empty();
     if (awaits_level_) {
       settings_.services->shards.require_level(level_of_terms);
       wake_at(now_ + short_interval);
       return;
     }
     open_batch refused = lanes_.take_with_terms(shard);
-    refused.replies = {code_of(errc::unavailable),
-                       "it needs casty 0.4 on all members; update " + older};
+    refused.replies = {code_of(errc::unavailable), "it needs " + obstacle};
     complete(refused, {lanes_, gates_, claims_, subscriptions_, now_});
     send_later();
   }

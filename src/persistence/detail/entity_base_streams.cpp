@@ -111,7 +111,8 @@ task<void> entity_base::inherit_token() {
            {"reason", has_plain_events
                           ? "the local journal has unreplicated events of it; copy its state to a "
                             "descendant with another entity_id"
-                          : "a member runs release 0.3; update all nodes"}});
+                          : "a member runs release 0.3, or has level_max = 6; update all nodes, "
+                            "and raise that key"}});
 }
 
 task<std::uint64_t> entity_base::epoch_of_mark(std::string_view mark) {

@@ -108,9 +108,8 @@ void command_draft::check() const {
   check_limit(total, stored_messages_bytes_max, "bytes for all reminders and deliveries");
   const storage_host* const storage = entity_->shard_storage();
   if (storage != nullptr && !storage->wakes().require_level()) {
-    if (const std::string older = storage->wakes().older_member(); !older.empty()) {
-      throw command_refused(errc::unavailable,
-                            "reminders, outboxes and erasure need casty 0.4; update " + older);
+    if (const std::string obstacle = storage->wakes().level_obstacle(); !obstacle.empty()) {
+      throw command_refused(errc::unavailable, "reminders, outboxes and erasure need " + obstacle);
     }
   }
 }

@@ -80,8 +80,8 @@ class wake_host {
   [[nodiscard]] virtual bool may_lose_commits() const noexcept = 0;
   /// Whether the cluster refuses the releases that cannot read stored messages. Proposes that.
   [[nodiscard]] virtual bool require_level() const = 0;
-  /// The address of a member with such a release, or an empty text.
-  [[nodiscard]] virtual std::string older_member() const = 0;
+  /// What that proposal needs from a member, with the remedy, or an empty text.
+  [[nodiscard]] virtual std::string level_obstacle() const = 0;
 
   virtual void announce(const actor_handle& entity, announcement&& announced) const = 0;
   /// The entity has recovered with work. A list that has lost its entry wakes it.

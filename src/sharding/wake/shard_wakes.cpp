@@ -61,8 +61,8 @@ bool shard_wakes::require_level() const {
   return has_level;
 }
 
-std::string shard_wakes::older_member() const {
-  return type_->services().shards.member_below(level_of_stored_messages);
+std::string shard_wakes::level_obstacle() const {
+  return type_->services().shards.level_obstacle(level_of_stored_messages);
 }
 
 void shard_wakes::announce(const actor_handle& entity, detail::announcement&& announced) const {

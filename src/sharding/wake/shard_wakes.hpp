@@ -19,7 +19,7 @@ class shard_wakes final : public detail::wake_host {
   void check_journal(const journal& own) const override;
   [[nodiscard]] bool may_lose_commits() const noexcept override;
   [[nodiscard]] bool require_level() const override;
-  [[nodiscard]] std::string older_member() const override;
+  [[nodiscard]] std::string level_obstacle() const override;
   void announce(const detail::actor_handle& entity,
                 detail::announcement&& announced) const override;
   void found_work(const detail::actor_handle& entity) const override;
