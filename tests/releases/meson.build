@@ -34,6 +34,8 @@ test(
   timeout: 300,
 )
 
+test('signatures', python, args: files('signatures.py'), suite: 'releases')
+
 if is_variable('ledger')
   test(
     'stored_ledger',
