@@ -14,6 +14,7 @@ release_bank = static_library('release_bank', 'bank.cpp', kwargs: release_option
 protocol_samples = static_library(
   'protocol_samples',
   'protocol_5_samples.cpp',
+  'protocol_6_samples.cpp',
   'protocol_samples.cpp',
   kwargs: release_options,
 )
@@ -64,19 +65,16 @@ if has_stores
     link_with: release_bank,
     kwargs: release_options,
   )
-  test(
-    'stored_clusters',
-    python,
-    args: [
-      files('stored_clusters.py'),
-      casty_tool,
-      mixed_node,
-      fs.parent(postgres_tools.full_path()),
-    ],
-    suite: 'releases',
-    priority: 1,  # it mostly waits
-    timeout: 600,
-  )
+  foreach name : ['stored_clusters', 'level_max']
+    test(
+      name,
+      python,
+      args: [files(name + '.py'), casty_tool, mixed_node, fs.parent(postgres_tools.full_path())],
+      suite: 'releases',
+      priority: 1,  # it mostly waits
+      timeout: 600,
+    )
+  endforeach
   test(
     'mixed_versions',
     python,

@@ -27,6 +27,7 @@ TIMEOUT = 120  # seconds; only ends a test that hangs
 ACCOUNTS = 12  # as in mixed_node.cpp
 OBJECTS = ("logged", "checkpointed")  # of distributed data, likewise
 PAUSE = 0.2  # seconds between two rounds of deposits, and between two polls
+CLUSTERS_MAX = 9  # at the same time
 # Nodes recover from some unreadable messages by a timeout, so only the log shows these.
 UNREADABLE = re.compile(r"corrupt|schema|unknown_type|cannot be used|cannot read")
 
@@ -60,7 +61,8 @@ class Setup(typing.NamedTuple):
     log: str  # the engine of the agreed log
     journal: str  # "postgres", or "files", which are replicated
     has_data: bool = True  # distributed data
-    has_diaries: bool = False  # only without distributed data
+    has_diaries: bool = False
+    has_features: bool = False  # of feature_commands.hpp
 
     def __str__(self):
         return f"{self.log}_{self.journal}"
@@ -84,7 +86,8 @@ class Node:
 
     numbers = itertools.count(1)
 
-    def __init__(self, cluster, address, version):
+    def __init__(self, cluster, address, version, is_client=False):
+        """A client has the address as its seed."""
         self.address = address
         self.version = version
         self.name = f"{next(self.numbers)}-{version.name}"
@@ -92,13 +95,19 @@ class Node:
         self.rounds = 0  # in which all writes were acknowledged
         self.is_stopping = threading.Event()
         self.lock = threading.Lock()
-        self.folder = cluster.folder / f"node-{cluster.addresses.index(address) + 1}"
+        number = cluster.addresses.index(address) + 1
+        self.folder = cluster.folder / (f"client-{self.name}" if is_client else f"node-{number}")
         self.folder.mkdir(exist_ok=True)
         config = self.folder.with_suffix(".toml")
         config.write_text(cluster.config_of(address, self.folder))
         journal = "copies.sqlite" if cluster.setup.journal == "files" else cluster.postgres.conninfo
-        command = [version.program, config, journal, *(["data"] if cluster.objects else [])]
-        command += ["diaries"] if cluster.setup.has_diaries else []
+        extras = {
+            "data": cluster.objects, "diaries": cluster.setup.has_diaries, "client": is_client,
+            "features": cluster.setup.has_features, "past": cluster.is_past,
+        }
+        command = [version.program, config, address if is_client else journal]
+        command += [name for name, is_set in extras.items() if is_set]
+        self.has_load = cluster.has_load and not is_client
         with open(cluster.folder / f"{self.name}.log", "w") as log:
             self.process = subprocess.Popen(
                 command, cwd=self.folder, env=cluster.environment, bufsize=0,
@@ -136,7 +145,7 @@ class Node:
 
     def write_rounds(self):
         numbers = itertools.count()
-        while self.cluster.has_load and not self.is_stopping.wait(PAUSE):
+        while self.has_load and not self.is_stopping.wait(PAUSE):
             self.rounds += self.write(f"{self.name}/{next(numbers)}")
 
     def check_libraries(self):
@@ -173,7 +182,11 @@ class Cluster:
         process = os.getpid()
         self.host = f"127.{200 + next(self.numbers)}.{process // 250 % 250}.{process % 250 + 1}"
         self.objects = OBJECTS if setup.has_data else ()
+        self.types_count = 2 + len(self.objects) + setup.has_diaries + 2 * setup.has_features
+        self.is_past = False  # for processes that start from now on, like the next line
+        self.keys = {}  # of casty.toml
         self.nodes = {}
+        self.clients = []
         self.replies = {}  # by note: a balance or an error for each account; None: no reply
         self.additions = {name: {} for name in self.objects}  # by note, see `Node.write`
         self.remembered = []
@@ -191,6 +204,7 @@ class Cluster:
                 stack.callback(self.etcd.stop)
                 self.etcd.leader()
             stack.callback(self.kill_all)
+            stack.callback(self.kill_clients)
             self.cleanup = stack.pop_all()
         return self
 
@@ -209,6 +223,7 @@ class Cluster:
             "cluster.port": int(ports[address]),
             "cluster.advertise": address,
             "cluster.secret": "only for these tests",
+            **self.keys,
         }
         if self.setup.log == "raft":
             keys["cluster.seed_nodes"] = self.addresses
@@ -267,6 +282,14 @@ class Cluster:
         while self.nodes:
             self.nodes.popitem()[1].kill()
 
+    def start_client(self, version):
+        self.clients.append(Node(self, self.addresses[0], version, is_client=True))
+        return self.clients[-1]
+
+    def kill_clients(self):
+        while self.clients:
+            self.clients.pop().kill()
+
     def wait_until(self, claim, condition):
         deadline = time.monotonic() + TIMEOUT
         while not (result := condition()):
@@ -277,25 +300,31 @@ class Cluster:
             time.sleep(PAUSE)
         return result
 
+    def command(self, *words, address=addresses[0]):
+        """Runs `casty cluster`."""
+        return subprocess.run(
+            [self.casty, "cluster", *words, "--node", address],
+            env=self.environment, capture_output=True, text=True, timeout=TIMEOUT, check=False,
+        )
+
+    def any_status(self, address):
+        done = self.command("members", "--json", address=address)
+        return json.loads(done.stdout) if done.returncode == 0 else None
+
     def status_if_whole(self, address):
         """The status of a node, if exactly the running nodes are up, with shards and copies."""
-        done = subprocess.run(
-            [self.casty, "cluster", "members", "--json", "--node", address],
-            env=self.environment, capture_output=True, timeout=TIMEOUT, check=False,
-        )
-        if done.returncode != 0:
+        if not (status := self.any_status(address)):
             return None
-        status = json.loads(done.stdout)
         up = [each["address"] for each in status["members"] if each["status"] == "up"]
         owners = [
             sorted(host["address"] for host in each["hosts"] if host["shards"] > 0)
-            for each in status["shards"] if each["num_shards"] > 1
+            for each in status["shards"] if each["num_shards"] >= len(self.addresses)
         ]
         copies = [each["copies"] for each in status["shards"] if each.get("copies")]
         needs_voters = self.setup.log == "raft" and len(self.nodes) == 3
         is_whole = (
             len(status["members"]) == len(self.nodes)
-            and len(status["shards"]) == 2 + len(self.objects) + self.setup.has_diaries
+            and len(status["shards"]) == self.types_count
             and all(each == sorted(self.nodes) for each in [sorted(up), *owners])
             and len(copies) == (len(status["shards"]) if self.setup.journal == "files" else 0)
             and all(len(row["stores"]) >= len(up) for each in copies for row in each["sets"])
@@ -441,7 +470,7 @@ class Cluster:
 def run_together(cases):
     """Runs functions at the same time, because clusters mostly wait. Returns how many failed."""
     check(cases, "there is no cluster to test")
-    with concurrent.futures.ThreadPoolExecutor(len(cases)) as pool:
+    with concurrent.futures.ThreadPoolExecutor(CLUSTERS_MAX) as pool:
         futures = {name: pool.submit(case) for name, case in cases.items()}
     errors = {name: each.exception() for name, each in futures.items() if each.exception()}
     for name, error in errors.items():

@@ -1,6 +1,8 @@
-// A member of the clusters of mixed_cluster.py: mixed_node CASTY_TOML JOURNAL [data | diaries]
-// It uses the API of release 94109b0, and the additions of 49a5c924 where they exist. JOURNAL is a
-// connection string, or a SQLite file that is replicated. `data` opens the distributed data.
+// A member of the clusters of mixed_cluster.py: mixed_node CASTY_TOML JOURNAL [EXTRA...]
+// It uses the API of release 94109b0, and the later additions where they exist. JOURNAL is a
+// connection string, or a SQLite file that is replicated. The extras `data`, `diaries` and
+// `features` enable their commands. `past` sets the wall clock back. With `client`, the process is
+// a client with only the command `features`, and JOURNAL is its seed.
 //
 // It prints one line for each line on its standard input, and leaves the cluster at its end.
 //
@@ -11,9 +13,15 @@
 //   logged VERB [NOTE], checkpointed VERB [NOTE]
 //                 uses the distributed data of that name, see data_commands.hpp
 //   diaries VERB  uses each diary, see diary_commands.hpp
+//   features COMMAND [ID [TEXT]]
+//                 uses the features of dbd01e44, see feature_commands.hpp
 //   client SEED   reads an account through a new `cluster_client`; prints "done" or the error
 //   concurrent    turns on `concurrent_appends` in PostgreSQL
+#include <algorithm>
+#include <atomic>
+#include <chrono>
 #include <cstdint>
+#include <ctime>
 #include <exception>
 #include <iostream>
 #include <map>
@@ -33,8 +41,22 @@
 #include "diary_commands.hpp"
 #endif
 #if __has_include("casty/cluster/client.hpp")
-#define CASTY_HAS_CLIENTS
+#define CASTY_SINCE_DBD01E44
+#include "feature_commands.hpp"
 #endif
+
+namespace {
+std::atomic<std::int64_t> clock_lag_ns = 0;
+}  // namespace
+
+// Replaces the function of the standard library, also for casty's libraries. So the stored times of
+// `past` are over at once, and the tests do not depend on the date of their machine.
+std::chrono::system_clock::time_point std::chrono::system_clock::now() noexcept {
+  timespec time{};
+  (void)timespec_get(&time, TIME_UTC);
+  const auto since_1970 = seconds(time.tv_sec) + nanoseconds(time.tv_nsec - clock_lag_ns);
+  return time_point(duration_cast<duration>(since_1970));
+}
 
 namespace bank {
 
@@ -53,6 +75,24 @@ namespace behaviors = casty::behaviors;
 constexpr int accounts_count = 12;
 constexpr casty::duration deadline = casty::duration::seconds(100);
 
+bool has(const std::vector<std::string>& extras, const std::string& name) {
+  return std::ranges::find(extras, name) != extras.end();
+}
+
+#ifdef CASTY_SINCE_DBD01E44
+std::string use_features(bank::feature_commands& features, const std::string& line) {
+  std::string command;
+  std::string id;
+  std::string text;
+  std::istringstream(line.substr(line.find(' '))) >> command >> id >> text;
+  try {
+    return features.run(command, id, text);
+  } catch (const casty::error& failed) {
+    return failed.what();
+  }
+}
+#endif
+
 casty::service_key<Service> services_key() { return casty::service_key<Service>("services"); }
 
 casty::behavior<Service> service(const std::string& name) {
@@ -68,36 +108,52 @@ casty::behavior<Service> service(const std::string& name) {
 class program {
  public:
   program(casty::clustered_actor_system& node, const std::string& place,
-          [[maybe_unused]] const std::string& extra)
+          const std::vector<std::string>& extras)
       : node_(node),
         place_(place),
+        has_features_(has(extras, "features")),
         journal_(bank::open_journal(place)),
         accounts_(node.spawn(behaviors::sharded(
                                  [journal = journal_](const std::string& id) {
                                    return bank::account("accounts/" + id, journal);
                                  },
-                                 with_replicas({.num_shards = 6})),
+                                 options_of("accounts", {.num_shards = 6})),
                              "accounts")),
-        remembered_(node.spawn(
-            behaviors::sharded([](const std::string& id) { return service(id); },
-                               with_replicas({.num_shards = 6, .remember_in = journal_})),
-            "remembered")) {
+        remembered_(
+            node.spawn(behaviors::sharded(
+                           [](const std::string& id) { return service(id); },
+                           options_of("remembered", {.num_shards = 6, .remember_in = journal_})),
+                       "remembered")) {
     node.spawn(service(node.address()), "service");
 #ifdef CASTY_SINCE_49A5C924
-    if (extra == "diaries") {
+    if (has(extras, "diaries")) {
       const auto diary = [journal = journal_](const std::string& id) {
         return bank::diary(id, journal);
       };
       diaries_ = node.spawn(
-          behaviors::sharded(diary, with_replicas({.num_shards = 6, .journal = journal_})),
+          behaviors::sharded(diary, options_of("diaries", {.num_shards = 6, .journal = journal_})),
           "diaries");
     }
-    if (extra == "data") {
+    if (has(extras, "data")) {
       data_.emplace("logged",
                     node.distributed({.name = "logged", .journal = journal_, .num_shards = 6}));
       data_.emplace(
           "checkpointed",
           node.distributed({.name = "checkpointed", .journal = journal_, .num_shards = 1}));
+    }
+#endif
+#ifdef CASTY_SINCE_DBD01E44
+    if (has_features_) {
+      const auto planner = [journal = journal_,
+                            is_past = has(extras, "past")](const std::string& id) {
+        return bank::planner(id, journal, is_past);
+      };
+      const auto options = options_of("planners", {.num_shards = 6, .descendant_separator = "#"});
+      const auto planners = node.spawn(behaviors::sharded(planner, options), bank::planners);
+      const auto data =
+          node.distributed({.name = "features", .journal = journal_, .num_shards = 2});
+      features_.emplace(node, planners, data).project();
+      node.started();
     }
 #endif
   }
@@ -107,6 +163,11 @@ class program {
     std::string argument;
     std::string note;
     std::istringstream(line) >> command >> argument >> note;
+#ifdef CASTY_SINCE_DBD01E44
+    if (command == "features" && features_) {
+      return use_features(*features_, line);
+    }
+#endif
 #ifdef CASTY_SINCE_49A5C924
     if (data_.contains(command)) {
       try {
@@ -131,7 +192,14 @@ class program {
   }
 
  private:
-  [[nodiscard]] casty::sharding_options with_replicas(casty::sharding_options options) const {
+  [[nodiscard]] casty::sharding_options options_of([[maybe_unused]] const std::string& type,
+                                                   casty::sharding_options options) const {
+#ifdef CASTY_SINCE_DBD01E44
+    if (has_features_) {  // for exports
+      options.journal = journal_;
+      options.name_prefix = type + '/';
+    }
+#endif
 #ifdef CASTY_SINCE_49A5C924
     if (!place_.starts_with("host=")) {
       options.journal = journal_;
@@ -184,6 +252,7 @@ class program {
 
   casty::clustered_actor_system& node_;
   std::string place_;
+  bool has_features_;
   casty::journal journal_;
   casty::sharded_ref<bank::Account> accounts_;
   casty::sharded_ref<Service> remembered_;
@@ -191,9 +260,12 @@ class program {
   std::map<std::string, bank::data_commands> data_;
   std::optional<casty::sharded_ref<bank::Diary>> diaries_;
 #endif
+#ifdef CASTY_SINCE_DBD01E44
+  std::optional<bank::feature_commands> features_;
+#endif
 };
 
-#ifdef CASTY_HAS_CLIENTS
+#ifdef CASTY_SINCE_DBD01E44
 std::string use_client(casty::client_options options, const std::string& seed) {
   options.seed_nodes = {seed};
   options.start_timeout = deadline;
@@ -206,20 +278,37 @@ std::string use_client(casty::client_options options, const std::string& seed) {
   }
   return "done";
 }
+
+void run_client(casty::client_options options, const std::string& seed) {
+  options.seed_nodes = {seed};
+  options.start_timeout = deadline;
+  casty::cluster_client client(options);
+  bank::feature_commands features(client, client.sharded(bank::planners).get(),
+                                  client.distributed("features").get());
+  for (std::string line; std::getline(std::cin, line);) {
+    std::cout << use_features(features, line) << '\n' << std::flush;
+  }
+}
 #endif
 
 void run(const std::vector<std::string>& arguments) {
+  const std::vector<std::string> extras(arguments.begin() + 2, arguments.end());
   casty::configuration config = casty::load_config(arguments[0]);
-#ifdef CASTY_HAS_CLIENTS
+#ifdef CASTY_SINCE_DBD01E44
   config.cluster.client_secret = "only for clients";  // earlier releases refuse the key in a file
+  clock_lag_ns = has(extras, "past") ? bank::clock_lag.count() : 0;
+  if (has(extras, "client")) {
+    run_client(casty::client_options_of(config), arguments[1]);
+    return;
+  }
 #endif
   casty::clustered_actor_system node(config);
 #ifdef CASTY_SINCE_49A5C924
   casty::set_tracing(node, {.share = 1});  // nodes of 94109b0 must not get the traces
 #endif
-  program commands(node, arguments[1], arguments.size() > 2 ? arguments[2] : "");
+  program commands(node, arguments[1], extras);
   for (std::string line; std::getline(std::cin, line);) {
-#ifdef CASTY_HAS_CLIENTS
+#ifdef CASTY_SINCE_DBD01E44
     if (line.starts_with("client ")) {
       const std::string seed = line.substr(line.find(' ') + 1);
       std::cout << use_client(casty::client_options_of(config), seed) << '\n' << std::flush;
@@ -234,7 +323,7 @@ void run(const std::vector<std::string>& arguments) {
 
 int main(int count, char** words) {
   if (count < 3) {
-    std::cerr << "usage: mixed_node CASTY_TOML JOURNAL [data | diaries]\n";
+    std::cerr << "usage: mixed_node CASTY_TOML JOURNAL [EXTRA...]\n";
     return 2;
   }
   try {

@@ -11,7 +11,9 @@ import os
 import re
 import sys
 
-from mixed_cluster import Cluster, Setup, Version, check, run_together
+import features
+import level_max
+from mixed_cluster import TIMEOUT, Cluster, Setup, Version, check, run_together
 from release_build import Release, cluster_releases
 
 SETUPS_WITHOUT_DATA = [Setup("raft", "postgres", has_data=False)]
@@ -176,6 +178,81 @@ def use_clients(cluster, earlier, current):
         cluster.check_logs()
 
 
+def remove_key(cluster, earlier, current):
+    """The rollback of docs/upgrading.md. The earlier release refuses level_max in its file."""
+    address = cluster.addresses[-1]
+    cluster.nodes.pop(address).leave()
+    cluster.start(address, earlier)
+    node = cluster.nodes.pop(address)
+    status = node.process.wait(TIMEOUT)
+    node.kill()
+    check(status == 1 and cluster.count_in_logs("unknown key 'level_max'"), "the key is accepted")
+    cluster.start(address, current)
+    cluster.settle()
+    del cluster.keys["cluster.level_max"]
+
+
+def hold_level(cluster, earlier, current):
+    """With level_max = 6, attempts to use later features leave a rollback to 0.3 possible."""
+    with cluster:
+        cluster.start_all(earlier)
+        check(cluster.any_node().write("before"), "a write has failed")
+        cluster.keys["cluster.level_max"] = 6
+        for address in cluster.addresses:
+            cluster.replace(cluster.nodes[address], current)
+        level_max.check_refusals(cluster, cluster.addresses[0])
+
+        remove_key(cluster, earlier, current)
+        for address in cluster.addresses:
+            cluster.replace(cluster.nodes[address], earlier)
+        cluster.restart_all(earlier)
+        cluster.check_all()
+
+
+def use_features(cluster, earlier, current):
+    """A program with all features of 0.4 stays at level 7 without level_max, and rolls back."""
+    used = []
+
+    def use_all():
+        for each in [*cluster.nodes.values(), *cluster.clients]:
+            used.append(f"use-{len(used)}")
+            features.expect(each, f"use {used[-1]}")
+        check(cluster.any_node().write(used[-1]), "a write has failed")
+
+    def check_level():
+        statuses = [cluster.status(address) for address in cluster.addresses]
+        levels = [each["required_level"] for each in statuses]
+        check(levels == [7] * len(statuses), f"the members require the levels {levels}")
+
+    def roll(version):
+        for address in cluster.addresses:
+            cluster.replace(cluster.nodes[address], version)
+            use_all()
+
+    with cluster:
+        cluster.is_past = True
+        cluster.start_all(current)
+        features.plant(cluster)
+        for version in (earlier, current):
+            cluster.start_client(version)
+        use_all()
+        features.export_archive(cluster, cluster.folder / "cluster.archive")
+        check_level()
+
+        roll(earlier)
+        cluster.keys["cluster.level_max"] = 7
+        roll(current)
+        check_level()
+        remove_key(cluster, earlier, current)
+
+        # Only the current release has written the newest state of the log and the journals.
+        cluster.kill_clients()
+        cluster.is_past = False
+        cluster.restart_all(earlier)
+        features.harvest(cluster, used)
+        cluster.check_all()
+
+
 def main():
     casty, node, programs, meson, *compiler = sys.argv[1:]
     cases = {}
@@ -198,6 +275,13 @@ def main():
                 cluster = Cluster(setup._replace(has_data=False), casty, programs)
                 case = functools.partial(use_clients, cluster, *versions)
                 cases[f"{commit}/{setup}/clients"] = case
+                cluster = Cluster(level_max.SETUP, casty, programs)
+                case = functools.partial(hold_level, cluster, *versions)
+                cases[f"{commit}/{setup}/level_max"] = case
+            if release.has_features and setup.log == "raft":
+                cluster = Cluster(setup._replace(has_features=True), casty, programs)
+                case = functools.partial(use_features, cluster, *versions)
+                cases[f"{commit}/{setup}/features"] = case
             if (commit, setup.log) == ("49a5c924", "raft"):
                 cluster = Cluster(setup._replace(has_data=False, has_diaries=True), casty, programs)
                 case = functools.partial(use_messages, cluster, *versions)

@@ -12,6 +12,8 @@
 
 #include <doctest/doctest.h>
 
+#include "cluster/clients/client_messages.hpp"
+#include "cluster/membership/levels.hpp"
 #include "cluster/membership/membership_messages.hpp"
 #include "consensus/raft_codec.hpp"
 #include "protocol_samples.hpp"
@@ -33,6 +35,7 @@ static_assert(net::version_min == 4);
 
 constexpr const char* version_4 = "tests/releases/94109b0/node_protocol_4.txt";
 constexpr const char* version_5 = "tests/releases/49a5c924/node_protocol_5.txt";
+constexpr const char* version_6 = "tests/releases/dbd01e44/node_protocol_6.txt";
 
 // The frozen samples whose names begin with `prefix`.
 releases::samples frozen(std::string_view prefix, const char* path = version_4) {
@@ -151,12 +154,23 @@ TEST_CASE("releases/node_protocol: snapshots of the cluster state are decoded an
 
 TEST_CASE("releases/node_protocol: an acceptor replies to a frozen dialer with the frozen frames") {
   int version = 0;
+  std::string prefix = "handshake/";
+  net::node_identity dialing{"a:1", 0x0A0A};
+  net::lane lane = net::lane::bulk;
   SUBCASE("version 4") { version = 4; }
   SUBCASE("version 5") { version = 5; }
-  const releases::samples frames = frozen("handshake/", version == 4 ? version_4 : version_5);
+  SUBCASE("version 6") { version = 6; }
+  SUBCASE("a client of version 6") {
+    version = 6;
+    prefix = "handshake/client_";
+    dialing = {"c.client:0", 0x0C0C};
+    lane = net::lane::control;
+  }
+  const releases::samples frames =
+      frozen(prefix, version == 4 ? version_4 : (version == 5 ? version_5 : version_6));
   net::frame_reader dialer;
-  dialer.feed(bytes_of(frames.at("handshake/hello") + frames.at("handshake/proof")));
-  net::acceptor acceptor(releases::acceptor_credentials(), releases::acceptor_nonce);
+  dialer.feed(bytes_of(frames.at(prefix + "hello") + frames.at(prefix + "proof")));
+  net::acceptor acceptor(releases::credentials_with_clients(), releases::acceptor_nonce);
 
   casty::wire::byte_buffer replies;
   while (const std::optional<net::frame> frame = dialer.next()) {
@@ -166,12 +180,12 @@ TEST_CASE("releases/node_protocol: an acceptor replies to a frozen dialer with t
   acceptor.welcome(releases::acceptor_received, replies);
 
   const net::authenticated_peer peer = acceptor.peer().value_or(net::authenticated_peer());
-  CHECK(peer.peer == net::node_identity{"a:1", 0x0A0A});
+  CHECK(peer.peer == dialing);
   CHECK(peer.version == version);
-  CHECK(peer.lane == net::lane::bulk);
+  CHECK(peer.lane == lane);
   CHECK(peer.session == 3);
   check_bytes("the replies", replies.view(),
-              frames.at("handshake/challenge") + frames.at("handshake/welcome"));
+              frames.at(prefix + "challenge") + frames.at(prefix + "welcome"));
 }
 
 TEST_CASE("releases/node_protocol: a dialer replies to the frozen challenge with its proof") {
@@ -253,6 +267,54 @@ TEST_CASE("releases/node_protocol: the golden files of version 5 equal their fro
   REQUIRE_FALSE(data.empty());
   CHECK((entries_of("remote/golden/version_5.txt") == frames));
   CHECK(text_of("ddata/golden/format_1.txt") == data);
+}
+
+TEST_CASE("releases/node_protocol: each sample of version 6 is encoded to its frozen bytes") {
+  releases::samples expected = frozen("", version_6);
+  releases::samples actual = releases::protocol_6_samples();
+  const auto is_handshake = [](const auto& each) { return each.first.starts_with("handshake/"); };
+  std::erase_if(expected, is_handshake);
+  std::erase_if(actual, is_handshake);
+
+  CHECK(actual.size() == expected.size());
+  for (const auto& [name, bytes] : expected) {
+    const std::size_t size = name.starts_with("record/") ? bytes.size() : std::string::npos;
+    check_bytes(name, bytes_of(actual[name].substr(0, size)), bytes);
+  }
+}
+
+TEST_CASE("releases/node_protocol: the additions of version 6 are decoded and encoded again") {
+  for (const auto& [name, bytes] : frozen("change/", version_6)) {
+    const cluster::command decoded = cluster::decode_command(bytes_of(bytes));
+    CHECK(cluster::level_of_change(decoded.changes.at(0)) == 7);
+    check_bytes(name, encode(decoded), bytes);
+  }
+  for (const auto& [name, bytes] : frozen("snapshot/", version_6)) {
+    check_bytes(name, cluster::cluster_state(bytes_of(bytes)).snapshot(), bytes);
+  }
+  for (const auto& [name, bytes] : frozen("client_poll/", version_6)) {
+    check_bytes(name, encode(cluster::decode_poll(bytes_of(bytes))), bytes);
+  }
+  for (const auto& [name, bytes] : frozen("client_reply/", version_6)) {
+    check_bytes(name, encode(cluster::decode_client_reply(bytes_of(bytes))), bytes);
+  }
+  for (const auto& [name, bytes] : frozen("note/", version_6)) {
+    casty::replication::note_writer writer;
+    writer.append(casty::replication::read_notes(bytes).at(0));
+    check_bytes(name, bytes_of(writer.take()), bytes);
+  }
+}
+
+TEST_CASE("releases/node_protocol: the golden files of 0.4 equal their frozen copies") {
+  for (const auto& [copy, golden] :
+       {std::pair("data_format_1_feed.txt", "ddata/golden/format_1_feed.txt"),
+        std::pair("data_format_1_terms.txt", "ddata/golden/format_1_terms.txt")}) {
+    const std::string tests = support::source_path("tests/");
+    const std::string expected = support::folder::text_of(tests + "releases/dbd01e44/" + copy);
+
+    REQUIRE_FALSE(expected.empty());
+    CHECK(support::folder::text_of(tests + golden) == expected);
+  }
 }
 
 }  // namespace

@@ -25,6 +25,14 @@ LINKED = [f"-L{LIBRARIES}", f"-Wl,-rpath,{LIBRARIES}"]
 LINKED += ["-lcasty-ddata", "-lcasty-cluster", "-lcasty-observe", "-lcasty-core"]
 LINKED += ["-lcrypto", "-lpq", "-lsqlite3", "-lutf8proc", "-pthread"]
 NEEDS_SERVER = ("18_", "26_", "35_")
+# The arguments of each run in one folder, and the end of its output. `node` is only compiled and
+# linked, because it has fixed ports.
+TUTORIAL = {
+    "day": [([], "egypt: 2\nrome: 2\negypt: 4\n")],
+    "stored": [([], "egypt: 2\n"), ([], "egypt: 4\n")],
+    "ticket": [(["sell"], "sold\n"), ([], "the ticket has expired\n")],
+    "node": [],
+}
 INCLUDE = re.compile(r'^#include "(.+?)"', re.MULTILINE)
 # With `overflow::backpressure`, `tell` threw in 1bf866f. The changelog names this difference.
 CHANGED_OUTPUT = {
@@ -50,6 +58,9 @@ def programs_of(folder):
     examples = folder / "examples"
     programs = {each.stem: [each] for each in sorted(examples.glob("[0-9]*.cpp"))}
     programs |= {each.stem: [each] for each in sorted(examples.glob("getting_started/*.cpp"))}
+    if (examples / "shop").exists():
+        programs["shop"] = [examples / "shop/main.cpp"]
+        programs["shop_client"] = [examples / "shop/client.cpp"]
     ledger = sorted(examples.glob("ledger/**/*.cpp"))
     programs["ledger"] = [each for each in ledger if each.name != "no_postgres_place.cpp"]
     if (folder / "tools/unity.py").exists():
@@ -94,6 +105,13 @@ def check_ledger(program):
         run([program, "verify", "day.csv"], cwd=work)
 
 
+def check_runs(program, runs):
+    with tempfile.TemporaryDirectory() as work:
+        for arguments, expected in runs:
+            if not (output := run([program, *arguments], cwd=work)).endswith(expected):
+                sys.exit(f"expected:\n{expected}got:\n{output}")
+
+
 def check(folder, name, sources):
     program = folder / name
     run([*COMPILER, *(each.with_suffix(".o") for each in sources), "-o", program, *LINKED])
@@ -103,8 +121,12 @@ def check(folder, name, sources):
     compare = [sys.executable, folder / "tests/support/check_output.py", expected, program]
     if name == "ledger":
         check_ledger(program)
-    elif name == "counter_test":
+    elif name in ("counter_test", "museum_test"):
         run([program])
+    elif name in TUTORIAL:
+        check_runs(program, TUTORIAL[name])
+    elif name == "shop_client":
+        run([sys.executable, folder / "tests/examples/shop_client.py", folder / "shop", program])
     elif name == "schema_lock":
         run([program, sources[0].with_name("schema.lock")])
     elif name.startswith("19_"):

@@ -17,12 +17,16 @@ using samples = std::map<std::string, std::string>;
 [[nodiscard]] samples protocol_samples();
 /// The additions of version 5, and of the levels 5 and 6. node_protocol_5.txt contains their bytes.
 [[nodiscard]] samples protocol_5_samples();
+/// The additions of version 6 and of level 7, in node_protocol_6.txt.
+[[nodiscard]] samples protocol_6_samples();
 
 /// The side that accepts the connection in the samples "handshake/...".
 inline const casty::net::node_credentials& acceptor_credentials() {
   static const casty::net::node_credentials credentials{{"b:2", 0x0B0B}, "bank", "old secret"};
   return credentials;
 }
+/// The same in the samples "handshake/client_...".
+[[nodiscard]] const casty::net::node_credentials& credentials_with_clients();
 inline constexpr casty::net::nonce acceptor_nonce = {9, 8, 7};
 inline constexpr std::uint64_t acceptor_received = 17;
 

@@ -3,8 +3,8 @@
 
 usage: record.py COMMIT FOLDER_OF_POSTGRES_PROGRAMS PART...
 
-The parts are journal, values, node, clusters, protocol, reference, ledger and ledger_nodes.
-Existing files are never replaced.
+The parts are journal, values, node, clusters, protocol, reference, signatures, ledger and
+ledger_nodes. Existing files are never replaced.
 """
 
 import contextlib
@@ -19,6 +19,7 @@ import tempfile
 import stored_clusters
 from mixed_cluster import Cluster, Version
 from release_build import CLUSTER, CORE, HERE, Release, run
+from signatures import signatures_in
 from stored_files import dump_postgres, pack
 
 sys.path.append(str(HERE.parent / "support"))
@@ -60,19 +61,26 @@ def clusters(release, programs, folder):
     version = Version(release.commit, release.mixed_node(), release.build)
     release.compile("tools/casty/casty:executable")
     for setup in stored_clusters.SETUPS:
+        setup = setup._replace(has_features=release.has_features)
         with Cluster(setup, release.build / "tools/casty/casty", programs) as cluster:
             stored_clusters.record(cluster, version, folder / str(setup))
 
 
 def protocol(release, programs, folder):
-    sources = ["write_protocol.cpp", "protocol_samples.cpp", "protocol_5_samples.cpp"]
-    (folder / "node_protocol_5.txt").write_text(run([release.program(sources, CLUSTER)]))
-    shutil.copy(release.source / "tests/remote/golden/version_5.txt", folder)
-    shutil.copy(release.source / "tests/ddata/golden/format_1.txt", folder / "data_format_1.txt")
+    samples = ["protocol_samples.cpp", "protocol_5_samples.cpp", "protocol_6_samples.cpp"]
+    writer = release.program(["write_protocol.cpp", *samples], CLUSTER)
+    (folder / "node_protocol_6.txt").write_text(run([writer]))
+    for name in ("format_1_feed.txt", "format_1_terms.txt"):
+        shutil.copy(release.source / "tests/ddata/golden" / name, folder / f"data_{name}")
 
 
 def reference(release, programs, folder):
     shutil.copy(release.source / "docs/reference.toml", folder)
+
+
+def signatures(release, programs, folder):
+    lines = signatures_in(release.source / "include")
+    (folder / "signatures.txt").write_text("\n".join(lines) + "\n")
 
 
 def settle(release, files, *options):
@@ -96,7 +104,9 @@ def ledger_nodes(release, programs, folder):
 
 
 def main():
-    writers = (journal, values, node, clusters, protocol, reference, ledger, ledger_nodes)
+    writers = (
+        journal, values, node, clusters, protocol, reference, signatures, ledger, ledger_nodes,
+    )
     parts = {each.__name__: each for each in writers}
     if len(sys.argv) < 4 or not set(sys.argv[3:]) <= set(parts):
         sys.exit(__doc__)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Continues copies of the clusters that earlier releases have stored, with all their nodes.
+"""Continues copies of the clusters that earlier releases have stored, and imports their archives.
 
 usage: stored_clusters.py CASTY CURRENT_NODE FOLDER_OF_POSTGRES_PROGRAMS
 """
@@ -8,6 +8,7 @@ import functools
 import json
 import sys
 
+import features
 from mixed_cluster import Cluster, Etcd, Setup, Version, check, run_together
 from release_build import HERE
 from stored_files import dump_postgres, pack, unpack
@@ -22,6 +23,7 @@ def write_on_each_node(cluster, prefix):
 
 
 def fill(cluster, version):
+    cluster.is_past = cluster.setup.has_features
     cluster.start_all(version)
     if cluster.postgres:
         cluster.any_node().run("concurrent")
@@ -35,6 +37,10 @@ def fill(cluster, version):
     write_on_each_node(cluster, "c")
     for name in cluster.objects:
         cluster.any_node().run(f"{name} occupy")
+    if cluster.setup.has_features:
+        features.plant(cluster)
+        features.export_archive(cluster, cluster.folder / "cluster.archive")
+        features.expect(cluster.start_client(version), "read log", "begin early")
     cluster.any_node().run("checkpointed checkpoint")
     cluster.settle()
 
@@ -55,10 +61,13 @@ def record(cluster, version, folder):
         "remembered": cluster.remembered,
         "replies": cluster.replies,
         "additions": cluster.additions,
+        "has_features": cluster.setup.has_features,
     }
     (folder / "history.json").write_text(json.dumps(history) + "\n")
     if cluster.setup.journal == "files":
         pack(cluster.folder, "node-?/**/*", folder / "nodes.tar.xz")
+    if cluster.setup.has_features and not cluster.etcd:
+        pack(cluster.folder, "cluster.archive", folder / "archive.tar.xz")
     if cluster.postgres:
         dump_postgres(cluster.postgres, folder / "cluster.sql")
     if cluster.etcd:
@@ -77,11 +86,32 @@ def restore(cluster, folder):
             cluster.etcd.call("put", {"key": key, "value": value})
 
 
-def continue_from(folder, cluster, version, keeps_log):
-    history = json.loads((folder / "history.json").read_text())
+def history_in(folder):
+    return json.loads((folder / "history.json").read_text())
+
+
+def cluster_with(history, setup, casty, programs):
+    setup = setup._replace(has_features=history.get("has_features", False))
+    cluster = Cluster(setup, casty, programs)
     cluster.remembered = history["remembered"]
     cluster.replies = history["replies"]
     cluster.additions = history["additions"]
+    return cluster
+
+
+def import_from(folder, cluster, version):
+    with cluster:
+        unpack(folder / "archive.tar.xz", cluster.folder)
+
+        features.import_archive(cluster, version, cluster.folder / "cluster.archive")
+
+        write_on_each_node(cluster, "new")
+        features.harvest(cluster, [], has_offsets=False)
+        cluster.check_all()
+
+
+def continue_from(folder, cluster, version, keeps_log):
+    history = history_in(folder)
     with cluster:
         restore(cluster, folder)
         if not keeps_log:
@@ -100,6 +130,12 @@ def continue_from(folder, cluster, version, keeps_log):
             each["id"] > history["log_index"] for each in status["members"]
         )
         check(is_continued == keeps_log, f"the stored log is continued: {is_continued}")
+        if cluster.setup.has_features:
+            features.expect(cluster.any_node(), "use by-member")
+            features.expect(cluster.start_client(version), "use by-client")
+            features.harvest(cluster, ["by-member", "by-client"])
+            level = cluster.status()["required_level"]
+            check(level == 7, f"the cluster requires level {level}")
         cluster.check_all()
         if cluster.postgres:
             layout, claims = cluster.sql("SELECT version FROM casty.layout"), cluster.sql(CLAIMS)
@@ -118,8 +154,13 @@ def main():
             # Without their log, the files of etcd's cluster are like those of Raft's cluster.
             for keeps_log in [True] if setup.log == "etcd" else [True, False]:
                 name = f"{folder.relative_to(HERE)} {'with' if keeps_log else 'without'} its log"
-                cluster = Cluster(setup, casty, programs)
+                cluster = cluster_with(history_in(folder), setup, casty, programs)
                 cases[name] = functools.partial(continue_from, folder, cluster, version, keeps_log)
+            if (folder / "archive.tar.xz").exists():
+                target = Setup("raft", "postgres" if setup.journal == "files" else "files")
+                name = f"the archive of {folder.relative_to(HERE)} in {target}"
+                cluster = cluster_with(history_in(folder), target, casty, programs)
+                cases[name] = functools.partial(import_from, folder, cluster, version)
     return run_together(cases)
 
 

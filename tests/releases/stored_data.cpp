@@ -226,12 +226,14 @@ TEST_CASE("releases/stored_data: log records and checkpoints restore each kind o
 }
 #endif
 
-TEST_CASE("releases/stored_data: the reference of 49a5c924 loads") {
-  const casty::configuration loaded =
-      casty::load_config(support::source_path("tests/releases/49a5c924/reference.toml"));
+TEST_CASE("releases/stored_data: the references of 49a5c924 and dbd01e44 load") {
+  for (const std::string release : {"49a5c924", "dbd01e44"}) {
+    const casty::configuration loaded =
+        casty::load_config(support::source_path("tests/releases/" + release + "/reference.toml"));
 
-  CHECK(loaded.warnings.empty());
-  CHECK(loaded.defaults.dispatcher == casty::dispatcher::shared);
+    CHECK(loaded.warnings.empty());
+    CHECK(loaded.defaults.dispatcher == casty::dispatcher::shared);
+  }
 }
 
 TEST_CASE("releases/stored_data: records of exactly_once requests are read and written again") {

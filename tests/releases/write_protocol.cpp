@@ -1,4 +1,4 @@
-// Prints the samples of node protocol 5, each on a line: its name, and its bytes in hexadecimal.
+// Prints the samples of node protocol 6, each on a line: its name, and its bytes in hexadecimal.
 #include <cstdio>
 #include <exception>
 
@@ -6,7 +6,7 @@
 
 int main() {
   try {
-    releases::samples samples = releases::protocol_5_samples();
+    releases::samples samples = releases::protocol_6_samples();
     for (const auto& sample : releases::protocol_samples()) {
       if (sample.first.starts_with("handshake/")) {
         samples.insert(sample);
