@@ -89,7 +89,7 @@ def address(program):
 
 def thread(program):
     done = run(program)
-    yield f"a program gets one line\n{done.stderr}", done.returncode == 66 and is_notice(done.stderr)
+    yield f"a program gets a line\n{done.stderr}", done.returncode == 66 and is_notice(done.stderr)
     with tempfile.NamedTemporaryFile("w") as suppressions:
         print("race:*", file=suppressions, flush=True)
         done = run(program, TSAN_OPTIONS=f"suppressions={suppressions.name}")
