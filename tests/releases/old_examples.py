@@ -11,6 +11,7 @@ import os
 import pathlib
 import re
 import shutil
+import subprocess
 import sys
 import tempfile
 
@@ -121,8 +122,12 @@ def check(folder, name, sources):
     compare = [sys.executable, folder / "tests/support/check_output.py", expected, program]
     if name == "ledger":
         check_ledger(program)
-    elif name in ("counter_test", "museum_test"):
+    elif name == "counter_test":
         run([program])
+    elif name == "museum_test":  # shows how a seed finds a wrong assumption
+        done = subprocess.run([program], capture_output=True, text=True, check=False)
+        if done.returncode != 1 or "expected int 2, but received int 3" not in done.stderr:
+            sys.exit(f"the test has not found its mistake:\n{done.stdout}{done.stderr}")
     elif name in TUTORIAL:
         check_runs(program, TUTORIAL[name])
     elif name == "shop_client":

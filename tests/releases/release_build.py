@@ -101,10 +101,12 @@ class Release:
         self.compile(*libraries)
         folder = self.build / "src"
         program = self.build / pathlib.Path(sources[0]).stem
-        # Meson's tests have LD_LIBRARY_PATH, with the current libraries. RPATH takes precedence.
+        # Meson's tests have LD_LIBRARY_PATH, with the current libraries. RPATH takes precedence,
+        # but only for the libraries that the program names itself.
         run([
             *self.compiler, *map(self.object_of, sources), "-o", program, "-pthread", f"-L{folder}",
-            *(f"-l{each}" for each in libraries), f"-Wl,--disable-new-dtags,-rpath,{folder}",
+            "-Wl,--no-as-needed", *(f"-l{each}" for each in libraries),
+            f"-Wl,--disable-new-dtags,-rpath,{folder}",
         ])
         return program
 
