@@ -7,8 +7,6 @@
 
 namespace support::data {
 
-namespace {
-
 // Each workload returns whether its operations have succeeded.
 
 casty::task<bool> use_registers(user& self) {
@@ -43,6 +41,8 @@ casty::task<bool> use_registers(user& self) {
   seen.registers[at].end = seen.tick();
   co_return changed.has_value();
 }
+
+namespace {
 
 // Several large bursts are open at the same time, in batches of their own.
 casty::task<bool> use_counter(user& self) {

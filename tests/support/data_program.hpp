@@ -44,6 +44,9 @@ std::optional<std::uint64_t> number_of(const casty::result<Reply>& reply) {
   return reply ? std::optional<std::uint64_t>(*reply) : std::nullopt;
 }
 
+/// Reads and writes a map. Returns whether the operations have succeeded.
+casty::task<bool> use_registers(user& self);
+
 void note_taken(history& seen, std::uint64_t element);
 
 casty::distributed_set<std::string> listed_set(const casty::distributed_data& data);
