@@ -44,19 +44,25 @@ endif
 
 # Each dependency comes from the system, or else from the wrap of the same name in subprojects/.
 # Boost and cereal are only headers, and casty's public headers include them.
-needed = {'boost': 'Boost', 'spdlog': 'spdlog', 'sqlite3': 'SQLite', 'tomlplusplus': 'toml++'}
-# Only CMake would find cereal's package.
-forces_cereal = (
-  get_option('wrap_mode') == 'forcefallback' or 'cereal' in get_option('force_fallback_for')
-)
-has_cereal = not forces_cereal and cpp.compiles(
-  '''#include <cereal/version.hpp>
-    #if CEREAL_VERSION < 10302
-    #error too old
-    #endif''',
-  name: 'cereal >= 1.3.2 is there',
-)
-needed += has_cereal ? {} : {'cereal': 'cereal'}
+needed = {'spdlog': 'spdlog', 'sqlite3': 'SQLite', 'tomlplusplus': 'toml++'}
+# Meson does not find cereal without CMake, and Meson 1.12 does not find a Boost that has only headers.
+# So the compiler is asked for them, too.
+foreach name, headers : {
+  'boost': {'title': 'Boost', 'check': 'BOOST_VERSION >= 108100'},
+  'cereal': {'title': 'cereal', 'check': 'CEREAL_VERSION >= 10302'},
+}
+  version = '>=' + versions_min[name]
+  if (
+    get_option('wrap_mode') == 'forcefallback' or name in get_option('force_fallback_for')
+    or (name == 'boost' and dependency(name, version: version, required: false, allow_fallback: false).found())
+    or not cpp.compiles(
+      '#include <@0@/version.hpp>\nstatic_assert(@1@, "");'.format(name, headers['check']),
+      name: 'the headers of @0@ @1@'.format(headers['title'], version),
+    )
+  )
+    needed += {name: headers['title']}
+  endif
+endforeach
 # A project that uses casty gets the libraries, and nothing else.
 if not meson.is_subproject() and (get_option('cli').allowed() or get_option('examples').allowed())
   needed += {'CLI11': 'CLI11'}
@@ -78,7 +84,7 @@ foreach name, title : needed
   found += {name: each}
 endforeach
 threads = dependency('threads')
-boost = found['boost']
+boost = found.get('boost', declare_dependency())
 cereal = found.get('cereal', declare_dependency())
 spdlog = found['spdlog']
 sqlite = found['sqlite3']

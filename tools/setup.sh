@@ -8,7 +8,7 @@ debian=$([ ! -f /etc/os-release ] || (. /etc/os-release && echo "${VERSION_ID:-}
 environment=
 if [ -n "${CONDA_PREFIX:-}" ] && [ -x "$CONDA_PREFIX/bin/meson" ]; then
   environment=$CONDA_PREFIX
-  # Otherwise Meson prefers the Boost of the system, and a pkg-config of the system its libraries.
+  # Otherwise Meson takes the Boost of the system.
   export BOOST_ROOT=${BOOST_ROOT:-$environment}
   PKG_CONFIG_PATH=$environment/lib/pkgconfig:$environment/share/pkgconfig${PKG_CONFIG_PATH:+:$PKG_CONFIG_PATH}
   export PKG_CONFIG_PATH
