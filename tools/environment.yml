@@ -1,7 +1,7 @@
 # The compiler, tools and libraries for tools/demo and tools/test, without root or Debian:
 #
-#   micromamba create -y -p build/env -f tools/environment.yml
-#   micromamba run -p build/env tools/demo
+#   micromamba create -y -n casty -f tools/environment.yml
+#   micromamba run -n casty tools/demo
 channels: [conda-forge, nodefaults]
 dependencies:
   - gxx=14

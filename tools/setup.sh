@@ -12,6 +12,12 @@ if [ -n "${CONDA_PREFIX:-}" ] && [ -x "$CONDA_PREFIX/bin/meson" ]; then
   export BOOST_ROOT=${BOOST_ROOT:-$environment}
   PKG_CONFIG_PATH=$environment/lib/pkgconfig:$environment/share/pkgconfig${PKG_CONFIG_PATH:+:$PKG_CONFIG_PATH}
   export PKG_CONFIG_PATH
+  # micromamba writes the path of its option -p into the compiler's settings as it was typed.
+  if grep -qs '^prefix=[^/$]' "$environment/lib/pkgconfig/sqlite3.pc"; then
+    echo "The environment $environment was created with a relative path, so its compiler finds no" \
+      'headers. Create it again with `-n casty`, or with an absolute path.' >&2
+    exit 2
+  fi
 fi
 
 uses_apt=false
@@ -119,8 +125,8 @@ end_for_lack() {
     fi
     if [ -z "$environment" ]; then
       echo 'Without root, micromamba or conda can get the compiler and all dependencies:'
-      echo '  micromamba create -y -p build/env -f tools/environment.yml'
-      echo "  micromamba run -p build/env tools/$(basename "$0")"
+      echo '  micromamba create -y -n casty -f tools/environment.yml'
+      echo "  micromamba run -n casty tools/$(basename "$0")"
     fi
   } >&2
   exit 2

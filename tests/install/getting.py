@@ -215,6 +215,16 @@ class Scripts(Project):
         self.assertIn("These programs are missing: pkg-config.", output)
         self.assertIn("-f tools/environment.yml", output)
 
+    def test_an_environment_with_a_relative_path_is_refused(self):
+        write(self.folder / "lib/pkgconfig/sqlite3.pc", "prefix=env\n")
+        (self.folder / "bin").mkdir()
+        (self.folder / "bin/meson").symlink_to(MESON)
+
+        status, output = attempt(ROOT / "tools/install", "--help", CONDA_PREFIX=str(self.folder))
+
+        self.assertEqual(status, 2, output)
+        self.assertIn("was created with a relative path", output)
+
     def test_a_suite_without_its_server_is_not_run_and_fails_only_in_ci(self):
         write(self.build / "meson-info/intro-dependencies.json", "[]")
         write(self.build / "log.json", '{"name": "core", "result": "OK"}\n')
