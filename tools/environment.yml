@@ -4,6 +4,7 @@
 #   micromamba run -n casty tools/demo
 channels: [conda-forge, nodefaults]
 dependencies:
+  - binutils
   - gxx=14
   - meson
   - ninja
