@@ -31,7 +31,7 @@ versions_min = {
   'openssl': '3',
   'CLI11': '2.1',
 }
-# How an error ends that names something missing.
+# The end of each error about a missing compiler or dependency.
 remedy = '; docs/installing.md shows how to get it, also without root'
 
 if cpp.version().version_compare('<' + versions_min.get(cpp.get_id(), '0'))

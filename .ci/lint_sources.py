@@ -1,4 +1,4 @@
-"""What the linters need to know of a source file: its headers, and the flags of its build."""
+"""The headers and the compiler flags of a source file, for the linters."""
 
 import functools
 import json

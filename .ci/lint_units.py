@@ -18,7 +18,7 @@ from lint_sources import Commands, text_of
 # More files would save little, and leave a core idle at the end.
 ISOLATED_FILES_MAX = 16
 PLAIN_FILES_MAX = 90
-# What works only in the global namespace. A unit can end with one such file.
+# Code that works only in the global namespace. A unit can end with one such file.
 GLOBAL_CODE = re.compile(r'^(template <>|namespace (casty|std|cereal|support)\b|#\s*define'
                          r'|extern "C"|CEREAL_|void\* operator new)', re.MULTILINE)
 ERROR = re.compile(r"^(\S+?):\d+:\d+: error: ", re.MULTILINE)

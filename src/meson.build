@@ -19,7 +19,7 @@ foreach line : fs.read('sources.txt').split('\n')
   endif
 endforeach
 
-# What a target compiles for each unit. The tests with planted bugs need the single files.
+# The inputs of the compiler for each unit. The tests with planted bugs need the single files.
 unit_files = {}
 unit_inputs = {}
 foreach unit, sources : unit_sources

@@ -1,4 +1,4 @@
-"""What the tests with foreign projects share."""
+"""Shared functions of the tests with foreign projects."""
 
 import configparser
 import os

@@ -80,7 +80,7 @@ class wake_host {
   [[nodiscard]] virtual bool may_lose_commits() const noexcept = 0;
   /// Whether the cluster refuses the releases that cannot read stored messages. Proposes that.
   [[nodiscard]] virtual bool require_level() const = 0;
-  /// What that proposal needs from a member, with the remedy, or an empty text.
+  /// The reason why a member blocks that proposal, with the remedy, or an empty text.
   [[nodiscard]] virtual std::string level_obstacle() const = 0;
 
   virtual void announce(const actor_handle& entity, announcement&& announced) const = 0;

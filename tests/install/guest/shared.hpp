@@ -14,7 +14,7 @@ struct Get {
 };
 struct Counter : casty::protocol<Tick, Get> {};
 
-// What the plugin offers. Each function uses the plugin's own instances of casty's templates.
+// The functions of the plugin. Each uses the plugin's own instances of casty's templates.
 struct Plugin {
   void (*publish_tick)(casty::actor_system& system);
   void (*publish_private_types)(casty::actor_system& system);
