@@ -186,7 +186,7 @@ task<void> entity_messages::fire(message_readers readers, stored_reminder remind
   if (status.failed()) {
     report_poison(*system_of(self_), {entity_.settings().id, reminder.message.name, status.detail},
                   reminder.retry_at == 0);
-    reminder.retry_at = time_of_retry(reminder.due, now());
+    reminder.retry_at = time_of_retry(std::max(reminder.due, earliest_failure()), now());
     if (reminder.retry_at - reminder.due > traced_lateness_max) {
       drop_trace(reminder.message);
     }

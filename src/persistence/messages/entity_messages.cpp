@@ -249,9 +249,16 @@ void entity_messages::committed() {
   send_deliveries();
 }
 
+// A message may be old because its cluster was down. Its first attempts fail easily, while nodes
+// start and shards move, so only the failures under this owner lengthen the pause.
+wall_ms entity_messages::earliest_failure() const noexcept {
+  return list_ == nullptr ? 0 : list_->owned_since();
+}
+
 void entity_messages::send_deliveries() {
   if (list_ != nullptr && !state_.records.deliveries().empty()) {
-    for (const stored_delivery* const each : state_.records.take_attempts(now())) {
+    for (const stored_delivery* const each :
+         state_.records.take_attempts(now(), earliest_failure())) {
       if (each->message.trace_bytes() != 0 && now() - each->added_at > traced_lateness_max) {
         stored_delivery late = *each;
         drop_trace(late.message);

@@ -85,6 +85,7 @@ class entity_messages {
   };
 
   [[nodiscard]] wall_ms now() const noexcept { return whole_ms(wall_time_of(entity_)); }
+  [[nodiscard]] wall_ms earliest_failure() const noexcept;
   [[nodiscard]] command_batch& batch() const noexcept { return *entity_.batch(); }
   [[nodiscard]] bool is_blank() const noexcept { return state_.blank_until == entity_.sequence_; }
   [[nodiscard]] bool has_level() const;

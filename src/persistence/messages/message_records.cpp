@@ -149,7 +149,8 @@ bool message_records::confirm(const delivery_number& number, wall_ms now) {
 }
 
 // An attempt that is further ahead than any pause shows that the clock has jumped back.
-std::vector<const stored_delivery*> message_records::take_attempts(wall_ms now) {
+std::vector<const stored_delivery*> message_records::take_attempts(wall_ms now,
+                                                                   wall_ms failing_since) {
   const bool has_jumped = !attempts_.empty() && attempts_.rbegin()->first > now + retry_pause_max;
   const std::vector due(attempts_.begin(),
                         has_jumped ? attempts_.end() : attempts_.lower_bound({now + 1, 0}));
@@ -157,7 +158,7 @@ std::vector<const stored_delivery*> message_records::take_attempts(wall_ms now) 
   for (const auto& each : due) {
     if (const stored_delivery& first = deliveries_.at(each.second); first.number.list != 0) {
       lane& queue = lanes_.at({first.type, first.id});
-      queue.next_attempt = time_of_retry(queue.first_attempt, now);
+      queue.next_attempt = time_of_retry(std::max(queue.first_attempt, failing_since), now);
       attempts_.erase(each);
       attempts_.emplace(queue.next_attempt, each.second);
       taken.push_back(&first);

@@ -43,7 +43,10 @@ class message_records {
   /// Removes a delivery. False if it is not open.
   [[nodiscard]] bool confirm(const delivery_number& number, wall_ms now);
   /// Returns the oldest written delivery for each receiver that is due for an attempt.
-  [[nodiscard]] std::vector<const stored_delivery*> take_attempts(wall_ms now);
+  ///
+  /// @param failing_since  Earlier attempts do not lengthen the pause before the next one.
+  [[nodiscard]] std::vector<const stored_delivery*> take_attempts(wall_ms now,
+                                                                  wall_ms failing_since);
   [[nodiscard]] wall_ms next_attempt() const noexcept;
   /// Of the open deliveries with that list id.
   [[nodiscard]] wake_ticket oldest_ticket(std::uint64_t list) const noexcept;

@@ -78,6 +78,8 @@ class wake_host {
   virtual void check_journal(const journal& own) const = 0;
   /// True with `min_acks = 0`.
   [[nodiscard]] virtual bool may_lose_commits() const noexcept = 0;
+  /// The time at which this node has become the owner of the shard.
+  [[nodiscard]] virtual wall_ms owned_since() const noexcept = 0;
   /// Whether the cluster refuses the releases that cannot read stored messages. Proposes that.
   [[nodiscard]] virtual bool require_level() const = 0;
   /// The reason why a member blocks that proposal, with the remedy, or an empty text.

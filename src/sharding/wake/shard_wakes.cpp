@@ -42,6 +42,12 @@ void log_failed_search(const shard_runner& runner, const journal_status& status)
 
 }  // namespace
 
+shard_wakes::shard_wakes(const type_storage& type, const actor_handle& shard_actor) noexcept
+    : type_(&type),
+      shard_actor_(shard_actor),
+      owned_since_(
+          detail::whole_ms(detail::services_of(type.node())->platform.clock->wall_time())) {}
+
 void shard_wakes::check_journal(const journal& own) const {
   if (!type_->shards().has_events_of(own)) {
     throw error(errc::bad_argument,

@@ -13,11 +13,11 @@ class type_storage;
 /// @thread  Any.
 class shard_wakes final : public detail::wake_host {
  public:
-  shard_wakes(const type_storage& type, const detail::actor_handle& shard_actor) noexcept
-      : type_(&type), shard_actor_(shard_actor) {}
+  shard_wakes(const type_storage& type, const detail::actor_handle& shard_actor) noexcept;
 
   void check_journal(const journal& own) const override;
   [[nodiscard]] bool may_lose_commits() const noexcept override;
+  [[nodiscard]] detail::wall_ms owned_since() const noexcept override { return owned_since_; }
   [[nodiscard]] bool require_level() const override;
   [[nodiscard]] std::string level_obstacle() const override;
   void announce(const detail::actor_handle& entity,
@@ -30,6 +30,7 @@ class shard_wakes final : public detail::wake_host {
  private:
   const type_storage* type_;
   detail::actor_handle shard_actor_;
+  detail::wall_ms owned_since_;
 };
 
 }  // namespace casty::sharding

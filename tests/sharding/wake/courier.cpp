@@ -111,6 +111,21 @@ TEST_CASE("sharding/wake/courier: senders sleep while a type is absent for a day
   }
 }
 
+TEST_CASE("sharding/wake/courier: an old delivery is repeated soon after a restart of all nodes") {
+  with_each_bank({}, [](bank& all) {
+    all.perform(sender, {{action::transfer, vault, 1}});
+    all.kill_all();
+    all.c.run_for(24h);
+    all.seen.failures.clear();
+
+    all.start_all();
+    all.c.run_until([&] { return !all.seen.failures.empty(); }, 60s);
+    all.spawn_all_vaults();
+
+    all.journals.expect_all_done(20s);
+  });
+}
+
 TEST_CASE("sharding/wake/courier: a delivery without a fitting receiver is reported, and stays") {
   std::string to = vault;
   bool has_plain_vaults = false;

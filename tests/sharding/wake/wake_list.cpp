@@ -130,6 +130,21 @@ TEST_CASE("sharding/wake/wake_list: a poison reminder stays, and blocks no other
   });
 }
 
+TEST_CASE("sharding/wake/wake_list: a reminder that fails after a long downtime is repeated soon") {
+  with_each_bank({}, [](bank& all) {
+    all.seen.poison = {"bad"};
+    all.perform(first, {{action::once, "bad", hour_ms}});
+    all.kill_all();
+    all.c.run_for(24h);
+
+    all.start_all();
+    all.c.run_until([&] { return !all.seen.failures.empty(); }, 60s);
+    all.seen.poison.clear();
+
+    CHECK(all.after(20s, first).state.fired == 1);
+  });
+}
+
 TEST_CASE("sharding/wake/wake_list: a checkpoint over several events keeps all entries") {
   constexpr unsigned count = casty::sharding::wake_record::entries_max + 300;
   for (const storage kind : {storage::shared, storage::replicated}) {
