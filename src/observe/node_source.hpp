@@ -43,7 +43,7 @@ class node_source : public detail::metric_source {
 
   // These throw `query_failure`.
 
-  /// Replies to a line of `cluster/admin/admin.hpp`.
+  /// Replies to a line of `cluster/admin/admin_requests.hpp`.
   [[nodiscard]] virtual std::string reply(std::string_view request) = 0;
   /// Nothing if the cluster has no such shard.
   [[nodiscard]] virtual std::optional<entity_place> place_of(const std::string& type,

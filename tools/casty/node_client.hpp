@@ -23,7 +23,7 @@ class node_client {
   /// @throws  Like the constructor.
   [[nodiscard]] static node_client of_program(const std::string& name);
 
-  /// Sends a request of `cluster/admin/admin.hpp`.
+  /// Sends a request of `cluster/admin/admin_requests.hpp`.
   ///
   /// @returns  The reply.
   /// @throws   `std::runtime_error` with the reason, if the node refuses or does not reply.

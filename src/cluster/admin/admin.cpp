@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <charconv>
 #include <set>
-#include <span>
-#include <sstream>
 #include <utility>
 
 #include "casty/core/error.hpp"
@@ -12,7 +10,6 @@
 #include "cluster/state/shard_ranges.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "observe/json_text.hpp"
-#include "observe/query.hpp"
 
 namespace casty::cluster {
 
@@ -24,7 +21,6 @@ using observe::json_strings;
 
 namespace {
 
-constexpr std::string_view version = "1";
 constexpr std::string_view lost_majority = "lost_majority";
 // Without a leader, a voter counts as missing after this time without a message. Members then send
 // a heartbeat to all others at least every 0.5 s.
@@ -143,101 +139,6 @@ void admin::membership_ended() {
   was_ready_ = false;
 }
 
-std::string admin::reply(duration now, std::string_view request) {
-  std::istringstream text{std::string(request)};
-  std::vector<std::string> words;
-  for (std::string word; text >> word;) {
-    words.push_back(std::move(word));
-  }
-  std::string error_text;
-  try {
-    if (words.size() < 3 || words[0] != "casty") {
-      refuse("not a request of the program casty");
-    }
-    if (words[1] != version) {
-      refuse("this node understands version " + std::string(version) + " of requests, not " +
-             words[1]);
-    }
-    return execute(now, {words.begin() + 2, words.end()}) + '\n';
-  } catch (const request_refusal& refused) {
-    error_text = refused.reason;
-  } catch (const observe::query_failure& failed) {
-    error_text = failed.reason;
-  } catch (const error& failed) {
-    error_text = failed.what();
-  }
-  return json_object({{"version", std::string(version)}, {"error", json_string(error_text)}}) +
-         '\n';
-}
-
-std::string admin::execute(duration now, const std::vector<std::string>& words) {
-  if (words[0] == "leave" && words.size() == 1) {
-    leave();
-  } else if (words[0] == "remove" && words.size() == 2) {
-    remove(words[1]);
-  } else if (words[0] == "form" && words.size() > 1) {
-    form({words.begin() + 1, words.end()});
-  } else if (words[0] == "take-over" && words.size() == 1) {
-    take_over(now);
-  } else if (words[0] == "claim" && words.size() == 2) {
-    claim(words[1]);
-  } else if (words[0] == "plan-recover" && words.size() > 1) {
-    require_leader();
-    const copy_admin::recovery planned = copies_.plan_recovery(std::span(words).subspan(1));
-    return json_object({{"version", std::string(version)},
-                        {"shard_numbers", json_string(planned.shard_numbers)},
-                        {"consequences", json_string(planned.consequences)}});
-  } else if (words[0] == "recover" && words.size() > 1) {
-    require_leader();
-    copies_.recover(std::span(words).subspan(1));
-  } else if (words[0] == "forget" && words.size() == 2) {
-    require_leader();
-    copies_.forget(words[1]);
-  } else if ((words[0] == "keep" || words[0] == "discard") && words.size() == 3) {
-    require_leader();
-    copies_.choose(words[0] == "keep" ? operator_order::verb::keep : operator_order::verb::discard,
-                   words[1], words[2]);
-  } else if ((words[0] == "drain" || words[0] == "cancel-drain") && words.size() == 1) {
-    require_leader();
-    copies_.drain(words[0] == "drain");
-  } else if (words[0] == "backup" && words.size() == 3) {
-    copies_.backup(words[1], words[2]);
-  } else if (words[0] == "findings" && words.size() == 1) {
-    return json_object({{"version", std::string(version)}, {"findings", describe_findings(now)}});
-  } else if (words[0] == "clients" && words.size() == 1) {
-    return json_object({{"version", std::string(version)}, {"clients", describe_clients()}});
-  } else if (words[0] == "data" && words.size() == 1) {
-    return json_object(
-        {{"version", std::string(version)}, {"survey", std::to_string(data_.begin())}});
-  } else if (words[0] == "data" && words.size() == 2) {
-    return json_object({{"version", std::string(version)}, {"data", data_.result_of(words[1])}});
-  } else if (words[0] == "transfer" && words.size() == 2) {
-    const bool was_running = transfers_.runs(words[1]);
-    if (!was_running) {
-      transfers_.begin(now, words[1]);
-    }
-    return json_object({{"version", std::string(version)},
-                        {"was_running", json_bool(was_running)},
-                        {"transfer", transfers_.describe_last()}});
-  } else if (words[0] == "transfer-state" && words.size() == 2) {
-    return json_object(
-        {{"version", std::string(version)}, {"transfer", transfers_.describe(words[1])}});
-  } else if ((words[0] == "entities" || words[0] == "erase") && words.size() == 2) {
-    const observe::query asked(words[1]);
-    const std::string id = words[0] == "erase"
-                               ? listings_.erase(now, asked.text("type"), asked.text("id"))
-                               : listings_.begin(now, asked.text("type"));
-    return json_object({{"version", std::string(version)}, {"listing", json_string(id)}});
-  } else if (words[0] == "entities-page" && words.size() == 2) {
-    return json_object(
-        {{"version", std::string(version)}, {"page", listings_.take_page(words[1])}});
-  } else if (words[0] != "status" || words.size() != 1) {
-    refuse("unknown request '" + words[0] + "' with " + std::to_string(words.size() - 1) +
-           " arguments");
-  }
-  return status(now);
-}
-
 std::string admin::status(duration now) const {
   const membership* const core = driver_.core();
   const bool is_member = core != nullptr && core->self() != 0;
@@ -270,7 +171,7 @@ std::string admin::status(duration now) const {
                                    {"nodes", json_strings(each.nodes)}}));
   }
   return json_object(
-      {{"version", std::string(version)},
+      {{"version", std::string(admin_version)},
        {"node", json_string(settings_.address)},
        {"cluster", json_string(settings_.cluster)},
        {"cluster_id", json_string(std::to_string(cluster_id))},

@@ -1,45 +1,5 @@
 /// @file
-/// Replies to the program `casty`, with which operators look at a cluster and change it.
-///
-/// A request is one line: `casty 1`, a command, and its arguments. The number is the version. The
-/// reply is one line of JSON, with `version`, and with `error` if the node refuses the request.
-///
-///   status       the members and their shards as this node knows them, and why the cluster waits
-///   findings     the `findings` of this node about its cluster, each with `kind` and `text`
-///   clients      the `clients` that have a session, as this node knows them
-///   leave        this node leaves its cluster
-///   remove ID    another member leaves; the leader removes unreachable members by itself
-///   form HOST:PORT...
-///                the cluster forms without these founders, which do not run
-///   take-over    this node continues the cluster without the lost majority
-///   claim TYPE   the cluster takes the journals of a type back from a later cluster
-///   recover TYPE [SHARDS...]
-///                replicated shards continue without their absent stores
-///   plan-recover TYPE [SHARDS...]
-///                changes nothing; the reply has `shard_numbers` and `consequences` of `recover`
-///   forget HOST:PORT
-///                replicated types stop waiting for a host that is gone, or has no data
-///   keep TYPE HISTORY, discard TYPE HISTORY
-///                forked shards continue with that history, or their stores delete it
-///   drain, cancel-drain
-///                other stores replace the copies of this node
-///   backup TYPE PATH
-///                this node copies its store; `backups` in the status has the result
-///   data         begins to list the distributed data; the reply has the number of that `survey`
-///   data SURVEY  `data` in the reply has the list, or null until it is complete
-///   transfer ORDER
-///                begins an export, an import or `resume`, unless the same one `was_running`; the
-///                reply describes the `transfer`
-///   transfer-state ID
-///                the reply describes that `transfer` again
-///   entities ?type=TYPE
-///                begins to list the ids of a type; the reply has the id of that `listing`
-///   erase ?type=TYPE&id=ID
-///                begins to erase an entity; that `listing` has the entity if it has existed
-///   entities-page LISTING
-///                the reply has the next `page`, or null until it has arrived
-///
-/// Requests return at once. Clients repeat `status` until the change has happened.
+/// The status of a node and its cluster for operators, and their changes of the membership.
 #pragma once
 
 #include <cstdint>
@@ -62,6 +22,9 @@
 #include "cluster/services/shard_allocator.hpp"
 
 namespace casty::cluster {
+
+/// The version of the requests, and of their replies.
+inline constexpr std::string_view admin_version = "1";
 
 /// @thread  The event loop.
 class admin {
@@ -99,8 +62,20 @@ class admin {
   [[nodiscard]] std::string missing_majority(duration now) const;
   /// The same, or the failure of the store.
   [[nodiscard]] std::string blockage(duration now) const;
-  /// @param request  A line, without its end.
-  [[nodiscard]] std::string reply(duration now, std::string_view request);
+
+  // For admin_requests.hpp. These throw `request_refusal`, and the texts are JSON.
+  [[nodiscard]] std::string status(duration now) const;
+  [[nodiscard]] std::string describe_clients() const;
+  [[nodiscard]] std::string describe_findings(duration now) const;
+  void require_leader() const;
+  void leave();
+  void remove(const std::string& id);
+  void form(std::vector<std::string> excluded);
+  void take_over(duration now);
+  void claim(const std::string& type);
+  [[nodiscard]] copy_admin& copies() noexcept { return copies_; }
+  [[nodiscard]] transfer_admin& transfers() noexcept { return transfers_; }
+  [[nodiscard]] listing_admin& listings() noexcept { return listings_; }
 
   // For an observer.
   [[nodiscard]] observe::node_report report(duration now) const;
@@ -124,13 +99,9 @@ class admin {
     std::vector<std::string> nodes = {};
   };
 
-  [[nodiscard]] std::string execute(duration now, const std::vector<std::string>& words);
-  [[nodiscard]] std::string status(duration now) const;
   [[nodiscard]] std::string describe(duration now, const member& described) const;
   [[nodiscard]] std::vector<std::string> describe_shards() const;
-  [[nodiscard]] std::string describe_clients() const;
   [[nodiscard]] std::string describe_missing(duration now) const;
-  [[nodiscard]] std::string describe_findings(duration now) const;
   /// Empty if some shard of the type can serve this member.
   [[nodiscard]] std::string why_unusable(const spawned_type& type) const;
   void add_types(observe::node_report& report, duration now) const;
@@ -140,13 +111,7 @@ class admin {
   [[nodiscard]] obstacle missing_leader(duration now) const;
   [[nodiscard]] std::optional<observe::finding> unreadiness(
       duration now, const std::vector<obstacle>& found) const;
-  void require_leader() const;
   void require_raft(const std::string& command) const;
-  void leave();
-  void remove(const std::string& id);
-  void form(std::vector<std::string> excluded);
-  void take_over(duration now);
-  void claim(const std::string& type);
 
   const settings settings_;
   const seed_names& seeds_;

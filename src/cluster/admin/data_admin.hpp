@@ -2,12 +2,11 @@
 /// Carries out `casty cluster data`: surveys of the structures of distributed data.
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <memory>
 #include <string>
+#include <vector>
 
 #include "casty/core/duration.hpp"
+#include "cluster/admin/admin_jobs.hpp"
 #include "cluster/services/data_objects.hpp"
 
 namespace casty::cluster {
@@ -18,7 +17,7 @@ class data_admin {
   explicit data_admin(data_objects& objects) noexcept : objects_(objects) {}
 
   /// Begins a survey, and returns its number.
-  [[nodiscard]] std::uint64_t begin();
+  [[nodiscard]] std::string begin();
   /// A JSON array with an element for each object; `null` while the survey lasts.
   ///
   /// @throws  `request_refusal` if the survey is unknown.
@@ -28,12 +27,9 @@ class data_admin {
   [[nodiscard]] std::string latest(duration now);
 
  private:
-  struct survey;
-
   data_objects& objects_;
-  std::map<std::uint64_t, std::shared_ptr<survey>> surveys_;  // the last ones
-  std::uint64_t last_number_ = 0;
-  std::uint64_t repeated_number_ = 0;  // the open survey of `latest`
+  admin_jobs<std::vector<std::string>> surveys_;  // a text for each object; empty: not yet
+  std::string repeated_number_;                   // the open survey of `latest`
   duration repeated_at_ = {};
   std::string latest_ = "null";
 };

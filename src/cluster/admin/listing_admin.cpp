@@ -1,7 +1,6 @@
 #include "cluster/admin/listing_admin.hpp"
 
-#include <algorithm>
-#include <mutex>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -9,37 +8,19 @@
 #include "cluster/admin/refusal.hpp"
 #include "cluster/services/entity_erasure.hpp"
 #include "observe/json_text.hpp"
-#include "observe/local_server.hpp"
 #include "observe/query.hpp"
 
 namespace casty::cluster {
 
-struct listing_admin::page {
-  std::string id;
-  std::string type;
-  std::weak_ptr<void> callback;  // a node that terminates destroys it without a call
-
-  std::mutex mutex;  // for the fields below, until the page has arrived
-  bool has_arrived = false;
-  journal_status status = {errc::system_terminated, "the node terminates"};
-  std::string entities;  // in JSON
-  std::string next_cursor;
-};
-
-std::string listing_admin::new_id(duration now) {
-  last_id_ = std::max(last_id_ + 1, now.count());
-  return std::to_string(last_id_);
-}
-
 std::string listing_admin::begin(duration now, const std::string& type) {
-  std::string id = new_id(now);
+  std::string id = pages_.new_id(now);
   start_listing(node_of(node_), type, "", expect_page(id, type));
   return id;
 }
 
 std::string listing_admin::erase(duration now, const std::string& type, const std::string& entity) {
   constexpr duration erasure_timeout = duration::seconds(30);
-  std::string id = new_id(now);
+  std::string id = pages_.new_id(now);
   const auto done = [entity, store = expect_page(id, type)](const journal_status& status,
                                                             bool has_existed) {
     store(status, std::vector(has_existed ? 1U : 0U, entity), "");
@@ -49,40 +30,30 @@ std::string listing_admin::erase(duration now, const std::string& type, const st
 }
 
 listing_callback listing_admin::expect_page(std::string id, std::string type) {
-  const auto next = std::make_shared<page>();
-  const auto lifetime = std::make_shared<bool>();
-  next->id = std::move(id);
-  next->type = std::move(type);
-  next->callback = lifetime;
-  if (pages_.size() == observe::local_server::clients_max) {
-    pages_.pop_front();
-  }
-  pages_.push_back(next);
-  return [next, lifetime](const journal_status& status, std::vector<std::string> ids,
-                          std::string next_cursor) {
+  return [next = pages_.begin(std::move(id), {std::move(type)})](
+             const journal_status& status, std::vector<std::string> ids, std::string next_cursor) {
     for (std::string& each : ids) {
       each = observe::json_object({{"id", observe::json_string(each)},
                                    {"key", observe::json_string(observe::percent_encoded(each))}});
     }
-    const std::lock_guard lock(next->mutex);
-    next->has_arrived = true;
-    next->status = status;
-    next->entities = observe::json_array(ids);
-    next->next_cursor = std::move(next_cursor);
+    next->with_state([&](page& open, bool /*has_worker*/) {
+      open = {open.type, true, status, observe::json_array(ids), std::move(next_cursor)};
+    });
   };
 }
 
 std::string listing_admin::take_page(const std::string& id) {
-  const auto found = std::ranges::find(pages_, id, &page::id);
-  if (found == pages_.end()) {
+  auto* const listing = pages_.find(id);
+  if (listing == nullptr) {
     refuse("the node has restarted, or later listings have replaced this one; try again");
   }
-  page& open = **found;
-  if (const std::lock_guard lock(open.mutex); !open.has_arrived && !open.callback.expired()) {
+  const std::optional<page> taken = listing->with_state([](page& open, bool has_worker) {
+    return open.has_arrived || !has_worker ? std::optional(std::move(open)) : std::nullopt;
+  });
+  if (!taken) {
     return "null";
   }
-  const std::shared_ptr<page> taken = std::move(*found);
-  pages_.erase(found);
+  pages_.forget(id);
   if (taken->status.failed()) {
     refuse(taken->status.detail);
   }

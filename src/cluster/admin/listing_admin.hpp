@@ -3,12 +3,10 @@
 /// be too long for a request.
 #pragma once
 
-#include <cstdint>
-#include <deque>
-#include <memory>
 #include <string>
 
 #include "casty/actor.hpp"
+#include "cluster/admin/admin_jobs.hpp"
 #include "cluster/services/entity_listing.hpp"
 
 namespace casty::cluster {
@@ -29,14 +27,18 @@ class listing_admin {
   [[nodiscard]] std::string take_page(const std::string& id);
 
  private:
-  struct page;
+  struct page {
+    std::string type;
+    bool has_arrived = false;
+    journal_status status = {errc::system_terminated, "the node terminates"};
+    std::string entities = {};  // in JSON
+    std::string next_cursor = {};
+  };
 
-  [[nodiscard]] std::string new_id(duration now);
   [[nodiscard]] listing_callback expect_page(std::string id, std::string type);
 
   actor_system& node_;
-  std::deque<std::shared_ptr<page>> pages_;  // one for each of the last unfinished listings
-  std::int64_t last_id_ = 0;  // from the clock, so that a restarted node does not repeat it
+  admin_jobs<page> pages_;  // the open one of each listing
 };
 
 }  // namespace casty::cluster

@@ -1,17 +1,13 @@
 #include "cluster/admin/transfer_admin.hpp"
 
-#include <algorithm>
 #include <cstddef>
-#include <mutex>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "casty/cluster/system.hpp"
 #include "cluster/admin/refusal.hpp"
-#include "cluster/services/transfers.hpp"
 #include "observe/json_text.hpp"
-#include "observe/local_server.hpp"
 #include "observe/query.hpp"
 
 namespace casty::cluster {
@@ -49,23 +45,10 @@ transfer_order transfer_order_in(const observe::query& asked) {
 
 }  // namespace
 
-struct transfer_admin::transfer {
-  std::string id;
-  std::string order;
-  std::string command;
-  std::vector<std::string> paths;
-  std::weak_ptr<void> callback;  // a node that terminates destroys it without a call
-
-  std::mutex mutex;  // for the fields below
-  archive_progress progress;
-  std::optional<journal_status> status;
-  archive_summary summary;
-
-  [[nodiscard]] bool has_ended() const { return status || callback.expired(); }
-
-  [[nodiscard]] std::string json() {
-    const std::lock_guard lock(mutex);
-    if (!status && callback.expired()) {
+std::string transfer_admin::json_of(admin_jobs<transfer>::job& job) {
+  return job.with_state([&id = job.id()](transfer& shown, bool has_worker) {
+    auto& [order, command, paths, progress, status, summary] = shown;
+    if (!status && !has_worker) {
       status = {errc::system_terminated, "the node terminates"};
     }
     const bool has_failed = status && status->failed();
@@ -83,15 +66,14 @@ struct transfer_admin::transfer {
          {"snapshots", std::to_string(summary.snapshots)},
          {"pause_seconds", observe::json_number(static_cast<double>(summary.pause.count()) / 1e9)},
          {"notes", observe::json_strings(summary.notes)}});
-  }
-};
+  });
+}
 
 bool transfer_admin::runs(const std::string& order) const {
-  if (transfers_.empty()) {
-    return false;
-  }
-  const std::lock_guard lock(transfers_.back()->mutex);
-  return transfers_.back()->order == order && !transfers_.back()->has_ended();
+  return transfers_.last() != nullptr &&
+         transfers_.last()->with_state([&](const transfer& last, bool has_worker) {
+           return last.order == order && !last.status && has_worker;
+         });
 }
 
 void transfer_admin::begin(duration now, const std::string& order) {
@@ -100,43 +82,31 @@ void transfer_admin::begin(duration now, const std::string& order) {
   if (is_busy()) {
     refuse("another export or import is running on this node; see casty cluster status");
   }
-  last_id_ = std::max(last_id_ + 1, now.count());
-  const auto begun = std::make_shared<transfer>();
-  const auto lifetime = std::make_shared<bool>();
-  begun->id = std::to_string(last_id_);
-  begun->order = order;
-  begun->command = asked.path();
-  begun->paths = parsed.paths;
-  begun->callback = lifetime;
-  if (transfers_.size() == observe::local_server::clients_max) {
-    transfers_.pop_front();
-  }
-  transfers_.push_back(begun);
-
+  const auto begun = transfers_.begin(transfers_.new_id(now), {order, asked.path(), parsed.paths});
   parsed.exporting.on_progress = [begun](const archive_progress& progress) {
-    const std::lock_guard lock(begun->mutex);
-    begun->progress = progress;
+    begun->with_state([&](transfer& open, bool /*has_worker*/) { open.progress = progress; });
   };
   parsed.importing.on_progress = parsed.exporting.on_progress;
   start_transfer(node_of(node_), std::move(parsed),
-                 [begun, lifetime](const journal_status& status, archive_summary summary) {
-                   const std::lock_guard lock(begun->mutex);
-                   begun->progress = {};
-                   begun->status = status;
-                   begun->summary = std::move(summary);
+                 [begun](const journal_status& status, archive_summary summary) {
+                   begun->with_state([&](transfer& open, bool /*has_worker*/) {
+                     open.progress = {};
+                     open.status = status;
+                     open.summary = std::move(summary);
+                   });
                  });
 }
 
 std::string transfer_admin::describe(const std::string& id) const {
-  const auto found = std::ranges::find(transfers_, id, &transfer::id);
-  if (found == transfers_.end()) {
+  auto* const found = transfers_.find(id);
+  if (found == nullptr) {
     refuse("the node has restarted, or later commands have replaced the result");
   }
-  return (*found)->json();
+  return json_of(*found);
 }
 
 std::string transfer_admin::describe_last() const {
-  return transfers_.empty() ? "null" : transfers_.back()->json();
+  return transfers_.last() == nullptr ? "null" : json_of(*transfers_.last());
 }
 
 }  // namespace casty::cluster

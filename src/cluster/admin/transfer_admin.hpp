@@ -2,13 +2,14 @@
 /// Carries out `casty cluster export`, `import` and `resume`, and keeps their progress.
 #pragma once
 
-#include <cstdint>
-#include <deque>
-#include <memory>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "casty/actor.hpp"
+#include "cluster/admin/admin_jobs.hpp"
 #include "cluster/services/node_services.hpp"
+#include "cluster/services/transfers.hpp"
 
 namespace casty::cluster {
 
@@ -32,12 +33,20 @@ class transfer_admin {
   [[nodiscard]] bool is_busy() const noexcept { return shared_.is_running; }
 
  private:
-  struct transfer;
+  struct transfer {
+    std::string order;
+    std::string command;
+    std::vector<std::string> paths;
+    archive_progress progress = {};
+    std::optional<journal_status> status = {};
+    archive_summary summary = {};
+  };
+
+  [[nodiscard]] static std::string json_of(admin_jobs<transfer>::job& job);
 
   actor_system& node_;
   const node_transfers& shared_;
-  std::deque<std::shared_ptr<transfer>> transfers_;  // the last ones
-  std::int64_t last_id_ = 0;  // from the clock, so that a restarted node does not repeat it
+  admin_jobs<transfer> transfers_;
 };
 
 }  // namespace casty::cluster

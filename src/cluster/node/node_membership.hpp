@@ -14,7 +14,7 @@
 
 #include "casty/cluster/members.hpp"
 #include "casty/runtime/system.hpp"
-#include "cluster/admin/admin.hpp"
+#include "cluster/admin/admin_requests.hpp"
 #include "cluster/clients/client_service.hpp"
 #include "cluster/driver/attached_services.hpp"
 #include "cluster/driver/membership_driver.hpp"
@@ -74,7 +74,9 @@ class node_membership final : private membership_host, private remote::cluster_m
   /// @thread  Any.
   [[nodiscard]] const node_services& services() const noexcept { return named_services_; }
   /// Replies to a request of the program `casty`.
-  [[nodiscard]] std::string reply(std::string_view request) { return admin_.reply(now(), request); }
+  [[nodiscard]] std::string reply(std::string_view request) {
+    return reply_to_request(admin_, now(), request);
+  }
   [[nodiscard]] admin& administration() noexcept { return admin_; }
 
   [[nodiscard]] client_service& clients() noexcept { return clients_; }

@@ -1,0 +1,169 @@
+#include "cluster/admin/admin_requests.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <sstream>
+#include <utility>
+#include <vector>
+
+#include "casty/core/error.hpp"
+#include "cluster/admin/refusal.hpp"
+#include "observe/json_text.hpp"
+#include "observe/query.hpp"
+
+namespace casty::cluster {
+
+namespace {
+
+using observe::json_string;
+
+// A request, while the node carries it out.
+struct admin_call {
+  // Each member is a name, and a value in JSON. Without this call, the reply is the status.
+  template <class... Members>
+  void reply_with(const Members&... members) {
+    reply = observe::json_object({{"version", std::string(admin_version)}, members...});
+  }
+
+  admin& node;
+  duration now;
+  std::span<const std::string> words;  // the arguments
+  std::string reply = {};
+};
+using json_member = std::pair<std::string_view, std::string>;
+
+struct request_row {
+  std::string_view name;
+  std::size_t words;  // `some_words`: at least one
+  void (*run)(admin_call& call);
+  bool needs_leader = false;
+};
+constexpr std::size_t some_words = SIZE_MAX;
+
+void plan_recovery(admin_call& call) {
+  const copy_admin::recovery planned = call.node.copies().plan_recovery(call.words);
+  call.reply_with(json_member("shard_numbers", json_string(planned.shard_numbers)),
+                  json_member("consequences", json_string(planned.consequences)));
+}
+
+template <operator_order::verb Action>
+void choose_history(admin_call& call) {
+  call.node.copies().choose(Action, call.words[0], call.words[1]);
+}
+
+void begin_transfer(admin_call& call) {
+  transfer_admin& transfers = call.node.transfers();
+  const bool was_running = transfers.runs(call.words[0]);
+  if (!was_running) {
+    transfers.begin(call.now, call.words[0]);
+  }
+  call.reply_with(json_member("was_running", observe::json_bool(was_running)),
+                  json_member("transfer", transfers.describe_last()));
+}
+
+void begin_listing(admin_call& call) {
+  const observe::query asked(call.words[0]);
+  const std::string id = call.node.listings().begin(call.now, asked.text("type"));
+  call.reply_with(json_member("listing", json_string(id)));
+}
+
+void begin_erasure(admin_call& call) {
+  const observe::query asked(call.words[0]);
+  const std::string id = call.node.listings().erase(call.now, asked.text("type"), asked.text("id"));
+  call.reply_with(json_member("listing", json_string(id)));
+}
+
+constexpr request_row request_rows[] = {
+    {"status", 0, [](admin_call& /*call*/) {}},
+    {"findings", 0,
+     [](admin_call& call) {
+       call.reply_with(json_member("findings", call.node.describe_findings(call.now)));
+     }},
+    {"clients", 0,
+     [](admin_call& call) {
+       call.reply_with(json_member("clients", call.node.describe_clients()));
+     }},
+    {"leave", 0, [](admin_call& call) { call.node.leave(); }},
+    {"remove", 1, [](admin_call& call) { call.node.remove(call.words[0]); }},
+    {"form", some_words,
+     [](admin_call& call) { call.node.form({call.words.begin(), call.words.end()}); }},
+    {"take-over", 0, [](admin_call& call) { call.node.take_over(call.now); }},
+    {"claim", 1, [](admin_call& call) { call.node.claim(call.words[0]); }},
+    {"plan-recover", some_words, plan_recovery, true},
+    {"recover", some_words, [](admin_call& call) { call.node.copies().recover(call.words); }, true},
+    {"forget", 1, [](admin_call& call) { call.node.copies().forget(call.words[0]); }, true},
+    {"keep", 2, choose_history<operator_order::verb::keep>, true},
+    {"discard", 2, choose_history<operator_order::verb::discard>, true},
+    {"drain", 0, [](admin_call& call) { call.node.copies().drain(true); }, true},
+    {"cancel-drain", 0, [](admin_call& call) { call.node.copies().drain(false); }, true},
+    {"backup", 2,
+     [](admin_call& call) { call.node.copies().backup(call.words[0], call.words[1]); }},
+    {"data", 0,
+     [](admin_call& call) { call.reply_with(json_member("survey", call.node.data().begin())); }},
+    {"data", 1,
+     [](admin_call& call) {
+       call.reply_with(json_member("data", call.node.data().result_of(call.words[0])));
+     }},
+    {"transfer", 1, begin_transfer},
+    {"transfer-state", 1,
+     [](admin_call& call) {
+       call.reply_with(json_member("transfer", call.node.transfers().describe(call.words[0])));
+     }},
+    {"entities", 1, begin_listing},
+    {"erase", 1, begin_erasure},
+    {"entities-page", 1,
+     [](admin_call& call) {
+       call.reply_with(json_member("page", call.node.listings().take_page(call.words[0])));
+     }},
+};
+
+std::string carry_out(admin& node, duration now, const std::vector<std::string>& words) {
+  if (words.size() < 3 || words[0] != "casty") {
+    refuse("not a request of the program casty");
+  }
+  if (words[1] != admin_version) {
+    refuse("this node understands version " + std::string(admin_version) + " of requests, not " +
+           words[1]);
+  }
+  admin_call call{node, now, std::span(words).subspan(3)};
+  const auto* const row = std::ranges::find_if(request_rows, [&](const request_row& each) {
+    return each.name == words[2] &&
+           (each.words == some_words ? !call.words.empty() : each.words == call.words.size());
+  });
+  if (row == std::end(request_rows)) {
+    refuse("unknown request '" + words[2] + "' with " + std::to_string(call.words.size()) +
+           " arguments");
+  }
+  if (row->needs_leader) {
+    node.require_leader();
+  }
+  row->run(call);
+  return call.reply.empty() ? node.status(now) : std::move(call.reply);
+}
+
+}  // namespace
+
+std::string reply_to_request(admin& node, duration now, std::string_view request) {
+  std::istringstream text{std::string(request)};
+  std::vector<std::string> words;
+  for (std::string word; text >> word;) {
+    words.push_back(std::move(word));
+  }
+  std::string reason;
+  try {
+    return carry_out(node, now, words) + '\n';
+  } catch (const request_refusal& refused) {
+    reason = refused.reason;
+  } catch (const observe::query_failure& failed) {
+    reason = failed.reason;
+  } catch (const error& failed) {
+    reason = failed.what();
+  }
+  return observe::json_object(
+             {{"version", std::string(admin_version)}, {"error", json_string(reason)}}) +
+         '\n';
+}
+
+}  // namespace casty::cluster
