@@ -13,8 +13,8 @@ import shlex
 import shutil
 import sys
 
-from projects import ROOT, check_output, copy_checkout, folder_of_wrap, run, write
-from projects import write_toml_project
+from projects import ROOT, check_output, copy_checkout, folder_of_wrap, write, write_toml_project
+from processes import run
 
 # The headers that can stand for a download, with their place in its archive.
 HEADERS = {"boost": "boost", "cereal": "include/cereal", "tomlplusplus": "include/toml++"}

@@ -10,7 +10,8 @@ import pathlib
 import shutil
 import sys
 
-from projects import ROOT, check_output, run
+from projects import ROOT, check_output
+from processes import run
 
 
 def main():

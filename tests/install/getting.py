@@ -13,7 +13,8 @@ import sys
 import tempfile
 import unittest
 
-from projects import ROOT, attempt, copy_checkout, folder_of_wrap, run, write, write_toml_project
+from projects import ROOT, copy_checkout, folder_of_wrap, write, write_toml_project
+from processes import attempt, run
 
 MESON = sys.argv.pop(1)
 LIBRARIES = ["core", "observe", "cluster", "ddata"]

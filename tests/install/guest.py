@@ -13,6 +13,9 @@ import sys
 import tempfile
 import time
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+from processes import Server, wait_until  # noqa: E402
+
 TIMEOUT = 60
 OPTIONS = ("ASAN_OPTIONS", "LSAN_OPTIONS", "TSAN_OPTIONS", "UBSAN_OPTIONS")
 PLAIN = {name: value for name, value in os.environ.items() if name not in OPTIONS}
@@ -44,19 +47,20 @@ def has_signal(server, mask, number):
 
 def status_after(program, first, second, pause):
     """Sends `second` while a hook of the termination reads its input."""
-    pipe = subprocess.PIPE
-    with subprocess.Popen([program, "serve"], stdin=pipe, stdout=pipe, bufsize=0) as server:
-        while server.poll() is None and not has_signal(server, "SigCgt", signal.SIGTERM):
-            time.sleep(0.001)
-        server.send_signal(first)
+    with Server([program, "serve"]) as server:
+        process = server.process
+        wait_until("the server catches SIGTERM",
+                   lambda: server.has_ended() or has_signal(process, "SigCgt", signal.SIGTERM),
+                   0.001)
+        process.send_signal(first)
         sent_at = time.monotonic()
-        server.stdout.readline()
+        process.stdout.readline()
         time.sleep(pause)
-        server.send_signal(second)
-        while server.poll() is None and has_signal(server, "ShdPnd", second):
-            time.sleep(0.001)
-        server.communicate(b"x", timeout=TIMEOUT)
-        return server.returncode, time.monotonic() - sent_at
+        process.send_signal(second)
+        wait_until("the second signal arrives",
+                   lambda: server.has_ended() or not has_signal(process, "ShdPnd", second), 0.001)
+        process.communicate(b"x", timeout=TIMEOUT)
+        return process.returncode, time.monotonic() - sent_at
 
 
 def signals(program):

@@ -1,14 +1,14 @@
 """Shared functions of the tests with foreign projects."""
 
 import configparser
-import os
 import pathlib
-import shlex
 import shutil
-import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.append(str(ROOT / "tests/support"))
+from processes import run  # noqa: E402
+
 # toml++ builds a shared library by default, and as a subproject it does not install that.
 TOML_BUILD = """project('tomlplusplus', 'cpp', version: '3.4.0')
 built = get_option('compile_library') ? library('tomlplusplus', 'toml.cpp') : []
@@ -19,25 +19,6 @@ toml = declare_dependency(
 )
 meson.override_dependency('tomlplusplus', toml)
 """
-
-
-def attempt(*command, folder=None, **environment):
-    """The status and the output of a command."""
-    done = subprocess.run(
-        [*map(str, command)],
-        cwd=folder,
-        env={**os.environ, **environment},
-        stdout=subprocess.PIPE,
-        stderr=subprocess.STDOUT,
-        text=True,
-    )
-    return done.returncode, done.stdout
-
-
-def run(*command, folder=None, **environment):
-    status, output = attempt(*command, folder=folder, **environment)
-    assert status == 0, f"{shlex.join(map(str, command))}: status {status}\n{output}"
-    return output
 
 
 def write(path, text):

@@ -5,7 +5,8 @@ feature_commands.hpp has the commands.
 
 import time
 
-from mixed_cluster import Cluster, Node, Version, check
+from mixed_cluster import Cluster, Node, Version
+from processes import check
 
 # The notes that the planner "log" gets only when the clock is no longer in the past.
 LATER_NOTES = ["late", "behind-late", "late-of-erased", "overdue", "repeated"]

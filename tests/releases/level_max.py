@@ -8,7 +8,8 @@ import functools
 import sys
 
 import features
-from mixed_cluster import Cluster, Setup, Version, check, run_together
+from mixed_cluster import Cluster, Setup, Version
+from processes import check, run_together
 
 SETUP = Setup("raft", "files", has_diaries=True)
 

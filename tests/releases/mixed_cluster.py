@@ -12,8 +12,6 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
-import traceback
 import typing
 import urllib.request
 
@@ -22,23 +20,13 @@ from release_build import HERE, run
 sys.path.append(str(HERE.parent / "support"))
 from etcd_cluster import EtcdCluster  # noqa: E402
 from postgres_server import PostgresServer  # noqa: E402
+from processes import TIMEOUT, Server, check, wait_until  # noqa: E402
 
-TIMEOUT = 120  # seconds; only ends a test that hangs
 ACCOUNTS = 12  # as in mixed_node.cpp
 OBJECTS = ("logged", "checkpointed")  # of distributed data, likewise
 PAUSE = 0.2  # seconds between two rounds of deposits, and between two polls
-CLUSTERS_MAX = 9  # at the same time
 # Nodes recover from some unreadable messages by a timeout, so only the log shows these.
 UNREADABLE = re.compile(r"corrupt|schema|unknown_type|cannot be used|cannot read")
-
-
-class Failure(Exception):
-    pass
-
-
-def check(holds, text):
-    if not holds:
-        raise Failure(text)
 
 
 def is_acknowledged(reply):
@@ -81,7 +69,7 @@ class Etcd(EtcdCluster):
             return json.load(reply)
 
 
-class Node:
+class Node(Server):
     """A process of mixed_node, and a thread that can make it write all the time."""
 
     numbers = itertools.count(1)
@@ -94,7 +82,6 @@ class Node:
         self.cluster = cluster
         self.rounds = 0  # in which all writes were acknowledged
         self.is_stopping = threading.Event()
-        self.lock = threading.Lock()
         number = cluster.addresses.index(address) + 1
         self.folder = cluster.folder / (f"client-{self.name}" if is_client else f"node-{number}")
         self.folder.mkdir(exist_ok=True)
@@ -108,23 +95,10 @@ class Node:
         command = [version.program, config, address if is_client else journal]
         command += [name for name, is_set in extras.items() if is_set]
         self.has_load = cluster.has_load and not is_client
-        with open(cluster.folder / f"{self.name}.log", "w") as log:
-            self.process = subprocess.Popen(
-                command, cwd=self.folder, env=cluster.environment, bufsize=0,
-                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log,
-            )
+        log = cluster.folder / f"{self.name}.log"
+        super().__init__(command, log, cwd=self.folder, env=cluster.environment)
         self.load = threading.Thread(target=self.write_rounds)
         self.load.start()
-
-    def ask(self, line):
-        """The words of the reply, or None if the process has ended."""
-        with self.lock:
-            try:
-                self.process.stdin.write(f"{line}\n".encode())
-            except BrokenPipeError:
-                return None
-            reply = self.process.stdout.readline().decode()
-        return reply.split() if reply.endswith("\n") else None
 
     def run(self, line):
         reply = self.ask(line)
@@ -157,13 +131,11 @@ class Node:
     def leave(self):
         self.is_stopping.set()
         self.load.join()
-        self.process.stdin.close()
-        check(self.process.wait(TIMEOUT) == 0, f"node {self.name} has failed while it left")
+        check(self.end() == 0, f"node {self.name} has failed while it left")
 
     def kill(self):
         self.is_stopping.set()
-        self.process.kill()
-        self.process.wait()
+        super().kill()
         self.load.join()
 
 
@@ -291,14 +263,15 @@ class Cluster:
             self.clients.pop().kill()
 
     def wait_until(self, claim, condition):
-        deadline = time.monotonic() + TIMEOUT
-        while not (result := condition()):
-            for node in self.nodes.values():
-                check(node.process.poll() is None, f"node {node.name} has ended by itself")
-            self.check_logs()
-            check(time.monotonic() < deadline, f"it never happened that {claim}")
-            time.sleep(PAUSE)
-        return result
+        def result():
+            found = condition()
+            if not found:
+                for node in self.nodes.values():
+                    check(not node.has_ended(), f"node {node.name} has ended by itself")
+                self.check_logs()
+            return found
+
+        return wait_until(claim, result, PAUSE)
 
     def command(self, *words, address=addresses[0]):
         """Runs `casty cluster`."""
@@ -465,15 +438,3 @@ class Cluster:
     def print_logs(self):
         for log in sorted(self.folder.glob("*.log"), key=lambda each: each.stat().st_mtime):
             print(f"--- node {log.stem}", *log.read_text().splitlines()[-60:], sep="\n")
-
-
-def run_together(cases):
-    """Runs functions at the same time, because clusters mostly wait. Returns how many failed."""
-    check(cases, "there is no cluster to test")
-    with concurrent.futures.ThreadPoolExecutor(CLUSTERS_MAX) as pool:
-        futures = {name: pool.submit(case) for name, case in cases.items()}
-    errors = {name: each.exception() for name, each in futures.items() if each.exception()}
-    for name, error in errors.items():
-        print(f"failed: {name}\n", *traceback.format_exception(error), sep="")
-    print(f"{len(cases) - len(errors)} passed, {len(errors)} failed")
-    return len(errors)

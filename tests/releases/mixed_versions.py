@@ -13,7 +13,8 @@ import sys
 
 import features
 import level_max
-from mixed_cluster import TIMEOUT, Cluster, Setup, Version, check, run_together
+from mixed_cluster import Cluster, Setup, Version
+from processes import TIMEOUT, check, run_together
 from release_build import Release, cluster_releases
 
 SETUPS_WITHOUT_DATA = [Setup("raft", "postgres", has_data=False)]

@@ -9,7 +9,8 @@ import json
 import sys
 
 import features
-from mixed_cluster import Cluster, Etcd, Setup, Version, check, run_together
+from mixed_cluster import Cluster, Etcd, Setup, Version
+from processes import check, run_together
 from release_build import HERE
 from stored_files import dump_postgres, pack, unpack
 
