@@ -38,7 +38,7 @@ void take_status(cluster_parts::known_part& known, const part_values& reply) {
 task<void> cluster_parts::describe(std::function<bool(const std::string&)> is_wanted) {
   auto surveying = client_->survey();
   co_await surveying;
-  for (const duration began = client_->now();;) {
+  for (detail::retry_schedule retries = client_->new_retries();;) {
     part_reply failed;
     std::vector<part_call> calls;
     for (const auto& [type, placed] : client_->places()) {
@@ -70,12 +70,11 @@ task<void> cluster_parts::describe(std::function<bool(const std::string&)> is_wa
     if (failed.failure == 0) {
       break;
     }
-    auto waiting = client_->prepare_retry(began, std::move(failed));
+    auto waiting = client_->prepare_retry(retries, std::move(failed));
     co_await waiting;
   }
   for (const auto& [type, each] : types_) {
-    for (std::uint32_t part = 0; each.layout.kind != storage_kind::none && part < each.layout.parts;
-         ++part) {
+    for (std::uint32_t part = 0; each.layout.stores_events() && part < each.layout.parts; ++part) {
       parts_.push_back({{&each.layout, part}});
     }
   }
@@ -111,7 +110,7 @@ part_call cluster_parts::status_write(const known_part& known, const part_status
 task<void> cluster_parts::change_statuses(status_change change) {
   std::vector<std::size_t> open(parts_.size());
   std::iota(open.begin(), open.end(), 0);
-  for (const duration began = client_->now(); !open.empty();) {
+  for (detail::retry_schedule retries = client_->new_retries(); !open.empty();) {
     std::vector<part_call> reads;
     for (const std::size_t at : open) {
       const std::string entity = parts_[at].layout->status_entity(parts_[at].part);
@@ -145,7 +144,7 @@ task<void> cluster_parts::change_statuses(status_change change) {
       }
     }
     if (failed.failure != 0) {
-      auto waiting = client_->prepare_retry(began, std::move(failed));
+      auto waiting = client_->prepare_retry(retries, std::move(failed));
       co_await waiting;
     }
   }
@@ -156,7 +155,7 @@ std::vector<part_call> cluster_parts::calls_to_hosts(part_operation operation,
   std::vector<part_call> calls;
   for (const auto& [type, placed] : client_->places()) {
     if (const auto known = types_.find(type);
-        known != types_.end() && known->second.layout.kind != storage_kind::none) {
+        known != types_.end() && known->second.layout.stores_events()) {
       for (const std::string& host : placed.hosts) {
         calls.push_back({.type = type, .host = host, .operation = operation, .values = {number}});
       }
@@ -175,7 +174,7 @@ part_reply cluster_parts::shortfall_in(const std::vector<part_reply>& replies) c
     counted[calls[at].type] += replies[at].values.number;
   }
   for (const auto& [type, each] : types_) {
-    if (each.layout.kind != storage_kind::none && counted[type] != each.layout.num_shards) {
+    if (each.layout.stores_events() && counted[type] != each.layout.num_shards) {
       return unavailable_part("shards of '" + type + "' are moving, or have no owner");
     }
   }
@@ -190,14 +189,14 @@ task<void> cluster_parts::notify_owners() {
 task<void> cluster_parts::await_owners() {
   auto surveying = client_->survey();
   co_await surveying;
-  for (const duration began = client_->now();;) {
+  for (detail::retry_schedule retries = client_->new_retries();;) {
     auto trying = client_->try_all(calls_to_hosts(part_operation::refresh));
     const std::vector<part_reply> replies = co_await trying;
     part_reply failed = shortfall_in(replies);
     if (failed.failure == 0) {
       co_return;
     }
-    auto waiting = client_->prepare_retry(began, std::move(failed));
+    auto waiting = client_->prepare_retry(retries, std::move(failed));
     co_await waiting;
   }
 }

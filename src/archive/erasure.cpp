@@ -1,6 +1,5 @@
 // The actor that asks an entity to erase itself, until the entity has deleted its data.
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <exception>
 #include <memory>
@@ -49,7 +48,7 @@ class eraser {
         order_(&order),
         client_(self),
         layout_(erasable_layout(client_, order.type)),
-        began_(client_.now()) {}
+        retries_({erasure_pause}, client_.now() + order.timeout) {}
 
   task<bool> run() {
     detail::check_entity_id(order_->id);
@@ -65,11 +64,9 @@ class eraser {
   }
 
  private:
-  [[nodiscard]] duration time_left() const noexcept {
-    return order_->timeout - (client_.now() - began_);
-  }
   [[nodiscard]] duration attempt_timeout() const noexcept {
-    return std::clamp(time_left(), duration::milliseconds(1), erasure_attempt_timeout);
+    return std::clamp(retries_.time_left(client_.now()), duration::milliseconds(1),
+                      erasure_attempt_timeout);
   }
 
   // The survey throws if a member runs a release that cannot read the call.
@@ -81,9 +78,9 @@ class eraser {
   }
 
   task<void> pause_or_give_up(std::string reason) {
-    auto pausing = client_.pause(std::min(attempt_timeout(), erasure_pause));
+    auto pausing = client_.pause(std::min(attempt_timeout(), retries_.next_pause()));
     co_await pausing;
-    if (time_left() <= duration()) {
+    if (retries_.has_ended(client_.now())) {
       throw error(errc::timeout, reason);
     }
   }
@@ -102,15 +99,14 @@ class eraser {
     });
   }
 
+  // The owner may not have spawned the type yet.
   static void throw_if_lasting(errc failure) {
-    constexpr std::array lasting{
-        std::pair(errc::not_event_sourced, "only an event-sourced entity can be erased"),
-        std::pair(errc::start_failed, "the entity cannot start; see the log of its owner"),
-        std::pair(errc::schema_mismatch, "the owner cannot read the request; see its log")};
-    for (const auto& [code, reason] : lasting) {
-      if (failure == code) {
-        throw error(code, reason);
-      }
+    if (detail::is_lasting(failure) && failure != errc::unknown_type) {
+      throw error(failure, failure == errc::not_event_sourced
+                               ? "only an event-sourced entity can be erased"
+                           : failure == errc::start_failed
+                               ? "the entity cannot start; see the log of its owner"
+                               : "the owner cannot read the request; see its log");
     }
   }
 
@@ -138,7 +134,7 @@ class eraser {
   }
 
   task<void> check_descendants(std::string outcome) {
-    if (layout_.descendant_separator.empty() || layout_.kind == storage_kind::none) {
+    if (layout_.descendant_separator.empty() || !layout_.stores_events()) {
       co_return;
     }
     const part_ref home{&layout_, layout_.part_of(order_->id)};
@@ -188,7 +184,7 @@ class eraser {
   const erasure_order* order_;
   part_client client_;
   storage_layout layout_;
-  duration began_;
+  detail::retry_schedule retries_;
 };
 
 task<behavior<erasure_order>> erase_and_stop(detail::cell* self, erasure_order order) {

@@ -37,7 +37,7 @@ void exporter::check_types() {
     if (each.is_waiting) {
       throw error(errc::conflict, "'" + type + "' waits for an import, or for its end");
     }
-    if (each.layout.kind == storage_kind::none) {
+    if (!each.layout.stores_events()) {
       problems.insert("'" + type + "' has neither sharding_options::journal nor replicas");
     } else if (each.has_other_journal) {
       problems.insert("'" + type + "' has entities or remember_in outside of its journal object");
@@ -158,8 +158,7 @@ task<void> exporter::copy_to(archive_writer& archive) {
     const auto has_events = [&](const export_source& each) {
       return each.part.layout->type == type.type && each.has_entities;
     };
-    if (type.kind == storage_kind::replicated && !type.is_data &&
-        std::ranges::none_of(sources_, has_events)) {
+    if (type.has_streams() && !type.is_data && std::ranges::none_of(sources_, has_events)) {
       summary_.notes.push_back("'" + type.type +
                                "' has no replicated entities. Entities that use " +
                                "another journal than that of their type are not in the archive.");
@@ -182,9 +181,10 @@ task<void> exporter::check_unbroken() {
     manifest_.epoch = std::max(manifest_.epoch, status.epoch_floor);
   });
   co_await reading;
-  for (const duration began = client_->now(); !client_->services().shards.has_lease();) {
-    auto waiting =
-        client_->prepare_retry(began, unavailable_part("this node has no contact with the leader"));
+  for (detail::retry_schedule retries = client_->new_retries();
+       !client_->services().shards.has_lease();) {
+    auto waiting = client_->prepare_retry(
+        retries, unavailable_part("this node has no contact with the leader"));
     co_await waiting;
   }
   const cluster::claimant self = client_->services().journals.self();

@@ -119,7 +119,7 @@ void import_plan::take_copied(const import_source& source, const entity_row& row
                                         " have an entity '" + last_name_ +
                                         "', and would share one journal");
   }
-  if (route.type->kind == storage_kind::replicated && source.file->oversized().contains(row.name)) {
+  if (route.type->has_streams() && source.file->oversized().contains(row.name)) {
     throw error(errc::too_large, "'" + last_name_ +
                                      "' has an event or a snapshot above the 8 MiB " +
                                      "that a replicated journal takes");

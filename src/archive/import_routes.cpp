@@ -39,8 +39,7 @@ bool may_own_any_name(const stored_part& stored) noexcept {
 
 // Only a journal without replicas shows a name to all shards and actors.
 bool takes_any_name(const stored_part& stored) noexcept {
-  return stored.target != nullptr && stored.target->kind != storage_kind::replicated &&
-         stays_together(stored);
+  return stored.target != nullptr && stored.target->shares_names() && stays_together(stored);
 }
 
 }  // namespace
@@ -147,7 +146,7 @@ const storage_layout* import_routes::target_of(const storage_layout& former) con
                   type + "', which this cluster lacks; start it, or use --rename or --skip");
   }
   const storage_layout& target = found->second.layout;
-  if (target.kind == storage_kind::none || (target.is_in_memory && !former.is_in_memory)) {
+  if (!target.stores_events() || (target.is_in_memory && !former.is_in_memory)) {
     refuse_import("'" + type +
                   "' has no journal that would keep the import; set its option journal");
   }
@@ -179,8 +178,7 @@ void import_routes::add_file(archive_reader& file) {
   } else {
     sources_.push_back({&file, "", {}});
     for (const auto& [type, each] : target_->types()) {
-      if (each.layout.kind != storage_kind::none && !each.layout.is_in_memory &&
-          !is_skipped(type)) {
+      if (each.layout.is_durable() && !is_skipped(type)) {
         sources_.back().parts.push_back({nullptr, 0, &each.layout});
       }
     }

@@ -32,8 +32,7 @@ struct import_source {
   std::vector<stored_part> parts;
 
   [[nodiscard]] bool is_stream() const noexcept {
-    return !parts.empty() && parts[0].former != nullptr &&
-           parts[0].former->kind == storage_kind::replicated;
+    return !parts.empty() && parts[0].former != nullptr && parts[0].former->has_streams();
   }
 };
 

@@ -105,7 +105,6 @@ void importer::check_types() const {
     }
   }
   for (const auto& [type, each] : parts_.types()) {
-    const bool is_durable = each.layout.kind != storage_kind::none && !each.layout.is_in_memory;
     if (plan_->fills(each.layout) && !each.awaits_import) {
       throw error(errc::bad_argument,
                   "the cluster does not await an import; start all nodes with empty journals, and "
@@ -115,7 +114,7 @@ void importer::check_types() const {
       throw error(errc::bad_argument, "remember_in and the entities of '" + type +
                                           "' must have the object of sharding_options::journal");
     }
-    if (!plan_->fills(each.layout) && is_durable && !routes_->is_skipped(type)) {
+    if (!plan_->fills(each.layout) && each.layout.is_durable() && !routes_->is_skipped(type)) {
       throw error(errc::bad_argument, "the import has no data of '" + type +
                                           "'; to open that type as it is, name it with --skip");
     }
@@ -209,7 +208,7 @@ task<void> importer::copy() {
       const storage_layout& layout = *parts_.parts()[part].layout;
       status.import_end = std::max(status.import_end, ends[group_of.at(part)]);
       status.epoch_floor = std::max(status.epoch_floor, floor);
-      status.name_prefix = layout.kind == storage_kind::shared ? std::nullopt : layout.name_prefix;
+      status.name_prefix = layout.is_on_each_host() ? std::nullopt : layout.name_prefix;
       status.descendant_separator = layout.descendant_separator;
       status.id_characters = plan_->id_characters(layout.type);
       status.former_parts = routes_->former_parts(layout);

@@ -73,7 +73,7 @@ task<storage_layout> listable_layout(part_client* client, std::string type) {
     throw error(errc::bad_argument,
                 "'" + type + "' is a singleton or distributed data, so it has no ids");
   }
-  if (layout.kind == storage_kind::none) {
+  if (!layout.stores_events()) {
     throw error(errc::bad_argument,
                 "a list of the ids of '" + type + "' needs sharding_options::journal, or replicas");
   }

@@ -48,7 +48,7 @@ std::vector<cluster::converted_data::entity> merged_wakes::split(
       entities.back().events.push_back(stored_value::of(each));
     }
   }
-  if (!lists.empty() && layout.kind != storage_kind::replicated) {
+  if (!lists.empty() && !layout.has_streams()) {
     const stored_value event = stored_value::of(sharding::wake_layout{layout.num_shards});
     for (std::uint32_t part = 0; part < layout.parts; ++part) {
       entities.push_back({part, layout.wake_layout_entity(), 0, {event}});

@@ -51,7 +51,8 @@ task<void> part_client::pause(duration span) const {
 }
 
 task<void> part_client::survey() {
-  if (const std::string older = services_->shards.member_below(sharding::level_of_parts);
+  if (const std::string older =
+          services_->shards.permission_for(cluster::features::part_requests).member;
       !older.empty()) {
     throw error(errc::unavailable, older + " runs an earlier release of casty; update all nodes");
   }
@@ -135,14 +136,18 @@ task<std::vector<part_reply>> part_client::try_all(std::vector<part_call> calls,
   co_return replies;
 }
 
-task<void> part_client::prepare_retry(duration began, part_reply failed) {
+detail::retry_schedule part_client::new_retries() const noexcept {
+  return detail::retry_schedule({retry_pause}, now() + timeout_);
+}
+
+task<void> part_client::prepare_retry(detail::retry_schedule& retries, part_reply failed) {
   if (errc{failed.failure} != errc::unavailable) {
     throw error(errc{failed.failure}, failed.detail);
   }
-  if (now() - began >= timeout_) {
+  if (retries.has_ended(now())) {
     throw error(errc::unavailable, failed.detail + "; see: casty cluster status");
   }
-  auto pausing = pause(retry_pause);
+  auto pausing = pause(retries.next_pause());
   co_await pausing;
   auto surveying = survey();
   co_await surveying;
@@ -152,7 +157,7 @@ task<std::vector<part_values>> part_client::call_all(std::vector<part_call> call
   std::vector<part_values> results(calls.size());
   std::vector<std::size_t> open(calls.size());
   std::iota(open.begin(), open.end(), 0);
-  for (const duration began = now(); !open.empty();) {
+  for (detail::retry_schedule retries = new_retries(); !open.empty();) {
     std::vector<part_call> sent;
     sent.reserve(open.size());
     for (const std::size_t at : open) {
@@ -171,7 +176,7 @@ task<std::vector<part_values>> part_client::call_all(std::vector<part_call> call
       ++reply;
     }
     if (!open.empty()) {
-      auto waiting = prepare_retry(began, std::move(failed));
+      auto waiting = prepare_retry(retries, std::move(failed));
       co_await waiting;
     }
   }

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/retry_schedule.hpp"
 #include "sharding/storage/part_messages.hpp"
 #include "sharding/storage/type_storage.hpp"
 
@@ -17,7 +18,6 @@ namespace casty::archive {
 using sharding::part_operation;
 using sharding::part_reply;
 using sharding::part_values;
-using sharding::storage_kind;
 using sharding::storage_layout;
 
 /// The longest wait for a part that does not reply. A failover takes much less.
@@ -37,10 +37,9 @@ struct part_ref {
   std::uint32_t part;
 
   [[nodiscard]] part_call call(part_operation operation, part_values values = {}) const {
-    return {layout->type, part,      layout->kind == storage_kind::shared,
-            {},           operation, std::move(values)};
+    return {layout->type, part, layout->is_on_each_host(), {}, operation, std::move(values)};
   }
-  [[nodiscard]] bool is_stream() const noexcept { return layout->kind == storage_kind::replicated; }
+  [[nodiscard]] bool is_stream() const noexcept { return layout->has_streams(); }
 };
 
 /// Failures are `casty::error`, and name the type and the host.
@@ -70,10 +69,13 @@ class part_client {
   /// Repeats each call until it succeeds, or until the timeout.
   [[nodiscard]] task<std::vector<part_values>> call_all(std::vector<part_call> calls);
   [[nodiscard]] task<part_values> call(part_call single);
-  /// Pauses before the next attempt, and surveys.
+  /// A schedule that ends after the timeout, from now.
+  [[nodiscard]] detail::retry_schedule new_retries() const noexcept;
+  /// Pauses before the next attempt, and surveys. Hosts report all that may pass as unavailable,
+  /// and so does `try_all` for an ask that has failed.
   ///
-  /// @throws  The failure, unless it is unavailable and the timeout since `began` has not passed.
-  [[nodiscard]] task<void> prepare_retry(duration began, part_reply failed);
+  /// @throws  Any other failure, or this one after the end of the schedule.
+  [[nodiscard]] task<void> prepare_retry(detail::retry_schedule& retries, part_reply failed);
   [[nodiscard]] task<void> pause(duration span) const;
 
  private:

@@ -43,7 +43,8 @@ void source_copier::take_event(export_source& source, const streams::stream_reco
 
 task<void> source_copier::copy_events(std::span<export_source> sources, std::uint64_t cut) {
   std::vector<export_source*> open;
-  for (duration advanced_at = client_->now(); !open.empty() || !sources.empty();) {
+  for (detail::retry_schedule retries = client_->new_retries();
+       !open.empty() || !sources.empty();) {
     for (; open.size() < open_sources_max && !sources.empty(); sources = sources.subspan(1)) {
       open.push_back(&sources.front());
     }
@@ -64,11 +65,11 @@ task<void> source_copier::copy_events(std::span<export_source> sources, std::uin
     std::erase_if(open, [](const export_source* each) { return each->has_reached_cut; });
     on_progress_({"copying events", archive_->digests().events.count});
     if (has_advanced) {
-      advanced_at = client_->now();
+      retries = client_->new_retries();
     } else {  // PostgreSQL shows no events behind a transaction that is still open
       auto waiting = client_->prepare_retry(
-          advanced_at, unavailable_part("the journal of '" + open.front()->part.layout->type +
-                                        "' ends before the moment of the export"));
+          retries, unavailable_part("the journal of '" + open.front()->part.layout->type +
+                                    "' ends before the moment of the export"));
       co_await waiting;
     }
   }

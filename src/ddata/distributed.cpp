@@ -61,7 +61,7 @@ replication_options replication_of(const configuration* config, const std::strin
 }
 
 // The name is a part of the type's definition. So the cluster refuses a node with the other kind of
-// journal, which would see other data and other locks.
+// journal, which would see other data and other locks. `is_data_protocol` recognizes the name.
 detail::shard_protocol protocol_of_shards(bool is_replicated) noexcept {
   detail::shard_protocol protocol = detail::shard_protocol_of<ddata::data_protocol>();
   protocol.name =

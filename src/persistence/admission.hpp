@@ -25,9 +25,6 @@ struct admission {
   std::uint64_t epoch = 0;  // with which the entity may call `admit`
   epoch_floors floors = {};
   bool was_outage = false;  // the journal was unavailable for all entities
-  /// Replaces the journal of the entity, if it is not null. It has one group of writers, and its
-  /// `admit` replies when the shard is ready, or has moved.
-  const casty::journal* journal_of_shard = nullptr;
 };
 
 struct admission_request {

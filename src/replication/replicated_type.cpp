@@ -14,9 +14,6 @@ namespace {
 
 using detail::journal_access;
 
-// Earlier releases look for the events of a descendant in the local journal.
-constexpr std::uint8_t level_of_descendants = 7;
-
 replicator_ref ref_of(const detail::actor_handle& actor) noexcept {
   return detail::ref_access::make<replicator_messages>(actor);
 }
@@ -88,7 +85,8 @@ void replicated_type::stop() const {
   }
 }
 
-journal replicated_type::journal_of(std::uint32_t shard, const detail::fencing_token& token) const {
+std::shared_ptr<stream_journal> replicated_type::stream_of(
+    std::uint32_t shard, const detail::fencing_token& token) const {
   return shard_journal(ref_of(replicator_), shard, token);
 }
 
@@ -115,9 +113,9 @@ bool replicated_type::is_journal_of_type(const journal& local) const noexcept {
   return &*local == &*store_ || (!is_durable_ && is_in_memory(*journal_access::streams_of(local)));
 }
 
-detail::descendant_place replicated_type::place_of_descendant(const journal& own,
-                                                              bool requires_level) const {
-  using enum detail::descendant_place;
+descendant_place replicated_type::place_of_descendant(const journal& own,
+                                                      bool requires_level) const {
+  using enum descendant_place;
   if (journal_access::streams_of(own) == nullptr) {
     return own_journal;
   }
@@ -130,13 +128,12 @@ detail::descendant_place replicated_type::place_of_descendant(const journal& own
     }
     return own_journal;
   }
-  if (services_->shards.required_level() >= level_of_descendants) {
+  constexpr cluster::feature used = cluster::features::replicated_descendants;
+  if (requires_level ? services_->shards.require_level(used)
+                     : services_->shards.has_level_of(used)) {
     return stream;
   }
-  if (requires_level) {
-    services_->shards.require_level(level_of_descendants);
-  }
-  return services_->shards.level_obstacle(level_of_descendants).empty() ? undecided : older_member;
+  return services_->shards.permission_for(used).member.empty() ? undecided : older_member;
 }
 
 void replicated_type::release(std::uint32_t shard, std::uint64_t epoch, std::uint64_t to) const {

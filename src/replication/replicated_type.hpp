@@ -15,8 +15,8 @@
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/persistence/journal.hpp"
 #include "casty/runtime/log.hpp"
-#include "persistence/storage_host.hpp"
 #include "replication/chosen_options.hpp"
+#include "replication/shard_journal.hpp"
 
 namespace casty::cluster {
 struct node_services;
@@ -27,6 +27,13 @@ class stream_store;
 }  // namespace casty::streams
 
 namespace casty::replication {
+
+enum class descendant_place : std::uint8_t {
+  own_journal,
+  stream,
+  undecided,     // the cluster has not agreed on the level of the stream yet
+  older_member,  // it would look for the events in its local journal; or `level_max`
+};
 
 /// For each shard, the epoch in which its entities may use the stream on this node; 0: none.
 using ready_epochs = std::vector<std::atomic<std::uint64_t>>;
@@ -56,7 +63,8 @@ class replicated_type {
   [[nodiscard]] const std::atomic<std::uint64_t>& ready_epoch(std::uint32_t shard) const {
     return (*ready_)[shard];
   }
-  [[nodiscard]] journal journal_of(std::uint32_t shard, const detail::fencing_token& token) const;
+  [[nodiscard]] std::shared_ptr<stream_journal> stream_of(std::uint32_t shard,
+                                                          const detail::fencing_token& token) const;
   [[nodiscard]] bool is_durable() const noexcept { return is_durable_; }
   [[nodiscard]] bool may_lose_commits() const noexcept { return options_.rules.min_acks == 0U; }
   /// For a journal that can keep streams.
@@ -65,9 +73,8 @@ class replicated_type {
   ///
   /// @throws  `casty::error` with bad_argument if the journal would keep the events on this node.
   [[nodiscard]] bool replaces(const journal& own) const;
-  // As in `storage_host`.
-  [[nodiscard]] detail::descendant_place place_of_descendant(const journal& own,
-                                                             bool requires_level) const;
+  /// @param requires_level  Lets the cluster agree on the level, which ends rollbacks.
+  [[nodiscard]] descendant_place place_of_descendant(const journal& own, bool requires_level) const;
   /// Like `shard_directory::release`, after the open writes of the shard.
   void release(std::uint32_t shard, std::uint64_t epoch, std::uint64_t to) const;
   /// Like `event_journal::read`, at the primary of the shard.

@@ -10,8 +10,6 @@
 
 #include "casty/persistence/detail/spare_records.hpp"
 #include "persistence/numbers.hpp"
-#include "persistence/ordered_journal.hpp"
-#include "persistence/skipping_journal.hpp"
 #include "replication/replicator.hpp"
 
 namespace casty::replication {
@@ -21,9 +19,7 @@ namespace {
 using streams::record_kind;
 using streams::stream_record;
 
-class journal_of_shard final : public event_journal,
-                               public detail::ordered_journal,
-                               public detail::skipping_journal {
+class journal_of_shard final : public stream_journal {
  public:
   journal_of_shard(const replicator_ref& to, std::uint32_t shard,
                    const detail::fencing_token& token) noexcept
@@ -123,8 +119,8 @@ class journal_of_shard final : public event_journal,
 
 }  // namespace
 
-journal shard_journal(const replicator_ref& to, std::uint32_t shard,
-                      const detail::fencing_token& token) {
+std::shared_ptr<stream_journal> shard_journal(const replicator_ref& to, std::uint32_t shard,
+                                              const detail::fencing_token& token) {
   return std::make_shared<journal_of_shard>(to, shard, token);
 }
 

@@ -22,7 +22,7 @@ struct write_request {
   std::shared_ptr<streams::stream_record> record = {};
   casty::reply_to<journal_status> reply_to = ignored;
   bool may_skip = false;          // a deletion may raise the last sequence number of its entity
-  bool needs_only_place = false;  // see `ordered_journal`
+  bool needs_only_place = false;  // see `stream_journal::enqueue`
 };
 
 /// The error of a request for an epoch in which this node is not the primary.

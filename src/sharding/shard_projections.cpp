@@ -56,6 +56,7 @@ void shard_runner::projector_ended(const std::string& name) {
 }
 
 void shard_runner::token_retired() {
+  storage_->token_retired();
   close_wake_list();
   searched_epoch_ = 0;
   runs_projections_ = false;
@@ -100,7 +101,7 @@ void casty::detail::start_projection(const shard_actors& shards, std::string_vie
     throw error(errc::bad_name,
                 subject + " needs a name of 1 to 100 letters, digits, '-', '_' or '.'");
   }
-  if (layout.kind == sharding::storage_kind::none) {
+  if (!layout.stores_events()) {
     throw error(errc::bad_argument, subject + " needs sharding_options::journal, or replicas");
   }
   if (!storage->add_projection(std::string(name))) {

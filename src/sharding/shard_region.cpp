@@ -214,7 +214,7 @@ shard_actors open_shards(clustered_actor_system& node, std::string_view name,
                          const sharding_options& options) {
   cluster_services_of(node).require_member("the spawn of entities");
   // Distributed data has another default, and has applied the configuration itself.
-  const bool is_chosen = protocol.name.starts_with("distributed data ");
+  const bool is_chosen = sharding::is_data_protocol(protocol.name);
   const std::uint32_t num_shards =
       !is_chosen && options.num_shards == sharding_options().num_shards
           ? sharding::configured_num_shards(node, std::string(name), options.num_shards,

@@ -104,7 +104,7 @@ shard_runner::shard_runner(const context& ctx, std::shared_ptr<const shard_type>
 
 void shard_runner::prepare(shard_token& token) {
   type_->storage->adopt(number_, shard_.token(), self());
-  storage_ = &detail::storage_of(token);
+  storage_ = &access_of(token);
   runs_projections_ = number_ < type_->storage->layout().parts;
   start_projections();
 }

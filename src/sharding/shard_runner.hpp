@@ -22,6 +22,7 @@
 #include "sharding/shard.hpp"
 #include "sharding/shard_host.hpp"
 #include "sharding/shard_meter.hpp"
+#include "sharding/storage/shard_access.hpp"
 #include "sharding/storage/type_storage.hpp"
 #include "sharding/wake/list_searches.hpp"
 
@@ -111,7 +112,7 @@ class shard_runner final : public shard_host {
 
  private:
   [[nodiscard]] bool is_storage_ready() const noexcept {
-    return (storage_ == nullptr || !storage_->has(detail::storage_limit::closed)) &&
+    return (storage_ == nullptr || !storage_->has(storage_limit::closed)) &&
            (ready_epoch_ == nullptr ||
             ready_epoch_->load(std::memory_order_acquire) == shard_.epoch());
   }
@@ -139,7 +140,7 @@ class shard_runner final : public shard_host {
   std::shared_ptr<const shard_type> type_;
   detail::shard_directory& directory_;             // of `type_`; saves a load for each message
   const std::atomic<std::uint64_t>* ready_epoch_;  // see `shard_storage`
-  const detail::storage_host* storage_ = nullptr;  // of the token
+  const shard_access* storage_ = nullptr;          // of the token
   std::uint32_t number_;
   shard_meter meter_;
   shard shard_;

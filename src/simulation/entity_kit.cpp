@@ -4,9 +4,9 @@
 #include <set>
 
 #include "persistence/admission.hpp"
-#include "persistence/storage_host.hpp"
 #include "sharding/entity_places.hpp"
 #include "sharding/shard_runner.hpp"
+#include "sharding/storage/shard_access.hpp"
 #include "sharding/storage/type_storage.hpp"
 #include "sharding/wake/wake_list.hpp"
 #include "simulation/run_state.hpp"
@@ -131,11 +131,11 @@ void entity_kit::wait_for_shard(const std::string& type) {
   const auto is_ready = [&] {
     token = storage->token_of(0);
     return token != nullptr && token->host->has_lease() &&
-           casty::detail::storage_of(*token).wakes().require_level();
+           sharding::access_of(*token).wakes().require_level();
   };
   parts_->nodes.eventually("the shard of " + type + " starts", is_ready, shard_start_timeout);
   (void)detail::journal_reply<admission>(system(), [&](reply_to<admission> done) {
-    casty::detail::storage_of(*token).admit({parts_->store, token, 0, {}, std::move(done)});
+    sharding::access_of(*token).admit(parts_->store, 0, {}, std::move(done));
   });
   parts_->shard_actors.push_back(sharding::find_shard_actor(directory, type, {}));
   parts_->set_wall_time(parts_->wall_time);

@@ -22,7 +22,7 @@ bool is_frozen(const bank& running, unsigned node) {
   const auto type =
       casty::sharding::find_storage(casty::detail::shards_of(running.node(node)), "accounts");
   return std::ranges::any_of(type->tokens(), [](const auto& each) {
-    return casty::sharding::access_of(*each).has(casty::detail::storage_limit::frozen);
+    return casty::sharding::access_of(*each).has(casty::sharding::storage_limit::frozen);
   });
 }
 

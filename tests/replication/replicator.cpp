@@ -13,8 +13,7 @@
 
 #include "cluster/services/node_copies.hpp"
 #include "persistence/admission.hpp"
-#include "persistence/ordered_journal.hpp"
-#include "persistence/storage_host.hpp"
+#include "sharding/storage/shard_access.hpp"
 #include "support/faulty_journal.hpp"
 #include "support/spawned_lists.hpp"
 
@@ -288,8 +287,8 @@ TEST_CASE("replication/replicator: the next tick stores a lone write that needs 
   planner_shard shard;
   with_spawned_lists(3, support::three_founders(1).node, [&shard](spawned_lists& lists) {
     (void)shard.spawn(lists);
-    auto& stream = dynamic_cast<casty::detail::ordered_journal&>(
-        **casty::detail::storage_of(*shard.token).store());
+    auto& stream = dynamic_cast<casty::replication::stream_journal&>(
+        **casty::sharding::access_of(*shard.token).store());
     const auto end_at = [&](unsigned node) {
       return store_of(*lists.c, lists.seen, node)->copy(0).state().end;
     };

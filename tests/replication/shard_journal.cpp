@@ -9,7 +9,7 @@
 #include "casty/persistence/sqlite_journal.hpp"
 #include "casty/sharding/sharded.hpp"
 #include "casty/testkit/journal_conformance.hpp"
-#include "persistence/storage_host.hpp"
+#include "sharding/storage/shard_access.hpp"
 #include "support/folder.hpp"
 #include "support/loopback_members.hpp"
 
@@ -44,7 +44,7 @@ void check_conformance(const casty::journal& first, const casty::journal& second
   const casty::sharded_ref<Start> entities = spawn_type(*nodes[0], first, token);
   (void)spawn_type(*nodes[1], second, token);
   REQUIRE(nodes[0]->ask<Start>(entities["any"]).within(casty::duration::seconds(60)).get());
-  const casty::journal* const stream = casty::detail::storage_of(*token).store();
+  const casty::journal* const stream = casty::sharding::access_of(*token).store();
 
   for (const auto& each : casty::testkit::check_journal([=] { return *stream; })) {
     CAPTURE(each.name);

@@ -38,4 +38,5 @@ BUGS = {
     ],
 }
 
-planted_bugs.main("archive", BUGS)
+if __name__ == "__main__":
+    planted_bugs.main("archive", BUGS)

@@ -174,4 +174,5 @@ BUGS = {
     ],
 }
 
-planted_bugs.main("ddata", BUGS)
+if __name__ == "__main__":
+    planted_bugs.main("ddata", BUGS)

@@ -61,4 +61,5 @@ BUGS = {
     ],
 }
 
-planted_bugs.main("cluster", BUGS)
+if __name__ == "__main__":
+    planted_bugs.main("cluster", BUGS)

@@ -41,29 +41,36 @@ BUGS = {
     ],
     "a recovery does not wait for the stream": [
         (
-            "    const auto admit = [&](reply_to<journal_status> done) {\n",
-            "    if (BUG && journal_of_shard_ != nullptr) { co_return; }\n"
-            "    const auto admit = [&](reply_to<journal_status> done) {\n",
+            "    auto becoming = become_writer(",
+            "    if (BUG && !has_late_writes()) { co_return; }\n    auto becoming = become_writer(",
         ),
     ],
-    "write_last writes an unannounced batch": [
-        ("if (entity.messages_->needs_prep", "if (!BUG && entity.messages_->needs_prep"),
+    "an entity that ends writes an unannounced batch": [
+        (
+            "if (state_->needs_preparation()) {\n      throw",
+            "if (!BUG && state_->needs_preparation()) {\n      throw",
+        ),
     ],
     "a snapshot omits marks": [
         ("append(&messages_record::marks,", "if (!BUG) append(&messages_record::marks,"),
     ],
     "a command without events stores no mark": [
         (
-            "  append(entity, made);\n",
-            "  if (BUG && stored && made.records.empty()) { (void)made.draft->take_record(); }\n"
-            "  append(entity, made);\n",
+            "  join(made);\n",
+            "  if (BUG && made.draft && !made.own_draft && made.records.empty()) {\n"
+            "    (void)made.draft->take_record();\n"
+            "  }\n"
+            "  join(made);\n",
         ),
     ],
     "a reminder ends in a commit of its own": [
         (
             "    (void)draft.cancel(reminder.key);\n",
             "    if (BUG) {\n"
-            "      auto ending = commit({.ended_reminders = std::vector(1, reminder.key)});\n"
+            "      command_draft alone = messages_->new_draft();\n"
+            "      (void)alone.cancel(reminder.key);\n"
+            "      messages_->accept(alone);\n"
+            "      auto ending = batch_->write_messages();\n"
             "      co_await ending;\n"
             "    }\n"
             "    (void)draft.cancel(reminder.key);\n",
@@ -74,4 +81,5 @@ BUGS = {
     ],
 }
 
-planted_bugs.main("sharding", BUGS)
+if __name__ == "__main__":
+    planted_bugs.main("sharding", BUGS)

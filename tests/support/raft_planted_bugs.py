@@ -79,4 +79,5 @@ BUGS = {
     ],
 }
 
-planted_bugs.main("consensus", BUGS)
+if __name__ == "__main__":
+    planted_bugs.main("consensus", BUGS)

@@ -119,4 +119,5 @@ BUGS = {
     ],
 }
 
-planted_bugs.main("replication", BUGS)
+if __name__ == "__main__":
+    planted_bugs.main("replication", BUGS)

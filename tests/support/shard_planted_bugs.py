@@ -75,4 +75,5 @@ BUGS = {
     ],
 }
 
-planted_bugs.main("sharding", BUGS)
+if __name__ == "__main__":
+    planted_bugs.main("sharding", BUGS)

@@ -18,4 +18,5 @@ BUGS = {
     ],
 }
 
-planted_bugs.main("sources", BUGS)
+if __name__ == "__main__":
+    planted_bugs.main("sources", BUGS)

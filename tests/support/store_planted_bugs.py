@@ -19,4 +19,5 @@ BUGS = {
     ],
 }
 
-planted_bugs.main("consensus", BUGS)
+if __name__ == "__main__":
+    planted_bugs.main("consensus", BUGS)

@@ -8,7 +8,10 @@ Prints one line a problem, then how many checks passed and failed.
 
 import pathlib
 import re
+import runpy
 import sys
+
+import planted_bugs
 
 # A folder of include/casty (and of src and tests) may include itself and these.
 LAYERS = {
@@ -42,6 +45,27 @@ FUNCTION_LINES_MAX = 70
 MODULE_LINES_MAX = 600  # of src/runtime: header and source together
 COLUMNS_MAX = 100
 
+# Classes whose members are defined in several source files. Add none.
+SPLIT_CLASSES = {
+    "casty::cluster_client",
+    "casty::clustered_actor_system",
+    "cluster::admin",
+    "cluster::membership",
+    "consensus::raft_core",
+    "ddata::claim_table",
+    "ddata::client_claims",
+    "ddata::client_subscriptions",
+    "ddata::feed",
+    "detail::engine",
+    "detail::worker",
+    "remote::inbound",
+    "remote::node",
+    "replication::replicator",
+    "sharding::shard",
+    "sharding::shard_runner",
+    "wire::input_archive",
+}
+
 # Tests of several headers together. Every other test has the path of its header or source.
 TOPICS = {
     "runtime/asio",
@@ -60,6 +84,7 @@ TOPICS = {
     "runtime/threads_fork",
     "runtime/threads_mailboxes",
     "runtime/turns",
+    "simulation/workload",
 }
 
 # Only the implementations of the platform interfaces may use these. They make tests flaky, too.
@@ -459,6 +484,34 @@ def dead_links(tree):
                 yield f"{name}: links to '{target}', but the page has no such heading"
 
 
+MEMBER_DEFINITION = re.compile(r"^(?=\S)(?:[^\n(){};=]*[\s&*])?(?:\w+::)*?(\w+)::~?\w+\(", re.MULTILINE)
+
+
+def split_classes(tree):
+    """The members of a class are defined in one source file; a larger class is two classes."""
+    library = "".join(tree.code[name] for name in tree.under("include/", "src/"))
+    spaces = set("::".join(re.findall(r"\bnamespace ([\w:]+)", library)).split("::"))
+    sources = {}
+    for name in tree.under("src/"):
+        space = re.search(r"^namespace (?:casty::)?([\w:]+)", tree.code[name], re.MULTILINE)
+        if name.endswith(".cpp"):
+            for owner in set(MEMBER_DEFINITION.findall(tree.code[name])) - spaces:
+                sources.setdefault(f"{space[1]}::{owner}" if space else owner, []).append(name)
+    for owner, names in sources.items():
+        if len(names) > 1 and owner not in SPLIT_CLASSES:
+            yield f"{', '.join(names)}: each defines members of '{owner}'"
+
+
+def stale_planted_bugs(tree):
+    """The code that a planted bug replaces exists."""
+    library = "".join(tree.texts[name] for name in tree.under("src/"))
+    for script in sorted(tree.root.glob("tests/support/*_planted_bugs.py")):
+        try:
+            planted_bugs.plant({"src": library}, runpy.run_path(script)["BUGS"], "tidy")
+        except SystemExit as missing:
+            yield f"tests/support/{script.name}: {missing}"
+
+
 CHECKS = [
     wrong_arrows,
     wrong_folder_arrows,
@@ -477,6 +530,8 @@ CHECKS = [
     stale_readme,
     stale_quotes,
     dead_links,
+    split_classes,
+    stale_planted_bugs,
 ]
 
 

@@ -24,10 +24,11 @@ GOOD = {
     "include/casty/runtime/system.hpp": '#pragma once\n#include "casty/core/ref.hpp"\n',
     "src/core/ref.cpp": '#include "casty/core/ref.hpp"\n// steady_clock::now() in words\n'
     "const char* brace = \"{{{ sleep_for\";\nchar quote = '{';\nint big = 1'000'000;\n"
-    "void f() {\n" + "  f();\n" * 60 + "}\n",
+    "ref::ref() {}\nvoid f() {\n" + "  f();\n" * 60 + "}\n",
     "src/runtime/system/system.cpp": "auto now() { return std::chrono::steady_clock::now(); }\n",
     "tests/core/ref.cpp": '#include "casty/core/ref.hpp"\n'
     "auto deadline = std::chrono::steady_clock::now() + 60s;\n",
+    "tests/support/core_planted_bugs.py": 'BUGS = {"a loop": [("void f()", "void f(BUG)")]}\n',
     "tests/core/wait.py": "self.assertLess(time.monotonic(), deadline)\n",
     "tests/core/ref_narrowed.cpp": '#include "casty/core/ref.hpp"\n'
     'auto t = co_await ask(text("x"));\n',
@@ -191,6 +192,18 @@ BAD = [
         "README.md",
         '<img src="docs/gone.svg">\n',
         "links to 'docs/gone.svg', which does not exist",
+    ),
+    (
+        "a class in two source files",
+        "src/core/ref_more.cpp",
+        "int ref::size() const { return 1; }\n",
+        "each defines members of 'ref'",
+    ),
+    (
+        "a planted bug whose code has changed",
+        "tests/support/core_planted_bugs.py",
+        'BUGS["a lost call"] = [("void g()", "")]\n',
+        "the planted bug 'a lost call' was not found",
     ),
     ("an old README", "examples/00_hello.cpp", "// more\n", "its first program differs"),
 ]

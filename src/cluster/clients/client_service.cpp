@@ -71,8 +71,8 @@ void client_service::admit(const net::node_identity& from, const client_poll& po
   for (const auto& [id, each] : state.members()) {
     const std::string* const record = core_()->records().find(id, level_key);
     const auto published = published_level::in_record(record);
-    if (record != nullptr && !published.allows(level_of_clients)) {
-      const std::string obstacle = published.obstacle(level_of_clients, each.node.address);
+    if (record != nullptr && !published.allows(features::clients.level)) {
+      const std::string obstacle = published.obstacle(features::clients.level, each.node.address);
       reply(from.address, poll, client_refusal{false, "clients need " + obstacle});
       return;
     }

@@ -19,7 +19,6 @@ namespace {
 constexpr std::uint64_t missed_commands_max = std::uint64_t{1} << 20U;
 // A healthy disk stores a term much sooner.
 constexpr duration relay_delay = duration::milliseconds(200);
-constexpr protocol_level relaying_level = 7;
 
 auto fields(const log_changed& status) {
   return std::tie(status.term, status.leader, status.acts_until, status.last_term,
@@ -229,7 +228,7 @@ void membership_driver::relay() {
   const member* const leader =
       core_->self() == 0 ? nullptr : core_->state()->find_log(log_status_.leader);
   if (leader == nullptr || engine_->has_stored_term() ||
-      level_of_member(core_->records(), leader->id) < relaying_level) {
+      level_of_member(core_->records(), leader->id) < features::relayed_commands.level) {
     return;
   }
   for (const auto& [request, command] : std::exchange(unrelayed_, {})) {

@@ -20,6 +20,7 @@
 
 #include "cluster/membership/gossip.hpp"
 #include "cluster/state/cluster_state.hpp"
+#include "cluster/state/features.hpp"
 
 namespace casty::cluster {
 
@@ -62,7 +63,7 @@ struct change_levels {
   protocol_level operator()(const drain_store&) const noexcept { return 6; }
   protocol_level operator()(const set_in_sync&) const noexcept { return 6; }
   protocol_level operator()(const recover_shards&) const noexcept { return 6; }
-  protocol_level operator()(const admit_client&) const noexcept { return level_of_clients; }
+  protocol_level operator()(const admit_client&) const noexcept { return features::clients.level; }
   protocol_level operator()(const require_level& required) const noexcept {
     return std::max<protocol_level>(7, required.level);
   }

@@ -17,7 +17,6 @@ using detail::file_activity;
 constexpr const char* answers_key = "casty\nanswers";
 constexpr std::string_view store_key_prefix = "store\n";  // the type follows
 constexpr const char* refusal_reason = "has unreplicated events of the type, which need an import";
-constexpr unsigned answering_level = 7;
 // Nodes that start together spawn their types within this time.
 constexpr duration spawn_time = duration::seconds(2);
 // The time that release 0.3 gives a member for opening its store.
@@ -120,7 +119,7 @@ void member_answers::update() {
 // Programs of release 0.3 never say that they have started. An orderly end, or a long life, stands
 // for that.
 void member_answers::note_removal(const cluster_state& state, const known_member& removed) {
-  if (removed.level != 0 && removed.level < answering_level) {
+  if (removed.level != 0 && removed.level < features::member_answers.level) {
     return;
   }
   const bool is_presumed_started =
@@ -207,7 +206,7 @@ std::optional<awaited_node> member_answers::wait_for(const known_member& asked_m
   if (asked_member.level == 0) {
     return wait_if(true, "has not answered yet");
   }
-  if (asked_member.level < answering_level) {
+  if (asked_member.level < features::member_answers.level) {
     const bool is_early = uses_type(host_.state()->get().shards, asked.type, seen.id)
                               ? silence < old_opening_time
                               : asked.is_durable && silence < spawn_time;
@@ -309,7 +308,7 @@ store_records member_answers::stores_of(const std::string& type) const {
 std::vector<member_id> member_answers::old_members() const {
   std::vector<member_id> ids;
   for (const auto& [id, known] : members_) {
-    if (known.level != 0 && known.level < answering_level) {
+    if (known.level != 0 && known.level < features::member_answers.level) {
       ids.push_back(id);
     }
   }

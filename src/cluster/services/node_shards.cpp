@@ -160,30 +160,29 @@ void node_shards::survey(std::function<void(placed_types)> done) {
   });
 }
 
-std::string node_shards::member_below(std::uint8_t level) {
+feature_permission node_shards::permission_for(feature wanted) {
+  using enum feature_permission::state;
+  if (has_level_of(wanted)) {
+    return {allowed};
+  }
   const std::lock_guard lock(mutex_);
   for (const auto& [id, published] : levels_) {
-    if (published.level < level && addresses_.contains(id)) {
-      return addresses_.at(id);
+    const bool allows =
+        wanted.is_stored ? published.allows(wanted.level) : published.level >= wanted.level;
+    if (!allows && addresses_.contains(id)) {
+      return {refused, addresses_.at(id), published.obstacle(wanted.level, addresses_.at(id))};
     }
   }
-  return {};
+  return {wanted.is_stored ? waits : allowed};
 }
 
-std::string node_shards::level_obstacle(std::uint8_t level) {
-  const std::lock_guard lock(mutex_);
-  for (const auto& [id, published] : levels_) {
-    if (level > required_level() && !published.allows(level) && addresses_.contains(id)) {
-      return published.obstacle(level, addresses_.at(id));
-    }
+bool node_shards::require_level(feature used) {
+  if (has_level_of(used)) {
+    return true;
   }
-  return {};
-}
-
-void node_shards::require_level(std::uint8_t level) {
-  transport_.post([this, wanted = cluster::require_level{level}] {
+  transport_.post([this, used, wanted = cluster::require_level{used.level}] {
     // A new cluster may find stored reminders, and no caller gets an error while they wait.
-    const std::string obstacle = level_obstacle(wanted.level);
+    const std::string obstacle = permission_for(used).obstacle;
     if (std::exchange(logged_level_obstacle_, obstacle) != obstacle && !obstacle.empty()) {
       log_.warning("the cluster cannot require the level of a feature", {{"needs", obstacle}});
     }
@@ -192,6 +191,7 @@ void node_shards::require_level(std::uint8_t level) {
       host_.propose(wanted, [this](change_result /*result*/) { is_requiring_level_ = false; });
     }
   });
+  return false;
 }
 
 // Proposes that this member uses the type. The observer gets its rows with the next change.

@@ -81,15 +81,16 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
 
   // From any thread.
 
-  /// Proposes `cluster::require_level` if all members have the level. The caller repeats the call
-  /// until `required_level` shows the effect.
-  void require_level(std::uint8_t level);
   [[nodiscard]] std::uint8_t required_level() const noexcept { return required_level_.load(); }
-  /// The address of an older member, or an empty text. A member counts when its record has arrived.
-  [[nodiscard]] std::string member_below(std::uint8_t level);
-  /// Why `require_level` has no effect, as the text after "it needs ", or an empty text. A feature
-  /// that raises the level calls this in place of `member_below`, which ignores `level_max`.
-  [[nodiscard]] std::string level_obstacle(std::uint8_t level);
+  /// Whether the cluster has agreed on the level of a stored feature. It takes no lock.
+  [[nodiscard]] bool has_level_of(feature used) const noexcept {
+    return required_level() >= used.level;
+  }
+  /// Changes nothing. A member counts when its record has arrived.
+  [[nodiscard]] feature_permission permission_for(feature wanted);
+  /// Returns `has_level_of`. If that is false, it proposes the level as soon as all members allow
+  /// it, and logs a member that does not. The caller repeats the call.
+  bool require_level(feature used);
   /// See `cluster_options`. Call it before the membership starts.
   void set_level_max(std::optional<protocol_level> level) noexcept { level_max_ = level; }
   /// Whether another member has `cluster_options::awaits_import`. No node owns shards of an empty

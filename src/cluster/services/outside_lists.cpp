@@ -47,22 +47,19 @@ void outside_lists::send_next() {
 
 void outside_lists::receive(const request& sent, const consensus::store_reply& reply) {
   if (reply.failure.empty()) {
-    failures_ = 0;
+    retries_.reset();
     send_next();
     if (sent.done) {
       sent.done(reply.list);
     }
     return;
   }
-  if (failures_ == 0) {
+  if (!retries_.has_failed()) {
     log_.warning("the log store cannot read or write the list of a type's files; trying again",
                  {{"type", sent.type}, {"reason", reply.failure}});
   }
   enqueue(sent);  // behind the others: a full store still serves reads
-  // A failure ends the connection, and an election needs one connection for a whole leader lease.
-  // So the pause grows to 4 s.
-  const duration pause = duration::milliseconds(250U << std::min(failures_++, 4U));
-  pause_ = transport_.after(pause, [this] { send_next(); });
+  pause_ = transport_.after(retries_.next_pause(), [this] { send_next(); });
 }
 
 }  // namespace casty::cluster

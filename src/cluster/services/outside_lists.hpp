@@ -12,6 +12,7 @@
 
 #include "casty/runtime/log.hpp"
 #include "consensus/log_store.hpp"
+#include "core/retry_schedule.hpp"
 #include "net/transport/transport.hpp"
 
 namespace casty::cluster {
@@ -47,8 +48,9 @@ class outside_lists {
   consensus::log_store& store_;
   std::map<std::string, consensus::keep_list> newest_;  // by type
   std::deque<request> waiting_;
-  bool is_busy_ = false;   // with an open request, or with the pause after a failure
-  unsigned failures_ = 0;  // in a row
+  bool is_busy_ = false;  // with an open request, or with the pause after a failure
+  // A failure ends the connection, and an election needs one connection for a whole leader lease.
+  casty::detail::retry_schedule retries_{{duration::milliseconds(250), duration::seconds(4)}};
   std::unique_ptr<net::operation> pause_;
   std::shared_ptr<outside_lists*> self_ = std::make_shared<outside_lists*>(this);
 };

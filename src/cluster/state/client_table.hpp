@@ -12,7 +12,6 @@
 
 namespace casty::cluster {
 
-inline constexpr std::uint8_t level_of_clients = 7;
 inline constexpr std::uint32_t clients_of_a_cluster_max = 1000;
 
 struct client_row {

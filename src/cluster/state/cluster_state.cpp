@@ -6,6 +6,7 @@
 
 #include "casty/core/error.hpp"
 #include "casty/wire/codec.hpp"
+#include "cluster/state/features.hpp"
 
 namespace casty::cluster {
 
@@ -270,7 +271,7 @@ struct cluster_state::application {
     rows.erase(earlier);
     rows[state.index] = client;
     ++state.clients.admitted;
-    state.required_level = std::max(state.required_level, level_of_clients);
+    state.required_level = std::max(state.required_level, features::clients.level);
     return change_result::applied;
   }
 

@@ -340,7 +340,8 @@ class client {
     if (session_.member == 0) {
       return;
     }
-    const bool allows_terms = settings_.services->shards.required_level() >= level_of_terms;
+    const bool allows_terms =
+        settings_.services->shards.has_level_of(cluster::features::data_terms);
     awaits_level_ = awaits_level_ && !allows_terms;
     lanes_.take_changed(changed_);
     for (const std::uint32_t shard : changed_) {
@@ -385,15 +386,16 @@ class client {
 
   // From the first terms on, the cluster admits no older node, because it could not read the shard.
   void require_terms(std::uint32_t shard) {
-    const std::string obstacle = settings_.services->shards.level_obstacle(level_of_terms);
-    awaits_level_ = obstacle.empty();
+    const cluster::feature_permission permission =
+        settings_.services->shards.permission_for(cluster::features::data_terms);
+    awaits_level_ = permission.is != cluster::feature_permission::state::refused;
     if (awaits_level_) {
-      settings_.services->shards.require_level(level_of_terms);
+      settings_.services->shards.require_level(cluster::features::data_terms);
       wake_at(now_ + short_interval);
       return;
     }
     open_batch refused = lanes_.take_with_terms(shard);
-    refused.replies = {code_of(errc::unavailable), "it needs " + obstacle};
+    refused.replies = {code_of(errc::unavailable), "it needs " + permission.obstacle};
     complete(refused, {lanes_, gates_, claims_, subscriptions_, now_});
     send_later();
   }

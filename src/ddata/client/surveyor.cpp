@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "casty/sharding/detail/shard_region.hpp"
+#include "core/retry_schedule.hpp"
 #include "ddata/client/listing.hpp"
 #include "ddata/client/survey.hpp"
 #include "runtime/services/system_services.hpp"
@@ -47,9 +48,9 @@ class surveyor {
       begin_survey(request.described);
       return;
     }
-    const duration deadline = now() + structure_options().timeout;
+    const detail::retry_schedule retries({list_retry_delay}, now() + structure_options().timeout);
     for (std::uint32_t shard = 0; shard < num_shards(); ++shard) {
-      request_part({request.page, shard, deadline});
+      request_part({request.page, shard, retries});
     }
   }
 
@@ -84,7 +85,7 @@ class surveyor {
   struct page_part {
     std::shared_ptr<listing> page;
     std::uint32_t shard;
-    duration deadline;
+    detail::retry_schedule retries;
     bool cannot_start = false;
   };
 
@@ -107,7 +108,7 @@ class surveyor {
 
   void request_part(const page_part& part) {
     open_reply& reply = part.page->reply();
-    const duration left = part.deadline - now();
+    const duration left = part.retries.time_left(now());
     if (settings_.services->sessions.view()->has_left) {
       reply.fail(errc::unavailable, "this node has left its cluster");
     } else if (left <= duration()) {
@@ -118,13 +119,14 @@ class surveyor {
     }
   }
 
+  // It also repeats an ask with a lasting failure, because the shard may move to another node.
   void receive_part(page_part part, const result<data_replies>& replies) {
     if (replies && replies->refusal != code_of(errc::unavailable)) {
       part.page->add(part.shard, *replies);
       return;
     }
     if (retries_.empty()) {
-      ctx_.timers().once("retries", retries_due{}, list_retry_delay);
+      ctx_.timers().once("retries", retries_due{}, part.retries.next_pause());
     }
     part.cannot_start |= !replies && replies.error() == errc::start_failed;
     retries_.push_back(std::move(part));

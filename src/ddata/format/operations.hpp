@@ -19,9 +19,6 @@ namespace casty::ddata {
 
 using detail::data_kind;
 
-/// Members from this level on know `terms`, and store times.
-inline constexpr std::uint8_t level_of_terms = 7;
-
 /// Each comment names the fields, and after the arrow the result. `fields.hpp` has the structs.
 enum class op_code : std::uint8_t {
   // Prefixes, which have no reply.

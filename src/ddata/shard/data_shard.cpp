@@ -7,8 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "casty/persistence/detail/entity_base.hpp"
-#include "casty/persistence/event_sourcing.hpp"
 #include "casty/sharding/detail/shard_token.hpp"
 #include "ddata/format/messages.hpp"
 #include "ddata/shard/data_metrics.hpp"
@@ -16,6 +14,7 @@
 #include "ddata/shard/feed_followers.hpp"
 #include "ddata/shard/shard_layout.hpp"
 #include "ddata/shard/shard_log.hpp"
+#include "persistence/log/entity_log.hpp"
 #include "persistence/storage_host.hpp"
 #include "runtime/services/system_services.hpp"
 
@@ -41,16 +40,16 @@ struct review_due {};
 // Begins like `data_protocol`.
 struct shard_inputs : protocol<data_request, write_due, write_ended, review_due, delivery_ended> {};
 
-class data_shard final : public detail::entity_base {
+class data_shard {
  public:
   data_shard(const actor_context<shard_inputs>& ctx, std::shared_ptr<const shard_settings> settings,
              std::uint32_t number, std::uint32_t running_shards)
-      : entity_base(detail::ref_access::get(ctx.self()).actor),
-        ctx_(ctx),
+      : ctx_(ctx),
         settings_(std::move(settings)),
         number_(number),
         running_shards_(running_shards),
         entity_(entity_of_shard(settings_->entity_prefix, number)),
+        events_(self(), entity_, settings_->journal),
         token_(
             std::static_pointer_cast<const detail::shard_token>(detail::fencing_token_of(self()))) {
   }
@@ -99,9 +98,10 @@ class data_shard final : public detail::entity_base {
         current_->unconfirmed.push_back(end_of_feed());
       }
       std::vector<stored_value> events = current_->log.begin_write();
-      ctx_.pipe_to_self(persist(events), [recovery = recoveries_](result<journal_status> status) {
-        return write_ended{recovery, std::move(status)};
-      });
+      ctx_.pipe_to_self(events_.append(events),
+                        [recovery = recoveries_](result<journal_status> status) {
+                          return write_ended{recovery, std::move(status)};
+                        });
     }
   }
 
@@ -111,10 +111,10 @@ class data_shard final : public detail::entity_base {
       return;
     }
     std::unique_ptr<incarnation> kept = std::move(current_);
-    end_persist(std::move(ended.status));
+    events_.end_append(std::move(ended.status));
     current_ = std::move(kept);
     if (const std::uint64_t replaced = current_->log.end_write(); replaced != 0) {
-      delete_events(replaced);
+      events_.delete_events(replaced);
     }
     std::deque<held_reply>& held = current_->held;
     for (; !held.empty() && held.front().event <= current_->log.confirmed(); held.pop_front()) {
@@ -183,37 +183,36 @@ class data_shard final : public detail::entity_base {
     bool has_requested_epoch = false;
   };
 
-  // entity_base
-  [[nodiscard]] detail::entity_settings settings() const noexcept override {
-    static constexpr snapshot_policy no_snapshots;
-    return {entity_, settings_->journal, no_snapshots};
+  [[nodiscard]] detail::cell* self() const noexcept {
+    return detail::ref_access::get(ctx_.self()).actor;
   }
-  void reset_state() override { current_ = std::make_unique<incarnation>(); }
-  [[nodiscard]] bool replay(const stored_value& event, std::uint64_t sequence) override {
-    return current_->log.replay(event, sequence);
-  }
-  [[nodiscard]] bool begins_at_oldest_event() const noexcept override { return true; }
-  [[nodiscard]] const detail::state_codec* codec() const noexcept override { return nullptr; }
-  [[nodiscard]] void* state() noexcept override { return nullptr; }
-
+  [[nodiscard]] std::uint64_t admitted_epoch() const noexcept { return events_.admitted().epoch; }
   [[nodiscard]] cluster::node_sessions& sessions() const noexcept {
     return settings_->services->sessions;
   }
   [[nodiscard]] bool is_serving() const noexcept {
-    return current_ != nullptr && current_->meter != nullptr && is_current();
+    return current_ != nullptr && current_->meter != nullptr && events_.is_current();
+  }
+
+  // A checkpoint replaces the events before it.
+  task<void> replay() {
+    current_ = std::make_unique<incarnation>();
+    return events_.replay_from_oldest([this](const stored_value& event, std::uint64_t sequence) {
+      return current_->log.replay(event, sequence);
+    });
   }
 
   task<void> start() {
     do {
       current_.reset();
       ++recoveries_;
-      auto recovering = recover();
+      auto recovering = events_.recover([this] { return replay(); }, [] {});
       co_await recovering;
       detail::set_recovering(self(), true);
       current_->ticket_epoch = choose_ticket_epoch();
       std::uint64_t gaps_since = 0;
       if (current_->log.has_gaps()) {
-        auto loading = epoch_of_mark(detail::gaps_mark);
+        auto loading = events_.epoch_of_mark(detail::gaps_mark);
         gaps_since = co_await loading;
       }
       current_->log.end_replay(current_->ticket_epoch, gaps_since != 0);
@@ -231,7 +230,7 @@ class data_shard final : public detail::entity_base {
         co_await cleaning;
       }
       detail::set_recovering(self(), false);
-    } while (!is_current());
+    } while (!events_.is_current());
     continue_time();
     current_->entities = std::make_shared<entity_sender>(
         entity_sender::origin{&ctx_.system(), settings_.get(), ctx_.self(),
@@ -268,15 +267,15 @@ class data_shard final : public detail::entity_base {
       }
     });
     // A new cluster may have found the data of an earlier one.
-    if (state.has_seen_terms() && settings_->services->shards.required_level() < level_of_terms) {
-      settings_->services->shards.require_level(level_of_terms);
+    if (state.has_seen_terms()) {
+      settings_->services->shards.require_level(cluster::features::data_terms);
     }
   }
 
   // The copy may have claims whose end is lost. A ticket from the epoch of the loss shows that an
   // earlier start has ended them. The claims of an earlier cluster end with their sessions.
   task<void> clean_after_loss() {
-    auto loading = epoch_of_mark(detail::loss_mark);
+    auto loading = events_.epoch_of_mark(detail::loss_mark);
     const std::uint64_t lost_in = co_await loading;
     if (current_->log.has_gaps()) {
       ctx_.log().error(
@@ -290,20 +289,16 @@ class data_shard final : public detail::entity_base {
     // Release 0.3 has no such change, but reads the checkpoint once it is the oldest event.
     current_->log.add_checkpoint();
     std::uint64_t replaced = 0;
-    while (replaced == 0 && is_current()) {
+    while (replaced == 0 && events_.is_current()) {
       std::vector<stored_value> events = current_->log.begin_write();
-      auto writing = persist(events).outcome();
+      auto writing = events_.append(events).outcome();
       result<journal_status> written = co_await writing;
-      end_persist(std::move(written));
+      events_.end_append(std::move(written));
       replaced = current_->log.end_write();
     }
-    if (is_current()) {
-      auto deleting =
-          detail::ask_journal<journal_status>(self(), [&](reply_to<journal_status> done) {
-            store()->delete_to(entity_, replaced, std::move(done));
-          });
-      result<journal_status> deleted = co_await deleting;
-      check_reply(std::move(deleted), "deleting events");
+    if (events_.is_current()) {
+      auto deleting = events_.delete_now(replaced, "deleting events");
+      co_await deleting;
     }
   }
 
@@ -524,6 +519,7 @@ class data_shard final : public detail::entity_base {
   std::uint32_t number_;
   std::uint32_t running_shards_;
   std::string entity_;
+  detail::entity_log events_;
   std::shared_ptr<const detail::shard_token> token_;
   std::unique_ptr<incarnation> current_;
   std::uint64_t recoveries_ = 0;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/retry_schedule.hpp"
+
 namespace casty::ddata {
 namespace {
 
@@ -13,8 +15,7 @@ constexpr std::size_t call_share_max = std::size_t{4} << 20U;
 // The 2,048 calls of one period fit into the queue of a shard actor that lacks a route.
 constexpr std::size_t call_overhead = std::size_t{16} << 10U;
 constexpr std::size_t open_calls_bytes_max = std::size_t{128} << 20U;
-constexpr duration call_pause_min = duration::seconds(1);
-constexpr duration call_pause_max = duration::seconds(60);
+constexpr detail::retry_pauses call_pauses{duration::seconds(1), duration::seconds(60)};
 
 }  // namespace
 
@@ -103,7 +104,7 @@ void entity_deliveries::end(const receiver& to, bool has_arrived, duration now) 
     due_.push_back(to);
   } else {
     paused_.emplace(now + state.pause, to);
-    state.pause = std::clamp(state.pause + state.pause, call_pause_min, call_pause_max);
+    state.pause = call_pauses.after(state.pause);
   }
 }
 

@@ -1,15 +1,17 @@
 #include "persistence/detail/command_batch.hpp"
 
+#include <algorithm>
+#include <exception>
 #include <iterator>
-#include <memory>
 #include <new>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "casty/core/detail/fencing_token.hpp"
-#include "casty/persistence/event_sourcing.hpp"
+#include "casty/persistence/detail/spare_records.hpp"
+#include "core/check.hpp"
 #include "persistence/current_failure.hpp"
-#include "persistence/messages/entity_messages.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
@@ -21,98 +23,115 @@ namespace {
 // Counted for each record, so that the limit also holds for many events without fields.
 constexpr std::size_t record_overhead_bytes = 32;
 
-[[nodiscard]] bool is_last_behavior(const behavior_base& next) noexcept {
-  return next.operations() != nullptr || next.as_outcome() == outcome::stopped ||
-         next.as_outcome() == outcome::restart;
-}
-
 // Callbacks of futures run now, and do not belong to the trace of the last command.
-void release_untraced(deferred_replies& replies) {
+void release_untraced(held_replies& replies) {
   const trace_switch untraced;
   replies.release();
 }
 
-// The command has succeeded. After a failure, the next wake-up tries again, and reports it.
-task<void> finish_erasure_early(entity_messages& messages) {
+// The command has succeeded. If its erasure fails, the next wake-up tries again, and reports that.
+task<void> ignoring_errors(task<void> erasing) {
   try {
-    auto finishing = messages.finish_erasure();
-    co_await finishing;
+    co_await erasing;
   } catch (const error&) {
     co_return;
   }
 }
 
-// Call it while the failure of the write is being handled.
-void refuse_unwritten(held_replies& replies) noexcept {
-  const reason_scope explained(std::current_exception());
-  replies.refuse(errc::persist_failed);
-}
+task<behavior_base> same_in_frame() { co_return behavior_base(outcome::same); }
 
 }  // namespace
 
-command_batch::command_batch(cell* actor, std::uint32_t commands_max,
-                             std::uint16_t end_tag) noexcept
-    : actor_(actor),
-      commands_max_(commands_max),
-      end_tag_(end_tag),
-      replies_(actor),
-      behind_mailbox_(actor),
-      before_coroutine_(actor) {}
+task<behavior_base> with_frame(task<behavior_base> started) {
+  return task_access::has_frame(started) ? std::move(started) : same_in_frame();
+}
 
-// One command, until it joins the batch. The reply to a repeated request is deferred, too: its
-// first attempt may be in this batch.
-class command_batch::decision {
+// The result of one handler, until it joins the batch.
+struct command_batch::decision {
+  [[gnu::always_inline]] explicit decision(cell* actor) noexcept : replies(actor) {}
+
+  [[nodiscard]] bool needs_commit() const noexcept {
+    return !records.empty() || (draft != nullptr && draft->needs_commit());
+  }
+
+  std::vector<stored_value> records;
+  held_replies replies;
+  behavior_base next{outcome::same};
+  command_draft* draft = nullptr;
+  std::unique_ptr<command_draft> own_draft;  // unless the command is a stored one
+  std::exception_ptr failure;                // if the actor fails, too
+  std::uint32_t bytes = 0;
+  bool has_failed = false;
+  bool ends_batch = false;
+};
+
+// Surrounds a handler, and fills its decision. The reply to a repeated request is deferred, too:
+// its first attempt may be in this batch.
+class command_batch::handler_call {
  public:
-  [[gnu::always_inline]] decision(entity_base& entity, const request_scope& request,
-                                  stored_command* stored)
-      : replies(entity.self_), entity_(entity), request_(request), stored_(stored) {
-    if (stored != nullptr) {
-      draft = stored->draft;
-    } else if (entity.messages_ != nullptr) {
-      own_draft_ = std::make_unique<command_draft>(entity.messages_->new_draft());
-      draft = own_draft_.get();
+  [[gnu::always_inline]] handler_call(const command_batch& batch, decision& made,
+                                      stored_command* stored) noexcept
+      : state_(batch.state_),
+        made_(&made),
+        stored_(stored),
+        request_(batch.is_sharded_ ? batch.actor() : nullptr) {}
+  handler_call(const handler_call&) = delete;
+  handler_call& operator=(const handler_call&) = delete;
+  [[gnu::always_inline]] ~handler_call() = default;
+
+  [[gnu::always_inline]] void run_plain(void* message, const command_handler& handler) {
+    try {
+      if (begin(message, handler)) {
+        made_->next = handler.plain(state_->entity(), message, made_->records);
+      }
+      end();
+    } catch (...) {
+      fail();
     }
   }
-  decision(const decision&) = delete;
-  decision& operator=(const decision&) = delete;
-  [[gnu::always_inline]] ~decision() = default;
 
   // False for a repeated request.
-  [[nodiscard]] bool begin(void* message) {
-    deferred_.emplace(entity_.self_);
+  [[nodiscard, gnu::always_inline]] bool begin(void* message, const command_handler& handler) {
+    deferred_.emplace(state_->log().actor());
     if (request_.has_id()) {
-      if (entity_.settle(request_, message)) {
+      if (state_->settle(request_, message)) {
         return false;
       }
       asked_.emplace(request_.operations().ask_of(message));
     }
-    publish_draft(draft);
+    if (stored_ != nullptr) {
+      made_->draft = stored_->draft;
+    } else if (handler.has_draft) {
+      made_->own_draft = std::make_unique<command_draft>(state_->messages().new_draft());
+      made_->draft = made_->own_draft.get();
+    }
+    publish_draft(made_->draft);
     return true;
   }
 
   // Not reached if an event handler has left the state incomplete.
   [[gnu::always_inline]] void end() {
-    if (stored_ != nullptr && records.empty() && next.operations() == nullptr &&
-        next.as_outcome() == outcome::unhandled) {
+    decision& made = *made_;
+    if (stored_ != nullptr && made.records.empty() && made.next.operations() == nullptr &&
+        made.next.as_outcome() == outcome::unhandled) {
       throw error(errc::bad_behavior, "the handler has returned behaviors::unhandled");
     }
-    if (asked_ && deferred_ && needs_commit()) {
-      records.push_back(entity_.record_request(request_, asked_->get(), *deferred_));
+    if (asked_ && deferred_ && made.needs_commit()) {
+      made.records.push_back(state_->record(request_, asked_->get(), *deferred_));
     }
-    entity_.is_current_ = true;
-    replies.take_deferred();
-    bytes = draft == nullptr ? 0 : draft->bytes();
-    for (const stored_value& each : records) {
+    state_->end_change();
+    made.replies.take_deferred();
+    std::size_t bytes = made.draft == nullptr ? 0 : made.draft->bytes();
+    for (const stored_value& each : made.records) {
       bytes += each.bytes.size() + record_overhead_bytes;
     }
-    asked_.reset();
-    deferred_.reset();
+    made.bytes = static_cast<std::uint32_t>(std::min(bytes, full_bytes));
     publish_draft(nullptr);
   }
 
   // In a `catch` block.
-  void fail() {
-    has_failed = true;
+  [[gnu::noinline]] void fail() {
+    made_->has_failed = true;
     publish_draft(nullptr);
     try {
       if (stored_ == nullptr) {
@@ -120,238 +139,324 @@ class command_batch::decision {
       }
       stored_->failure = current_failure();
     } catch (const command_refused& refused) {
-      deferred_replies(entity_.self_).refuse(refused.code());
-      entity_.messages_->log_refusal(refused);
+      deferred_replies(state_->log().actor()).refuse(refused.code());
+      state_->messages().log_refusal(refused);
     } catch (...) {
-      failure = std::current_exception();
+      made_->failure = std::current_exception();
     }
-    asked_.reset();
-    deferred_.reset();
   }
-
-  [[nodiscard]] bool needs_commit() const noexcept {
-    return !records.empty() || (draft != nullptr && draft->needs_commit());
-  }
-
-  std::vector<stored_value> records;
-  command_draft* draft = nullptr;
-  std::size_t bytes = 0;
-  held_replies replies;
-  behavior_base next{outcome::same};
-  bool has_failed = false;
-  std::exception_ptr failure;  // if the actor fails, too
 
  private:
-  void publish_draft(command_draft* running) const noexcept {
-    if (draft != nullptr) {
-      entity_.messages_->running_draft() = running;
+  void publish_draft(command_draft* running) const {
+    if (made_->draft != nullptr) {
+      state_->messages().set_running_draft(running);
     }
   }
 
-  entity_base& entity_;
-  const request_scope& request_;
+  entity_state* state_;
+  decision* made_;
   stored_command* stored_;
-  std::unique_ptr<command_draft> own_draft_;
+  request_scope request_;
   std::optional<deferred_replies> deferred_;
   std::optional<ask_reference> asked_;
 };
 
-// A coroutine may wait for long, so it shares its write with no other command.
-// The frame just fits into a pooled block. Further awaits belong in `close`.
-task<void> command_batch::add(entity_base& entity, void* message, command_handler handler,
-                              stored_command* stored) {
-  const request_scope request(entity.is_sharded() ? actor_ : nullptr);
-  const bool needs_recovery = stored == nullptr && !entity.is_current();
-  if (needs_recovery || handler.coroutine != nullptr) {
-    auto writing = write(entity);  // the batch is open if the epoch was raised meanwhile
-    co_await writing;
+command_batch::command_batch(entity_state& state, std::uint32_t commands_max)
+    : state_(&state),
+      replies_(actor()),
+      ends_(commands_max > 1 ? new queued_ends{reminder(actor()), reminder(actor())} : nullptr),
+      commands_max_(commands_max),
+      is_sharded_(fencing_token_of(actor()) != nullptr) {
+  if (is_sharded_) {
+    begin_remembering(actor());
   }
-  if (needs_recovery) {
-    auto recovering = entity.recover();
-    co_await recovering;
-  }
-  decision made(entity, request, stored);
-  try {
-    if (const bool is_new = made.begin(message); is_new && handler.coroutine == nullptr) {
-      made.next = handler.plain(entity, message, made.records);
-    } else if (is_new) {
-      auto handling = handler.coroutine(entity, message, made.records, made.next);
-      co_await handling;
-    }
-    made.end();
-  } catch (...) {
-    made.fail();
-  }
-  if (made.has_failed || made.bytes >= full_bytes) {
-    try {
-      auto writing = write(entity);
-      co_await writing;
-    } catch (...) {
-      refuse_unwritten(made.replies);
-      throw;
-    }
-  }
-  if (made.failure) {
-    std::rethrow_exception(made.failure);
-  }
-  if (made.has_failed) {
-    co_return;
-  }
-  append(entity, made);
-  const bool erases = made.draft != nullptr && made.draft->erases();
-  if (commands_ >= commands_max_ || bytes_ >= full_bytes || handler.coroutine != nullptr ||
-      entity.is_snapshot_due(entity.settings().snapshots.events, records_.size()) ||
-      is_last_behavior(made.next) || erases) {
-    auto closing = close(entity, erases);
-    co_await closing;
-  } else if (is_open() && !behind_mailbox_.is_queued()) {
-    behind_mailbox_.queue_last(make_end());
-  }
-  next_ = std::move(made.next);
-}
-
-task<void> command_batch::close(entity_base& entity, bool erases) {
-  auto writing = write(entity);
-  co_await writing;
-  if (entity.is_snapshot_due(entity.settings().snapshots.events)) {
-    auto saving = entity.save_snapshot();
-    co_await saving;
-  }
-  if (erases) {  // the actor may stop now
-    auto finishing = finish_erasure_early(*entity.messages_);
-    co_await finishing;
-  }
-}
-
-[[gnu::always_inline]] inline void command_batch::append(entity_base& entity, decision& made) {
-  const bool is_finished = !is_open() && !made.needs_commit();
-  if (made.draft != nullptr) {
-    entity.messages_->accept(*made.draft);
-  }
-  if (is_finished) {
-    made.replies.release();
-    if (made.draft != nullptr) {
-      entity.messages_->run_actions();
-    }
-    return;
-  }
-  records_.insert(records_.end(), std::make_move_iterator(made.records.begin()),
-                  std::make_move_iterator(made.records.end()));
-  recycle_records(made.records);
-  replies_.take(made.replies);
-  bytes_ += made.bytes;
-  ++commands_;
-}
-
-task<void> command_batch::write_messages(entity_base& entity) {
-  ++commands_;
-  return write(entity);
-}
-
-task<void> command_batch::write(entity_base& entity) {
-  if (!is_open()) {
-    co_return;
-  }
-  std::vector<stored_value> records = std::exchange(records_, {});
-  commands_ = 0;
-  bytes_ = 0;
-  deferred_replies replies(actor_);
-  replies.stop_deferring();  // on this thread, the journal may also send replies to other actors
-  replies_.defer_again();
-  const bool was_current = std::exchange(entity.is_current_, false);
-  entity_messages* const messages = entity.messages_.get();
-  std::uint64_t epoch = 0;
-  if (messages != nullptr && messages->needs_preparation()) {
-    auto preparing = messages->prepare();
-    wake_grant grant = co_await preparing;
-    if (grant.status.failed()) {
-      entity.end_write(std::move(grant.status), replies);
-    }
-    epoch = grant.epoch;
-  }
-  if (messages != nullptr) {
-    messages->seal(records);
-  }
-  auto pending_reply = entity.persist_in(epoch, records).outcome();
-  result<journal_status> reply = co_await pending_reply;
-  entity.end_write(std::move(reply), replies);
-  entity.is_current_ = was_current;
-  commands_max_ > 1 ? release_untraced(replies) : replies.release();
-  if (messages != nullptr) {
-    messages->committed();
-  }
-}
-
-// The command is not a part of the batch. As a later message, it survives a failure of the write.
-void command_batch::write_before(envelope* command) {
-  before_coroutine_.queue_first(make_end());
-  handle_next(actor_, command);
 }
 
 // A killed node writes nothing. Without the member lease, another member may run the entity.
-void command_batch::write_last(entity_base& entity) noexcept {
-  if (!is_open() || worker::current()->system.is_killed ||
-      (entity.is_sharded() && !entity.token_->host->has_lease())) {
+command_batch::~command_batch() {
+  if (!is_open() || worker::current()->system.is_killed || !state_->log().has_lease()) {
     return;
   }
   try {
-    if (entity.messages_ != nullptr) {
-      if (entity.messages_->needs_preparation()) {
-        throw error(errc::unavailable, "their reminders or deliveries were not announced yet");
-      }
-      entity.messages_->seal(records_);
+    if (state_->needs_preparation()) {
+      throw error(errc::unavailable, "their reminders or deliveries were not announced yet");
     }
-    (void)entity.persist(records_);
+    (void)state_->append(records_, 0);
   } catch (...) {
     worker::current()->system.log.write_exception("the last events of an entity were not written",
                                                   std::current_exception());
   }
 }
 
-bool command_batch::ends_entity() const noexcept { return is_last_behavior(next_); }
+task<behavior_base> command_batch::run(void* message, const command_handler& handler,
+                                       stored_command* stored) {
+  if (handler.coroutine != nullptr || (stored == nullptr && !state_->is_current())) {
+    return run_waiting(message, handler, stored);
+  }
+  decision made(actor());
+  handler_call(*this, made, stored).run_plain(message, handler);
+  return conclude(made);
+}
 
-behavior_base command_batch::take_next() noexcept {
-  if (next_.operations() == nullptr && next_.as_outcome() == outcome::same) [[likely]] {
-    return behavior_base(outcome::same);
+// A coroutine may wait for long, so it shares its write with no other command.
+task<behavior_base> command_batch::run_waiting(void* message, const command_handler& handler,
+                                               stored_command* stored) {
+  decision made(actor());
+  {
+    handler_call call(*this, made, stored);
+    if (is_open() || !state_->is_current()) {  // both, if the epoch was raised meanwhile
+      auto preparing = stored == nullptr ? make_current() : write();
+      co_await preparing;
+    }
+    if (handler.coroutine == nullptr) {
+      call.run_plain(message, handler);
+    } else {
+      made.ends_batch = true;
+      try {
+        if (call.begin(message, handler)) {
+          auto handling = handler.coroutine(state_->entity(), message, made.records, made.next);
+          co_await handling;
+        }
+        call.end();
+      } catch (...) {
+        call.fail();
+      }
+    }
   }
-  if (next_.operations() != nullptr) {
-    end_remembering(actor_);  // the actor is not event-sourced any more
+  auto concluding = with_frame(conclude(made));
+  co_return co_await concluding;
+}
+
+[[gnu::always_inline]] inline task<behavior_base> command_batch::conclude(decision& made) {
+  return made.has_failed || made.bytes >= full_bytes ? conclude_alone(std::move(made))
+                                                     : join_and_write(made);
+}
+
+// The earlier commands are written first. Neither a failure nor a large command may take them
+// along.
+task<behavior_base> command_batch::conclude_alone(decision made) {
+  try {
+    auto writing = write();
+    co_await writing;
+  } catch (...) {
+    const reason_scope explained(std::current_exception());
+    made.replies.refuse(errc::persist_failed);
+    throw;
   }
-  return std::exchange(next_, behavior_base(outcome::same));
+  if (made.failure) {
+    std::rethrow_exception(made.failure);
+  }
+  if (made.has_failed) {
+    co_return behavior_base(outcome::same);
+  }
+  auto committing = with_frame(join_and_write(made));
+  co_return co_await committing;
+}
+
+task<behavior_base> command_batch::join_and_write(decision& made) {
+  join(made);
+  remaining_steps steps{.erases = made.draft != nullptr && made.draft->erases(),
+                        .is_traced = commands_max_ == 1 || made.ends_batch};
+  steps.writes = is_open() && (commands_ >= commands_max_ || bytes_ >= full_bytes ||
+                               made.ends_batch || steps.erases || is_last_behavior(made.next) ||
+                               state_->is_snapshot_due(records_.size()));
+  if (steps.writes && !state_->needs_preparation()) {
+    steps.writes = false;
+    steps.append = begin_write(0);
+    steps.awaits_append = !steps.append.await_ready();
+    if (!steps.awaits_append) {
+      end_write(steps.append.await_resume(), replies_, steps.is_traced);
+    }
+  } else if (!steps.writes && is_open() && !ends_->behind_mailbox.is_queued()) {
+    ends_->behind_mailbox.queue_last(make_end());
+  }
+  if (steps.awaits_append || steps.writes || steps.erases || made.next.operations() != nullptr ||
+      made.next.as_outcome() != outcome::same || (!is_open() && state_->is_snapshot_due())) {
+    return finish(std::move(steps), std::move(made.next));
+  }
+  check_invariants();
+  return task_access::without_frame<behavior_base>();
+}
+
+[[gnu::always_inline]] inline void command_batch::join(decision& made) {
+  const bool is_finished = !is_open() && !made.needs_commit();
+  if (made.draft != nullptr) {
+    state_->messages().accept(*made.draft);
+  }
+  if (is_finished) {
+    made.replies.release();
+    if (made.draft != nullptr) {
+      state_->messages().run_actions();
+    }
+    return;
+  }
+  if (records_.empty()) {
+    records_.swap(made.records);
+  } else {
+    records_.insert(records_.end(), std::make_move_iterator(made.records.begin()),
+                    std::make_move_iterator(made.records.end()));
+    recycle_records(made.records);
+  }
+  replies_.take(made.replies);
+  bytes_ += made.bytes;
+  ++commands_;
+}
+
+task<behavior_base> command_batch::finish(remaining_steps steps, behavior_base next) {
+  if (steps.awaits_append) {
+    held_replies replies = take_replies();
+    open_append append = std::move(steps.append);
+    result<journal_status> reply = co_await append;
+    end_write(std::move(reply), replies, steps.is_traced);
+  } else if (steps.writes) {
+    auto writing = write();
+    co_await writing;
+  }
+  if (!is_open() && state_->is_snapshot_due()) {
+    auto saving = save_snapshot();
+    co_await saving;
+  }
+  if (steps.erases) {  // the actor may stop now
+    auto finishing = ignoring_errors(finish_erasure());
+    co_await finishing;
+  }
+  if (next.operations() != nullptr) {
+    end_remembering(actor());  // the actor is not event-sourced any more
+  }
+  check_invariants();
+  co_return std::move(next);
+}
+
+inline void command_batch::check_invariants() const noexcept {
+  CASTY_CHECK(is_open() ? ends_->behind_mailbox.is_queued() : records_.empty() && replies_.empty(),
+              "only an open batch holds records and replies, and its end is in the mailbox");
+}
+
+// In the frame of a write, they fail as soon as the actor stops or restarts.
+held_replies command_batch::take_replies() noexcept {
+  held_replies taken(actor());
+  taken.take(replies_);
+  return taken;
+}
+
+task<void> command_batch::write() {
+  if (!is_open()) {
+    co_return;
+  }
+  held_replies replies = take_replies();
+  std::uint64_t epoch = 0;
+  if (state_->needs_preparation()) {
+    auto preparing = prepare_write(replies);
+    epoch = co_await preparing;
+  }
+  open_append append = begin_write(epoch);
+  result<journal_status> reply = co_await append;
+  end_write(std::move(reply), replies, commands_max_ == 1);
+}
+
+// Returns the epoch for the append.
+task<std::uint64_t> command_batch::prepare_write(held_replies& replies) {
+  commands_ = 0;
+  try {
+    auto preparing = state_->messages().prepare();
+    wake_grant grant = co_await preparing;
+    if (grant.status.failed()) {
+      fail_write(std::move(grant.status), replies);
+    }
+    co_return grant.epoch;
+  } catch (...) {
+    drop_write();
+    throw;
+  }
+}
+
+[[gnu::always_inline]] inline command_batch::open_append command_batch::begin_write(
+    std::uint64_t epoch) {
+  commands_ = 0;
+  bytes_ = 0;
+  try {
+    std::vector<stored_value> records = std::move(records_);
+    return state_->append(records, epoch).outcome();
+  } catch (...) {
+    drop_write();
+    throw;
+  }
+}
+
+[[gnu::always_inline]] inline void command_batch::end_write(result<journal_status>&& reply,
+                                                            held_replies& replies, bool is_traced) {
+  if (!state_->log().try_end_append(reply)) {
+    fail_write(std::move(reply), replies);
+  }
+  is_traced ? replies.release() : release_untraced(replies);
+  state_->committed();
+}
+
+// It always throws.
+[[gnu::noinline]] void command_batch::fail_write(result<journal_status>&& reply,
+                                                 held_replies& replies) {
+  const std::string code(to_string(reply ? reply->failure : reply.error()));
+  const reason_scope explained(code + ": " + (reply ? reply->detail : "the journal is silent"));
+  replies.refuse(errc::persist_failed);
+  (void)state_->log().checked(std::move(reply), "persisting events");
+}
+
+// The state is ahead of the log, so the entity must recover.
+void command_batch::drop_write() noexcept {
+  state_->log().close();
+  records_.clear();
+  bytes_ = 0;
+  replies_.refuse(errc::no_reply);
+}
+
+task<void> command_batch::write_messages() {
+  ++commands_;  // opens the batch
+  return write();
+}
+
+task<void> command_batch::make_current() {
+  auto writing = write();
+  co_await writing;
+  if (!state_->is_current()) {
+    CASTY_CHECK(!is_open(), "a recovery would drop the events of an open batch");
+    auto recovering = state_->recover();
+    co_await recovering;
+  }
+}
+
+// The command is not a part of the batch. As a later message, it survives a failure of the write.
+void command_batch::write_before(envelope* command) {
+  const request_scope request(is_sharded_ ? actor() : nullptr);
+  ends_->before_coroutine.queue_first(make_end());
+  handle_next(actor(), command);
 }
 
 envelope* command_batch::make_end() const {
-  return seal_with<end_of_batch>(handle_of(actor_), end_tag_,
+  const std::size_t commands = state_->entity().commands().handlers.size();
+  return seal_with<end_of_batch>(handle_of(actor()), tag_of(own_message::end_of_batch, commands),
                                  [](void* storage) { ::new (storage) end_of_batch; });
 }
 
-// The functions through which an entity uses its batch.
-
-command_batch* entity_base::batch() const noexcept {
-  return has_batches() || messages_ == nullptr ? batch_.get() : &messages_->single_batch();
+task<void> command_batch::save_snapshot() {
+  CASTY_CHECK(!is_open(), "a snapshot has no unwritten events");
+  return state_->save_snapshot();
 }
 
-void entity_base::use_batches(std::uint32_t commands_max, std::uint16_t end_tag) {
-  batch_ = std::make_unique<command_batch>(self_, commands_max, end_tag);
+task<void> command_batch::finish_erasure() {
+  entity_messages& messages = state_->messages();
+  if (!messages.records().can_finish_erasure()) {
+    co_return;
+  }
+  auto deleting = state_->delete_erased(messages.records().erased_at());
+  const bool is_deleted = co_await deleting;
+  if (is_deleted) {
+    messages.stage_end_of_erasure();
+    auto writing = write_messages();
+    co_await writing;
+    if (messages.is_blank()) {
+      messages.waker().erased();
+    }
+  }
 }
-
-bool entity_base::has_open_batch() const noexcept { return batch_->is_open(); }
-
-task<void> entity_base::add_to_batch(void* message, command_handler handler) {
-  return batch()->add(*this, message, handler);
-}
-
-behavior_base entity_base::take_next() noexcept {
-  return batch() != nullptr ? batch()->take_next() : behavior_base(outcome::same);
-}
-
-task<void> entity_base::write_batch() { return batch_->write(*this); }
-
-void entity_base::write_batch_before(envelope* command) {
-  const request_scope request(is_sharded() ? self_ : nullptr);
-  batch_->write_before(command);
-}
-
-void entity_base::write_last_batch() noexcept { batch_->write_last(*this); }
 
 }  // namespace casty::detail

@@ -1,29 +1,38 @@
 /// @file
-/// The commands that an entity has handled, and whose events it has not written yet: see
-/// `event_sourcing::commands_per_write`.
+/// The one path of a command through an entity: handler, write, replies, snapshot.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
-#include <exception>
+#include <memory>
+#include <utility>
 #include <vector>
 
 #include "casty/core/behavior.hpp"
 #include "casty/core/task.hpp"
-#include "casty/persistence/detail/entity_base.hpp"
+#include "persistence/detail/entity_state.hpp"
 #include "runtime/actor/reminder.hpp"
 #include "runtime/messaging/held_replies.hpp"
 
 namespace casty::detail {
 
+/// No reply may leave before the events that it depends on are durable, and a busy entity should
+/// not wait for the journal once for each command. So each command joins a batch, which holds its
+/// records and replies until one write has stored them all. By default, a batch has one command:
+/// see `event_sourcing::commands_per_write`.
+///
 /// A batch opens with the first command that stores something, and closes when its write begins.
 ///
 /// Invariants, between two messages of the entity:
-///  - The state of the entity includes the events of the batch; its sequence number does not.
-///  - An open batch holds the replies of all commands since it opened.
+///  - The state of the entity includes the events of the batch; its sequence number does not. So
+///    neither a recovery nor a snapshot begins while the batch is open.
+///  - An open batch holds the replies of all commands since it opened. A closed one holds nothing.
 ///  - An open batch has an `end_of_batch` in the mailbox.
 ///
-/// The functions take the entity as an argument, because it moves after it has made its batch.
+/// A function or its task throws `casty::error` if the journal has failed. All held replies fail,
+/// too.
+///
+/// @thread  The thread of the actor.
 class command_batch {
  public:
   /// A batch is written when it has this size. A command of this size is written alone. So a write
@@ -37,46 +46,89 @@ class command_batch {
     journal_status failure = {};  // of the handler; the actor continues
   };
 
-  /// @param end_tag  The position of `end_of_batch` in the protocol of the entity.
-  command_batch(cell* actor, std::uint32_t commands_max, std::uint16_t end_tag) noexcept;
+  command_batch(entity_state& state, std::uint32_t commands_max);
+  command_batch(const command_batch&) = delete;
+  command_batch& operator=(const command_batch&) = delete;
+  /// Begins to write an open batch, because an entity that ends cannot wait for the journal.
+  ~command_batch();
 
   [[nodiscard]] bool is_open() const noexcept { return commands_ != 0; }
-  /// Handles a command, and writes the batch if the command ends it.
-  [[nodiscard]] task<void> add(entity_base& entity, void* message, command_handler handler,
-                               stored_command* stored = nullptr);
+  /// Handles a command, and writes the batch if the command ends it. Returns the next behavior.
+  /// A task without a frame has ended with `same`. Most commands need none: two frames would cost
+  /// an entity in memory a fifth of its instructions.
+  [[nodiscard]] task<behavior_base> run(void* message, const command_handler& handler,
+                                        stored_command* stored = nullptr);
   /// Writes an open batch, and sends its replies.
-  ///
-  /// @throws  `casty::error` if the journal has failed. All replies fail, too.
-  [[nodiscard]] task<void> write(entity_base& entity);
-  /// Like `write`, for records of `entity_messages` that no command has added.
-  [[nodiscard]] task<void> write_messages(entity_base& entity);
+  [[nodiscard]] task<void> write();
+  /// Like `write`, and also for the records that `entity_messages` has got without a command.
+  [[nodiscard]] task<void> write_messages();
+  /// Writes an open batch, and then recovers if that is necessary.
+  [[nodiscard]] task<void> make_current();
   /// Makes the entity write the batch, and then handle `command`.
   void write_before(envelope* command);
-  /// Begins to write an open batch for an entity that ends, and cannot wait for the journal.
-  void write_last(entity_base& entity) noexcept;
-  /// The behavior that the last command has returned.
-  [[nodiscard]] behavior_base take_next() noexcept;
-  [[nodiscard]] bool ends_entity() const noexcept;
+
+  [[nodiscard]] task<void> save_snapshot();
+  /// Deletes the data of an erased entity, unless its outbox or an export needs it.
+  [[nodiscard]] task<void> finish_erasure();
 
  private:
-  class decision;
+  struct decision;
+  class handler_call;
+  using open_append = decltype(std::declval<pending<journal_status>>().outcome());
+  /// The steps of a command that are left when it must wait.
+  struct remaining_steps {
+    open_append append{nullptr};
+    bool awaits_append = false;
+    bool writes = false;
+    bool erases = false;
+    bool is_traced = false;  // the replies belong to this command alone
+  };
+  /// Only for batches of several commands. This `reminder` is a message in the mailbox, not a
+  /// stored one.
+  struct queued_ends {
+    reminder
+        behind_mailbox;  // may stay queued when a batch closes early; it then ends the next one
+    reminder before_coroutine;
+  };
 
-  void append(entity_base& entity, decision& made);
-  /// Writes the batch, and then a snapshot or an erasure that is due.
-  [[nodiscard]] task<void> close(entity_base& entity, bool erases);
+  [[nodiscard]] cell* actor() const noexcept { return state_->log().actor(); }
+  // The steps of `run`, in their order.
+  [[nodiscard]] task<behavior_base> run_waiting(void* message, const command_handler& handler,
+                                                stored_command* stored);
+  [[nodiscard]] task<behavior_base> conclude(decision& made);
+  [[nodiscard]] task<behavior_base> conclude_alone(decision made);
+  [[nodiscard]] task<behavior_base> join_and_write(decision& made);
+  void join(decision& made);
+  [[nodiscard]] task<behavior_base> finish(remaining_steps steps, behavior_base next);
+
+  // The steps of `write`.
+  [[nodiscard]] held_replies take_replies() noexcept;
+  [[nodiscard]] task<std::uint64_t> prepare_write(held_replies& replies);
+  [[nodiscard]] open_append begin_write(std::uint64_t epoch);
+  void end_write(result<journal_status>&& reply, held_replies& replies, bool is_traced);
+  void fail_write(result<journal_status>&& reply, held_replies& replies);
+  void drop_write() noexcept;
+
+  void check_invariants() const noexcept;
   [[nodiscard]] envelope* make_end() const;
 
-  cell* actor_;
-  std::uint32_t commands_max_;
-  std::uint16_t end_tag_;
-  std::uint32_t commands_ = 0;
-  std::size_t bytes_ = 0;
+  entity_state* state_;
   std::vector<stored_value> records_;
   held_replies replies_;
-  behavior_base next_{outcome::same};
-  // May stay queued when a batch closes early. It then ends the next batch.
-  reminder behind_mailbox_;
-  reminder before_coroutine_;
+  std::unique_ptr<queued_ends> ends_;
+  std::uint32_t commands_max_;
+  std::uint32_t commands_ = 0;
+  std::uint32_t bytes_ = 0;  // a command counts with `full_bytes` at most
+  bool is_sharded_;
 };
+
+/// Lets a coroutine await the result of `command_batch::run`.
+[[nodiscard]] task<behavior_base> with_frame(task<behavior_base> started);
+
+/// Whether the actor handles no further message with its present behavior.
+[[nodiscard]] inline bool is_last_behavior(const behavior_base& next) noexcept {
+  return next.operations() != nullptr || next.as_outcome() == outcome::stopped ||
+         next.as_outcome() == outcome::restart;
+}
 
 }  // namespace casty::detail

@@ -3,10 +3,8 @@
 #include <algorithm>
 
 #include "casty/persistence/command_context.hpp"
-#include "casty/persistence/detail/entity_base.hpp"
+#include "persistence/messages/entity_waker.hpp"
 #include "persistence/messages/stored_trace.hpp"
-#include "persistence/messages/wake_host.hpp"
-#include "persistence/storage_host.hpp"
 
 namespace casty::detail {
 
@@ -31,23 +29,6 @@ wall_ms rounded_up(duration span) noexcept {
 
 }  // namespace
 
-void command_draft::check_wake_ups() const {
-  if (const auto& token = fencing_token_of(entity_->self())) {
-    storage_of(*token).wakes().check_journal(entity_->settings().journal);
-  }
-}
-
-void command_draft::check_outbox() const {
-  const auto& token = fencing_token_of(entity_->self());
-  if (token == nullptr) {
-    throw error(errc::bad_argument, "only a sharded entity or a singleton has an outbox");
-  }
-  check_wake_ups();
-  if (storage_of(*token).wakes().may_lose_commits()) {
-    throw error(errc::bad_argument, "an outbox needs replication.min_acks of at least 1");
-  }
-}
-
 void command_draft::set(stored_reminder reminder) {
   std::optional<stored_reminder>& entry = reminders_[reminder.key];
   entry = std::move(reminder);
@@ -69,7 +50,7 @@ bool command_draft::is_set(std::string_view key) const {
 
 void command_draft::add(stored_delivery delivery) {
   delivery.number.index = records_->last_index() + record_.deliveries.size() + 1;
-  delivery.added_at = whole_ms(wall_time_of(*entity_));
+  delivery.added_at = waker_->now();
   record_.deliveries.push_back(std::move(delivery));
 }
 
@@ -106,11 +87,8 @@ void command_draft::check() const {
   check_limit(deliveries(), deliveries_max, "messages in the outbox");
   check_limit(bytes(), draft_bytes_max, "bytes for its new reminders and deliveries");
   check_limit(total, stored_messages_bytes_max, "bytes for all reminders and deliveries");
-  const storage_host* const storage = entity_->shard_storage();
-  if (storage != nullptr && !storage->wakes().require_level()) {
-    if (const std::string obstacle = storage->wakes().level_obstacle(); !obstacle.empty()) {
-      throw command_refused(errc::unavailable, "reminders, outboxes and erasure need " + obstacle);
-    }
+  if (const std::string obstacle = waker_->level_obstacle(); !obstacle.empty()) {
+    throw command_refused(errc::unavailable, "reminders, outboxes and erasure need " + obstacle);
   }
 }
 
@@ -139,13 +117,13 @@ void add_after_commit(command_draft& draft, shared_function<void()> action) {
 }
 
 void erase_with_commit(command_draft& draft) {
-  draft.check_wake_ups();
+  draft.waker().check_wake_ups();
   draft.erase(0);
 }
 
 void set_reminder(command_draft& draft, std::string_view key, stored_message&& message,
                   duration since_1970, std::optional<duration> interval) {
-  draft.check_wake_ups();
+  draft.waker().check_wake_ups();
   if (interval && *interval < duration::seconds(1)) {
     throw error(errc::bad_argument, "the interval of the reminder '" + std::string(key) +
                                         "' is under 1 s; use ctx.timers() for that");
@@ -161,7 +139,7 @@ bool has_reminder(command_draft& draft, std::string_view key) { return draft.is_
 
 void add_delivery(command_draft& draft, std::string type, std::string id,
                   stored_message&& message) {
-  draft.check_outbox();
+  draft.waker().check_outbox();
   store_current_trace(message);
   draft.add(stored_delivery{std::move(type), std::move(id), std::move(message)});
 }

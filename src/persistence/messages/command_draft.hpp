@@ -16,7 +16,7 @@
 
 namespace casty::detail {
 
-class entity_base;
+class entity_waker;
 
 /// Ends a command before its events are applied. Its asks fail, and the actor continues.
 class command_refused : public error {
@@ -27,12 +27,10 @@ class command_refused : public error {
 /// The functions throw like those of `command_context`.
 class command_draft {
  public:
-  command_draft(entity_base& entity, const message_records& records) noexcept
-      : entity_(&entity), records_(&records) {}
+  command_draft(const entity_waker& waker, const message_records& records) noexcept
+      : waker_(&waker), records_(&records) {}
 
-  /// Checks that the entity has a wake list, if it needs one.
-  void check_wake_ups() const;
-  void check_outbox() const;
+  [[nodiscard]] const entity_waker& waker() const noexcept { return *waker_; }
 
   void set(stored_reminder reminder);
   bool cancel(std::string_view key);
@@ -62,7 +60,7 @@ class command_draft {
   [[nodiscard]] std::vector<shared_function<void()>>& actions() noexcept { return actions_; }
 
  private:
-  entity_base* entity_;
+  const entity_waker* waker_;
   const message_records* records_;
   std::map<std::string, std::optional<stored_reminder>, std::less<>> reminders_;  // empty: ended
   messages_record record_;                                                        // without these

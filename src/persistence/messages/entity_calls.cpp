@@ -1,18 +1,15 @@
-// The work of an entity for an `entity_call`: deliveries, wake-ups and erasure.
+#include "persistence/messages/entity_calls.hpp"
+
 #include <algorithm>
 #include <cstddef>
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "casty/persistence/event_sourcing.hpp"
-#include "core/check.hpp"
 #include "persistence/current_failure.hpp"
-#include "persistence/messages/entity_messages.hpp"
 #include "persistence/messages/stored_trace.hpp"
-#include "persistence/storage_host.hpp"
 #include "runtime/actor/spans.hpp"
 #include "runtime/services/system_services.hpp"
 
@@ -33,9 +30,45 @@ class stash_refusal {
   cell* actor_;
 };
 
+// The name has no namespace, as in the spans of other messages.
+void begin_stored_span(cell* entity, const stored_message& message) noexcept {
+  begin_inner_span(entity, stored_trace_of(message),
+                   std::string_view(message.name).substr(message.name.rfind(':') + 1));
+}
+
+// One call, while the entity handles it.
+class served_call {
+ public:
+  served_call(entity_state& state, command_batch& batch)
+      : state_(&state), batch_(&batch), messages_(&state.messages()) {}
+
+  [[nodiscard]] task<void> wake_up(const open_call* call);
+  [[nodiscard]] task<void> receive(const open_call& call);
+  [[nodiscard]] task<void> confirm(const open_call& call);
+  [[nodiscard]] task<void> erase(const open_call& call);
+  /// The behavior that the last handler has returned.
+  [[nodiscard]] behavior_base take_next() noexcept { return std::move(next_); }
+
+ private:
+  [[nodiscard]] cell* actor() const noexcept { return state_->log().actor(); }
+  [[nodiscard]] const message_records& records() const noexcept { return messages_->records(); }
+  [[nodiscard]] entity_waker& waker() const noexcept { return messages_->waker(); }
+  void report_poison(const stored_message& message, const std::string& reason, bool is_new) const;
+  [[nodiscard]] task<journal_status> handle(message_readers readers, const stored_message& message,
+                                            command_draft& draft);
+  [[nodiscard]] task<void> fire(message_readers readers, stored_reminder reminder);
+
+  entity_state* state_;
+  command_batch* batch_;
+  entity_messages* messages_;
+  behavior_base next_{outcome::same};
+};
+
 // The sender's node logs each new poison delivery.
-void report_poison(system_services& system, const stored_message_failed& failed,
-                   bool is_new = false) {
+void served_call::report_poison(const stored_message& message, const std::string& reason,
+                                bool is_new) const {
+  system_services& system = *system_of(actor());
+  const stored_message_failed failed{state_->log().id(), message.name, reason};
   if (system.measures.poison_log.allows(system.now().count()) || is_new) {
     logger(&system).error(
         "a stored message cannot be handled; it stays, and is tried again",
@@ -44,63 +77,11 @@ void report_poison(system_services& system, const stored_message_failed& failed,
   event_stream(&system).publish(failed);
 }
 
-// The name has no namespace, as in the spans of other messages.
-void begin_stored_span(cell* entity, const stored_message& message) noexcept {
-  begin_inner_span(entity, stored_trace_of(message),
-                   std::string_view(message.name).substr(message.name.rfind(':') + 1));
-}
-
-}  // namespace
-
-task<void> entity_messages::serve(const open_call* call) {
-  if (call == nullptr) {
-    set_own_timer(now() + retry_pause_min);  // the actor may resume after a failure
-  }
-  const call_kind kind = call == nullptr ? call_kind::wake_up : call->content.kind;
-  const bool ends_batch = kind == call_kind::wake_up || kind == call_kind::erasure;
-  if (!entity_.is_current() || (ends_batch && batch().is_open())) {
-    auto recovering = make_current();
-    co_await recovering;
-  }
-  if (kind == call_kind::wake_up) {
-    auto waking = wake_up(call);
-    co_await waking;
-  } else if (kind == call_kind::delivery) {
-    auto receiving = receive(*call);
-    co_await receiving;
-  } else if (kind == call_kind::erasure) {
-    auto erasing = erase(*call);
-    co_await erasing;
-  } else if (state_.records.confirm(call->content.mark.number, now())) {
-    state_.receipts.push_back(call->content.mark.number.index);
-    send_deliveries();
-    // An entity that stops before each wake-up would lose this receipt again and again.
-    if (state_.receipts.back() <= state_.recovered_index) {
-      auto storing = commit_receipts();
-      co_await storing;
-    }
-  }
-}
-
-task<void> entity_messages::make_current() {
-  auto writing = batch().write(entity_);
-  co_await writing;
-  if (!entity_.is_current()) {
-    auto recovering = entity_.recover();
-    co_await recovering;
-  }
-}
-
-task<void> entity_messages::commit(messages_record record) {
-  state_.records.apply(state_.unwritten.emplace_back(std::move(record)));
-  return batch().write_messages(entity_);
-}
-
 // Returns the failure of a poison message. Only a failure of the journal is one of the actor.
-task<journal_status> entity_messages::handle(message_readers readers, const stored_message& message,
-                                             command_draft& draft) {
+task<journal_status> served_call::handle(message_readers readers, const stored_message& message,
+                                         command_draft& draft) {
   if (message.trace_bytes() != 0) [[unlikely]] {
-    begin_stored_span(self_, message);
+    begin_stored_span(actor(), message);
   }
   command_batch::stored_command stored{&draft};
   std::optional<decoded_message> decoded;
@@ -110,180 +91,144 @@ task<journal_status> entity_messages::handle(message_readers readers, const stor
     stored.failure = current_failure();
   }
   if (decoded) {
-    const stash_refusal refusal(self_);
-    auto adding = batch().add(entity_, decoded->message.get(),
-                              entity_.commands().handlers[decoded->position], &stored);
-    co_await adding;
+    const stash_refusal refusal(actor());
+    auto running = with_frame(batch_->run(
+        decoded->message.get(), state_->entity().commands().handlers[decoded->position], &stored));
+    next_ = co_await running;
   }
   if (message.trace_bytes() != 0) [[unlikely]] {
-    end_inner_span(self_, stored.failure.detail);
+    end_inner_span(actor(), stored.failure.detail);
   }
   co_return std::move(stored.failure);
 }
 
 // The receipt of a repetition waits, too: its first attempt may be in the open batch.
-task<void> entity_messages::receive(const open_call& call) {
-  if (list_->may_lose_commits()) {
-    const std::string reason =
-        "the receiver of a delivery needs replication.min_acks of at least 1";
-    report_poison(*system_of(self_), {entity_.settings().id, call.content.message.name, reason});
-    call.reply_to.tell({errc::bad_argument, reason});
-    co_return;
-  }
-  if (!state_.records.is_repetition(call.content.mark)) {
-    command_draft draft = new_draft();
+task<void> served_call::receive(const open_call& call) {
+  journal_status status;
+  if (waker().may_lose_commits()) {
+    status = {errc::bad_argument,
+              "the receiver of a delivery needs replication.min_acks of at least 1"};
+  } else if (!records().is_repetition(call.content.mark)) {
+    command_draft draft = messages_->new_draft();
     draft.add(call.content.mark);
     auto handling = handle(call.readers, call.content.message, draft);
-    const journal_status status = co_await handling;
-    if (status.failed()) {
-      report_poison(*system_of(self_),
-                    {entity_.settings().id, call.content.message.name, status.detail});
-      call.reply_to.tell({status.failure, status.detail});
-      co_return;
-    }
+    status = co_await handling;
   }
-  if (batch().is_open()) {
-    state_.actions.emplace_back([receipt = call.reply_to] { receipt.tell({}); });
+  if (status.failed()) {
+    report_poison(call.content.message, status.detail, false);
+    call.reply_to.tell({status.failure, status.detail});
+  } else if (batch_->is_open()) {
+    messages_->add_action(shared_function<void()>([receipt = call.reply_to] { receipt.tell({}); }));
   } else {
     call.reply_to.tell({});
   }
 }
 
-// After the clock has jumped back, intervals and retries would last as long as the jump. Corrects
-// as many of them as fit into one write. False if there are none.
-bool entity_messages::stage_corrections() {
-  messages_record record;
-  std::size_t bytes = 0;
-  const wall_ms time = now();
-  for (const auto& [key, each] : state_.records.reminders()) {
-    const bool is_ahead = each.interval != 0 && each.due - time > 2 * each.interval;
-    if ((is_ahead || each.retry_at - time > retry_pause_max) && bytes < command_batch::full_bytes) {
-      bytes += bytes_of(each);
-      stored_reminder& moved = record.reminders.emplace_back(each);
-      moved.due = is_ahead ? time + each.interval + ((each.due - time) % each.interval) : each.due;
-      moved.retry_at = 0;
-    }
+task<void> served_call::confirm(const open_call& call) {
+  if (messages_->confirm(call.content.mark.number)) {
+    messages_->stage_receipts();
+    auto writing = batch_->write_messages();
+    co_await writing;
   }
-  if (record.reminders.empty()) {
-    return false;
-  }
-  state_.records.apply(state_.unwritten.emplace_back(std::move(record)));
-  return true;
 }
 
 // The end of the reminder, or its next time, is a part of the commit of its handler.
-task<void> entity_messages::fire(message_readers readers, stored_reminder reminder) {
-  command_draft draft = new_draft();
+task<void> served_call::fire(message_readers readers, stored_reminder reminder) {
+  command_draft draft = messages_->new_draft();
   if (reminder.interval == 0) {
     (void)draft.cancel(reminder.key);
   } else {
-    const wall_ms missed = std::max<wall_ms>(now() - reminder.due, 0) / reminder.interval;
+    const wall_ms missed = std::max<wall_ms>(waker().now() - reminder.due, 0) / reminder.interval;
     draft.set({reminder.key, without_trace(reminder.message),
                reminder.due + ((missed + 1) * reminder.interval), reminder.interval});
   }
   auto handling = handle(readers, reminder.message, draft);
   const journal_status status = co_await handling;
   if (status.failed()) {
-    report_poison(*system_of(self_), {entity_.settings().id, reminder.message.name, status.detail},
-                  reminder.retry_at == 0);
-    reminder.retry_at = time_of_retry(std::max(reminder.due, earliest_failure()), now());
+    report_poison(reminder.message, status.detail, reminder.retry_at == 0);
+    reminder.retry_at =
+        time_of_retry(std::max(reminder.due, waker().earliest_failure()), waker().now());
     if (reminder.retry_at - reminder.due > traced_lateness_max) {
       drop_trace(reminder.message);
     }
-    auto postponing = commit({.reminders = std::vector(1, reminder)});
+    messages_->stage(std::move(reminder));
+    auto postponing = batch_->write_messages();
     co_await postponing;
   }
 }
 
-task<void> entity_messages::wake_up(const open_call* call) {
-  while (stage_corrections()) {
-    auto correcting = batch().write_messages(entity_);
+task<void> served_call::wake_up(const open_call* call) {
+  while (messages_->stage_corrections(command_batch::full_bytes)) {
+    auto correcting = batch_->write_messages();
     co_await correcting;
   }
   for (std::size_t fired = 0;
-       fired < fired_at_once_max && entity_.is_current() && !batch().ends_entity(); ++fired) {
+       fired < fired_at_once_max && state_->is_current() && !is_last_behavior(next_); ++fired) {
     const auto first = std::ranges::min_element(
-        state_.records.reminders(), {}, [](const auto& each) { return each.second.fires_at(); });
-    if (first == state_.records.reminders().end() || first->second.fires_at() > now()) {
+        records().reminders(), {}, [](const auto& each) { return each.second.fires_at(); });
+    if (first == records().reminders().end() || first->second.fires_at() > waker().now()) {
       break;
     }
-    auto firing =
-        fire(call == nullptr ? entity_.commands().reminders : call->readers, first->second);
+    auto firing = fire(call == nullptr ? state_->entity().commands().reminders : call->readers,
+                       first->second);
     co_await firing;
   }
-  if (batch().ends_entity()) {  // all is written, and no failure may cancel the end
-    if (call != nullptr && entity_.is_current()) {
-      report(*call);
+  if (is_last_behavior(next_)) {  // all is written, and no failure may cancel the end
+    if (call != nullptr && state_->is_current()) {
+      call->report_to.tell(messages_->report(call->content.mark.number.list));
     }
     co_return;
   }
-  if (batch().is_open() || !entity_.is_current()) {
-    auto writing = make_current();
-    co_await writing;
-  }
-  // Outside of a stream, a write with an unknown outcome may still arrive, until a later one has.
-  const bool needs_fence = call != nullptr && entity_.journal_of_shard_ == nullptr &&
-                           entity_.sequence_ == entity_.recovered_sequence_;
-  if (needs_fence || !state_.receipts.empty()) {
-    auto storing = commit_receipts();
+  auto writing = batch_->make_current();
+  co_await writing;
+  // A late write could add work that the report lacks. A later write makes it fail.
+  const bool needs_fence = call != nullptr && state_->log().may_have_late_write();
+  if (needs_fence || messages_->has_receipts()) {
+    messages_->stage_receipts();
+    auto storing = batch_->write_messages();
     co_await storing;
   }
-  if (can_finish_erasure()) {
-    auto finishing = finish_erasure();
+  if (records().can_finish_erasure()) {
+    auto finishing = batch_->finish_erasure();
     co_await finishing;
   }
   if (call == nullptr) {
-    set_own_timer(never_due);
-    set_own_timer(next_work());
+    waker().continue_work();
   } else {
-    report(*call);
+    call->report_to.tell(messages_->report(call->content.mark.number.list));
   }
-  if (entity_.is_snapshot_due(entity_.settings().snapshots.events)) {
-    auto saving = entity_.save_snapshot();
+  if (state_->is_snapshot_due()) {
+    auto saving = batch_->save_snapshot();
     co_await saving;
   }
 }
 
-// The floor of the list may pass the ticket now, so the next delivery needs a new one.
-void entity_messages::report(const open_call& call) {
-  CASTY_CHECK(state_.unwritten.empty() && state_.receipts.empty(), "a report is about stored work");
-  send_deliveries();
-  const message_records& records = state_.records;
-  state_.list = 0;
-  state_.announced = records.earliest_reminder();
-  const auto poison = std::ranges::count_if(
-      records.reminders(), [](const auto& each) { return each.second.retry_at != 0; });
-  call.report_to.tell({next_work(), records.oldest_ticket(call.content.mark.number.list),
-                       static_cast<std::uint32_t>(records.deliveries().size()),
-                       static_cast<std::uint32_t>(poison)});
-}
-
-task<void> entity_messages::erase(const open_call& call) {
-  if (entity_.sequence_ == 0) {
+task<void> served_call::erase(const open_call& call) {
+  if (state_->log().sequence() == 0) {
     call.reply_to.tell({});
-    list_->erased(self_of(self_));
+    waker().erased();
     co_return;
   }
-  if (state_.records.erasure_id() != call.content.erasure_id) {
-    command_draft draft = new_draft();
+  if (records().erasure_id() != call.content.erasure_id) {
+    command_draft draft = messages_->new_draft();
     draft.erase(call.content.erasure_id);
     try {
-      draft.check_wake_ups();
+      waker().check_wake_ups();
       draft.check();
     } catch (const error& refused) {
       call.reply_to.tell({refused.code(), std::string(detail_of(refused))});
       co_return;
     }
-    accept(draft);
-    auto writing = batch().write_messages(entity_);
+    messages_->accept(draft);
+    auto writing = batch_->write_messages();
     co_await writing;
   }
-  auto finishing = finish_erasure();
+  auto finishing = batch_->finish_erasure();
   co_await finishing;
-  if (state_.records.erased_at() == 0) {
+  if (records().erased_at() == 0) {
     call.reply_to.tell({.has_existed = true});
-  } else if (state_.records.needs_erased_events()) {
-    const stored_delivery& open = state_.records.deliveries().begin()->second;
+  } else if (records().needs_erased_events()) {
+    const stored_delivery& open = records().deliveries().begin()->second;
     call.reply_to.tell(
         {errc::would_block, "its outbox has a message for '" + open.id + "' of " + open.type});
   } else {
@@ -291,37 +236,26 @@ task<void> entity_messages::erase(const open_call& call) {
   }
 }
 
-// Each step can be repeated, and does no harm if it arrives late. Deleting all snapshots could hit
-// those of the next life, so a snapshot without a state replaces the earlier ones.
-task<void> entity_messages::finish_erasure() {
-  constexpr std::string_view activity = "erasing the entity";
-  const std::uint64_t erased_at = state_.records.erased_at();
-  const std::string& id = entity_.settings().id;
-  if (!can_finish_erasure() || entity_.is_frozen()) {
-    co_return;
+}  // namespace
+
+task<behavior_base> serve_call(entity_state& state, command_batch& batch, const open_call* call) {
+  end_request(state.log().actor());
+  served_call served(state, batch);
+  const call_kind kind = call == nullptr ? call_kind::wake_up : call->content.kind;
+  if (kind == call_kind::wake_up) {
+    state.messages().waker().work_begins();  // the actor may resume after a failure
   }
-  auto storing = entity_.store_records_again();
-  journal_status stored = co_await storing;
-  entity_.check_reply(std::move(stored), activity);
-  for (int step = 0; step < 2; ++step) {
-    if (entity_.is_frozen()) {
-      co_return;
-    }
-    auto deleting = ask_journal<journal_status>(self_, [&](reply_to<journal_status> done) {
-      if (step == 0) {
-        entity_.store()->save_snapshot(id, {erased_at, erased_event()}, 1, std::move(done));
-      } else {
-        entity_.store()->delete_to(id, erased_at - 1, std::move(done));
-      }
-    });
-    result<journal_status> deleted = co_await deleting;
-    entity_.check_reply(std::move(deleted), activity);
+  const bool ends_batch = kind == call_kind::wake_up || kind == call_kind::erasure;
+  if (!state.is_current() || (ends_batch && batch.is_open())) {
+    auto recovering = batch.make_current();
+    co_await recovering;
   }
-  auto ending = commit({.ends_erasure = true});
-  co_await ending;
-  if (list_ != nullptr && is_blank()) {
-    list_->erased(self_of(self_));
-  }
+  auto serving = kind == call_kind::wake_up    ? served.wake_up(call)
+                 : kind == call_kind::delivery ? served.receive(*call)
+                 : kind == call_kind::erasure  ? served.erase(*call)
+                                               : served.confirm(*call);
+  co_await serving;
+  co_return served.take_next();
 }
 
 }  // namespace casty::detail

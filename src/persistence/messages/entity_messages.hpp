@@ -1,61 +1,87 @@
 /// @file
-/// Commits the reminders, deliveries and erasures of an entity, and handles its `entity_call`.
+/// Commits the reminders, deliveries and erasures of an entity.
 ///
 /// A journal commits one entity at a time. So the wake list is written first, and corrected later:
 ///
 /// 1. The entity **announces** a commit that gives it earlier work, and waits for the grant.
 /// 2. The list **wakes** the entity when its entry is due.
 /// 3. The entity works, and **reports** its next time. Only a report postpones or removes an entry.
-///
-/// An actor that is not an entity of a shard has a timer in place of the list.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
+#include <utility>
 #include <vector>
 
-#include "casty/persistence/detail/entity_base.hpp"
-#include "persistence/detail/command_batch.hpp"
+#include "persistence/log/entity_log.hpp"
 #include "persistence/messages/command_draft.hpp"
-#include "persistence/messages/wake_host.hpp"
+#include "persistence/messages/entity_waker.hpp"
 
 namespace casty::detail {
 
-/// The entity must keep its address. A `command_batch` writes all changes.
+/// A reminder or a delivery must be stored with the events of its command, and must not be
+/// forgotten while its entity sleeps. This class keeps their records until `command_batch` writes
+/// them, and announces that write. entity_calls.hpp runs them when they are due.
+///
+/// Invariants:
+///  - `records` includes the unwritten ones.
+///  - The entry in the wake list is not later than any written reminder.
+///  - A delivery is written only with a ticket, and the floor of the list cannot pass that ticket.
 ///
 /// @thread  The thread of the actor.
 class entity_messages {
  public:
-  explicit entity_messages(entity_base& entity);
-  entity_messages(const entity_messages&) = delete;
-  entity_messages& operator=(const entity_messages&) = delete;
-  ~entity_messages();
+  /// The arguments are those of `entity_waker::of`.
+  entity_messages(const entity_log& log, std::size_t commands);
 
-  /// For an entity without `commands_per_write`. It is closed between two messages.
-  [[nodiscard]] command_batch& single_batch() noexcept { return single_batch_; }
+  [[nodiscard]] const message_records& records() const noexcept { return state_.records; }
+  [[nodiscard]] entity_waker& waker() const noexcept { return *waker_; }
+  /// The entity has stored nothing but records of casty since its erasure.
+  [[nodiscard]] bool is_blank() const noexcept { return state_.blank_until == log_->sequence(); }
 
   // Recovery.
   void reset();
-  /// Applies the next event of the entity. False if it is not about messages or an erasure.
-  [[nodiscard]] static bool replay(entity_base& entity, const stored_value& event);
+  void replay(const messages_record& record, std::uint64_t sequence);
+  /// The event with this number has erased the entity. It also follows a write that `erases`.
+  void erased(std::uint64_t sequence);
   void recovered();
 
   // A command.
-  [[nodiscard]] command_draft new_draft() noexcept { return {entity_, state_.records}; }
+  [[nodiscard]] command_draft new_draft() noexcept { return {*waker_, state_.records}; }
   /// Of the handler that is running; null if there is none.
-  [[nodiscard]] command_draft*& running_draft() noexcept { return running_draft_; }
+  [[nodiscard]] command_draft* running_draft() const noexcept { return running_draft_; }
+  void set_running_draft(command_draft* draft) noexcept { running_draft_ = draft; }
   /// The command has joined the batch.
   void accept(command_draft& draft);
+  /// `action` runs after the next write.
+  void add_action(shared_function<void()> action) { state_.actions.push_back(std::move(action)); }
   void run_actions() noexcept;
   void log_refusal(const error& refusal) const;
 
+  // Records without a command. `command_batch::write_messages` writes them.
+  void stage(stored_reminder changed);
+  /// Adds an empty record. `seal` puts the receipts into it, if there are any.
+  void stage_receipts() { stage(messages_record()); }
+  void stage_end_of_erasure() { stage(messages_record{.ends_erasure = true}); }
+  /// Corrects reminders after the clock has jumped back, up to about `bytes_max`. False if there
+  /// are none.
+  [[nodiscard]] bool stage_corrections(std::size_t bytes_max);
+
+  /// Ends a delivery. Its receipt joins the next record of messages; true if that must come now.
+  [[nodiscard]] bool confirm(const delivery_number& number);
+  [[nodiscard]] bool has_receipts() const noexcept { return !state_.receipts.empty(); }
+  /// Ends a wake-up by the list with this id. All records are written.
+  [[nodiscard]] entity_work report(std::uint64_t list);
+
   // A write.
   [[nodiscard]] bool needs_preparation() const;
-  /// Announces the write. Returns its epoch for `persist_in`.
+  /// Announces the write. The grant has its epoch.
   [[nodiscard]] task<wake_grant> prepare();
   /// Appends the unwritten records.
   void seal(std::vector<stored_value>& events);
-  /// Comes after the replies.
+  [[nodiscard]] bool erases() const noexcept { return state_.erases; }
+  /// Comes after the actions, and after `erased`.
   void committed();
 
   // A snapshot.
@@ -65,17 +91,14 @@ class entity_messages {
   /// @param others  Records of requests, which are written first.
   [[nodiscard]] std::vector<stored_value> stored_again(std::size_t others);
 
-  [[nodiscard]] task<void> serve(const open_call* call);
-  /// Deletes the erased data, unless the outbox or an export needs it.
-  [[nodiscard]] task<void> finish_erasure();
-
  private:
   /// All that a recovery replaces.
   struct recovered_state {
     message_records records;  // with the unwritten ones
     std::vector<messages_record> unwritten;
-    std::vector<std::uint64_t> receipts;  // they join the next write
+    std::vector<std::uint64_t> receipts;  // they join the next record
     std::vector<shared_function<void()>> actions;
+    bool is_sealed = false;         // the open write has records of messages
     bool erases = false;            // with the next write
     wall_ms announced = never_due;  // the entry in the list is not later
     std::uint64_t list = 0;         // 0: the entity has no ticket for its deliveries
@@ -84,41 +107,15 @@ class entity_messages {
     std::uint64_t blank_until = 0;      // a sequence number: see `messages_record::is_blank`
   };
 
-  [[nodiscard]] wall_ms now() const noexcept { return whole_ms(wall_time_of(entity_)); }
-  [[nodiscard]] wall_ms earliest_failure() const noexcept;
-  [[nodiscard]] command_batch& batch() const noexcept { return *entity_.batch(); }
-  [[nodiscard]] bool is_blank() const noexcept { return state_.blank_until == entity_.sequence_; }
-  [[nodiscard]] bool has_level() const;
+  void stage(messages_record&& record);
   [[nodiscard]] bool needs_ticket() const noexcept;
-  /// `never_due` if the list wakes the entity early enough.
+  /// `never_due` if the entity is woken early enough.
   [[nodiscard]] wall_ms unannounced_time() const noexcept;
-  [[nodiscard]] bool can_finish_erasure() const noexcept;
-  [[nodiscard]] wall_ms next_work() const noexcept;
-  void set_own_timer(wall_ms due);
-  void send_deliveries();
-  void apply_erasure(std::uint64_t sequence);
 
-  // In entity_calls.cpp.
-  [[nodiscard]] task<void> make_current();
-  [[nodiscard]] task<void> commit(messages_record record);
-  // A record in the frame of the caller would not fit into a pooled block.
-  [[nodiscard]] task<void> commit_receipts() { return commit({}); }
-  [[nodiscard]] task<journal_status> handle(message_readers readers, const stored_message& message,
-                                            command_draft& draft);
-  [[nodiscard]] task<void> receive(const open_call& call);
-  [[nodiscard]] task<void> wake_up(const open_call* call);
-  [[nodiscard]] bool stage_corrections();
-  [[nodiscard]] task<void> fire(message_readers readers, stored_reminder reminder);
-  void report(const open_call& call);
-  [[nodiscard]] task<void> erase(const open_call& call);
-
-  entity_base& entity_;
-  cell* self_;
-  const wake_host* list_;  // null: the actor has a timer
-  command_batch single_batch_;
+  const entity_log* log_;
   command_draft* running_draft_ = nullptr;
-  duration timer_expires_at_;
   recovered_state state_;
+  std::unique_ptr<entity_waker> waker_;
 };
 
 }  // namespace casty::detail

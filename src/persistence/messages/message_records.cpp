@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/check.hpp"
+
 namespace casty::detail {
 
 void message_records::end_reminder(const std::string& key) {
@@ -57,6 +59,12 @@ void message_records::add(const received_mark& mark) {
   last = std::max(last, mark.number);
 }
 
+void message_records::check_sums() const noexcept {
+  CASTY_CHECK(attempts_.size() == lanes_.size(), "each lane has one next attempt");
+  CASTY_CHECK(bytes_ == 0 || !reminders_.empty() || !deliveries_.empty(),
+              "only reminders and deliveries count as bytes");
+}
+
 void message_records::apply(const messages_record& record) {
   for (const std::string& key : record.ended_reminders) {
     end_reminder(key);
@@ -77,6 +85,7 @@ void message_records::apply(const messages_record& record) {
   }
   erasure_id_ = record.erasure_id == 0 ? erasure_id_ : record.erasure_id;
   erased_at_ = record.ends_erasure ? 0 : erased_at_;
+  check_sums();
 }
 
 // The marks stay, so that a late repetition is not applied to the next life of the entity.
@@ -145,6 +154,7 @@ bool message_records::confirm(const delivery_number& number, wall_ms now) {
     return false;
   }
   remove_delivery(number.index, now);
+  check_sums();
   return true;
 }
 

@@ -57,6 +57,9 @@ class message_records {
   [[nodiscard]] bool needs_erased_events() const noexcept {
     return !deliveries_.empty() && deliveries_.begin()->first <= last_erased_index_;
   }
+  [[nodiscard]] bool can_finish_erasure() const noexcept {
+    return erased_at_ != 0 && !needs_erased_events();
+  }
   [[nodiscard]] std::uint64_t erasure_id() const noexcept { return erasure_id_; }
 
  private:
@@ -75,6 +78,7 @@ class message_records {
   void add(const stored_delivery& delivery);
   void remove_delivery(std::uint64_t index, wall_ms now);
   void add(const received_mark& mark);
+  void check_sums() const noexcept;
 
   reminder_table reminders_;
   std::map<std::uint64_t, stored_delivery> deliveries_;

@@ -14,10 +14,12 @@ namespace casty::detail {
 class held_replies {
  public:
   explicit held_replies(cell* actor) noexcept : actor_(actor) {}
+  held_replies(held_replies&& other) noexcept : actor_(other.actor_) { take(other); }
   held_replies(const held_replies&) = delete;
   held_replies& operator=(const held_replies&) = delete;
   ~held_replies() { refuse(errc::no_reply); }
 
+  [[nodiscard]] bool empty() const noexcept { return replies_.empty(); }
   /// Appends the replies that the actor has deferred. A `deferred_replies` must exist.
   void take_deferred() noexcept { replies_.append(actor_->rare->deferred_replies); }
   void take(held_replies& later) noexcept { replies_.append(later.replies_); }

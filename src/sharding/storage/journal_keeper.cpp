@@ -7,6 +7,7 @@
 
 #include "casty/persistence/detail/journal_client.hpp"
 #include "casty/sharding/detail/shard_token.hpp"
+#include "core/retry_schedule.hpp"
 #include "persistence/claim_lister.hpp"
 #include "runtime/actor/journal_times.hpp"
 #include "runtime/services/system_services.hpp"
@@ -24,8 +25,7 @@ constexpr duration probe_interval = duration::milliseconds(500);  // of an unava
 // Many entities report the same event. One load in this time serves all of them.
 constexpr duration claims_current_for = duration::milliseconds(20);
 constexpr duration outage_log_interval = duration::seconds(10);
-constexpr duration poll_interval_min = duration::milliseconds(2);
-constexpr duration poll_interval_max = duration::milliseconds(250);
+constexpr detail::retry_pauses poll_pauses{duration::milliseconds(2), duration::milliseconds(250)};
 constexpr duration successor_interval = duration::seconds(1);
 constexpr duration watch_interval = duration::seconds(5);  // see `keeper_settings::is_watched`
 constexpr duration mismatch_interval = duration::seconds(5);
@@ -70,10 +70,10 @@ class keeper {
     if (settings_.is_checked && !settings_.services->journals.hosts_of(settings_.type).is_host) {
       auto seeking = seek_hosting(store);
       co_await seeking;
-      review_after(std::exchange(check_pause_, doubled(check_pause_)));
+      review_after(checks_.next_pause());
       co_return behaviors::same;
     }
-    check_pause_ = poll_interval_min;
+    checks_.reset();
     hosts_seen_at_.reset();
     is_loaded_ = false;
     auto deciding = decide(store, nullptr, 0);
@@ -90,9 +90,6 @@ class keeper {
  private:
   [[nodiscard]] cluster::node_shards& shards() const noexcept { return settings_.services->shards; }
   [[nodiscard]] duration now() const noexcept { return detail::system_of(self_)->now(); }
-  [[nodiscard]] static duration doubled(duration pause) noexcept {
-    return std::min(pause + pause, poll_interval_max);
-  }
   void review_after(duration delay) { ctx_.timers().once("review", journal_review{}, delay); }
   void watch_later() {
     if (settings_.is_watched) {
@@ -107,7 +104,7 @@ class keeper {
     if (settings_.refusal.failed()) {
       co_return admission{.status = settings_.refusal};
     }
-    for (duration pause = poll_interval_min;;) {
+    for (detail::retry_schedule polls(poll_pauses);;) {
       const bool is_fresh = !is_loaded_;
       if (is_fresh) {
         auto loading = load(store);
@@ -142,7 +139,7 @@ class keeper {
         shards().raise_epochs(settings_.type, step.floor);
       }
       if (is_loaded_ || is_fresh) {
-        auto sleeping = ctx_.sleep(std::exchange(pause, doubled(pause)));
+        auto sleeping = ctx_.sleep(polls.next_pause());
         co_await sleeping;
       }
     }
@@ -355,7 +352,7 @@ class keeper {
   duration log_next_outage_at_ = duration::nanoseconds(INT64_MIN);
   duration log_failure_at_ = duration::nanoseconds(INT64_MIN);  // of a single operation
 
-  duration check_pause_ = poll_interval_min;
+  detail::retry_schedule checks_{poll_pauses};
   std::optional<duration> hosts_seen_at_;
   std::uint64_t missing_id_ = 0;  // of the hosts, which this journal lacks
   std::string mismatch_;

@@ -16,8 +16,6 @@
 
 namespace casty::sharding {
 
-/// Earlier releases serve no such request.
-inline constexpr std::uint8_t level_of_parts = 7;
 /// A host ends a hold by itself after this time.
 inline constexpr duration hold_timeout = duration::seconds(2);
 

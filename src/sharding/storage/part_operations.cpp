@@ -10,6 +10,7 @@
 #include "persistence/messages/message_format.hpp"
 #include "persistence/skipping_journal.hpp"
 #include "sharding/storage/journal_calls.hpp"
+#include "sharding/storage/shard_access.hpp"
 
 namespace casty::sharding {
 
@@ -22,12 +23,14 @@ constexpr std::size_t open_lookups_max = 64;
 constexpr std::size_t open_writes_max = 4096;
 constexpr std::size_t bulk_writes_max = 131'072;  // a whole request; chosen by bench_archives
 
-journal journal_of_part(const type_storage& type, std::uint32_t part, const token_ptr& token) {
-  std::optional<journal> store = type.shards().journal_of(part, token.get());
-  if (!store) {
+journal journal_of_part(const type_storage& type, const token_ptr& token) {
+  if (const std::optional<journal>& shared = type.shards().shared_journal()) {
+    return *shared;
+  }
+  if (token == nullptr || access_of(*token).store() == nullptr) {
     throw error(errc::unavailable, "the node does not own the shard");
   }
-  return std::move(*store);
+  return *access_of(*token).store();
 }
 
 bool leaves_entity_blank(const stored_value& event) {
@@ -44,10 +47,9 @@ bool has_data_of_user(const stored_value& event) {
 
 part_operations::part_operations(detail::cell* self, const type_storage& type, std::uint32_t part)
     : self_(self),
-      token_(type.layout().kind == storage_kind::replicated && part < type.layout().parts
-                 ? type.token_of(part)
-                 : nullptr),
-      store_(journal_of_part(type, part, token_)) {}
+      token_(type.layout().has_streams() && part < type.layout().parts ? type.token_of(part)
+                                                                       : nullptr),
+      store_(journal_of_part(type, token_)) {}
 
 task<part_values> part_operations::run(part_operation operation, part_values arguments) {
   switch (operation) {

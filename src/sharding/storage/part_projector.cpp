@@ -6,6 +6,7 @@
 #include <exception>
 #include <utility>
 
+#include "core/retry_schedule.hpp"
 #include "persistence/current_failure.hpp"
 #include "runtime/services/printable_text.hpp"
 #include "runtime/services/system_services.hpp"
@@ -84,8 +85,7 @@ class part_projector {
     type_->projections().update(part_, definition_.name, change);
   }
   [[nodiscard]] duration longer_pause(duration limit) noexcept {
-    const duration fourfold = duration::nanoseconds(4 * pause_.count());
-    pause_ = std::min(std::max(fourfold, projector_pause_min), limit);
+    pause_ = detail::retry_pauses{projector_pause_min, limit, 4}.after(pause_);
     return pause_;
   }
 
@@ -107,7 +107,7 @@ class part_projector {
   // Returns the delay of the next step.
   task<duration> step() {
     const std::uint64_t epoch = token_->epoch;
-    if (access_->has(detail::storage_limit::unread) && owns_part_in(epoch)) {
+    if (access_->has(storage_limit::unread) && owns_part_in(epoch)) {
       auto asking = reply_of_journal(detail::request_journal<journal_status>(
           self_, [this](reply_to<journal_status> done) { access_->read_status(std::move(done)); }));
       (void)co_await asking;
@@ -204,7 +204,7 @@ class part_projector {
   // Pinned parts may share a database.
   [[nodiscard]] bool is_in_part(const std::string& entity) const {
     const storage_layout& layout = type_->layout();
-    if (layout.kind == storage_kind::replicated || !layout.name_prefix) {
+    if (!layout.shares_names() || !layout.name_prefix) {
       return true;
     }
     const std::optional<std::string_view> id = layout.id_in(entity);
@@ -260,8 +260,7 @@ class part_projector {
         access_of(*owned).watch_writes();
       }
     }
-    return longer_pause(layout.kind == storage_kind::replicated ? stream_pause_max
-                                                                : handlers_.every);
+    return longer_pause(layout.has_streams() ? stream_pause_max : handlers_.every);
   }
 
   void report_failure(const std::string& reason) {

@@ -1,13 +1,13 @@
 #include "sharding/storage/shard_access.hpp"
 
+#include "core/check.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/state/worker.hpp"
 #include "sharding/shard_runner.hpp"
+#include "sharding/storage/descendant_search.hpp"
 #include "sharding/storage/type_projections.hpp"
 
 namespace casty::sharding {
-
-using detail::storage_limit;
 
 shard_access::shard_access(std::shared_ptr<type_storage> type, std::uint32_t shard,
                            const token_ptr& token, const detail::actor_handle& shard_actor)
@@ -18,7 +18,14 @@ shard_access::shard_access(std::shared_ptr<type_storage> type, std::uint32_t sha
       shared_token_(token),
       shard_actor_(shard_actor),
       wakes_(*type_, shard_actor),
-      store_(type_->shards().journal_of(shard, token.get())) {
+      descendants_place_(*this),
+      fenced_place_(*this, *token) {
+  if (const auto stream = type_->shards().stream_of(shard, *token)) {
+    stream_place_.emplace(*this, *token, stream);
+    store_ = stream;
+  } else {
+    store_ = type_->shards().shared_journal();
+  }
   set_limits(storage_limit::unread, store_.has_value());
   set_limits(storage_limit::closed, type_->awaits_import());
 }
@@ -91,11 +98,35 @@ void shard_access::apply(const part_status& status) const {
   if (opens) {
     tell(shard_actor_, runner_event([](shard_runner& runner) { runner.storage_opened(); }));
   }
-  if (!is_frozen) {
-    for (const auto& [entity, sequence] : std::exchange(postponed_deletions_, {})) {
-      (*store())->delete_to(entity, sequence, ignored);
+  const auto deletions =
+      is_frozen ? decltype(postponed_deletions_)() : std::exchange(postponed_deletions_, {});
+  end_waits();  // first, because a journal may throw
+  for (const auto& [entity, sequence] : deletions) {
+    (*store())->delete_to(entity, sequence, ignored);
+  }
+}
+
+void shard_access::end_waits() const {
+  CASTY_CHECK(held_writes_.empty() || has(storage_limit::held), "only a hold delays writes");
+  CASTY_CHECK(postponed_deletions_.empty() || has(storage_limit::frozen),
+              "only an export delays deletions");
+  const bool is_open = !has(storage_limit::held | storage_limit::closed);
+  if (is_open || token_->is_retired) {
+    for (const reply_to<journal_status>& each : std::exchange(waiting_logs_, {})) {
+      each.tell({is_open ? errc{} : errc::unavailable});
     }
   }
+}
+
+void shard_access::when_open(reply_to<journal_status> done) const {
+  const std::lock_guard lock(mutex_);
+  waiting_logs_.push_back(std::move(done));
+  end_waits();
+}
+
+void shard_access::token_retired() const {
+  const std::lock_guard lock(mutex_);
+  end_waits();
 }
 
 void shard_access::hold(bool is_held) const {
@@ -104,6 +135,7 @@ void shard_access::hold(bool is_held) const {
     write();
   }
   set_limits(storage_limit::held, is_held);
+  end_waits();
 }
 
 void shard_access::after_hold(std::function<void()> write) const {
@@ -145,7 +177,7 @@ void shard_access::check_name(detail::cell* actor, std::string_view entity) cons
   const std::optional<std::string_view> id = layout.id_in(entity);
   const bool is_descendant = detail::fencing_token_of(actor) == nullptr;
   if (!id && is_descendant) {
-    if (layout.kind != storage_kind::replicated && type_->is_first_unprefixed()) {
+    if (layout.shares_names() && type_->is_first_unprefixed()) {
       type_->node().log().warning(
           "the name of a descendant lacks name_prefix, so projections of its type miss its events",
           {{"type", layout.type}, {"entity", entity}});
@@ -171,9 +203,29 @@ void shard_access::check_name(detail::cell* actor, std::string_view entity) cons
                      "' and the id, without descendant_separator"));
 }
 
-void shard_access::admit(detail::admission_request request) const {
-  type_->note_use(request.journal);
-  type_->shards().admit(std::move(request));
+void shard_access::admit(const journal& named, std::uint64_t refused_epoch, std::string outage,
+                         reply_to<detail::admission> done) const {
+  type_->note_use(named);
+  type_->shards().admit(
+      {named, shared_token_.lock(), refused_epoch, std::move(outage), std::move(done)});
+}
+
+// The admission refuses a journal that can keep streams, but is not the one of the type.
+const detail::log_place& shard_access::log_of_entity(const journal& named) const noexcept {
+  return stream_place_ && type_->shards().binds_to_shards(named) ? *stream_place_ : fenced_place_;
+}
+
+task<const detail::log_place*> shard_access::log_of_descendant(
+    const detail::entity_log& log) const {
+  const journal& named = log.named_journal();
+  type_->note_descendant(named);
+  if (type_->shards().place_of_descendant(named, false) ==
+      replication::descendant_place::own_journal) {
+    co_return store_ && &**store_ == &*named ? &descendants_place_ : nullptr;
+  }
+  auto searching = belongs_in_stream(log, type_->shards(), *store_);
+  const bool is_in_stream = co_await searching;
+  co_return is_in_stream ? &*stream_place_ : nullptr;
 }
 
 }  // namespace casty::sharding

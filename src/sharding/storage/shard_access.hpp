@@ -2,6 +2,7 @@
 /// The access of one owner of a shard to its events, within the limits of exports and imports.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -13,12 +14,28 @@
 #include <utility>
 #include <vector>
 
+#include "persistence/admission.hpp"
+#include "persistence/storage_host.hpp"
+#include "sharding/storage/log_places.hpp"
 #include "sharding/storage/type_storage.hpp"
 #include "sharding/wake/shard_wakes.hpp"
 
 namespace casty::sharding {
 
+/// The limits that exports and imports put on a shard, as bits.
+struct storage_limit {
+  static constexpr unsigned unread = 1;  // the owner has not read the status of its journal yet
+  static constexpr unsigned closed = 2;  // the shard serves nothing
+  static constexpr unsigned frozen = 4;  // snapshots and deletions wait, so the journal only grows
+  static constexpr unsigned held = 8;    // new writes wait
+  // A projection awaits `write_ended`. As one of these bits, it costs other writes nothing.
+  static constexpr unsigned watched = 16;
+};
+
 /// It belongs to a token, which the actors of the shard share as a constant.
+///
+/// Invariants: writes wait only while the shard is held, and deletions only while it is frozen.
+/// Logs wait for their opening only while it is held or closed, and its token is not retired.
 ///
 /// @thread  Any.
 class shard_access final : public detail::storage_host {
@@ -27,6 +44,13 @@ class shard_access final : public detail::storage_host {
                const detail::actor_handle& shard_actor);
 
   [[nodiscard]] std::uint32_t part() const noexcept { return shard_ % type_->layout().parts; }
+  [[nodiscard]] std::uint64_t epoch() const noexcept {
+    return token_->epoch.load(std::memory_order_relaxed);
+  }
+  /// Whether any of these bits of `storage_limit` is set.
+  [[nodiscard]] bool has(unsigned limits) const noexcept { return (limits_.load() & limits) != 0; }
+  /// The stream of the shard, or else `sharding_options::journal`. Null: the type has neither.
+  [[nodiscard]] const journal* store() const noexcept { return store_ ? &*store_ : nullptr; }
   /// The last one that was read.
   [[nodiscard]] part_status status() const;
   /// Sets the limits that follow from a status. Only the status reader calls it.
@@ -38,7 +62,31 @@ class shard_access final : public detail::storage_host {
   /// Whether the positions are final: the shard is open, or only a final export has closed it.
   [[nodiscard]] bool allows_projections() const;
   /// Lets the next write wake the projections of the part.
-  void watch_writes() const noexcept { set_limits(detail::storage_limit::watched, true); }
+  void watch_writes() const noexcept { set_limits(storage_limit::watched, true); }
+  /// Fails the logs that wait for their opening.
+  void token_retired() const;
+
+  // For the places of log_places.hpp.
+  /// @throws  `casty::error` with bad_argument if `sharding_options::name_prefix` forbids the name.
+  void check_name(detail::cell* actor, std::string_view entity) const;
+  /// Replies when the shard is neither held nor closed. Fails if its token is retired before.
+  void when_open(reply_to<journal_status> done) const;
+  /// Replies when the actor may call `event_journal::admit`. See `admission_request`.
+  void admit(const journal& named, std::uint64_t refused_epoch, std::string outage,
+             reply_to<detail::admission> done) const;
+  /// Ends `storage_limit::unread`, unless the journal fails.
+  void read_status(reply_to<journal_status> done) const {
+    type_->read_status(shared_token_.lock(), std::move(done));
+  }
+  /// Imported records of requests have lower epochs.
+  [[nodiscard]] std::uint64_t epoch_floor() const;
+  /// Calls `write` as soon as the shard is not held, on any thread.
+  void after_hold(std::function<void()> write) const;
+  /// Ends `storage_limit::watched`. The write may have failed.
+  void write_ended() const;
+  /// Calls `delete_to` as soon as the shard is not frozen, unless the shard moves before.
+  void delete_events(const journal& target, const std::string& entity,
+                     std::uint64_t sequence) const;
 
   // entity_host
   [[nodiscard]] bool has_lease() const noexcept override { return shards_->has_lease(); }
@@ -46,29 +94,19 @@ class shard_access final : public detail::storage_host {
                     unsigned failed_starts) const override;
 
   // storage_host
-  void check_name(detail::cell* actor, std::string_view entity) const override;
-  void admit(detail::admission_request request) const override;
-  void read_status(reply_to<journal_status> done) const override {
-    type_->read_status(shared_token_.lock(), std::move(done));
-  }
-  [[nodiscard]] std::uint64_t epoch_floor() const override;
-  [[nodiscard]] bool is_retired() const noexcept override { return token_->is_retired; }
-  void after_hold(std::function<void()> write) const override;
-  void write_ended() const override;
-  void delete_events(const journal& target, const std::string& entity,
-                     std::uint64_t sequence) const override;
-  [[nodiscard]] const journal* store() const noexcept override {
-    return store_ ? &*store_ : nullptr;
-  }
-  [[nodiscard]] detail::descendant_place place_of_descendant(const journal& own,
-                                                             bool requires_level) const override {
-    type_->note_descendant(own);
-    return type_->shards().place_of_descendant(own, requires_level);
-  }
+  [[nodiscard]] const detail::log_place& log_of_entity(
+      const journal& named) const noexcept override;
+  [[nodiscard]] task<const detail::log_place*> log_of_descendant(
+      const detail::entity_log& log) const override;
   [[nodiscard]] const detail::wake_host& wakes() const noexcept override { return wakes_; }
 
  private:
   [[nodiscard]] std::string closure_by(const part_status& status) const;
+  void set_limits(unsigned limits, bool are_set) const noexcept {
+    (void)(are_set ? limits_.fetch_or(limits) : limits_.fetch_and(~limits));
+  }
+  /// Ends the waits whose limits have ended. Call it with the mutex.
+  void end_waits() const;
 
   std::shared_ptr<type_storage> type_;
   cluster::node_shards* shards_;
@@ -78,10 +116,15 @@ class shard_access final : public detail::storage_host {
   detail::actor_handle shard_actor_;
   shard_wakes wakes_;
   std::optional<journal> store_;
+  limited_place descendants_place_;
+  fenced_place fenced_place_;
+  std::optional<stream_place> stream_place_;  // of a replicated type
 
+  mutable std::atomic<unsigned> limits_ = 0;
   mutable std::mutex mutex_;  // also for changes of the limits
   mutable part_status status_;
   mutable std::vector<std::function<void()>> held_writes_;
+  mutable std::vector<reply_to<journal_status>> waiting_logs_;
   mutable std::map<std::string, std::uint64_t> postponed_deletions_;
 };
 

@@ -58,8 +58,7 @@ class shared_storage : public shard_storage {
     services_->shards.release(type_.name, shard, epoch, to);
   }
 
-  [[nodiscard]] std::optional<journal> journal_of(
-      std::uint32_t /*shard*/, const detail::fencing_token* /*token*/) const override {
+  [[nodiscard]] const std::optional<journal>& shared_journal() const noexcept override {
     return store_;
   }
   [[nodiscard]] bool has_events_of(const journal& own) const override {
@@ -68,9 +67,9 @@ class shared_storage : public shard_storage {
   [[nodiscard]] bool binds_to_shards(const journal& /*own*/) const override {
     return !type_.pinned_to.empty();
   }
-  [[nodiscard]] detail::descendant_place place_of_descendant(
+  [[nodiscard]] replication::descendant_place place_of_descendant(
       const journal& /*own*/, bool /*requires_level*/) const override {
-    return detail::descendant_place::own_journal;
+    return replication::descendant_place::own_journal;
   }
   void read(std::uint32_t /*shard*/, std::uint64_t /*previous*/, std::size_t /*count_max*/,
             const reply_to<event_stream_page>& done) const override {
@@ -123,8 +122,7 @@ class replicated_storage final : public shared_storage {
     try {
       if (streams_.replaces(request.journal)) {
         note_replaced(request.journal);
-        request.reply_to.tell({.epoch = request.token->epoch,
-                               .journal_of_shard = detail::storage_of(*request.token).store()});
+        request.reply_to.tell({.epoch = request.token->epoch});
         return;
       }
     } catch (const error& refused) {
@@ -140,9 +138,9 @@ class replicated_storage final : public shared_storage {
     streams_.release(shard, epoch, to);
   }
 
-  [[nodiscard]] std::optional<journal> journal_of(
-      std::uint32_t shard, const detail::fencing_token* token) const override {
-    return token == nullptr ? std::nullopt : std::optional(streams_.journal_of(shard, *token));
+  [[nodiscard]] std::shared_ptr<replication::stream_journal> stream_of(
+      std::uint32_t shard, const detail::fencing_token& token) const override {
+    return streams_.stream_of(shard, token);
   }
   [[nodiscard]] bool has_events_of(const journal& own) const override {
     return binds_to_shards(own) && streams_.is_journal_of_type(own);
@@ -153,8 +151,8 @@ class replicated_storage final : public shared_storage {
   [[nodiscard]] bool may_lose_commits() const noexcept override {
     return streams_.may_lose_commits();
   }
-  [[nodiscard]] detail::descendant_place place_of_descendant(const journal& own,
-                                                             bool requires_level) const override {
+  [[nodiscard]] replication::descendant_place place_of_descendant(
+      const journal& own, bool requires_level) const override {
     return streams_.place_of_descendant(own, requires_level);
   }
   void read(std::uint32_t shard, std::uint64_t previous, std::size_t count_max,
@@ -187,7 +185,7 @@ std::unique_ptr<shard_storage> choose_storage(clustered_actor_system& node,
                           .system = std::string(node.name()),
                           .type = type.name,
                           .is_replicated = chosen.has_value(),
-                          .is_data = type.protocol.starts_with("distributed data "),
+                          .is_data = is_data_protocol(type.protocol),
                           .starts_empty = options.starts_empty,
                           .name_prefix = options.name_prefix};
   if (const journal_status status =

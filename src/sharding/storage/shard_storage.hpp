@@ -11,7 +11,7 @@
 #include <string>
 
 #include "casty/sharding/sharded.hpp"
-#include "persistence/storage_host.hpp"
+#include "persistence/admission.hpp"
 #include "replication/replicated_type.hpp"
 #include "sharding/storage/storage_layout.hpp"
 
@@ -40,7 +40,7 @@ class shard_storage {
   /// Shows all members why shards of this node are closed. Empty: none is.
   virtual void report_closure(std::string reason) const = 0;
 
-  /// See `storage_host::admit`.
+  /// See `shard_access::admit`.
   virtual void admit(detail::admission_request request) const = 0;
   /// The epoch in which a shard may serve. Null: in each one. A pointer saves a call per message.
   [[nodiscard]] virtual const std::atomic<std::uint64_t>* ready_epoch(
@@ -48,20 +48,24 @@ class shard_storage {
   /// Like `shard_directory::release`, after the open writes of the shard.
   virtual void release(std::uint32_t shard, std::uint64_t epoch, std::uint64_t to) const = 0;
 
-  /// The journal with the events of a shard. Empty if the type has none, or if it needs a token.
+  /// The journal with the events of all shards. Empty if the type has none, or has replicas.
+  [[nodiscard]] virtual const std::optional<journal>& shared_journal() const noexcept = 0;
+  /// Null if the type has no replicas.
   ///
-  /// @param token  Of the owner, or null. It outlives the use of the journal.
-  [[nodiscard]] virtual std::optional<journal> journal_of(
-      std::uint32_t shard, const detail::fencing_token* token) const = 0;
-  /// Whether `journal_of` has the events of an actor that names this journal.
+  /// @param token  Of the owner. It outlives the use of the stream.
+  [[nodiscard]] virtual std::shared_ptr<replication::stream_journal> stream_of(
+      std::uint32_t /*shard*/, const detail::fencing_token& /*token*/) const {
+    return nullptr;
+  }
+  /// Whether one of these two has the events of an actor that names this journal.
   [[nodiscard]] virtual bool has_events_of(const journal& own) const = 0;
   /// Whether the events of such an actor stay with their shard, which fixes the number of shards.
   [[nodiscard]] virtual bool binds_to_shards(const journal& own) const = 0;
   /// See `wake_host`.
   [[nodiscard]] virtual bool may_lose_commits() const noexcept { return false; }
-  /// See `storage_host`.
-  [[nodiscard]] virtual detail::descendant_place place_of_descendant(const journal& own,
-                                                                     bool requires_level) const = 0;
+  /// As in `replicated_type`.
+  [[nodiscard]] virtual replication::descendant_place place_of_descendant(
+      const journal& own, bool requires_level) const = 0;
   /// See `sharded_ref::events_of`.
   virtual void read(std::uint32_t shard, std::uint64_t previous, std::size_t count_max,
                     const reply_to<event_stream_page>& done) const = 0;

@@ -19,8 +19,6 @@ namespace casty::sharding {
 
 namespace {
 
-using detail::storage_limit;
-
 constexpr duration status_interval = duration::seconds(1);
 constexpr duration opening_interval = duration::milliseconds(50);  // no operator is needed
 
@@ -48,7 +46,7 @@ class status_reader {
     std::vector<token_ptr> tokens;
     if (std::ranges::any_of(requests, is_for_all)) {
       tokens = type_->tokens();
-    } else if (type_->layout().kind != storage_kind::replicated) {
+    } else if (!type_->layout().has_streams()) {
       tokens = tokens_with(storage_limit::unread);
     }
     for (const status_request& each : requests) {

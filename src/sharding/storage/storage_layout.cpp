@@ -25,7 +25,7 @@ own_name owned_by(std::string_view owner, own_name::content content) {
 
 // A stream keeps its data when the cluster gets another name.
 std::string place_of(const storage_layout& layout, std::uint32_t part) {
-  return (layout.kind == storage_kind::replicated ? "" : layout.system + '/') + layout.type + ':' +
+  return (layout.shares_names() ? layout.system + '/' : "") + layout.type + ':' +
          std::to_string(part);
 }
 

@@ -31,6 +31,16 @@ struct storage_layout {
   std::optional<std::string> name_prefix = {};
   std::string descendant_separator = {};
 
+  /// False if the type has neither `sharding_options::journal` nor replicas. It then has no parts.
+  [[nodiscard]] bool stores_events() const noexcept { return kind != storage_kind::none; }
+  [[nodiscard]] bool is_durable() const noexcept { return stores_events() && !is_in_memory; }
+  /// Each shard has a stream, which only its owner can use.
+  [[nodiscard]] bool has_streams() const noexcept { return kind == storage_kind::replicated; }
+  /// Other shards, types and actors may use the same journal, and see the same names there.
+  [[nodiscard]] bool shares_names() const noexcept { return !has_streams(); }
+  /// Each host can use all events, so an entity may be in any shard.
+  [[nodiscard]] bool is_on_each_host() const noexcept { return kind == storage_kind::shared; }
+
   /// The id of the entity that has this name in the journal, or has a descendant with it. Empty if
   /// the name lacks the prefix.
   [[nodiscard]] std::optional<std::string_view> id_in(std::string_view name) const;
@@ -43,6 +53,11 @@ struct storage_layout {
   /// The number of this entity's snapshot is the offset of the projection.
   [[nodiscard]] std::string offset_entity(const std::string& projection, std::uint32_t part) const;
 };
+
+/// Whether a type with this protocol name is distributed data. The name is in the agreed log.
+[[nodiscard]] inline bool is_data_protocol(std::string_view name) noexcept {
+  return name.starts_with("distributed data ");
+}
 
 /// The meaning of a name that casty has given to an entity of its own.
 struct own_name {

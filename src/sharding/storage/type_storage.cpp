@@ -23,7 +23,7 @@ type_storage::type_storage(clustered_actor_system& node, detail::shard_type_opti
       layout_{.system = std::string(node.name()),
               .type = type.name,
               .num_shards = type.num_shards,
-              .is_data = type.protocol.starts_with("distributed data "),
+              .is_data = is_data_protocol(type.protocol),
               .is_singleton = is_singleton,
               .name_prefix = options.name_prefix,
               .descendant_separator = options.descendant_separator},
@@ -32,7 +32,7 @@ type_storage::type_storage(clustered_actor_system& node, detail::shard_type_opti
   check_prefix();
   if (options.remember_in) {
     note_use(*options.remember_in);
-  } else if (layout_.kind == storage_kind::replicated && !layout_.is_data) {
+  } else if (layout_.has_streams() && !layout_.is_data) {
     // `[defaults.replication]` is meant for those types that have events.
     const configuration* const config = detail::services_of(node)->config.get();
     lacks_events_ =
@@ -62,8 +62,7 @@ void type_storage::check_prefix() const {
   const std::string& own = *layout_.name_prefix;
   for (const std::shared_ptr<type_storage>& each : neighbours()) {
     const storage_layout& other = each->layout();
-    if (layout_.kind != storage_kind::replicated && other.type != layout_.type &&
-        other.name_prefix &&
+    if (layout_.shares_names() && other.type != layout_.type && other.name_prefix &&
         (own.starts_with(*other.name_prefix) || other.name_prefix->starts_with(own))) {
       throw error(errc::bad_argument,
                   "name_prefix of '" + layout_.type + "' is '" + own + "', and '" + other.type +
@@ -104,7 +103,7 @@ type_description type_storage::describe() const {
   }
   described.is_waiting = std::ranges::any_of(tokens(), [this](const token_ptr& each) {
     const part_status status = access_of(*each).status();
-    return !access_of(*each).has(detail::storage_limit::unread) &&
+    return !access_of(*each).has(storage_limit::unread) &&
            (status.is_importing || (awaits_import() && !status.is_released));
   });
   const std::lock_guard lock(mutex_);
@@ -119,7 +118,7 @@ std::vector<std::shared_ptr<type_storage>> type_storage::neighbours() const {
   }
   for (const std::string& name : services_->shards.type_names()) {
     std::shared_ptr<type_storage> other = find_storage(services_->shards, name);
-    if (other != nullptr && other->layout_.kind != storage_kind::replicated &&
+    if (other != nullptr && other->layout_.shares_names() &&
         other->shards_->has_events_of(*journal_)) {
       found.push_back(std::move(other));
     }

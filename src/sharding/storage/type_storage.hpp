@@ -55,8 +55,7 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   [[nodiscard]] const storage_layout& layout() const noexcept { return layout_; }
   [[nodiscard]] const cluster::node_services& services() const noexcept { return *services_; }
   [[nodiscard]] bool awaits_import() const noexcept {
-    return services_->awaits_import() && layout_.kind != storage_kind::none &&
-           !layout_.is_in_memory;
+    return services_->awaits_import() && layout_.is_durable();
   }
   /// The journal that an actor names to have its events in the parts.
   [[nodiscard]] journal named_journal() const { return journal_ ? *journal_ : in_memory_journal(); }

@@ -1,5 +1,7 @@
 #include "sharding/wake/courier.hpp"
 
+#include "core/check.hpp"
+
 namespace casty::sharding {
 
 namespace {
@@ -44,6 +46,7 @@ std::optional<courier::attempt> courier::end(const attempt& ended, ending kind) 
     poison_.erase(key);
   }
   const auto to = receivers_.find({ended.delivery.type, ended.delivery.id});
+  CASTY_CHECK(to != receivers_.end() && to->second.open != 0, "an attempt that ends was open");
   if (!to->second.waiting.empty()) {
     return take_waiting(to->second);
   }

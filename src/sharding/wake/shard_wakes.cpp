@@ -14,7 +14,6 @@ namespace casty::sharding {
 
 namespace {
 
-constexpr std::uint8_t level_of_stored_messages = 7;
 constexpr duration list_search_pause = duration::milliseconds(500);
 
 // Only the shard actor has the id of an entity. It forgets the entities of an earlier token.
@@ -59,16 +58,11 @@ void shard_wakes::check_journal(const journal& own) const {
 bool shard_wakes::may_lose_commits() const noexcept { return type_->shards().may_lose_commits(); }
 
 bool shard_wakes::require_level() const {
-  cluster::node_shards& shards = type_->services().shards;
-  const bool has_level = shards.required_level() >= level_of_stored_messages;
-  if (!has_level) {
-    shards.require_level(level_of_stored_messages);
-  }
-  return has_level;
+  return type_->services().shards.require_level(cluster::features::stored_messages);
 }
 
 std::string shard_wakes::level_obstacle() const {
-  return type_->services().shards.level_obstacle(level_of_stored_messages);
+  return type_->services().shards.permission_for(cluster::features::stored_messages).obstacle;
 }
 
 void shard_wakes::announce(const actor_handle& entity, detail::announcement&& announced) const {
@@ -95,7 +89,7 @@ void shard_wakes::erased(const actor_handle& entity) const {
 void shard_runner::search_wake_list() {
   const storage_layout& layout = type_->storage->layout();
   searched_epoch_ = shard_.epoch();
-  if (layout.is_data || layout.kind == storage_kind::none) {
+  if (layout.is_data || !layout.stores_events()) {
     return;
   }
   if (wake_list_.actor != nullptr) {
@@ -119,8 +113,8 @@ void shard_runner::begin_search() {
   }
   const storage_layout& layout = type_->storage->layout();
   const std::uint64_t epoch = shard_.epoch();
-  const std::string name = layout.kind == storage_kind::replicated ? layout.wake_entity(number_)
-                                                                   : layout.wake_layout_entity();
+  const std::string name =
+      layout.has_streams() ? layout.wake_entity(number_) : layout.wake_layout_entity();
   ctx_.pipe_to_self(
       begin_load(self().actor, *storage_->store(), name, 0, 1), [epoch](result<event_page> page) {
         const journal_status status = page ? page->status : journal_status{errc::unavailable};

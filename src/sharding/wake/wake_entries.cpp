@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/check.hpp"
+
 namespace casty::sharding {
 
 namespace {
@@ -29,6 +31,8 @@ void wake_entries::set(const std::string& entity, const entity_work& work, wall_
   const entry former = std::exchange(known->second, {work, wakes_at});
   queue_.erase({former.wakes_at, known->first});
   if (former.work.open_ticket != wake_ticket()) {
+    CASTY_CHECK(open_tickets_.contains(former.work.open_ticket),
+                "the floor knows each open ticket");
     open_tickets_.erase(open_tickets_.find(former.work.open_ticket));
   }
   sums_.open_deliveries -= former.work.deliveries;
@@ -93,6 +97,7 @@ wake_figures wake_entries::figures(wall_ms now) const {
 
 wake_ticket wake_entries::announce(const std::string& entity, wall_ms due, bool has_deliveries) {
   ++last_ticket_.count;
+  CASTY_CHECK(floor() <= last_ticket_, "the floor has not passed a new ticket");
   lower(entity, {due, has_deliveries ? last_ticket_ : wake_ticket()});
   announced_.push_back(entity);
   return last_ticket_;

@@ -1,15 +1,16 @@
 #include "sharding/wake/wake_list.hpp"
 
 #include <algorithm>
-#include <array>
 #include <deque>
 #include <optional>
 #include <set>
 #include <utility>
 #include <vector>
 
-#include "casty/persistence/event_sourcing.hpp"
+#include "casty/persistence/events.hpp"
+#include "core/retry_schedule.hpp"
 #include "persistence/current_failure.hpp"
+#include "persistence/log/entity_log.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/entity_places.hpp"
 #include "sharding/shard_runner.hpp"
@@ -42,17 +43,17 @@ struct wake_inputs : protocol<work_announced, work_found, courier::attempt, wake
                               wake_up_ended, attempt_ended> {};
 
 // The messages that arrive during a write share the next one.
-class wake_list final : public detail::entity_base {
+class wake_list {
  public:
   wake_list(const actor_context<wake_inputs>& ctx, std::shared_ptr<const shard_type> type,
             std::uint32_t shard)
-      : entity_base(detail::ref_access::get(ctx.self()).actor),
-        ctx_(ctx),
+      : ctx_(ctx),
         system_(detail::system_of(self())),
         type_(std::move(type)),
         shard_actor_((*type_->shards)[shard]),
         name_(layout().wake_entity(shard)),
         journal_(type_->storage->named_journal()),
+        log_(self(), name_, journal_),
         token_(
             std::static_pointer_cast<const detail::shard_token>(detail::fencing_token_of(self()))),
         clock_offset_(wall_time() - system_->now()) {
@@ -60,7 +61,7 @@ class wake_list final : public detail::entity_base {
   }
   wake_list(const wake_list&) = delete;
   wake_list& operator=(const wake_list&) = delete;
-  ~wake_list() override {
+  ~wake_list() {
     publish({});
     set_failing(false);
   }
@@ -71,7 +72,7 @@ class wake_list final : public detail::entity_base {
   }
 
   void take(work_found&& found) {
-    if (!is_current() || !entries_.contains(found.entity)) {
+    if (!log_.is_current() || !entries_.contains(found.entity)) {
       found_.insert(std::move(found.entity));
       review_soon();
     }
@@ -121,7 +122,7 @@ class wake_list final : public detail::entity_base {
   task<behavior<wake_inputs>> review() {
     is_review_queued_ = false;
     try {
-      if (access().has(detail::storage_limit::closed)) {
+      if (access().has(storage_limit::closed)) {
         refuse_all({errc::unavailable, "an export or an import has closed the shard"});
       } else if (system_->now() < recovers_at_) {
         refuse_all(failure_);
@@ -137,32 +138,27 @@ class wake_list final : public detail::entity_base {
   }
 
  private:
-  // entity_base
-  [[nodiscard]] detail::entity_settings settings() const noexcept override {
-    static constexpr snapshot_policy no_snapshots;
-    return {name_, journal_, no_snapshots};
-  }
-  void reset_state() override {
+  // A checkpoint replaces the events before it.
+  task<void> replay() {
     entries_ = {};
     ++recoveries_;
+    return log_.replay_from_oldest([this](const stored_value& event, std::uint64_t number) {
+      entries_.replay(detail::decode_event<wake_record>(event, name_, number));
+      return true;
+    });
   }
-  [[nodiscard]] bool replay(const stored_value& event, std::uint64_t number) override {
-    entries_.replay(detail::decode_event<wake_record>(event, name_, number));
-    return true;
-  }
-  void recovered() override {
+  void recovered() {
     entries_.open(admitted_epoch(),
                   (system_->platform.random->next() + (2 * admitted_epoch())) | 1U);
   }
-  [[nodiscard]] bool begins_at_oldest_event() const noexcept override { return true; }
-  [[nodiscard]] const detail::state_codec* codec() const noexcept override { return nullptr; }
-  [[nodiscard]] void* state() noexcept override { return nullptr; }
 
+  [[nodiscard]] detail::cell* self() const noexcept {
+    return detail::ref_access::get(ctx_.self()).actor;
+  }
+  [[nodiscard]] std::uint64_t admitted_epoch() const noexcept { return log_.admitted().epoch; }
   [[nodiscard]] const storage_layout& layout() const noexcept { return type_->storage->layout(); }
   [[nodiscard]] const shard_access& access() const noexcept { return access_of(*token_); }
-  [[nodiscard]] bool is_stream() const noexcept {
-    return layout().kind == storage_kind::replicated;
-  }
+  [[nodiscard]] bool is_stream() const noexcept { return layout().has_streams(); }
   [[nodiscard]] duration wall_time() const noexcept { return system_->platform.clock->wall_time(); }
   [[nodiscard]] wall_ms now() const noexcept { return detail::whole_ms(wall_time()); }
   [[nodiscard]] bool allows_log(detail::log_limit& limit) const noexcept {
@@ -173,8 +169,8 @@ class wake_list final : public detail::entity_base {
     return !token_->is_released && !token_->is_retired && access().has_lease();
   }
   [[nodiscard]] bool may_wake() const {
-    return is_current() && is_only_owner() && !token_->is_closing &&
-           !access().has(detail::storage_limit::closed) && access().wakes().require_level();
+    return log_.is_current() && is_only_owner() && !token_->is_closing &&
+           !access().has(storage_limit::closed) && access().wakes().require_level();
   }
 
   void review_soon() {
@@ -184,12 +180,12 @@ class wake_list final : public detail::entity_base {
   }
 
   task<void> work() {
-    if (!is_current()) {
+    if (!log_.is_current()) {
       if (!is_stream()) {
         auto checking = check_layout();
         co_await checking;
       }
-      auto recovering = recover();
+      auto recovering = log_.recover([this] { return replay(); }, [this] { recovered(); });
       co_await recovering;
     }
     for (const std::string& each : std::exchange(found_, {})) {
@@ -245,12 +241,12 @@ class wake_list final : public detail::entity_base {
       }
     }
     std::vector<stored_value> events;
-    events.push_back(stored_value::of(entries_.take_record(sequence())));
-    auto writing = persist_in(admitted_epoch(), events, true).outcome();
+    events.push_back(stored_value::of(entries_.take_record(log_.sequence())));
+    auto writing = log_.append(events, {.epoch = admitted_epoch(), .is_early = true}).outcome();
     result<journal_status> reply = co_await writing;
-    end_persist(std::move(reply));
+    log_.end_append(std::move(reply));
     if (const std::uint64_t replaced = entries_.written(); replaced != 0) {
-      delete_events(replaced);
+      log_.delete_events(replaced);
     }
     writes_at_ = entries_.has_changes() ? duration() : system_->now() + wake_tick;
     if (!is_stream() && !is_only_owner()) {
@@ -273,7 +269,7 @@ class wake_list final : public detail::entity_base {
   // A new epoch is usual, and so is one conflict: another shard has stored the layout, or a late
   // write has arrived.
   void fail(const journal_status& status) {
-    begin_change();
+    log_.close();
     ++recoveries_;
     if ((status.failure == errc::conflict || admitted_epoch() != token_->epoch) && !is_failing_) {
       review_soon();
@@ -310,7 +306,7 @@ class wake_list final : public detail::entity_base {
     }
     duration delay =
         are_figures_due && !entries_.is_waking() ? duration::max() : publishes_at_ - steady;
-    if (!is_current()) {
+    if (!log_.is_current()) {
       delay = wake_tick;
     } else if (!waiting_.empty()) {
       review_soon();
@@ -347,7 +343,7 @@ class wake_list final : public detail::entity_base {
       return;
     }
     detail::stored_delivery& delivery = attempt->delivery;
-    const bool has_floor = is_current() && delivery.number.list == entries_.id();
+    const bool has_floor = log_.is_current() && delivery.number.list == entries_.id();
     detail::call_content content{
         .mark = {attempt->sender, delivery.number, has_floor ? entries_.floor() : wake_ticket()},
         .message = std::exchange(delivery.message, {delivery.message.name})};
@@ -367,9 +363,7 @@ class wake_list final : public detail::entity_base {
 
   // A receiver that has replied has also published its failure.
   void end_failed(const courier::attempt& attempt, const result<detail::call_result>& reply) {
-    constexpr std::array lasting{errc::not_event_sourced, errc::start_failed, errc::too_large,
-                                 errc::schema_mismatch,   errc::unknown_type, errc::bad_argument};
-    const bool is_poison = reply || std::ranges::find(lasting, reply.error()) != lasting.end();
+    const bool is_poison = reply || detail::is_lasting(reply.error());
     stored_message_failed failed{attempt.delivery.type + '/' + attempt.delivery.id,
                                  attempt.delivery.message.name,
                                  reply ? reply->reason : std::string(to_string(reply.error()))};
@@ -414,6 +408,7 @@ class wake_list final : public detail::entity_base {
   actor_handle shard_actor_;
   std::string name_;
   journal journal_;
+  detail::entity_log log_;
   token_ptr token_;
   wake_entries entries_;
   courier courier_;

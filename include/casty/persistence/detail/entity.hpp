@@ -13,21 +13,16 @@
 #include <vector>
 
 #include "casty/core/behaviors.hpp"
-#include "casty/core/detail/deferred_replies.hpp"
 #include "casty/persistence/detail/entity_base.hpp"
 #include "casty/persistence/detail/event_spelling.hpp"
 #include "casty/persistence/detail/entity_handlers.hpp"
 #include "casty/persistence/detail/journal_client.hpp"
-#include "casty/persistence/detail/request_records.hpp"
 #include "casty/persistence/detail/spare_records.hpp"
 #include "casty/persistence/effect.hpp"
 #include "casty/persistence/journal.hpp"
 #include "casty/runtime/context.hpp"
 
 namespace casty::detail {
-
-// An entity sends this message to itself; it is handled before all others.
-struct recovery {};
 
 template <class Messages>
 struct recoverable_protocol;
@@ -54,56 +49,47 @@ class entity final : public entity_base {
   using inner = typename recoverable_protocol<messages_of<Commands>>::type;
 
   entity(const Parts& parts, cell* self)
-      : entity_base(self), parts_(&parts), ctx_(self), state_(parts.initial_state) {
-    if (is_sharded()) {
-      detail::begin_remembering(self);
-    }
-    if (parts.commands_per_write > 1) {
-      use_batches(parts.commands_per_write, tag_in_protocol<end_of_batch>);
-    }
+      : entity_base(self, parts.entity_id, parts.journal, parts.commands_per_write),
+        parts_(&parts),
+        ctx_(self),
+        state_(parts.initial_state) {
+    constexpr std::size_t count = messages_of<Commands>::size;
+    static_assert(tag_in_protocol<end_of_batch> == tag_of(own_message::end_of_batch, count) &&
+                  tag_in_protocol<entity_call> == tag_of(own_message::entity_call, count));
   }
   entity(entity&&) = default;
   entity& operator=(entity&&) = default;
-  ~entity() override {
-    if (has_batches()) {
-      write_last_batch();
-    }
-  }
+  ~entity() override = default;
 
-  // All plain handlers share one coroutine, because each coroutine takes long to compile.
   template <class Message>
   [[nodiscard]] task<behavior<inner>> handle(Message& message) {
-    using called = decltype(call(message));
-    if constexpr (has_draft<Message>) {
-      (void)messages();
-    }
-    if (has_batches()) [[unlikely]] {
-      if constexpr (!is_task<called>) {
-        return run_in_batch(&message, handler_of<Message>());
-      } else if (has_open_batch()) {
+    static constexpr command_handler handler = handler_of<Message>();
+    if constexpr (is_task<decltype(call(message))>) {
+      if (has_open_batch()) {
         write_batch_before(detail::seal_with<Message>(
-            detail::self_of(self()), tag_in_protocol<Message>,
+            ref_access::get(ctx_.self()), tag_in_protocol<Message>,
             [&message](void* storage) { ::new (storage) Message(std::move(message)); }));
         return task_access::without_frame<behavior<inner>>();
       }
     }
-    if constexpr (has_draft<Message>) {
-      return run_in_batch(&message, handler_of<Message>());
-    } else {
-      return run(&message, &entity::start<Message>);
-    }
+    return as_typed(run(&message, handler));
   }
 
-  // The one coroutine for all work that is compiled in the library.
-  [[nodiscard]] task<behavior<inner>> conclude(task<void> started) {
-    co_await started;
-    co_return behavior_access::retype<inner>(take_next());
+  [[nodiscard]] static task<behavior<inner>> as_typed(task<behavior_base> started) {
+    return task_access::has_frame(started) ? await_next(std::move(started))
+                                           : task_access::without_frame<behavior<inner>>();
   }
 
  private:
   template <class Message>
   static constexpr auto tag_in_protocol =
       static_cast<std::uint16_t>(meta::index_of<messages_of<inner>, Message>);
+
+  // The one coroutine for all plain handlers, because each coroutine takes long to compile.
+  [[nodiscard]] static task<behavior<inner>> await_next(task<behavior_base> started) {
+    behavior_base next = co_await started;
+    co_return behavior_access::retype<inner>(std::move(next));
+  }
 
   // Returns the task of a handler that is a coroutine. For another one, see `apply_all`.
   template <class Message>
@@ -136,9 +122,9 @@ class entity final : public entity_base {
   template <class Message>
   [[nodiscard]] static constexpr command_handler handler_of() noexcept {
     if constexpr (is_task<decltype(std::declval<entity&>().call(std::declval<Message&>()))>) {
-      return {nullptr, &entity::start_and_apply<Message>};
+      return {nullptr, &entity::start_and_apply<Message>, has_draft<Message>};
     } else {
-      return {&entity::start<Message>, nullptr};
+      return {&entity::start<Message>, nullptr, has_draft<Message>};
     }
   }
   template <class... All>
@@ -149,55 +135,6 @@ class entity final : public entity_base {
     } else {
       return {handlers};
     }
-  }
-
-  // With a plain handler, the frame fits into a pooled block.
-  template <class Made>
-  [[nodiscard]] task<behavior<inner>> run(void* command,
-                                          Made (*handler)(entity_base&, void*,
-                                                          std::vector<stored_value>&)) {
-    const request_scope request(is_sharded() ? self() : nullptr);
-    if (!is_current()) {
-      auto again = recover();  // the last command has failed
-      co_await again;
-    }
-    if (request.has_id() && settle(request, command)) {
-      co_return outcome::same;
-    }
-    const ask_reference asked(request.has_id() ? request.operations().ask_of(command) : nullptr);
-    deferred_replies hold(self());
-    behavior_base next(outcome::same);
-    std::vector<stored_value> records;
-    if constexpr (is_task<Made>) {
-      auto started = handler(*this, command, records);
-      auto result = co_await started;
-      next = apply_all(std::move(result), records);
-    } else {
-      next = handler(*this, command, records);
-    }
-    if (!records.empty()) {
-      auto pending_reply = begin_write(records, request, asked.get(), hold).outcome();
-      result<journal_status> reply = co_await pending_reply;
-      end_write(std::move(reply), hold);
-    }
-    hold.release();
-    if (is_snapshot_due(parts_->snapshots.events)) {
-      auto saving = save_snapshot();
-      co_await saving;
-    }
-    if (next.operations() == nullptr) {
-      co_return next.as_outcome();
-    }
-    if (is_sharded()) {
-      detail::end_remembering(self());  // the actor is not event-sourced any more
-    }
-    co_return behavior_access::retype<inner>(std::move(next));
-  }
-
-  // Not inlined: the path without batches needs fewer registers.
-  [[nodiscard, gnu::noinline]] task<behavior<inner>> run_in_batch(void* command,
-                                                                  command_handler handler) {
-    return conclude(add_to_batch(command, handler));
   }
 
   template <class Message>
@@ -212,8 +149,7 @@ class entity final : public entity_base {
   }
 
   // Encodes the events of a handler's result into `records`, applies them, and returns the next
-  // behavior. Until the new events are durable, the state is not current. If persisting fails, the
-  // entity recovers from the journal before its next command.
+  // behavior.
   template <class Then, class... Persisted>
   [[nodiscard]] behavior_base apply_all(persisted_events<Then, Persisted...> made,
                                         std::vector<stored_value>& records) {
@@ -282,8 +218,8 @@ class entity final : public entity_base {
     return true;
   }
 
-  [[nodiscard]] entity_settings settings() const noexcept override {
-    return {parts_->entity_id, parts_->journal, parts_->snapshots};
+  [[nodiscard]] const snapshot_policy& snapshots() const noexcept override {
+    return parts_->snapshots;
   }
   [[nodiscard]] command_table commands() const noexcept override {
     return table_of(messages_of<Commands>{});
@@ -318,25 +254,11 @@ struct serve_command {
     return self.template handle<Message>(message);
   }
 };
-template <class Entity>
-struct serve_recovery {
+template <class Entity, class Message>
+struct serve_own {
   task<behavior<typename Entity::inner>> operator()(actor_context<typename Entity::inner>&,
-                                                    Entity& self, recovery) const {
-    return self.conclude(self.recover());
-  }
-};
-template <class Entity>
-struct serve_end_of_batch {
-  task<behavior<typename Entity::inner>> operator()(actor_context<typename Entity::inner>&,
-                                                    Entity& self, end_of_batch) const {
-    return self.conclude(self.write_batch());
-  }
-};
-template <class Entity>
-struct serve_call {
-  task<behavior<typename Entity::inner>> operator()(actor_context<typename Entity::inner>&,
-                                                    Entity& self, const entity_call& call) const {
-    return self.conclude(self.serve(call));
+                                                    Entity& self, const Message& message) const {
+    return Entity::as_typed(self.serve(message));
   }
 };
 
@@ -344,8 +266,8 @@ template <class Entity, class... Messages>
 [[nodiscard]] behavior<typename Entity::inner> serve_entity(Entity made,
                                                             meta::type_list<Messages...>) {
   return behaviors::with_state<typename Entity::inner>(
-      std::move(made), serve_command<Entity, Messages>{}..., serve_recovery<Entity>{},
-      serve_end_of_batch<Entity>{}, serve_call<Entity>{});
+      std::move(made), serve_command<Entity, Messages>{}..., serve_own<Entity, recovery>{},
+      serve_own<Entity, end_of_batch>{}, serve_own<Entity, entity_call>{});
 }
 
 // Puts the recovery message at the front of the mailbox.
@@ -357,7 +279,7 @@ template <class Commands, class Events, class Parts>
   cell* self = ref_access::get(ctx.self()).actor;
   behavior<typename made::inner> serving =
       detail::serve_entity(made(parts, self), messages_of<Commands>{});
-  recover_first(self, static_cast<std::uint16_t>(messages_of<Commands>::size));
+  recover_first(self, tag_of(own_message::recovery, messages_of<Commands>::size));
   return behavior_access::retype<Commands>(std::move(serving));
 }
 

@@ -1,0 +1,217 @@
+#include "persistence/detail/entity_snapshots.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "casty/persistence/event_sourcing.hpp"
+#include "persistence/detail/unreadable_snapshot.hpp"
+#include "persistence/messages/message_format.hpp"
+#include "persistence/storage_host.hpp"
+#include "runtime/services/system_services.hpp"
+
+namespace casty::detail {
+
+namespace {
+
+// In `kept_`, the initial state stands for an unreadable snapshot. Later snapshots may be
+// unreadable, too. So no event is deleted until a recovery has read one of them.
+constexpr std::uint64_t initial_state_only = 0;
+
+logger logger_of(const entity_log& log) {
+  return actor_context<protocol<recovery>>(log.actor()).log();
+}
+
+task<bool> has_all_events(const entity_log& log, std::uint64_t snapshot) {
+  auto loading = log.load_oldest().outcome();
+  result<event_page> reply = co_await loading;
+  const event_page page = log.checked(std::move(reply), "loading the first event");
+  co_return !page.events.empty() && page.last >= snapshot &&
+      (page.first == 1 || is_erased_event(page.events.front()));
+}
+
+// False if a readable snapshot differs only by the compiler or the standard library of its writer.
+bool lacks_fields(const wire::type_label& snapshot, const wire::type_label& state) {
+  return snapshot.version != state.version ||
+         wire::detail::has_more_fields(state.description, snapshot.description);
+}
+
+}  // namespace
+
+task<entity_snapshots::start> entity_snapshots::restore(entity_base& entity, entity_log& log) {
+  is_partial_ = false;
+  start begun{.has_newest = entity.codec() != nullptr};
+  if (entity.codec() != nullptr) {
+    auto loading = log.load_snapshot().outcome();
+    result<snapshot_result> reply = co_await loading;
+    end_timed(log.actor(), reply);
+    std::optional<unreadable_snapshot> unreadable;
+    if (reply && reply->status.failure == errc::corrupt) {
+      unreadable = unreadable_snapshot{.reason = reply->status.detail};
+    } else if (const snapshot_result found = log.checked(std::move(reply), "loading a snapshot");
+               found.newest) {
+      begun.newest = found.newest->sequence;
+      try {
+        auto restoring = load(entity, log, *found.newest);
+        co_await restoring;
+        begun.has_newest = log.sequence() == begun.newest || is_erased_event(found.newest->state);
+      } catch (const unreadable_snapshot& failure) {
+        unreadable = failure;
+      }
+    }
+    if (unreadable) {
+      begun.has_newest = false;
+      auto checking = has_all_events(log, unreadable->sequence);
+      const bool has_events = co_await checking;
+      if (!has_events) {
+        unreadable->throw_without_events(log.id());
+      }
+      unreadable->log_ignored(logger_of(log), log.id());
+      entity.reset_state();  // it may be partly assigned
+      kept_.assign(1, initial_state_only);
+    }
+  }
+  if (kept_.empty() || kept_.back() != log.sequence()) {
+    kept_.assign(log.sequence() != 0 ? 1 : 0, log.sequence());
+  }
+  last_ = log.sequence();
+  begun.is_partial = is_partial_;
+  begun.is_unreadable = !kept_.empty() && kept_.front() == initial_state_only;
+  co_return begun;
+}
+
+// A snapshot with an outdated schema is ignored if all events still exist. Throws
+// `unreadable_snapshot` if decoding fails for another reason.
+task<void> entity_snapshots::load(entity_base& entity, entity_log& log,
+                                  const stored_snapshot& snapshot) {
+  if (is_erased_event(snapshot.state)) {
+    log.continue_after(snapshot.sequence - 1);  // the replay begins with that event
+    co_return;
+  }
+  const state_codec& codec = *entity.codec();
+  const outdated_snapshot outdated{log.id(), snapshot.sequence, snapshot.state.type.label(),
+                                   codec.type().label()};
+  const bool is_outdated = !codec.is_whole_state(snapshot.state.type);
+  const bool is_newer = is_outdated && codec.is_newer_state(snapshot.state.type);
+  if (is_newer) {
+    become_partial(entity, log, snapshot.state.type);
+  }
+  if (is_outdated) {
+    auto checking = has_all_events(log, snapshot.sequence);
+    const bool has_events = co_await checking;
+    if (has_events) {
+      log_ignored(logger_of(log), outdated);
+      co_return;
+    }
+  }
+  try {
+    codec.load(entity.state(), snapshot, outdated.entity);
+  } catch (const error& failure) {
+    if (is_outdated && failure.code() == errc::schema_mismatch) {
+      throw_without_events(outdated);
+    }
+    throw unreadable_snapshot::from_current_exception(snapshot.sequence);
+  } catch (...) {
+    throw unreadable_snapshot::from_current_exception(snapshot.sequence);
+  }
+  log.continue_after(snapshot.sequence);
+  if (is_outdated && !is_newer && lacks_fields(outdated.stored, outdated.state)) {
+    log_defaulted(logger_of(log), outdated);
+  }
+}
+
+// Only an erasure after the snapshot ends its protection.
+void entity_snapshots::end_replay(const start& begun) {
+  if (last_ < begun.newest) {
+    is_partial_ = is_partial_ || begun.is_partial;
+    if (begun.is_unreadable) {
+      kept_.assign(1, initial_state_only);
+    }
+  }
+}
+
+// The snapshot comes first, so that later recoveries begin behind the gap. The partial copy may
+// also have a snapshot without the deletion that carries the entity's last sequence number.
+task<bool> entity_snapshots::skip_gap(entity_base& entity, entity_log& log,
+                                      const event_page& page) {
+  if (is_partial_) {
+    co_return false;
+  }
+  auto checking = log.epoch_of_mark(gaps_mark);
+  const std::uint64_t marked_in = co_await checking;
+  if (marked_in == 0) {
+    co_return false;
+  }
+  if (page.last > log.sequence()) {
+    logger(system_of(log.actor()))
+        .error("an entity continues with an earlier state, because its shard has lost events",
+               {{"entity", log.id()}, {"replayed", log.sequence()}, {"last", page.last}});
+    stored_snapshot snapshot{page.last, entity.codec()->save(entity.state())};
+    auto saving = log.replace_snapshots(std::move(snapshot), "saving a snapshot");
+    co_await saving;
+    log.continue_after(page.last);
+    last_ = page.last;
+    kept_.assign(1, page.last);
+  }
+  auto skipping = log.skip_to(page.events.empty() ? log.sequence() : page.first - 1);
+  co_await skipping;
+  co_return true;
+}
+
+void entity_snapshots::become_partial(const entity_base& entity, const entity_log& log,
+                                      const stored_type& stored) {
+  is_partial_ = !entity.snapshots().drops_unknown_fields;
+  const wire::type_label& label = stored.label();
+  system_services& system = *system_of(log.actor());
+  const bool is_first = system.measures.newer_types.change(
+      [&](std::set<const void*>& logged) { return logged.insert(&label).second; });
+  if (is_first) {
+    logger(&system).warning(
+        is_partial_ ? "a later program has stored more than this one reads; such entities save no "
+                      "snapshot and delete no event"
+                    : "a later program has stored more than this one reads; the next snapshot "
+                      "drops that",
+        {{"entity", log.id()}, {"type", label.name}, {"stored", label.description}});
+  }
+}
+
+void entity_snapshots::erased(std::uint64_t sequence) noexcept {
+  kept_.clear();
+  last_ = sequence;
+  is_partial_ = false;
+}
+
+task<void> entity_snapshots::save(entity_base& entity, entity_log& log, std::uint64_t sequence) {
+  const std::uint32_t keep = std::max(entity.snapshots().keep, 1U);
+  const auto encode = [&] {
+    return stored_snapshot{sequence, entity.codec()->save(entity.state())};
+  };
+  auto saving = log.save_snapshot(encode, keep).outcome();
+  result<journal_status> reply = co_await saving;
+  end_timed(log.actor(), reply);
+  if (!reply || reply->failed()) {
+    failed(log, status_of_call(std::move(reply)).detail);
+    co_return;
+  }
+  last_ = log.sequence();
+  if (!kept_.empty() && kept_.front() == initial_state_only) {
+    co_return;
+  }
+  // Other processes may have saved older snapshots, whose number is unknown. So only the newest
+  // snapshot at the start, and later ones, are counted.
+  kept_.push_back(sequence);
+  if (kept_.size() > keep) {
+    kept_.erase(kept_.begin());
+  }
+  if (entity.snapshots().deletes_events && kept_.size() == keep) {
+    log.delete_events(kept_.front());
+  }
+}
+
+void entity_snapshots::failed(const entity_log& log, std::string_view reason) {
+  last_ = log.sequence();
+  log_snapshot_failure(logger_of(log), {log.id(), log.sequence(), "saving a snapshot"}, reason);
+}
+
+}  // namespace casty::detail

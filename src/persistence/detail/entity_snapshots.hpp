@@ -1,0 +1,58 @@
+/// @file
+/// The snapshots of one entity: where a recovery begins, and which events may be deleted.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "casty/persistence/detail/entity_base.hpp"
+#include "persistence/log/entity_log.hpp"
+
+namespace casty::detail {
+
+/// With `deletes_events`, a snapshot becomes the only copy of the state. But the stored one may be
+/// damaged, or come from a later program that has more fields. This class keeps track of that.
+///
+/// Invariants:
+///  - An event is deleted only behind `keep` snapshots that this incarnation has read or saved.
+///  - A state that lacks a part of the stored data is never saved.
+class entity_snapshots {
+ public:
+  /// The result of `restore`.
+  struct start {
+    std::uint64_t newest = UINT64_MAX;  // the sequence number of the newest snapshot, if known
+    bool has_newest = false;            // the state is that snapshot, or there is none
+    bool is_partial = false;
+    bool is_unreadable = false;
+  };
+
+  /// Sets the state and the sequence number from the newest snapshot, if the entity can use it.
+  [[nodiscard]] task<start> restore(entity_base& entity, entity_log& log);
+  /// Comes after the last event of the replay.
+  void end_replay(const start& begun);
+  /// Ends a replay at a gap, if the stream has lost events. False if the gap is an error.
+  [[nodiscard]] task<bool> skip_gap(entity_base& entity, entity_log& log, const event_page& page);
+  /// A later program has stored this value, and the state lacks a part of it.
+  void become_partial(const entity_base& entity, const entity_log& log, const stored_type& stored);
+  /// The event with this number has erased the state.
+  void erased(std::uint64_t sequence) noexcept;
+
+  /// The sequence number of the last snapshot that was saved, or has failed or was left out.
+  [[nodiscard]] std::uint64_t last() const noexcept { return last_; }
+  [[nodiscard]] bool is_partial() const noexcept { return is_partial_; }
+  void leave_out(const entity_log& log) noexcept { last_ = log.sequence(); }
+  /// Saves the state, which includes the events up to `sequence`. Only logs a failure.
+  [[nodiscard]] task<void> save(entity_base& entity, entity_log& log, std::uint64_t sequence);
+  void failed(const entity_log& log, std::string_view reason);
+
+ private:
+  [[nodiscard]] task<void> load(entity_base& entity, entity_log& log,
+                                const stored_snapshot& snapshot);
+
+  std::vector<std::uint64_t> kept_;  // sequence numbers of the newest ones, at most `keep`
+  std::uint64_t last_ = 0;
+  bool is_partial_ = false;
+};
+
+}  // namespace casty::detail

@@ -1,0 +1,178 @@
+#include "persistence/detail/entity_state.hpp"
+
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "casty/core/detail/fencing_token.hpp"
+#include "casty/persistence/event_sourcing.hpp"
+
+namespace casty::detail {
+
+entity_state::entity_state(entity_base& entity, cell* actor, const std::string& id,
+                           const journal& named)
+    : entity_(&entity), log_(actor, id, named) {}
+
+entity_messages& entity_state::messages() {
+  if (messages_ == nullptr) {
+    messages_ = std::make_unique<entity_messages>(log_, entity_->commands().handlers.size());
+  }
+  return *messages_;
+}
+
+task<void> entity_state::recover() {
+  const auto recovered = [this] {
+    if (messages_ != nullptr) {
+      messages_->recovered();
+    }
+    entity_->recovered();
+    is_changing_ = false;
+  };
+  return log_.recover([this] { return replay(); }, recovered);
+}
+
+// Skipping a gap saves a snapshot, which must not replace a state that another program could read.
+task<void> entity_state::replay() {
+  entity_->reset_state();
+  requests_.clear();
+  if (messages_ != nullptr) {
+    messages_->reset();
+  }
+  auto restoring = snapshots_.restore(*entity_, log_);
+  const entity_snapshots::start begun = co_await restoring;
+  for (bool has_more = true; has_more;) {
+    auto loading = log_.load_next().outcome();
+    result<event_page> reply = co_await loading;
+    const event_page page = log_.checked(std::move(reply), "loading events");
+    if (!page.events.empty() && is_erased_event(page.events.front())) {
+      log_.continue_after(page.first - 1);  // the earlier events may be deleted
+    }
+    if (begun.has_newest && log_.has_gap_before(page)) {
+      auto skipping = snapshots_.skip_gap(*entity_, log_, page);
+      const bool has_skipped = co_await skipping;
+      if (has_skipped) {
+        break;
+      }
+    }
+    has_more = log_.apply(page, [this](const stored_value& event, std::uint64_t sequence) {
+      return apply(event, sequence);
+    });
+  }
+  snapshots_.end_replay(begun);
+}
+
+bool entity_state::apply(const stored_value& event, std::uint64_t sequence) {
+  if (is_erased_event(event)) {
+    erase(sequence);
+  } else if (const std::optional<messages_record> record = messages_in(event)) {
+    messages().replay(*record, sequence);
+  } else {
+    return entity_->replay(event, sequence) || requests_.restore(event);
+  }
+  (void)messages().waker().has_level();  // a new cluster may have found the data of an earlier one
+  return true;
+}
+
+void entity_state::erase(std::uint64_t sequence) {
+  entity_->reset_state();
+  requests_.drop_replies();
+  snapshots_.erased(sequence);
+  messages().erased(sequence);
+}
+
+bool entity_state::settle(const request_scope& request, const void* message) {
+  return requests_.settle(request, message, *fencing_token_of(log_.actor()),
+                          log_.admitted().floors);
+}
+
+stored_value entity_state::record(const request_scope& request, ask_state* asked,
+                                  const deferred_replies& replies) {
+  const bool has_reply = replies.holds(asked);
+  return requests_.add(request.id(),
+                       has_reply ? request.operations().reply_in(asked) : request_records::reply());
+}
+
+pending<journal_status> entity_state::append(std::vector<stored_value>& records,
+                                             std::uint64_t epoch) {
+  if (messages_ != nullptr) {
+    messages_->seal(records);
+  }
+  return log_.append(records, {epoch});
+}
+
+void entity_state::committed() {
+  if (messages_ != nullptr) {
+    messages_->run_actions();
+    if (messages_->erases()) {
+      erase(log_.sequence());
+    }
+    messages_->committed();
+  }
+}
+
+bool entity_state::is_snapshot_due(std::size_t unwritten) const noexcept {
+  const std::uint64_t interval = entity_->snapshots().events;
+  const std::uint64_t events = log_.sequence() - snapshots_.last() + unwritten;
+  return interval != 0 && events >= interval && !log_.is_frozen() &&
+         (messages_ == nullptr || messages_->allows_snapshot(events));
+}
+
+// Recovery does not read records of requests and messages before a snapshot.
+task<journal_status> entity_state::store_records_again() {
+  const fencing_token* const token = fencing_token_of(log_.actor()).get();
+  std::vector<stored_value> records =
+      token == nullptr ? std::vector<stored_value>() : requests_.stored(*token);
+  std::vector<stored_value> parts =
+      messages_ == nullptr ? std::vector<stored_value>() : messages_->stored_again(records.size());
+  for (std::size_t at = 0; at < parts.size() || !records.empty(); ++at, records.clear()) {
+    if (at < parts.size()) {
+      records.push_back(std::move(parts[at]));
+    }
+    auto appending = log_.append(records).outcome();
+    result<journal_status> reply = co_await appending;
+    if (!log_.try_end_append(reply, false)) {
+      co_return status_of_call(std::move(reply));
+    }
+  }
+  co_return journal_status();
+}
+
+task<void> entity_state::save_snapshot() {
+  if (snapshots_.is_partial()) {
+    snapshots_.leave_out(log_);
+    co_return;
+  }
+  const std::uint64_t sequence = log_.sequence();
+  auto storing = store_records_again();
+  const journal_status stored = co_await storing;
+  if (stored.failed()) {
+    snapshots_.failed(log_, stored.detail);
+  } else if (!log_.is_frozen()) {  // otherwise the export may lack these records
+    auto saving = snapshots_.save(*entity_, log_, sequence);
+    co_await saving;
+  }
+}
+
+// Each step can be repeated, and does no harm if it arrives late. Deleting all snapshots could hit
+// those of the next life, so a snapshot without a state replaces the earlier ones.
+task<bool> entity_state::delete_erased(std::uint64_t erased_at) {
+  constexpr std::string_view activity = "erasing the entity";
+  if (!log_.is_frozen()) {
+    auto storing = store_records_again();
+    result<journal_status> stored = co_await storing;
+    (void)log_.checked(std::move(stored), activity);
+  }
+  if (!log_.is_frozen()) {
+    stored_snapshot blank{erased_at, erased_event()};
+    auto replacing = log_.replace_snapshots(std::move(blank), activity);
+    co_await replacing;
+  }
+  if (log_.is_frozen()) {
+    co_return false;
+  }
+  auto deleting = log_.delete_now(erased_at - 1, activity);
+  co_await deleting;
+  co_return true;
+}
+
+}  // namespace casty::detail

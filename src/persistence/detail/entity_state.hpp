@@ -1,0 +1,95 @@
+/// @file
+/// `entity_state`: all that a recovery of an entity rebuilds from its log.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "casty/core/detail/deferred_replies.hpp"
+#include "casty/persistence/detail/entity_base.hpp"
+#include "casty/persistence/detail/request_records.hpp"
+#include "persistence/detail/entity_snapshots.hpp"
+#include "persistence/log/entity_log.hpp"
+#include "persistence/messages/entity_messages.hpp"
+
+namespace casty::detail {
+
+/// The log of an entity has three kinds of records: the user's events, the requests that it has
+/// applied, and its reminders and deliveries. A recovery, a snapshot and an erasure must not forget
+/// any kind, so this class does these for all of them.
+///
+/// Invariants:
+///  - While it `is_current`, the state is the result of the log and of the open `command_batch`.
+///  - A snapshot has only the user's state. So the other records are written again behind it.
+///
+/// @thread  The thread of the actor.
+class entity_state {
+ public:
+  entity_state(entity_base& entity, cell* actor, const std::string& id, const journal& named);
+
+  [[nodiscard]] entity_base& entity() const noexcept { return *entity_; }
+  void entity_moved(entity_base& entity) noexcept { entity_ = &entity; }
+  [[nodiscard]] entity_log& log() noexcept { return log_; }
+  /// Most entities never have messages, so the first call creates the object.
+  [[nodiscard]] entity_messages& messages();
+  /// Of the handler that is running; null if there is none, or if it has no draft.
+  [[nodiscard]] command_draft* running_draft() const noexcept {
+    return messages_ == nullptr ? nullptr : messages_->running_draft();
+  }
+
+  /// If not, the entity recovers before its next command.
+  [[nodiscard]] bool is_current() const noexcept { return !is_changing_ && log_.is_current(); }
+  /// Restores the state from the newest snapshot and all events after it.
+  [[nodiscard]] task<void> recover();
+  void become_partial(const stored_type& stored) {
+    snapshots_.become_partial(*entity_, log_, stored);
+  }
+
+  // A command.
+  /// Replies to a request that was applied before. False for a new request.
+  [[nodiscard]] bool settle(const request_scope& request, const void* message);
+  /// An event handler that throws leaves the state incomplete, and `end_change` is not reached.
+  void begin_change() noexcept { is_changing_ = true; }
+  void end_change() noexcept { is_changing_ = false; }
+  /// Returns the record of a request, with its reply if that is among `replies`.
+  [[nodiscard]] stored_value record(const request_scope& request, ask_state* asked,
+                                    const deferred_replies& replies);
+
+  // A write.
+  /// If so, `messages().prepare()` must come before `append`.
+  [[nodiscard]] bool needs_preparation() const {
+    return messages_ != nullptr && messages_->needs_preparation();
+  }
+  /// Adds the unwritten records of `messages`.
+  [[nodiscard]] pending<journal_status> append(std::vector<stored_value>& records,
+                                               std::uint64_t epoch);
+  /// Comes after a successful append, and after its replies.
+  void committed();
+
+  /// An export postpones snapshots, and so does an erasure.
+  ///
+  /// @param unwritten  Events that the next write will add.
+  [[nodiscard]] bool is_snapshot_due(std::size_t unwritten = 0) const noexcept;
+  /// If saving fails, the entity continues: all its events are in the journal.
+  [[nodiscard]] task<void> save_snapshot();
+  /// Deletes the events and snapshots from before an erasure. False if an export prevents that.
+  [[nodiscard]] task<bool> delete_erased(std::uint64_t erased_at);
+
+ private:
+  [[nodiscard]] task<void> replay();
+  [[nodiscard]] bool apply(const stored_value& event, std::uint64_t sequence);
+  void erase(std::uint64_t sequence);
+  [[nodiscard]] task<journal_status> store_records_again();
+
+  entity_base* entity_;
+  entity_log log_;
+  [[no_unique_address]] entity_snapshots snapshots_;
+  bool is_changing_ = false;
+  request_records requests_;
+  std::unique_ptr<entity_messages> messages_;
+};
+
+}  // namespace casty::detail

@@ -1,0 +1,221 @@
+#include "persistence/log/entity_log.hpp"
+
+#include <utility>
+
+#include "casty/core/detail/fencing_token.hpp"
+#include "casty/persistence/events.hpp"
+#include "casty/runtime/context.hpp"
+#include "core/check.hpp"
+#include "persistence/admission.hpp"
+#include "persistence/storage_host.hpp"
+#include "runtime/messaging/ask_errors.hpp"
+#include "runtime/services/system_services.hpp"
+
+namespace casty::detail {
+
+namespace {
+
+// Attempts of a recovery that fail as unavailable, although the journal serves other requests.
+constexpr unsigned own_outages_max = 3;
+constexpr duration outage_pause = duration::milliseconds(50);
+
+// Never destroyed: actors may still run after `main`.
+const log_place& direct_place() {
+  static const auto* const place = new log_place;
+  return *place;
+}
+
+// Ancestors may run on other threads. Only the token of an entity can be read safely: it is set
+// before the first child exists. Entities are the children of shard actors, which have a place.
+std::shared_ptr<const fencing_token> token_of_ancestor(const cell* actor) {
+  const cell* below_top = nullptr;
+  actor_handle top = parent_of(actor);
+  while (top.actor != nullptr && parent_of(top.actor).actor != nullptr) {
+    below_top = top.actor;
+    top = parent_of(below_top);
+  }
+  return below_top == nullptr || description_of_receiver(top).place.empty()
+             ? nullptr
+             : fencing_token_of(below_top);
+}
+
+}  // namespace
+
+entity_log::entity_log(cell* actor, const std::string& id, const journal& named) noexcept
+    : actor_(actor),
+      id_(&id),
+      named_(&named),
+      place_(std::shared_ptr<const log_place>(), &direct_place()) {}
+
+// A descendant whose events have stayed in its own journal may join the stream at a later recovery.
+task<void> entity_log::choose_place() {
+  std::shared_ptr<const fencing_token> token = fencing_token_of(actor_);
+  const log_place* place = nullptr;
+  if (token != nullptr) {
+    place = &storage_of(*token).log_of_entity(*named_);
+  } else if (token = token_of_ancestor(actor_); token != nullptr) {
+    auto searching = storage_of(*token).log_of_descendant(*this);
+    place = co_await searching;
+  }
+  if (place != nullptr) {
+    place_ = std::shared_ptr<const log_place>(token, place);
+  }
+}
+
+task<void> entity_log::recover(std::function<task<void>()> replay,
+                               std::function<void()> recovered) {
+  phase_ = phase::replaying;
+  set_recovering(actor_, true);
+  const std::int64_t began = system_of(actor_)->now().count();
+  if (place_.get() == &direct_place()) {
+    auto choosing = choose_place();
+    co_await choosing;
+  }
+  for (unsigned own_outages = 0;;) {
+    try {
+      auto opening = place_->open(*this, admitted_, own_outages);
+      co_await opening;
+      sequence_ = 0;
+      auto replaying = replay();
+      co_await replaying;
+      break;
+    } catch (const journal_outage& outage) {
+      if (++own_outages == own_outages_max) {
+        throw error(outage);
+      }
+    } catch (const error& failure) {
+      if (failure.code() == errc::schema_mismatch || failure.code() == errc::unknown_type) {
+        set_unreadable(actor_);
+        event_stream(system_of(actor_)).publish(entity_unreadable{*id_, failure.what()});
+      }
+      throw;
+    }
+    auto pause = sleeping(actor_, outage_pause);
+    co_await pause;
+  }
+  has_appended_ = false;
+  recovered();
+  phase_ = phase::ready;
+  set_recovering(actor_, false);
+  note_recovery(actor_, began);
+}
+
+task<void> entity_log::replay_from_oldest(event_reader reader) {
+  for (bool has_more = true; has_more;) {
+    auto loading = load_next().outcome();
+    result<event_page> reply = co_await loading;
+    const event_page page = checked(std::move(reply), "loading events");
+    if (!page.events.empty()) {
+      continue_after(page.first - 1);
+    }
+    has_more = apply(page, reader);
+  }
+}
+
+pending<snapshot_result> entity_log::load_snapshot() const {
+  return request_timed<snapshot_result>(
+      actor_, *named_, journal_operation::load,
+      [this](reply_to<snapshot_result> done) { store()->load_snapshot(*id_, std::move(done)); });
+}
+
+pending<event_page> entity_log::load(std::uint64_t previous, std::size_t count_max) const {
+  return request_timed<event_page>(actor_, *named_, journal_operation::load,
+                                   [&](reply_to<event_page> done) {
+                                     store()->load(*id_, previous, count_max, std::move(done));
+                                   });
+}
+
+void entity_log::continue_after(std::uint64_t sequence) noexcept {
+  CASTY_CHECK(phase_ == phase::replaying, "only a replay sets the sequence number");
+  sequence_ = sequence;
+}
+
+bool entity_log::has_gap_before(const event_page& page) const noexcept {
+  return page.events.empty() ? page.last != sequence_ : page.first != sequence_ + 1;
+}
+
+bool entity_log::apply(const event_page& page, const event_reader& reader) {
+  if (has_gap_before(page)) {
+    page.events.empty() ? throw_gone(*id_, sequence_, page.last)
+                        : throw_gap(*id_, sequence_ + 1, page.first);
+  }
+  for (const stored_value& each : page.events) {
+    if (!reader(each, sequence_ + 1)) {
+      throw_unknown_event(*id_, sequence_ + 1, each.type.label().name);
+    }
+    ++sequence_;
+  }
+  return sequence_ != page.last;
+}
+
+pending<journal_status> entity_log::append(std::vector<stored_value>& events,
+                                           append_options options) {
+  CASTY_CHECK(phase_ == phase::ready, "an append follows a recovery or a successful append");
+  phase_ = phase::in_doubt;  // if the call throws
+  appended_ = static_cast<std::uint32_t>(events.size());
+  pending<journal_status> reply = request_timed<journal_status>(
+      actor_, *named_, journal_operation::persist, [&](reply_to<journal_status> done) {
+        place_->append(*this, events, options, std::move(done));
+      });
+  phase_ = phase::writing;
+  return reply;
+}
+
+bool entity_log::try_end_append(result<journal_status>& reply, bool is_new) {
+  CASTY_CHECK(phase_ == phase::writing, "an append that ends was open");
+  phase_ = phase::in_doubt;
+  if (is_new) {
+    place_->append_ended(reply);
+  }
+  if (!reply || reply->failed()) [[unlikely]] {
+    end_timed(actor_, reply, appended_);
+    return false;
+  }
+  end_journal_call(actor_, appended_, {});
+  sequence_ += appended_;
+  has_appended_ = true;
+  phase_ = phase::ready;
+  return true;
+}
+
+void entity_log::end_append(result<journal_status>&& reply) {
+  if (!try_end_append(reply)) {
+    (void)checked(std::move(reply), "persisting events");
+  }
+}
+
+// The state is encoded within the call, so that a failure of that is one of the snapshot alone.
+pending<journal_status> entity_log::save_snapshot(const std::function<stored_snapshot()>& make,
+                                                  std::uint32_t keep) const {
+  return request_timed<journal_status>(
+      actor_, *named_, journal_operation::snapshot, [&](reply_to<journal_status> done) {
+        store()->save_snapshot(*id_, make(), keep, std::move(done));
+      });
+}
+
+task<void> entity_log::delete_now(std::uint64_t sequence, std::string_view activity) const {
+  auto deleting = ask_journal<journal_status>(actor_, [&](reply_to<journal_status> done) {
+    store()->delete_to(*id_, sequence, std::move(done));
+  });
+  result<journal_status> reply = co_await deleting;
+  (void)checked(std::move(reply), activity);
+}
+
+task<void> entity_log::replace_snapshots(stored_snapshot snapshot,
+                                         std::string_view activity) const {
+  auto saving = ask_journal<journal_status>(actor_, [&](reply_to<journal_status> done) {
+    store()->save_snapshot(*id_, std::move(snapshot), 1, std::move(done));
+  });
+  result<journal_status> reply = co_await saving;
+  (void)checked(std::move(reply), activity);
+}
+
+task<void> entity_log::skip_to(std::uint64_t sequence) const {
+  auto skipping = ask_journal<journal_status>(actor_, [&](reply_to<journal_status> done) {
+    place_->skip_to(*this, sequence, std::move(done));
+  });
+  result<journal_status> reply = co_await skipping;
+  (void)checked(std::move(reply), "skipping lost events");
+}
+
+}  // namespace casty::detail

@@ -1,0 +1,145 @@
+/// @file
+/// `entity_log`: the stored events of one name, for the actor that writes them.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "casty/persistence/detail/journal_client.hpp"
+#include "persistence/log/log_place.hpp"
+#include "persistence/log/timed_calls.hpp"
+
+namespace casty::detail {
+
+/// Entities, data shards and wake lists all keep a state that follows from their events. After a
+/// failed write or a new epoch, the journal may have other events than the state. The log notices
+/// that, and runs the recovery. It knows neither the state nor the kind of its `log_place`.
+///
+/// ```text
+/// closed --> replaying --> ready <--> writing --> in_doubt      `recover` begins in any phase
+/// ```
+///
+/// Invariants:
+///  - One append is open at most.
+///  - In the phase `ready`, `sequence` is the number of the last event in the journal.
+///  - Nothing is appended between a failure and the end of the next recovery.
+///
+/// Unless a function returns the failure of the journal, it throws it as a `casty::error`.
+///
+/// @thread  The thread of the actor.
+class entity_log {
+ public:
+  /// Applies an event to the state. False if the event has an unknown type.
+  using event_reader = std::function<bool(const stored_value& event, std::uint64_t sequence)>;
+
+  /// `id` and `named` outlive the log.
+  entity_log(cell* actor, const std::string& id, const journal& named) noexcept;
+  entity_log(const entity_log&) = delete;
+  entity_log& operator=(const entity_log&) = delete;
+  ~entity_log() = default;
+
+  [[nodiscard]] cell* actor() const noexcept { return actor_; }
+  [[nodiscard]] const std::string& id() const noexcept { return *id_; }
+  /// The stream of a shard may replace it.
+  [[nodiscard]] const journal& named_journal() const noexcept { return *named_; }
+  [[nodiscard]] std::uint64_t sequence() const noexcept { return sequence_; }
+  /// Of the last recovery.
+  [[nodiscard]] const log_admission& admitted() const noexcept { return admitted_; }
+  /// False if the actor must recover. It stays true during an append.
+  [[nodiscard]] bool is_current() const noexcept {
+    return (phase_ == phase::ready || phase_ == phase::writing) &&
+           place_->has_epoch(admitted_.epoch);
+  }
+  /// False if another member may run the entity already.
+  [[nodiscard]] bool has_lease() const noexcept { return place_->has_lease(); }
+  /// An export reads the log, so snapshots and deletions must wait.
+  [[nodiscard]] bool is_frozen() const noexcept { return place_->is_frozen(); }
+  /// An append from before the recovery may still arrive, until a later one has.
+  [[nodiscard]] bool may_have_late_write() const noexcept {
+    return !has_appended_ && place_->has_late_writes();
+  }
+  /// Of the shard whose storage has the events; otherwise null.
+  [[nodiscard]] const wake_host* wakes() const noexcept { return place_->wakes(); }
+
+  /// Opens the log, and calls `replay` to rebuild the state. In a shard, it repeats both while the
+  /// journal is unavailable. Then it calls `recovered`, whose failure is one of the recovery.
+  [[nodiscard]] task<void> recover(std::function<task<void>()> replay,
+                                   std::function<void()> recovered);
+  /// The state does not match the journal any more.
+  void close() noexcept { phase_ = phase::closed; }
+
+  // For `replay`. It begins with the sequence number 0.
+  /// For events that replace earlier ones, so that the oldest event that is left is a beginning.
+  [[nodiscard]] task<void> replay_from_oldest(event_reader reader);
+  [[nodiscard]] pending<snapshot_result> load_snapshot() const;
+  /// Loads the oldest event that is left.
+  [[nodiscard]] pending<event_page> load_oldest() const { return load(0, 1); }
+  [[nodiscard]] pending<event_page> load_next() const { return load(sequence_, events_a_page); }
+  /// The state includes all events up to this one.
+  void continue_after(std::uint64_t sequence) noexcept;
+  [[nodiscard]] bool has_gap_before(const event_page& page) const noexcept;
+  /// Returns false after the last page. A gap before the page is an error.
+  [[nodiscard]] bool apply(const event_page& page, const event_reader& reader);
+
+  [[nodiscard]] pending<journal_status> append(std::vector<stored_value>& events,
+                                               append_options options = {});
+  /// False if the append has failed. `reply` then has the reason.
+  ///
+  /// @param is_new  False for records that were only stored again. An export need not have them.
+  [[nodiscard]] bool try_end_append(result<journal_status>& reply, bool is_new = true);
+  void end_append(result<journal_status>&& reply);
+
+  [[nodiscard]] pending<journal_status> save_snapshot(const std::function<stored_snapshot()>& make,
+                                                      std::uint32_t keep) const;
+  /// Does not wait for the journal. An export postpones the deletion.
+  void delete_events(std::uint64_t sequence) const { place_->delete_events(*this, sequence); }
+  // These three calls ignore exports, and count in no metric.
+  [[nodiscard]] task<void> delete_now(std::uint64_t sequence, std::string_view activity) const;
+  [[nodiscard]] task<void> replace_snapshots(stored_snapshot snapshot,
+                                             std::string_view activity) const;
+  /// Lets the next event be above `sequence`. Only for a stream with the `gaps_mark`.
+  [[nodiscard]] task<void> skip_to(std::uint64_t sequence) const;
+
+  /// See storage_host.hpp. 0 if the mark is absent, or if the log is not in a stream.
+  [[nodiscard]] task<std::uint64_t> epoch_of_mark(std::string_view mark) const {
+    return place_->epoch_of_mark(*this, mark);
+  }
+  /// Ends a call of the journal, and returns its reply.
+  ///
+  /// @param activity  Begins the text of the error.
+  template <class Reply>
+  Reply checked(result<Reply>&& reply, std::string_view activity) const {
+    end_timed(actor_, reply);
+    try {
+      return settled_reply(std::move(reply), {*id_, sequence_, activity});
+    } catch (const error& failure) {
+      place_->call_failed(*this, failure);
+      throw;
+    }
+  }
+
+ private:
+  enum class phase : std::uint8_t { closed, replaying, ready, writing, in_doubt };
+
+  [[nodiscard]] const journal& store() const noexcept { return place_->store(*named_); }
+  [[nodiscard]] pending<event_page> load(std::uint64_t previous, std::size_t count_max) const;
+  [[nodiscard]] task<void> choose_place();
+
+  cell* actor_;
+  const std::string* id_;
+  const journal* named_;
+  std::shared_ptr<const log_place> place_;  // keeps the token of its shard
+  log_admission admitted_;
+  std::uint64_t sequence_ = 0;
+  std::uint32_t appended_ = 0;  // events of the open append
+  phase phase_ = phase::closed;
+  bool has_appended_ = false;  // since the recovery
+};
+
+}  // namespace casty::detail

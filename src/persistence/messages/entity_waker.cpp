@@ -1,0 +1,169 @@
+#include "persistence/messages/entity_waker.hpp"
+
+#include <algorithm>
+#include <new>
+#include <utility>
+
+#include "casty/persistence/detail/entity_base.hpp"
+#include "casty/runtime/context.hpp"
+#include "persistence/messages/stored_trace.hpp"
+#include "persistence/storage_host.hpp"
+#include "runtime/services/system_services.hpp"
+
+namespace casty::detail {
+
+namespace {
+
+envelope* seal_call(const actor_handle& entity, std::size_t commands,
+                    std::shared_ptr<const open_call> call) {
+  return seal_with<entity_call>(
+      entity, tag_of(own_message::entity_call, commands),
+      [&](void* storage) { ::new (storage) entity_call{std::move(call)}; });
+}
+
+void fail_call(const void* message, errc failure) {
+  static_cast<const entity_call*>(message)->call->fail(failure);
+}
+
+class list_waker final : public entity_waker {
+ public:
+  list_waker(const entity_log& log, message_records& records, const wake_host& list) noexcept
+      : entity_waker(log, records), list_(&list) {}
+
+  [[nodiscard]] wall_ms next_work() const noexcept override {
+    return std::min(entity_waker::next_work(), records().next_attempt());
+  }
+  // A message may be old because its cluster was down. Its first attempts fail easily, while nodes
+  // start and shards move, so only the failures under this owner count.
+  [[nodiscard]] wall_ms earliest_failure() const noexcept override { return list_->owned_since(); }
+
+  void check_wake_ups() const override { list_->check_journal(log().named_journal()); }
+  void check_outbox() const override {
+    check_wake_ups();
+    if (may_lose_commits()) {
+      throw error(errc::bad_argument, "an outbox needs replication.min_acks of at least 1");
+    }
+  }
+  [[nodiscard]] bool may_lose_commits() const noexcept override {
+    return list_->may_lose_commits();
+  }
+
+  [[nodiscard]] bool needs_announcements() const noexcept override { return true; }
+  void announce(announcement&& announced) const override {
+    list_->announce(self(), std::move(announced));
+  }
+
+  void recovered() override {
+    if (next_work() != never_due) {
+      list_->found_work(self());
+    }
+  }
+  void committed() override { continue_work(); }
+  void continue_work() override {
+    if (records().deliveries().empty()) {
+      return;
+    }
+    for (const stored_delivery* const each : records().take_attempts(now(), earliest_failure())) {
+      if (each->message.trace_bytes() != 0 && now() - each->added_at > traced_lateness_max) {
+        stored_delivery late = *each;
+        drop_trace(late.message);
+        list_->send(self(), late);
+      } else {
+        list_->send(self(), *each);
+      }
+    }
+  }
+  void erased() const override { list_->erased(self()); }
+
+ private:
+  [[nodiscard]] actor_handle self() const noexcept { return self_of(log().actor()); }
+
+  const wake_host* list_;
+};
+
+class timer_waker final : public entity_waker {
+ public:
+  timer_waker(const entity_log& log, message_records& records, std::size_t commands) noexcept
+      : entity_waker(log, records), commands_(commands) {}
+  timer_waker(const timer_waker&) = delete;
+  timer_waker& operator=(const timer_waker&) = delete;
+  // A later behavior of the actor has no handler for the timer.
+  ~timer_waker() override {
+    (void)cancel_timer(log().actor(), own_timer_key);
+    if (records().erased_at() != 0) {
+      logger(system_of(log().actor()), log().actor())
+          .warning("an erased actor ends before its data is deleted; its next start does that");
+    }
+  }
+
+  void check_outbox() const override {
+    throw error(errc::bad_argument, "only a sharded entity or a singleton has an outbox");
+  }
+
+  void recovered() override { wake_by(next_work()); }
+  void work_begins() override { wake_by(now() + retry_pause_min); }
+  void committed() override { wake_by(next_work()); }
+  void continue_work() override {
+    wake_by(never_due);
+    wake_by(next_work());
+  }
+
+ private:
+  // An earlier timer stays. Otherwise each write of a busy actor would cancel an expired one.
+  void wake_by(wall_ms due) {
+    cell* const actor = log().actor();
+    if (due == never_due) {
+      (void)cancel_timer(actor, own_timer_key);
+      return;
+    }
+    const duration delay = std::max(duration::milliseconds(due) - wall_time_of(actor), duration());
+    const duration deadline = system_of(actor)->now() + delay;
+    if (has_timer(actor, own_timer_key) && expires_at_ <= deadline) {
+      return;
+    }
+    expires_at_ = deadline;
+    const actor_handle self = self_of(actor);
+    set_timer(actor, {own_timer_key, self, seal_call(self, commands_, {}), nullptr, delay});
+  }
+
+  std::size_t commands_;
+  duration expires_at_;
+};
+
+}  // namespace
+
+void post_call(const actor_handle& entity, std::shared_ptr<const open_call> call) {
+  static constexpr request_operations operations{&operations_of<entity_call>, &fail_call};
+  const std::size_t commands = call->readers.size();
+  post_identified({{}, &operations}, seal_call(entity, commands, std::move(call)));
+}
+
+duration wall_time_of(cell* actor) noexcept {
+  return system_of(actor)->platform.clock->wall_time();
+}
+
+std::unique_ptr<entity_waker> entity_waker::of(const entity_log& log, message_records& records,
+                                               std::size_t commands) {
+  if (const auto& token = fencing_token_of(log.actor())) {
+    return std::make_unique<list_waker>(log, records, storage_of(*token).wakes());
+  }
+  return std::make_unique<timer_waker>(log, records, commands);
+}
+
+// A descendant has a timer, but its records are in the storage of a shard.
+bool entity_waker::has_level() const {
+  return log_->wakes() == nullptr || log_->wakes()->require_level();
+}
+
+std::string entity_waker::level_obstacle() const {
+  return has_level() ? std::string() : log_->wakes()->level_obstacle();
+}
+
+wall_ms entity_waker::next_work() const noexcept {
+  const wall_ms due = records_->earliest_reminder();
+  return records_->can_finish_erasure()
+             ? std::min(due, now() + (log_->is_frozen() ? retry_pause_min : 0))
+             : due;
+}
+
+}  // namespace casty::detail
