@@ -323,6 +323,7 @@ unit_tests = {
     'ddata/shard/shard_state.cpp',
     'ddata/topic.cpp',
   ],
+  'workload': ['simulation/workload.cpp'],
   'consensus': [
     'consensus/raft_codec.cpp',
     'consensus/raft_core.cpp',
@@ -489,7 +490,7 @@ doctest_main = static_library(
 )
 cluster_suites = [
   'cluster', 'consensus', 'membership', 'net', 'observe', 'remote', 'replication', 'sharding',
-  'archive', 'clients', 'engines', 'messages', 'simulation', 'sources', 'stores',
+  'archive', 'clients', 'engines', 'messages', 'simulation', 'sources', 'stores', 'workload',
 ]
 # Support that several programs share is compiled once. Each entry is one unit.
 support = {}
@@ -506,6 +507,12 @@ foreach name, listed : {
     'support/messages_journals.cpp',
     'support/messages_program.cpp',
     'support/messages_races.cpp',
+  ],
+  'workload': [
+    'support/workload_checks.cpp',
+    'support/workload_load.cpp',
+    'support/workload_program.cpp',
+    'support/workload_run.cpp',
   ],
 }
   sources = listed
@@ -530,6 +537,7 @@ foreach name, listed : {
 endforeach
 suite_support = {
   'clients': support['clients'], 'ddata': support['data'], 'messages': support['messages'],
+  'workload': support['workload'],
 }
 # These tests cannot be in a namespace of tools/unity.py: they specialize templates, replace
 # functions of the C library, depend on the full names of their types, or repeat a name of support/.
@@ -581,7 +589,7 @@ foreach suite, listed : unit_tests
   endif
   is_simulation = suite in [
     'archive', 'consensus', 'ddata', 'engines', 'membership', 'messages', 'replication', 'sharding',
-    'clients',
+    'clients', 'workload',
   ]
   program = executable(
     'test_' + suite,
@@ -597,7 +605,7 @@ foreach suite, listed : unit_tests
     ],
     dependencies: [
       suite in cluster_suites ? casty_cluster_dep : casty_core_dep,
-      suite in ['archive', 'clients', 'ddata', 'messages', 'replication'] ? casty_ddata_dep : [],
+      suite in ['archive', 'clients', 'ddata', 'messages', 'replication', 'workload'] ? casty_ddata_dep : [],
       doctest,
       rapidcheck,
       precompiled[is_simulation ? 'simulation' : 'unoptimized'],
