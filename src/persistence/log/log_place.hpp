@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "casty/core/result.hpp"
 #include "casty/core/task.hpp"
 #include "casty/persistence/detail/request_records.hpp"
 #include "casty/persistence/journal.hpp"
