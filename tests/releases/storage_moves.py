@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Moves a service of release 0.3 through all storages, with the steps of docs/storage.md.
+"""Moves a service of release 0.3 through all storages, with the steps of docs/backups.md.
 
 usage: storage_moves.py CASTY MOVING_NODE FOLDER_OF_POSTGRES MESON COMPILER...
 """
