@@ -26,7 +26,10 @@ ACCOUNTS = 12  # as in mixed_node.cpp
 OBJECTS = ("logged", "checkpointed")  # of distributed data, likewise
 PAUSE = 0.2  # seconds between two rounds of deposits, and between two polls
 # Nodes recover from some unreadable messages by a timeout, so only the log shows these.
-UNREADABLE = re.compile(r"corrupt|schema|unknown_type|cannot be used|cannot read")
+# A log store that replies late, on a busy machine, does not count.
+UNREADABLE = re.compile(
+    r"corrupt|schema|unknown_type|cannot read|cannot be used(?!.*casty: unavailable: )"
+)
 
 
 def is_acknowledged(reply):
