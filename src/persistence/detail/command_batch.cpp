@@ -305,7 +305,7 @@ task<behavior_base> command_batch::join_and_write(decision& made) {
 task<behavior_base> command_batch::finish(remaining_steps steps, behavior_base next) {
   if (steps.awaits_append) {
     held_replies replies = take_replies();
-    open_append append = std::move(steps.append);
+    auto append = std::move(steps.append);
     result<journal_status> reply = co_await append;
     end_write(std::move(reply), replies, steps.is_traced);
   } else if (steps.writes) {
@@ -349,7 +349,7 @@ task<void> command_batch::write() {
     auto preparing = prepare_write(replies);
     epoch = co_await preparing;
   }
-  open_append append = begin_write(epoch);
+  auto append = begin_write(epoch);
   result<journal_status> reply = co_await append;
   end_write(std::move(reply), replies, commands_max_ == 1);
 }

@@ -127,7 +127,7 @@ class entity_log {
  private:
   enum class phase : std::uint8_t { closed, replaying, ready, writing, in_doubt };
 
-  [[nodiscard]] const journal& store() const noexcept { return place_->store(*named_); }
+  [[nodiscard]] const journal& store() const noexcept { return place_->store(*this); }
   [[nodiscard]] pending<event_page> load(std::uint64_t previous, std::size_t count_max) const;
   [[nodiscard]] task<void> choose_place();
 

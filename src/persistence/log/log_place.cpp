@@ -11,6 +11,10 @@ task<void> log_place::open(const entity_log& /*log*/, log_admission& /*admitted*
   co_return;
 }
 
+const journal& log_place::store(const entity_log& log) const noexcept {
+  return log.named_journal();
+}
+
 void log_place::append(const entity_log& log, std::vector<stored_value>& events,
                        append_options /*options*/, reply_to<journal_status>&& done) const {
   log.named_journal()->persist(log.id(), log.sequence(), std::move(events), std::move(done));

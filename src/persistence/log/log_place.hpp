@@ -54,8 +54,8 @@ class log_place {
   /// @param own_outages  Is reset if the earlier attempts have failed for reasons of the shard.
   [[nodiscard]] virtual task<void> open(const entity_log& log, log_admission& admitted,
                                         unsigned& own_outages) const;
-  /// The journal that has the events of an actor that names `named`.
-  [[nodiscard]] virtual const journal& store(const journal& named) const noexcept { return named; }
+  /// The journal that has the events of the log.
+  [[nodiscard]] virtual const journal& store(const entity_log& log) const noexcept;
   virtual void append(const entity_log& log, std::vector<stored_value>& events,
                       append_options options, reply_to<journal_status>&& done) const;
   /// May turn the reply into a failure.

@@ -104,7 +104,7 @@ void limited_place::append_ended(result<journal_status>& reply) const {
 }
 
 void limited_place::delete_events(const entity_log& log, std::uint64_t sequence) const {
-  access_->delete_events(store(log.named_journal()), log.id(), sequence);
+  access_->delete_events(store(log), log.id(), sequence);
 }
 
 // A descendant may have no strategy for a failed write. Its entity starts anew in the open shard.

@@ -91,7 +91,7 @@ class stream_place final : public fenced_place {
                const std::shared_ptr<replication::stream_journal>& stream)
       : fenced_place(access, token), stream_(stream.get()), store_(stream) {}
 
-  [[nodiscard]] const journal& store(const journal& /*named*/) const noexcept override {
+  [[nodiscard]] const journal& store(const detail::entity_log& /*log*/) const noexcept override {
     return store_;
   }
   [[nodiscard]] bool has_late_writes() const noexcept override { return false; }

@@ -21,7 +21,7 @@ shard_access::shard_access(std::shared_ptr<type_storage> type, std::uint32_t sha
       descendants_place_(*this),
       fenced_place_(*this, *token) {
   if (const auto stream = type_->shards().stream_of(shard, *token)) {
-    stream_place_.emplace(*this, *token, stream);
+    stream_place_ = std::make_unique<stream_place>(*this, *token, stream);
     store_ = stream;
   } else {
     store_ = type_->shards().shared_journal();
@@ -212,7 +212,8 @@ void shard_access::admit(const journal& named, std::uint64_t refused_epoch, std:
 
 // The admission refuses a journal that can keep streams, but is not the one of the type.
 const detail::log_place& shard_access::log_of_entity(const journal& named) const noexcept {
-  return stream_place_ && type_->shards().binds_to_shards(named) ? *stream_place_ : fenced_place_;
+  return stream_place_ != nullptr && type_->shards().binds_to_shards(named) ? *stream_place_
+                                                                            : fenced_place_;
 }
 
 task<const detail::log_place*> shard_access::log_of_descendant(
@@ -223,9 +224,9 @@ task<const detail::log_place*> shard_access::log_of_descendant(
       replication::descendant_place::own_journal) {
     co_return store_ && &**store_ == &*named ? &descendants_place_ : nullptr;
   }
-  auto searching = belongs_in_stream(log, type_->shards(), *store_);
+  auto searching = belongs_in_stream(log, type_->shards(), *store());
   const bool is_in_stream = co_await searching;
-  co_return is_in_stream ? &*stream_place_ : nullptr;
+  co_return is_in_stream ? stream_place_.get() : nullptr;
 }
 
 }  // namespace casty::sharding

@@ -118,7 +118,7 @@ class shard_access final : public detail::storage_host {
   std::optional<journal> store_;
   limited_place descendants_place_;
   fenced_place fenced_place_;
-  std::optional<stream_place> stream_place_;  // of a replicated type
+  std::unique_ptr<stream_place> stream_place_;  // null without replicas
 
   mutable std::atomic<unsigned> limits_ = 0;
   mutable std::mutex mutex_;  // also for changes of the limits
