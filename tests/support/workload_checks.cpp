@@ -143,7 +143,7 @@ void check_command(world& run, const call& command, fact_counts& applied) {
   run.result.counts["erased commands"] += is_erased ? 1 : 0;
 }
 
-// What one subscriber has got of a topic or a watch. Calls that have failed are ignored.
+// A topic or a watch, for the check of one subscriber. Calls that have failed are ignored.
 struct feed {
   std::string name;
   const calls& sent;
