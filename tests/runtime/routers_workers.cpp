@@ -73,7 +73,9 @@ TEST_CASE("runtime/routers_workers: a busy routee on another worker gets no furt
   std::vector<casty::future<unsigned>> asked;
   while (!blocked.has_begun) {
     asked.push_back(system.ask<Block>(pool));
-    (void)asked.back().is_ready_within(10ms);
+    // A second open ask would make both routees busy.
+    while (!blocked.has_begun && !asked.back().is_ready_within(1ms)) {
+    }
   }
 
   for (int each = 0; each < 10; ++each) {
