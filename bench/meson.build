@@ -175,13 +175,21 @@ if is_variable('casty_cluster_dep')
       include_directories: private,
       dependencies: [cluster_dep, casty_ddata_dep],
     ),
+    executable(
+      'bench_overload_node',
+      'replication/overload_node.cpp',
+      cpp_args: casty_warnings,
+      include_directories: private,
+      dependencies: cluster_dep,
+    ),
     executable('bench_store_client', 'replication/store_client.cpp', cpp_args: casty_warnings),
   ]
   test(
     'bench run replication',
     python,
     args: [
-      files('run'), 'replication', 'data', 'catch_up', '--build', meson.project_build_root(), '--tiny',
+      files('run'), 'replication', 'data', 'catch_up', 'overload',
+      '--build', meson.project_build_root(), '--tiny',
     ],
     depends: replication_programs,
     suite: 'bench',

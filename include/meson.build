@@ -157,6 +157,7 @@ if libcrypto.found() and libssl.found()
     'casty/ddata/topic.hpp',
     'casty/replication/options.hpp',
     'casty/sharding/detail/entity_ask.hpp',
+    'casty/sharding/detail/heap_bytes.hpp',
     'casty/sharding/detail/delivery_codec.hpp',
   'casty/sharding/detail/repeated_request.hpp',
     'casty/sharding/detail/request_reply.hpp',

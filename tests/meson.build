@@ -90,6 +90,7 @@ unit_tests = {
     'runtime/messages.cpp',
     'runtime/services/log_thread.cpp',
     'runtime/services/names.cpp',
+    'runtime/services/place_pool.cpp',
     'runtime/services/printable_text.cpp',
     'runtime/services/default_platform.cpp',
     'runtime/random_trees.cpp',
@@ -292,6 +293,15 @@ unit_tests = {
     'sharding/wake/wake_list.cpp',
     'sharding/wake/wake_list_faults.cpp',
   ],
+  'backlogs': [
+    'persistence/messages/noted_attempt.cpp',
+    'persistence/messages/work_orders.cpp',
+    'persistence/messages/work_queue.cpp',
+    'sharding/hand_off_backlogs.cpp',
+    'sharding/late_asks.cpp',
+    'sharding/type_limits.cpp',
+    'simulation/backlogs.cpp',
+  ],
   'archive': [
     'archive/erasure.cpp',
     'archive/exporter.cpp',
@@ -491,6 +501,7 @@ doctest_main = static_library(
 cluster_suites = [
   'cluster', 'consensus', 'membership', 'net', 'observe', 'remote', 'replication', 'sharding',
   'archive', 'clients', 'engines', 'messages', 'simulation', 'sources', 'stores', 'workload',
+  'backlogs',
 ]
 # Support that several programs share is compiled once. Each entry is one unit.
 support = {}
@@ -507,6 +518,11 @@ foreach name, listed : {
     'support/messages_journals.cpp',
     'support/messages_program.cpp',
     'support/messages_races.cpp',
+  ],
+  'backlogs': [
+    'support/backlog_bad_day.cpp',
+    'support/backlog_program.cpp',
+    'support/backlog_scenarios.cpp',
   ],
   'workload': [
     'support/workload_checks.cpp',
@@ -537,7 +553,7 @@ foreach name, listed : {
 endforeach
 suite_support = {
   'clients': support['clients'], 'ddata': support['data'], 'messages': support['messages'],
-  'workload': support['workload'],
+  'workload': support['workload'], 'backlogs': support['backlogs'],
 }
 # These tests cannot be in a namespace of tools/unity.py: they specialize templates, replace
 # functions of the C library, depend on the full names of their types, or repeat a name of support/.
@@ -589,7 +605,7 @@ foreach suite, listed : unit_tests
   endif
   is_simulation = suite in [
     'archive', 'consensus', 'ddata', 'engines', 'membership', 'messages', 'replication', 'sharding',
-    'clients', 'workload',
+    'clients', 'workload', 'backlogs',
   ]
   program = executable(
     'test_' + suite,
@@ -778,6 +794,27 @@ if not sanitized
     suite: 'processes',
     is_parallel: false,
     timeout: 600,
+  )
+endif
+
+if not sanitized
+  test(
+    'crashing_reminder',
+    python,
+    args: [
+      files('persistence/messages/noted_attempt_processes.py'),
+      casty_tool,
+      executable(
+        'noted_attempt_node',
+        'persistence/messages/noted_attempt_node.cpp',
+        cpp_args: casty_warnings,
+        dependencies: casty_cluster_dep,
+        override_options: unoptimized,
+      ),
+    ],
+    suite: 'processes',
+    priority: 1,  # it mostly waits
+    timeout: 300,
   )
 endif
 

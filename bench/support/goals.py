@@ -24,6 +24,7 @@ REPLIES = "Time of a reply from a replicated store, 99th percentile"
 DATA = "Distributed data, beside other stores; the factors state how much faster casty is"
 LARGE_DATA = "Much distributed data, in SQLite"
 CATCH_UP = "A new node copies a shard, under load"
+OVERLOAD = "Twice the capacity for 60 s"
 
 
 @dataclasses.dataclass
@@ -303,6 +304,19 @@ def catch_up():
     for what, name in (("time", "time"), ("further memory", "further"), ("all memory", "resident")):
         yield Goal(CATCH_UP, f"ten times the entities: {what}", f"{whole}/{name}", 10,
                    over=f"{tenth}/{name}", unit="x")
+
+
+def overload():
+    percent = {"scale": 100, "unit": "%"}
+    for what, kind in (("one entity", "one"), ("one entity, exactly_once", "one_once"),
+                       ("10,000 entities", "many"), ("10,000 entities, exactly_once", "many_once")):
+        name = f"overload/{kind}"
+        yield Goal(OVERLOAD, f"{what}: capacity", f"{name}/capacity", unit="/s")
+        yield Goal(OVERLOAD, f"{what}: goodput", f"{name}/goodput", at_least=80, **percent)
+        yield Goal(OVERLOAD, f"{what}: memory after 60 s over 40 s", f"{name}/memory", 1.1, unit="x")
+        yield Goal(OVERLOAD, f"{what}: largest process", f"{name}/resident", scale=1e-6, unit="MB")
+        yield Goal(OVERLOAD, f"{what}: replies 10 s later", f"{name}/recovered", at_least=99,
+                   **percent)
 
 
 def build_cost():

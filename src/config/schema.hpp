@@ -93,6 +93,13 @@ void visit_keys(auto& v, maybe_const<supervision_settings> auto& settings) {
 
 void visit_keys(auto& v, maybe_const<sharding_settings> auto& settings) {
   v.value("num_shards", settings.num_shards, limits{1, 4096});
+  v.value("skips_late", settings.skips_late, limits{});
+  v.value("wait_max_seconds", settings.wait_max_seconds, span);
+  v.value("waking_max", settings.waking_max, any_count);
+  v.value("running_max", settings.running_max, any_count);
+  v.value("reminders_max", settings.reminders_max, limits{1, 10'000});
+  v.value("deliveries_max", settings.deliveries_max, limits{1, 1'000'000});
+  v.value("stored_bytes_max", settings.stored_bytes_max, limits{1, 1 << 30});
 }
 
 void visit_keys(auto& v, maybe_const<replication_settings> auto& settings) {

@@ -68,6 +68,13 @@ actor_settings inherit(actor_settings settings, const actor_settings& below) {
   take(settings.dispatcher, below.dispatcher);
   take(settings.threads, below.threads);
   take(settings.sharding.num_shards, below.sharding.num_shards);
+  take(settings.sharding.skips_late, below.sharding.skips_late);
+  take(settings.sharding.wait_max_seconds, below.sharding.wait_max_seconds);
+  take(settings.sharding.waking_max, below.sharding.waking_max);
+  take(settings.sharding.running_max, below.sharding.running_max);
+  take(settings.sharding.reminders_max, below.sharding.reminders_max);
+  take(settings.sharding.deliveries_max, below.sharding.deliveries_max);
+  take(settings.sharding.stored_bytes_max, below.sharding.stored_bytes_max);
   take(settings.replication.replicas, below.replication.replicas);
   take(settings.replication.min_acks, below.replication.min_acks);
   take(settings.replication.ack_timeout_seconds, below.replication.ack_timeout_seconds);

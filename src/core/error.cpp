@@ -53,6 +53,8 @@ std::string_view to_string(errc code) noexcept {
       return "not_event_sourced";
     case errc::start_failed:
       return "start_failed";
+    case errc::overloaded:
+      return "overloaded";
   }
   return "unknown";
 }

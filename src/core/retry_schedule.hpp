@@ -18,6 +18,7 @@ namespace casty::detail {
     case errc::dead_target:
     case errc::would_block:
     case errc::mailbox_full:
+    case errc::overloaded:
     case errc::system_terminated:  // another node takes over
     case errc::persist_failed:
     case errc::conflict:

@@ -9,7 +9,7 @@
 
 #include "casty/ddata/subscription.hpp"
 #include "casty/runtime/system.hpp"
-#include "runtime/services/system_services.hpp"
+#include "runtime/messaging/limited_log.hpp"
 
 namespace casty::ddata {
 
@@ -19,11 +19,9 @@ namespace casty::ddata {
 struct subscriber_meter {
   void log_gap(actor_system& system, std::string_view id, std::string_view subscriber,
                std::string_view reason) {
-    if (gap_log.allows(detail::services_of(system)->now().count())) {
-      system.log().warning(
-          "a subscriber may miss messages",
-          {{"name", id.substr(1)}, {"subscriber", subscriber}, {"reason", reason}});
-    }
+    detail::log_limited(*detail::services_of(system), gap_log, log_level::warning,
+                        "a subscriber may miss messages",
+                        {{"name", id.substr(1)}, {"subscriber", subscriber}, {"reason", reason}});
   }
   void count_gap(actor_system& system, std::string_view id) {
     ++gaps;

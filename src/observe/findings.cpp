@@ -182,6 +182,15 @@ void add_long_mailboxes(std::vector<finding>& to, const actor_survey& survey) {
   }
 }
 
+void add_trouble(std::vector<finding>& to, const std::string& kind, const std::string& type,
+                 const std::optional<detail::entity_trouble>& last, std::int64_t now) {
+  if (last && now - last->seen_at < remembered_ns) {
+    to.push_back({kind, "The entity '" + last->entity + "' of '" + type + "' " +
+                            std::string(last->effect) + ", the last time " +
+                            ago_text(now - last->seen_at) + '.'});
+  }
+}
+
 void add_entity_findings(std::vector<finding>& to, const detail::entity_meter& meter,
                          std::int64_t now) {
   constexpr std::uint64_t samples_min = 8;
@@ -195,9 +204,14 @@ void add_entity_findings(std::vector<finding>& to, const detail::entity_meter& m
                           "' cannot be read or written, so reminders and deliveries wait."});
   }
   if (meter.poison_messages > 0) {
-    to.push_back({"poison_message", "Reminders or deliveries of '" + meter.type +
-                                        "' cannot be handled. The log has the reason."});
+    const auto named = meter.poison_entities.get();
+    to.push_back({"poison_message",
+                  "Reminders or deliveries of '" + meter.type + "' cannot be handled" +
+                      (named.empty() ? "" : ", for example of '" + named.begin()->second + "'") +
+                      ". The log has the reason, and casty entity --work lists them."});
   }
+  add_trouble(to, "overloaded_entity", meter.type, meter.overload.get(), now);
+  add_trouble(to, "delayed_move", meter.type, meter.delayed_move.get(), now);
   if (meter.late > 0) {
     to.push_back({"late_work", "Reminders or deliveries of '" + meter.type + "' are late."});
   }

@@ -21,6 +21,7 @@ inline constexpr std::string_view gaps_mark = "casty.mark/gaps";
 class entity_log;
 class log_place;
 class wake_host;
+struct storage_places;
 
 /// The `fencing_token::host` of each entity. The objects that it returns live as long as the token.
 ///
@@ -31,6 +32,7 @@ class storage_host : public entity_host {
   /// Null if the events of the descendant stay outside of the shard's storage.
   [[nodiscard]] virtual task<const log_place*> log_of_descendant(const entity_log& log) const = 0;
   [[nodiscard]] virtual const wake_host& wakes() const noexcept = 0;
+  [[nodiscard]] virtual const storage_places& places() const noexcept = 0;
 };
 
 [[nodiscard]] inline const storage_host& storage_of(const fencing_token& token) noexcept {

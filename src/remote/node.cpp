@@ -51,6 +51,10 @@ node::node(actor_system& system, net::transport& transport, const node_settings&
       refusals_(transport, system.log()),
       endpoint_(transport, settings.credentials, *this, settings.endpoint) {
   detail::request_stop(dead_ref_);
+  if (requests_max_ != 0) {
+    constexpr std::uint64_t waiting_requests_max = 65'536;  // of `exactly_once`, for a permit
+    detail::services_of(system_)->open_requests_max = requests_max_ + waiting_requests_max;
+  }
   // A worker that waits for a message can then handle network events itself.
   if (io_driver* const from = transport_.source()) {
     detail::services_of(system_)->platform.scheduler->set_io_driver(from);

@@ -34,6 +34,7 @@
 #include "remote/known_peer.hpp"
 #include "remote/outbound_queue.hpp"
 #include "remote/pending_table.hpp"
+#include "remote/received_asks.hpp"
 #include "remote/refusal_log.hpp"
 #include "remote/secret_numbers.hpp"
 #include "runtime/services/node_link.hpp"
@@ -142,11 +143,6 @@ class node final : public detail::remote_node,
 
   /// True if all sent messages have arrived. On the network's thread.
   [[nodiscard]] bool is_idle();
-  /// The number of messages that were sent to remote actors. Each one arrives, or is counted in a
-  /// `node_lost`.
-  [[nodiscard]] std::uint64_t messages_sent() const noexcept {
-    return messages_sent_.load(std::memory_order_relaxed);
-  }
 
   /// Asks and lookups of this node to which other nodes owe a reply.
   [[nodiscard]] std::size_t owed();
@@ -223,6 +219,7 @@ class node final : public detail::remote_node,
     duration asked_at;
     std::unique_ptr<wire::pending_reply> asker;
     std::shared_ptr<void> permit = {};  // a copy of `request_permits_`
+    bool is_reported_late = false;
   };
   // A lookup, and its message: it is sent again to the next incarnation of the node.
   struct pending_lookup {
@@ -350,6 +347,9 @@ class node final : public detail::remote_node,
   void on_goodbye(const net::node_identity& from, wire::byte_reader& reader);
   void on_dropped(const net::node_identity& from, wire::byte_reader& reader);
   void on_trace(wire::byte_reader& reader);
+  void on_late(wire::byte_reader& reader);
+  void search_late_asks_after(duration pause);
+  void search_late_asks();
   void send_drops();
   // Publishes a message to a remote actor as a dead letter.
   void lose_message(const actor_address& to, std::uint64_t fingerprint, dead_letter_reason reason);
@@ -431,7 +431,7 @@ class node final : public detail::remote_node,
   actor_ref<WatcherMessages> watcher_;
   detail::actor_handle dead_ref_;
 
-  std::atomic<std::uint64_t> messages_sent_{0};
+  std::shared_ptr<received_asks> received_asks_ = std::make_shared<received_asks>();
   outbound_queue::shared_limit waiting_bytes_;
   static constexpr std::string_view too_many_bytes =
       "too many bytes of replies and notifications wait for it";
@@ -453,6 +453,7 @@ class node final : public detail::remote_node,
   pending_table<pending_ask> pending_asks_;
   static constexpr std::size_t pending_asks_min = 1000;
   std::size_t pending_asks_max_ = pending_asks_min;  // then those that have timed out are removed
+  bool searches_late_asks_ = false;
   std::shared_ptr<void> request_permits_ = std::make_shared<bool>();
   duration expires_requests_at_ = {};
   pending_table<pending_lookup> pending_lookups_;
@@ -474,6 +475,7 @@ class node final : public detail::remote_node,
   std::map<std::string, std::weak_ptr<peer_host>> hosts_;
   std::uint64_t last_peer_ = 0;
   std::uint64_t received_bytes_ = 0;
+  std::unique_ptr<net::operation> late_search_;
   std::unique_ptr<net::operation> reporting_drops_;
   std::unique_ptr<net::operation> contacting_homes_;
   std::unique_ptr<net::operation> giving_up_;

@@ -11,6 +11,7 @@
 #include "remote/node.hpp"
 #include "remote/opcodes.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
+#include "runtime/messaging/limited_log.hpp"
 #include "runtime/system/engine.hpp"
 
 namespace casty::remote {
@@ -74,6 +75,8 @@ void node::log_invalid(std::string_view text, const std::string& address, std::s
     logs_invalid_again_at_ = now + duration::seconds(1);
     system_.log().warning(
         text, {{"address", address}, {"reason", reason.substr(0, logged_reason_bytes_max)}});
+  } else {
+    detail::leave_out(*system(), log_level::warning, text);
   }
 }
 
@@ -125,6 +128,8 @@ void node::dispatch(const net::node_identity& from, byte_view bytes, byte_view a
       return on_dropped(from, reader);
     case opcode::trace:
       return on_trace(reader);
+    case opcode::late:
+      return on_late(reader);
   }
   throw error(errc::corrupt,
               "a note of the unknown kind " + std::to_string(static_cast<std::uint8_t>(kind)));

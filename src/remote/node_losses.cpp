@@ -9,6 +9,7 @@
 
 #include "remote/node.hpp"
 #include "remote/opcodes.hpp"
+#include "runtime/messaging/limited_log.hpp"
 
 namespace casty::remote {
 
@@ -75,10 +76,13 @@ void node::on_dropped(const net::node_identity& from, wire::byte_reader& reader)
     lose_message(to, reader.read_number<std::uint64_t>(), dead_letter_reason::overflow);
     ++count;
   }
+  constexpr std::string_view text =
+      "full mailboxes of another node have dropped messages of this node";
   if (const duration now = transport_.now(); now >= logs_drops_again_at_) {
     logs_drops_again_at_ = now + log_rest;
-    system_.log().warning("full mailboxes of another node have dropped messages of this node",
-                          {{"address", from.address}, {"count", count}});
+    system_.log().warning(text, {{"address", from.address}, {"count", count}});
+  } else {
+    detail::leave_out(*system(), log_level::warning, text);
   }
 }
 

@@ -60,9 +60,7 @@ class node::remote_actor_link final : public wire::remote_actor {
       node_.drop_message(message, wire::code_of_caught());
       throw;
     }
-    if (is_sent == wire::send_result::accepted) {
-      node_.messages_sent_.fetch_add(1, std::memory_order_relaxed);
-    } else if (is_sent == wire::send_result::unreachable) {
+    if (is_sent == wire::send_result::unreachable) {
       node_.drop_message(message, errc::unavailable);
     }
     return is_sent;
@@ -83,9 +81,25 @@ class node::remote_actor_link final : public wire::remote_actor {
 class node::remote_reply_route final : public wire::reply_route {
  public:
   remote_reply_route(node& owner, std::shared_ptr<outbound_queue> queue, std::uint64_t incarnation,
-                     std::uint64_t number)
-      : owner_(owner), queue_(std::move(queue)), incarnation_(incarnation), number_(number) {}
+                     std::uint64_t peer, std::uint64_t number)
+      : owner_(owner),
+        queue_(std::move(queue)),
+        incarnation_(incarnation),
+        peer_(peer),
+        number_(number) {}
+  remote_reply_route(const remote_reply_route&) = delete;
+  remote_reply_route& operator=(const remote_reply_route&) = delete;
+  ~remote_reply_route() override {
+    if (listed_in_ != nullptr) {
+      listed_in_->remove({peer_, number_});
+    }
+  }
 
+  void opened(detail::ask_state* ask) override {
+    if (owner_.received_asks_->add({peer_, number_}, ask)) {
+      listed_in_ = owner_.received_asks_;
+    }
+  }
   void set_plan(std::shared_ptr<const wire::field_plan> plan) noexcept { plan_ = std::move(plan); }
 
   void begin(wire::message_writer& to) override {
@@ -112,7 +126,9 @@ class node::remote_reply_route final : public wire::reply_route {
   node& owner_;
   std::shared_ptr<outbound_queue> queue_;
   std::uint64_t incarnation_;
+  std::uint64_t peer_;
   std::uint64_t number_;
+  std::shared_ptr<received_asks> listed_in_;
   std::shared_ptr<const wire::field_plan> plan_;  // null: the asker has the same schema
 };
 
@@ -183,6 +199,9 @@ void node::write_reply_to(wire::message_writer& to, std::unique_ptr<wire::pendin
   to.add_ask(number);
   pending_asks_.add(number,
                     pending_ask{std::string(to.node()), to.incarnation(), now, std::move(asker)});
+  if (!std::exchange(searches_late_asks_, true)) {
+    transport_.post([this] { search_late_asks_after(duration::milliseconds(25)); });
+  }
   write_text(to.bytes(), self_.address);
   to.bytes().append_number(self_.incarnation);
   to.bytes().append_varint(number);
@@ -210,7 +229,7 @@ std::shared_ptr<wire::reply_route> node::inbound::read_reply_to(wire::byte_reade
   }
   auto route = std::allocate_shared<remote_reply_route>(
       detail::block_allocator<remote_reply_route>(), node_, node_.channel_to(asker.address),
-      asker.incarnation, number);
+      asker.incarnation, sender_->number, number);
   if (plan_ != nullptr) [[unlikely]] {
     route->set_plan(*plan_);
   }

@@ -37,13 +37,17 @@ enum class opcode : std::uint8_t {
                         ///< the sender, fingerprint
   trace = 14,           ///< id of a trace, 16 bytes, and of a span: the context of the next `tell`.
                         ///< Flags other than 1 follow. Ids of zeros precede an unsampled context.
-  failed = 15           ///< run, errc, number of the failed ask, 8 bytes, the reason
+  failed = 15,          ///< run, errc, number of the failed ask, 8 bytes, the reason
+  late = 16             ///< run, then for each late ask of the sender: its number, 8 bytes, its
+                        ///< packed timeout, 2 bytes, and the microseconds that are left
 };
 
 /// The first version of the protocol with `opcode::trace`.
 inline constexpr std::uint16_t trace_version = 5;
 /// The same for `opcode::failed`.
 inline constexpr std::uint16_t failed_version = 6;
+/// The same for `opcode::late` and `errc::overloaded`.
+inline constexpr std::uint16_t late_version = 7;
 
 [[nodiscard]] inline opcode kind_of(byte_view message) noexcept {
   return message.empty() ? opcode{}
@@ -93,6 +97,9 @@ inline void write_text(wire::byte_buffer& to, std::string_view text) {
 [[nodiscard]] inline wire::byte_buffer failure_notice(std::uint16_t version,
                                                       std::uint64_t incarnation, std::uint64_t ask,
                                                       errc failure, std::string_view reason) {
+  if (failure == errc::overloaded && version < late_version) {
+    failure = errc::mailbox_full;
+  }
   const bool has_reason = !reason.empty() && version >= failed_version;
   wire::byte_buffer bytes;
   write_opcode(bytes, has_reason ? opcode::failed : opcode::no_reply);

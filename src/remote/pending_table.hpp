@@ -96,6 +96,13 @@ class pending_table {
       }
     }
   }
+  /// (std::uint64_t number, Entry&) -> void
+  template <class Visit>
+  void for_all(const Visit& visit) {
+    for (auto& [number, entry] : entries_) {
+      visit(number, entry);
+    }
+  }
   [[nodiscard]] std::size_t size() const noexcept { return entries_.size(); }
 
  private:

@@ -59,6 +59,7 @@ ask_state* open_remote_ask(ref_resolver& refs, std::shared_ptr<reply_route> rout
                                    sizeof(remote_asker));
   ask_state* const ask = casty::detail::open_ask(refs.system(), *reply.operations);
   casty::detail::set_timeout(ask, duration::max());
+  route->opened(ask);
   ::new (guard.block) remote_asker{&refs, std::move(route), &reply};
   casty::detail::on_reply(ask, std::exchange(guard.block, nullptr), &end_ask);
   return ask;

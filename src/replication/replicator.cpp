@@ -405,7 +405,7 @@ void replicator::flush_later() {
     return;
   }
   if (!context_.out.notes.empty() ||
-      (!is_writing_ && (!scheduled_.shards().empty() || !reads_.empty() ||
+      (!is_writing_ && (!scheduled_.shards().empty() || reads_.ready() != 0 ||
                         (!context_.out.empty() && !lingers())))) {
     is_flush_due_ = true;
     ctx_.self().tell(flush_due{});
@@ -433,7 +433,7 @@ void replicator::flush() {
     return;
   }
   // A read that begins during this flush needs the write of the next one.
-  const std::vector<std::function<void()>> reads = std::exchange(reads_, {});
+  const std::size_t reads = reads_.ready();
   const std::size_t earlier_marks = context_.out.when_written.marks.size();
   scheduled_.drain([this](std::uint32_t shard) { streams_[shard].flush(); });
   linger_.add(context_.view->self, context_.out.when_written.marks.size() - earlier_marks);
@@ -445,14 +445,12 @@ void replicator::flush() {
   }
   send_pieces();
   send(context_.out.notes);  // first, so that the writes of the peers overlap with this node's
-  if (reads.empty() && lingers()) {
+  if (reads == 0 && lingers()) {
     return;
   }
   write();
   read_for_primaries();
-  for (const std::function<void()>& read : reads) {
-    read();
-  }
+  reads_.begin_group(reads);
 }
 
 void replicator::send_pieces() {

@@ -19,6 +19,7 @@
 #include "replication/event_reader.hpp"
 #include "replication/list_keeper.hpp"
 #include "replication/peer_links.hpp"
+#include "replication/read_queue.hpp"
 #include "replication/replicated_type.hpp"
 #include "replication/replicator_messages.hpp"
 #include "replication/shard_set.hpp"
@@ -153,7 +154,7 @@ class replicator final : stream_host {
   shard_set scheduled_;
   shard_set active_;  // has all streams that are not idle
   std::uint64_t stream_ticks_ = 0;
-  std::vector<std::function<void()>> reads_;
+  read_queue reads_{store_};
   std::map<std::pair<std::uint32_t, std::uint64_t>, std::function<void()>> refusals_;  // of reads
   std::deque<shard_stream> streams_;  // last: its destructors use the other fields
 };

@@ -20,7 +20,7 @@ bool replicator::read_later(std::uint32_t shard, std::function<void()> read) {
   if (current != nullptr) {
     current->store_confirmation();
     schedule(shard);
-    reads_.push_back(std::move(read));
+    reads_.add(std::move(read));
   }
   return current != nullptr;
 }
@@ -52,6 +52,7 @@ void replicator::load(shard_epoch stream, const std::string& entity, events_requ
     return;
   }
   const auto then = [=, this, reply = unless_refused(stream, done)](event_page& page) {
+    reads_.loaded(page.events.size());
     if (primary* const same = streams_[stream.shard].primary_in(stream.epoch)) {
       same->writes().loaded(entity, page);
       schedule(stream.shard);

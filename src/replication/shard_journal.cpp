@@ -100,9 +100,7 @@ class journal_of_shard final : public stream_journal {
   void write(std::uint64_t epoch, stream_record&& record, reply_to<journal_status>&& done,
              bool needs_only_place = false) const {
     if (const std::size_t bytes = streams::bytes_of(record); bytes > streams::record_bytes_max) {
-      done.tell({errc::too_large, "the write has " + std::to_string(bytes) +
-                                      " bytes; the limit of a replicated journal is " +
-                                      std::to_string(streams::record_bytes_max)});
+      done.tell(streams::check_record_size(bytes));
       return;
     }
     std::shared_ptr<stream_record> shared = streams::reused_record();

@@ -32,6 +32,9 @@ class store_link {
   [[nodiscard]] bool has_store() const noexcept { return store_ != nullptr; }
   [[nodiscard]] streams::stream_store* operator->() const noexcept { return store_.get(); }
 
+  /// The operations that have begun, and those that have their replies.
+  [[nodiscard]] std::uint64_t begun() const noexcept { return ended_ + open_.size(); }
+  [[nodiscard]] std::uint64_t ended() const noexcept { return ended_; }
   /// Returns the ticks for which the store has worked on its current operation.
   std::uint64_t tick() noexcept { return busy_ticks_ += open_.empty() ? 0U : 1U; }
 
@@ -52,6 +55,7 @@ class store_link {
                 "a store replies once to each operation, in their order");
     const std::function<void(void*)> then = std::move(open_.front().then);
     open_.pop_front();
+    ++ended_;
     busy_ticks_ = 0;
     journal_status& status = detail::status_in(reply);
     // That conflict is about one entity: the file has its events outside of the streams.
@@ -80,6 +84,7 @@ class store_link {
              reply_to<entity_page>, reply_to<event_stream_page>>
       self_;
   std::deque<operation> open_;
+  std::uint64_t ended_ = 0;
   std::uint64_t busy_ticks_ = 0;
   std::size_t outdated_ = 0;  // so many open operations began before the last failure
   journal_status failure_;

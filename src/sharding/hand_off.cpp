@@ -17,8 +17,24 @@ constexpr duration time_in_postponed_attempts_max = duration::milliseconds(1200)
 constexpr unsigned postponements_max = 3;
 constexpr std::uint32_t postponement_ms_min = 100;
 constexpr std::uint32_t postponement_ms_max = 500;
+constexpr duration first_rest = duration::seconds(10);
+constexpr duration rest_max = duration::seconds(600);
 
 }  // namespace
+
+void hand_off::probe(std::uint64_t new_owner) noexcept {
+  step_ = step::probing;
+  new_owner_ = new_owner;
+}
+
+duration hand_off::rest() noexcept {
+  cancel();
+  postponements_ = 0;
+  time_in_postponed_attempts_ = {};
+  is_resting_ = true;
+  last_rest_ = std::clamp(last_rest_ + last_rest_, first_rest, rest_max);
+  return last_rest_;
+}
 
 void hand_off::begin(std::uint64_t new_owner) noexcept {
   step_ = step::stopping;
@@ -35,6 +51,9 @@ void hand_off::release(std::uint64_t new_owner) noexcept {
 void hand_off::cancel() noexcept {
   step_ = step::none;
   new_owner_ = 0;
+  held_.clear();
+  has_limit_ = false;
+  is_overdue_ = false;
 }
 
 // The delay is a hash, so shards that block each other usually close again at different times.
@@ -51,7 +70,8 @@ duration hand_off::postpone(const std::string& shard_name, std::uint64_t epoch) 
 bool hand_off::is_slow() const noexcept { return elapsed_ >= slow_after; }
 
 bool hand_off::may_postpone() const noexcept {
-  return is_slow() && elapsed_ - last_progress_ >= progress_timeout &&
+  return step_ == step::stopping && held_.empty() && is_slow() &&
+         elapsed_ - last_progress_ >= progress_timeout &&
          postponements_ < postponements_max &&
          time_in_postponed_attempts_ + elapsed_ <= time_in_postponed_attempts_max;
 }

@@ -28,11 +28,7 @@ using detail::shard_parcel;
 }
 
 using parcel_queue = std::deque<parcel_ptr>;
-/// The most messages that wait in a queue. Further ones become dead letters.
+/// The most messages that wait in a queue for the end of a fault. Further ones become dead letters.
 inline constexpr std::size_t waiting_max = 10'000;
-/// Repetitions must not keep out the messages that have only one attempt.
-[[nodiscard]] inline std::size_t waiting_max_for(const shard_parcel& parcel) noexcept {
-  return parcel.is_repeated ? waiting_max / 4 : waiting_max;
-}
 
 }  // namespace casty::sharding

@@ -5,6 +5,8 @@
 #include <type_traits>
 #include <utility>
 
+#include "sharding/type_limits.hpp"
+
 namespace casty::sharding {
 
 namespace {
@@ -13,6 +15,7 @@ constexpr std::size_t owners_max = 64;  // former owners that a shard remembers
 constexpr duration flush_timeout = duration::seconds(2);
 constexpr duration newer_table_timeout = duration::seconds(2);
 constexpr duration cut_off_after = duration::seconds(1);  // most elections have ended by then
+constexpr duration calm_after = duration::seconds(60);
 constexpr unsigned started_at_once = 100;                 // listed entities
 
 // A message between shard actors, which takes the same path as the messages to entities.
@@ -102,9 +105,8 @@ void shard::drop(parcel_ptr parcel, dead_letter_reason reason) {
 }
 
 void shard::keep(parcel_queue& queue, parcel_ptr parcel) {
-  // A load that fills the queue must not keep out the asks that a hand-off waits for.
-  const std::size_t size_max = is_blocking(*parcel) ? 2 * waiting_max : waiting_max_for(*parcel);
-  if (queue.size() < size_max || parcel->flush != 0) {
+  const bool awaits_failover = owner_ == 0 && queue.size() >= waiting_max && parcel->flush == 0;
+  if (!awaits_failover && host_.limits().may_wait(*parcel, queue.size())) {
     queue.push_back(std::move(parcel));
   } else {
     drop(std::move(parcel), dead_letter_reason::overflow);
@@ -324,8 +326,8 @@ void shard::keep_undelivered() {
 }
 
 // The listed entities start again if the shard stays here.
-void shard::abandon_entities() {
-  entities_.abandon();
+void shard::abandon_entities(forced_stop kind) {
+  entities_.abandon(kind);
   keep_left_over();  // includes the messages that wait for an unavailable entity list
   to_start_.assign(entities_.listed().begin(), entities_.listed().end());
 }
@@ -350,6 +352,7 @@ void shard::replace_token() {
   }
   token_ = std::make_shared<shard_token>(name_, epoch_, is_member_, may_move_);
   token_->member = self_;
+  token_->follows_failure = follows_failure_;
   host_.prepare(*token_);
 }
 
@@ -370,6 +373,10 @@ void shard::begin_epoch(const shard_owner& owner) {
   const std::uint64_t former_epoch = std::exchange(epoch_, owner.epoch);
   const bool had_sent = std::exchange(has_sent_, false);
   owners_[epoch_] = owner_;
+  if (former_owner == 0) {  // the first owner after a failure may hand the shard on at once
+    follows_failure_ = true;
+    host_.wake_after(shard_timer::calm, calm_after);
+  }
   // After a release, the entities that were abandoned must not write under the new epoch.
   const bool keeps_token = former_owner == self_ && !hand_off_.is_at(hand_off::step::released);
   hand_off_ = {};
@@ -512,7 +519,7 @@ void shard::lease_changed(bool is_valid) {
     host_.wake_after(shard_timer::cut_off, cut_off_after);
   }
   if (!is_valid && !entities_.listed().empty() && is_owner()) {
-    abandon_entities();
+    abandon_entities(forced_stop::at_once);
     continue_closing();
   }
   resume();
@@ -556,26 +563,18 @@ void shard::woken(shard_timer timer) {
     case shard_timer::newer_table:
       expire_early();
       break;
+    case shard_timer::probe_timeout:
     case shard_timer::drain:
-      if (hand_off_.is_at(hand_off::step::stopping)) {
-        hand_off_.drain();
-        entities_.drain();
-      }
-      break;
     case shard_timer::stop_timeout:
-      if (hand_off_.waits_for_entities()) {
-        abandon_entities();
-        entities_.forget_abandoned();
-        continue_closing();
-      }
+    case shard_timer::hand_off_limit:
+    case shard_timer::close_again:
+      hand_off_timer_due(timer);
       break;
     case shard_timer::blocking_asks:
       deliver_blocking_asks();
       break;
-    case shard_timer::close_again:
-      if (hand_off_.is_at(hand_off::step::postponed)) {
-        begin_closing(hand_off_.new_owner());
-      }
+    case shard_timer::calm:
+      follows_failure_ = false;
       break;
     case shard_timer::cut_off:
       if (lease_ == lease_state::lapsed && !host_.has_lease()) {

@@ -126,13 +126,23 @@ class shard {
   [[nodiscard]] const std::string* id_of(const actor_handle& entity) noexcept {
     return entities_.id_of(entity);
   }
+  void marker_passed(const std::string& id, std::uint64_t round, bool has_stash);
+  // As in `shard_entities`.
+  void reminder_fires(const actor_handle& entity) { entities_.reminder_fires(entity); }
+  void limit_woken() { entities_.limit_woken(); }
+  void evict_one() { (void)entities_.evict_one(); }
+  void place_granted(const std::string& id) {
+    entities_.place_granted(id);
+    keep_undelivered();
+    continue_closing();
+  }
   void woken(shard_timer timer);
   /// Sends a request to an entity until it has a reply.
   void repeat(std::unique_ptr<repeated_request> request) {
     requests_.start(std::move(request), epoch_of_numbers());
   }
-  void attempt_ended(std::uint64_t number, errc failure) {
-    requests_.ended(number, failure, epoch_of_numbers());
+  void attempt_ended(std::uint64_t number, errc failure, const detail::ask_state* attempt) {
+    requests_.ended(number, failure, attempt, epoch_of_numbers());
   }
   [[nodiscard]] std::uint64_t epoch() const noexcept { return epoch_; }
   /// The messages for which no owner is ready.
@@ -184,7 +194,7 @@ class shard {
   void keep_left_over();
   void keep_undelivered();
   void keep_first(parcel_queue earlier);
-  void abandon_entities();
+  void abandon_entities(forced_stop kind);
   void end_ownership();
   void start_listed();
   void retry_failed();
@@ -193,6 +203,10 @@ class shard {
   /// Call it after the shard has closed or opened.
   void update_token();
   void begin_closing(std::uint64_t to);
+  void hand_off_timer_due(shard_timer timer);
+  [[nodiscard]] duration time_for_backlog();
+  void review_stop();
+  void rest();
   void retry_closing();
   void continue_closing();
   void cancel_hand_off();
@@ -217,6 +231,7 @@ class shard {
   std::uint64_t epoch_ = 0;
   bool is_tentative_ = false;                      // see `shard_owner`
   std::map<std::uint64_t, std::uint64_t> owners_;  // by epoch; 0: has been removed
+  bool follows_failure_ = false;                   // the shard has lately been without an owner
   bool has_sent_ = false;                          // to the current owner
   std::uint64_t flushing_ = 0;                     // the number of the open flush; 0: none
   std::uint64_t former_owner_ = 0;                 // which receives that flush

@@ -1,11 +1,14 @@
 #include "sharding/shard_entities.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <utility>
 
 #include "core/assert.hpp"
+#include "runtime/messaging/ask_queue.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
+#include "sharding/type_limits.hpp"
 
 namespace casty::sharding {
 
@@ -62,9 +65,41 @@ shard_entities::entity& shard_entities::start(const std::string& id) {
   const std::uint64_t run = ++last_run_;
   const actor_handle actor = host_.start_entity(id, run, failed_.take(id));
   entity& started = entities_[id];
-  started = {.actor = actor, .run = run, .used_in = scan_};
+  started = {.actor = actor, .run = run, .used_in = ++clock_};
   ids_[actor.actor] = id;
   return started;
+}
+
+// Null if the entity has no place. Then the parcel waits, or has failed.
+shard_entities::entity* shard_entities::start_for(parcel_ptr& parcel) {
+  detail::place_pool::place place = std::move(granted_);
+  if (!place.is_requested() && host_.limits().running) {
+    place = starts_.enter(parcel);
+    if (!place.is_requested()) {
+      make_places();
+      return nullptr;
+    }
+  }
+  entity& started = start(parcel->entity());
+  started.place = std::move(place);
+  return &started;
+}
+
+bool shard_entities::is_refused(entity& receiver, const shard_parcel& parcel) {
+  type_limits& limits = host_.limits();
+  if (limits.chosen().wait_max == duration()) {
+    return false;
+  }
+  const duration now = limits.now();
+  if (receiver.asks == nullptr) {
+    receiver.asks = std::make_shared<detail::ask_queue>(limits.chosen().wait_max, now);
+  }
+  if (receiver.asks->stands(now)) {
+    limits.refuse(parcel, parcel.header.request == 0 ? errc::overloaded
+                                                     : receiver.asks->refusal_of_attempt(now));
+    return true;
+  }
+  return false;
 }
 
 // Without a lease, another member may run the entities already. Another thread may renew the lease
@@ -88,18 +123,28 @@ void shard_entities::deliver(parcel_ptr parcel) {
     return;
   }
   const bool is_new = found == entities_.end();
-  entity& receiver = is_new ? start(parcel->entity()) : found->second;
+  entity* const running = is_new ? start_for(parcel) : &found->second;
+  const bool is_ask = running != nullptr && parcel->ask() != nullptr;
+  if (running == nullptr || (is_ask && is_refused(*running, *parcel))) {
+    return;
+  }
+  entity& receiver = *running;
   if (!parcel->is_quiet) {
-    receiver.used_in = scan_;
+    receiver.used_in = clock_;
   } else if (is_new && !listed_.contains(parcel->entity())) {
     receiver.used_in = unused;
   }
   if (receiver.state == entity_state::postponed && !parcel->is_quiet) {
     resume(receiver);
   }
-  if (receiver.is_running() || receiver.state == entity_state::postponed) {
+  if (receiver.is_running() && is_ask) {
+    if (receiver.asks != nullptr) {
+      receiver.asks->add(host_.limits().now());
+    }
+    parcel->deliver_ask(receiver.actor, receiver.asks);
+  } else if (receiver.is_running() || receiver.state == entity_state::postponed) {
     parcel->deliver(receiver.actor);
-  } else if (receiver.waiting.size() < waiting_max) {
+  } else if (host_.limits().may_wait(*parcel, receiver.waiting.size())) {
     receiver.waiting.push_back(std::move(parcel));
   } else {
     parcel->drop(host_.self(), dead_letter_reason::overflow);
@@ -148,6 +193,7 @@ parcel_queue shard_entities::take_left_over() {
     std::ranges::move(waiting, std::back_inserter(left_over_));
   }
   failed_.take_waiting(left_over_);
+  starts_.take_waiting(left_over_);
   return std::exchange(left_over_, {});
 }
 
@@ -200,6 +246,9 @@ bool shard_entities::is_interrupted(const std::string& id) const noexcept {
 }
 
 void shard_entities::continue_stopping() {
+  backlogs_.mark_again();
+  awaits_retry_ = false;
+  make_places();
   for (const std::string& id : std::exchange(postponed_, {})) {
     if (auto* const found = find(id);
         found != nullptr && found->second.state == entity_state::postponed) {
@@ -216,26 +265,49 @@ void shard_entities::continue_stopping() {
   }
 }
 
-void shard_entities::abandon() {
+void shard_entities::mark_all(bool counts_stash) {
+  backlogs_.begin_round(counts_stash);
+  for (const auto& [id, each] : entities_) {
+    backlogs_.mark(id, each.actor);
+  }
+}
+
+void shard_entities::drain() {
+  is_draining_ = true;
+  mark_all(true);
+}
+
+parcel_queue shard_entities::pause_stopping() {
+  is_closing_ = false;
+  is_draining_ = false;
+  return take_waiting();
+}
+
+void shard_entities::abandon(forced_stop kind) {
+  const entity_backlogs::entity_table slow = backlogs_.slow();
+  backlogs_.begin_round(false);
   for (auto& [id, each] : entities_) {
     if (!each.is_ending()) {
       each.become(entity_state::abandoned);
-      host_.stop_now(each.actor);
     }
+    const bool is_harmless = kind == forced_stop::with_backlog && !slow.contains(id);
+    host_.stop(each.actor, is_harmless ? forced_stop::at_once : kind);
+    backlogs_.await_end(id, each.actor);
     std::ranges::move(std::exchange(each.waiting, {}), std::back_inserter(left_over_));
   }
 }
 
-void shard_entities::forget_abandoned() {
+void shard_entities::reset() {
+  abandon(forced_stop::at_once);
+  backlogs_.begin_round(false);
+  starts_.take_waiting(left_over_);
+  host_.limits().woken -= std::ssize(std::exchange(woken_, {}));
+  evictable_.clear();
+  evicted_ = 0;
   last_found_ = nullptr;
   entities_.clear();
   ids_.clear();
   ended_.clear();
-}
-
-void shard_entities::reset() {
-  abandon();
-  forget_abandoned();
   failed_.take_waiting(left_over_);
   failed_.clear();
   listed_.clear();
@@ -246,6 +318,7 @@ void shard_entities::reset() {
 void shard_entities::resume(entity& resumed) {
   resumed.become(entity_state::running);
   resumed.has_asked = false;
+  end_eviction(resumed);
   for (parcel_ptr& each : std::exchange(resumed.waiting, {})) {
     deliver(std::move(each));
   }
@@ -283,6 +356,9 @@ bool shard_entities::ended(const std::string& id, std::uint64_t run) {
       known != ids_.end() && known->second == id) {
     ids_.erase(known);
   }
+  end_eviction(found->second);
+  forget_woken(found->second);
+  backlogs_.ended(id);
   last_found_ = nullptr;
   entities_.erase(found);
   // A singleton stays listed: a message may start it again, and then it needs the member lease.
@@ -314,7 +390,7 @@ void shard_entities::busy(const std::string& id, std::uint64_t run) {
   if (found == entities_.end() || found->second.run != run || found->second.is_ending()) {
     return;
   }
-  found->second.used_in = scan_;
+  found->second.used_in = clock_;
   if (!found->second.has_asked || !are_quiet(found->second.waiting)) {
     resume(found->second);
     return;
@@ -381,13 +457,107 @@ std::vector<std::string> shard_entities::retry_failed() {
 }
 
 void shard_entities::passivate_idle() {
-  ++scan_;
+  const std::uint64_t used_since = std::exchange(last_scan_, ++clock_);
   for (auto& each : entities_) {
     if (each.second.is_running() &&
-        (each.second.used_in == unused || each.second.used_in + 2 <= scan_)) {
+        (each.second.used_in == unused || each.second.used_in < used_since)) {
       stop(each);
     }
   }
+}
+
+void shard_entities::forget_woken(entity& woken) {
+  if (woken.woken_in != 0) {
+    woken_.erase(std::exchange(woken.woken_in, 0));
+    --host_.limits().woken;
+  }
+}
+
+void shard_entities::reminder_fires(const actor_handle& actor) {
+  entity_table::value_type* const found = find(actor);
+  if (found == nullptr) {
+    return;
+  }
+  entity& fired = found->second;
+  const bool is_only_woken = fired.used_in == unused || fired.used_in == fired.woken_in;
+  forget_woken(fired);
+  fired.used_in = ++clock_;
+  if (is_only_woken) {
+    fired.woken_in = clock_++;  // a later message gives `used_in` another value
+    woken_.emplace(fired.woken_in, found->first);
+    ++host_.limits().woken;
+  }
+}
+
+void shard_entities::limit_woken() {
+  while (host_.limits().woken > type_limits::woken_max && !woken_.empty()) {
+    entity_table::value_type& oldest = *find(woken_.begin()->second);
+    const bool is_only_woken = oldest.second.used_in == oldest.second.woken_in;
+    forget_woken(oldest.second);
+    if (is_only_woken && oldest.second.is_running()) {
+      stop(oldest);
+      return;
+    }
+  }
+}
+
+void shard_entities::place_granted(const std::string& id) {
+  waiting_starts::start taken = starts_.take(id);
+  granted_ = std::move(taken.place);
+  for (parcel_ptr& each : taken.parcels) {
+    deliver(std::move(each));
+  }
+  granted_ = {};
+  make_places();
+}
+
+// Each waiting start needs one entity that stops. A busy one stays, so this is repeated.
+void shard_entities::make_places() {
+  if (starts_.size() == 0) {
+    return;
+  }
+  while (evicted_ < starts_.size() && evict_one()) {
+  }
+  if (evicted_ == 0) {
+    host_.request_eviction();
+  }
+  if (!std::exchange(awaits_retry_, true)) {
+    host_.wake_after(shard_timer::retry, passivation_retry_delay);
+  }
+}
+
+// One search finds an eighth of the entities, so an eviction takes constant time on average.
+bool shard_entities::evict_one() {
+  const auto age_of = [](const entity& each) { return each.used_in == unused ? 0 : each.used_in; };
+  for (bool has_searched = false; evicted_ < entities_.size();) {
+    if (evictable_.empty()) {
+      if (std::exchange(has_searched, true)) {
+        break;
+      }
+      for (const auto& [id, each] : entities_) {
+        if (each.is_running()) {
+          evictable_.emplace_back(age_of(each), id);
+        }
+      }
+      std::ranges::sort(evictable_, std::greater());
+      evictable_.erase(evictable_.begin(), evictable_.begin() + (std::ssize(evictable_) * 7 / 8));
+      continue;
+    }
+    const auto [used_in, id] = std::move(evictable_.back());
+    evictable_.pop_back();
+    if (auto* const found = find(id);
+        found != nullptr && found->second.is_running() && age_of(found->second) == used_in) {
+      found->second.is_evicted = true;
+      ++evicted_;
+      stop(*found);
+      return true;
+    }
+  }
+  return false;
+}
+
+void shard_entities::end_eviction(entity& stayed) noexcept {
+  evicted_ -= std::exchange(stayed.is_evicted, false) ? 1U : 0U;
 }
 
 }  // namespace casty::sharding

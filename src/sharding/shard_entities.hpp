@@ -3,16 +3,21 @@
 /// are idle or when the shard moves.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
+#include "sharding/entity_backlogs.hpp"
 #include "sharding/failed_entities.hpp"
 #include "sharding/parcel_queue.hpp"
 #include "sharding/shard_host.hpp"
+#include "sharding/waiting_starts.hpp"
 
 namespace casty::sharding {
 
@@ -26,11 +31,12 @@ namespace casty::sharding {
 /// that has failed for good.
 class shard_entities {
  public:
-  explicit shard_entities(shard_host& host) noexcept : host_(host), failed_(host) {}
+  explicit shard_entities(shard_host& host) noexcept
+      : host_(host), failed_(host), starts_(host), backlogs_(host) {}
 
   /// No entity runs, and no message waits for one.
   [[nodiscard]] bool empty() const noexcept {
-    return entities_.empty() && unlisted_.empty() && ended_.empty();
+    return entities_.empty() && unlisted_.empty() && ended_.empty() && starts_.size() == 0;
   }
   /// The entity, if it runs and takes messages. Null: use `deliver`.
   [[nodiscard]] const actor_handle* find_running(const std::string& id) noexcept {
@@ -40,7 +46,7 @@ class shard_entities {
     if (last_found_ == nullptr || !last_found_->second.is_running()) {
       return nullptr;
     }
-    last_found_->second.used_in = scan_;
+    last_found_->second.used_in = clock_;
     return &last_found_->second.actor;
   }
   void deliver(parcel_ptr parcel);
@@ -66,14 +72,18 @@ class shard_entities {
   [[nodiscard]] bool is_interrupted(const std::string& id) const noexcept;
   /// Tries again, for entities that were busy, and for those that were started since.
   void continue_stopping();
-  /// Messages that wait for a stopping entity are no longer delivered, because the entity may be
-  /// abandoned before it handles them.
-  void drain() noexcept { is_draining_ = true; }
-  /// Stops the entities after their current message. Each one can start again when it has ended.
-  void abandon();
-  /// No longer waits for abandoned entities, or for removals from the list. Call it after
-  /// `abandon`, and only if the shard gets a new token before it starts entities again.
-  void forget_abandoned();
+  /// Puts a marker behind the messages of each entity.
+  void mark_all(bool counts_stash);
+  [[nodiscard]] entity_backlogs& backlogs() noexcept { return backlogs_; }
+  /// Messages that wait for a stopping entity are no longer delivered, so that the markers are
+  /// behind all delivered ones.
+  void drain();
+  /// Lets the entities run without a limit again. Returns the messages that have waited.
+  [[nodiscard]] parcel_queue pause_stopping();
+  /// Stops the entities even if they are busy. Each one can start again when it has ended.
+  void abandon(forced_stop kind);
+  /// No longer waits for removals from the list. The next owner, or the next token, reads it again.
+  void forget_removals() noexcept { ended_.clear(); }
   /// Abandons and forgets all entities, because this node no longer owns the shard.
   void reset();
   /// The messages that entities could not take: they have ended, were not started, or are draining.
@@ -100,6 +110,16 @@ class shard_entities {
   [[nodiscard]] std::vector<std::string> retry_failed();
   /// Passivates all entities without a message since the last but one call.
   void passivate_idle();
+
+  /// The entity counts as used, because its handler may start timers and children.
+  void reminder_fires(const actor_handle& entity);
+  /// Passivates an entity that runs only for its reminders, if the type has too many of them.
+  void limit_woken();
+
+  // For `running_max`.
+  void place_granted(const std::string& id);
+  /// Passivates the entity that has been idle for longest. False if no entity can be asked.
+  bool evict_one();
 
  private:
   static constexpr std::uint64_t unused = UINT64_MAX;  // as `used_in`: only by quiet messages
@@ -129,20 +149,31 @@ class shard_entities {
     bool has_asked = false;      // to be passivated
     bool is_unreadable = false;  // the reason of `failed_starts`
     unsigned failed_starts = 0;  // if it has failed because it cannot start
-    std::uint64_t used_in = 0;  // the scan in which it got its last message
+    bool is_evicted = false;     // it passivates to make a place for another one
+    std::uint64_t used_in = 0;   // `clock_` at its last message
+    std::uint64_t woken_in = 0;  // its key in `woken_`
     parcel_queue waiting = {};
+    std::shared_ptr<detail::ask_queue> asks = {};  // with `wait_max`
+    detail::place_pool::place place = {};          // with `running_max`
   };
   using entity_table = std::unordered_map<std::string, entity>;
 
   [[nodiscard]] entity_table::value_type* find(const std::string& id) noexcept;
   [[nodiscard]] entity_table::value_type* find(const actor_handle& actor) noexcept;
   void deliver_unlisted(parcel_ptr parcel);
+  [[nodiscard]] bool is_refused(entity& receiver, const shard_parcel& parcel);
+  [[nodiscard]] entity* start_for(parcel_ptr& parcel);
   entity& start(const std::string& id);
+  void make_places();
+  void end_eviction(entity& stayed) noexcept;
+  void forget_woken(entity& woken);
   void stop(entity_table::value_type& stopped);
   void resume(entity& resumed);
 
   shard_host& host_;
   failed_entities failed_;
+  waiting_starts starts_;
+  entity_backlogs backlogs_;
   entity_table entities_;
   std::vector<std::string> postponed_;              // some may have another state by now
   entity_table::value_type* last_found_ = nullptr;  // a burst of messages needs one search
@@ -154,9 +185,16 @@ class shard_entities {
   parcel_queue undelivered_;
   bool is_closing_ = false;
   bool is_draining_ = false;
+  bool awaits_retry_ = false;  // of the evictions
   std::uint64_t last_run_ = 0;
   std::uint64_t last_run_before_closing_ = 0;
-  std::uint64_t scan_ = 0;
+  std::uint64_t clock_ = 0;  // advances with starts and scans, so it orders the last uses
+  std::uint64_t last_scan_ = 0;
+  std::map<std::uint64_t, std::string> woken_;  // entities that only reminders have used
+  detail::place_pool::place granted_;           // while the messages of its entity are delivered
+  // The longest idle entities, as of some time ago. The oldest one comes last.
+  std::vector<std::pair<std::uint64_t, std::string>> evictable_;
+  std::size_t evicted_ = 0;  // they have not ended yet
 };
 
 }  // namespace casty::sharding

@@ -32,10 +32,99 @@ void shard::update_token() {
   }
 }
 
+// A closing shard delays its entities, so a move for balance does not begin while a backlog stands.
+// The leader repeats its request while it wants the move.
 void shard::move_requested(std::uint64_t epoch, std::uint64_t to) {
-  if (is_owner() && epoch == epoch_ && hand_off_.is_at(hand_off::step::none) && to != self_) {
-    begin_closing(to);
+  const bool is_probing = hand_off_.is_at(hand_off::step::probing);
+  if (!is_owner() || epoch != epoch_ || to == self_ ||
+      !(is_probing || hand_off_.is_at(hand_off::step::none))) {
+    return;
   }
+  if (time_for_backlog() != duration::max()) {
+    begin_closing(to);
+  } else if (!is_probing && !hand_off_.rests()) {
+    hand_off_.probe(to);
+    entities_.mark_all(false);
+    host_.wake_after(shard_timer::probe_timeout, hand_off::probe_timeout);
+    continue_closing();
+  }
+}
+
+// The first limit of a hand-off lasts, unless the storage fails.
+duration shard::time_for_backlog() {
+  const duration left = hand_off_.is_overdue() ? duration() : host_.hand_off_limit();
+  if (left != duration() && left != duration::max() && hand_off_.begin_limit()) {
+    host_.wake_after(shard_timer::hand_off_limit, std::max(left, hand_off::stop_timeout));
+  }
+  return left;
+}
+
+void shard::hand_off_timer_due(shard_timer timer) {
+  using enum hand_off::step;
+  if (timer == shard_timer::probe_timeout && hand_off_.is_at(probing)) {
+    rest();
+  } else if (timer == shard_timer::drain && hand_off_.is_at(stopping)) {
+    hand_off_.drain();
+    entities_.drain();
+  } else if (timer == shard_timer::stop_timeout && hand_off_.waits_for_entities()) {
+    review_stop();
+  } else if (timer == shard_timer::hand_off_limit) {
+    hand_off_.pass_limit();
+    if (hand_off_.is_overdue() && hand_off_.waits_for_entities()) {
+      review_stop();
+    }
+  } else if (timer == shard_timer::close_again) {
+    hand_off_.end_rest();
+    if (hand_off_.is_at(postponed)) {
+      begin_closing(hand_off_.new_owner());
+    }
+  }
+}
+
+// The release always awaits the end of each entity, so that none runs on two nodes.
+void shard::review_stop() {
+  const bool is_ending = hand_off_.is_at(hand_off::step::ending);
+  if (hand_off_.is_at(hand_off::step::stopping)) {
+    entities_.drain();
+  }
+  const duration left = time_for_backlog();
+  const bool has_backlog = !entities_.backlogs().slow().empty();
+  if (has_backlog && left == duration::max()) {
+    rest();
+    return;
+  }
+  if (has_backlog && !hand_off_.is_at(hand_off::step::waiting)) {
+    host_.report_backlog(entities_.backlogs().slow().begin()->first, false);
+  }
+  if (left == duration() || !has_backlog) {
+    if (!is_ending) {
+      host_.wake_after(shard_timer::stop_timeout, hand_off::end_timeout);
+    }
+    hand_off_.end();
+    abandon_entities(has_backlog ? forced_stop::with_backlog : forced_stop::behind_mailbox);
+    entities_.forget_removals();
+  } else {
+    for (const auto& [id, entity] : entities_.backlogs().slow()) {
+      hand_off_.hold(id);
+    }
+    hand_off_.wait();
+    keep_first(entities_.pause_stopping());
+  }
+  continue_closing();
+}
+
+void shard::rest() {
+  const bool was_closing = hand_off_.is_closing();
+  host_.report_backlog(entities_.backlogs().slow().begin()->first, true);
+  host_.wake_after(shard_timer::close_again, hand_off_.rest());
+  if (was_closing) {
+    reopen();
+  }
+}
+
+void shard::marker_passed(const std::string& id, std::uint64_t round, bool has_stash) {
+  entities_.backlogs().passed(id, round, has_stash);
+  continue_closing();
 }
 
 void shard::begin_closing(std::uint64_t to) {
@@ -49,7 +138,7 @@ void shard::begin_closing(std::uint64_t to) {
 }
 
 void shard::deliver_while_closing(const std::function<bool(const shard_parcel&)>& is_chosen) {
-  if (!hand_off_.is_at(hand_off::step::stopping) || !host_.has_lease()) {
+  if (!hand_off_.delivers_some() || !host_.has_lease()) {
     return;
   }
   parcel_queue others;
@@ -68,7 +157,7 @@ void shard::deliver_while_closing(const std::function<bool(const shard_parcel&)>
 // unknown sender comes first, and so do all earlier messages of that member to the entity.
 void shard::deliver_blocking_asks() {
   has_blocking_asks_ = false;
-  if (!hand_off_.is_at(hand_off::step::stopping)) {
+  if (!hand_off_.delivers_some()) {
     return;
   }
   // By member and entity: whether all earlier messages are needed.
@@ -109,19 +198,29 @@ void shard::retry_closing() {
     return;
   }
   deliver_blocking_asks();  // they may have found no lease
-  if (hand_off_.delivers_own_messages()) {
+  if (hand_off_.is_at(hand_off::step::waiting)) {
+    deliver_while_closing(
+        [&](const shard_parcel& each) { return !hand_off_.holds(each.entity()); });
+    if (time_for_backlog() == duration()) {
+      review_stop();
+    }
+  } else if (hand_off_.delivers_own_messages()) {
     // While a slow entity keeps the shard here anyway, the other entities serve all members.
     const bool serves_all = hand_off_.is_slow() && entities_.is_any_slow_to_stop();
     deliver_while_closing([&](const shard_parcel& each) {
-      return each.header.origin == self_ ||
-             (serves_all && !entities_.is_slow_to_stop(each.entity()));
+      return !hand_off_.holds(each.entity()) &&
+             (each.header.origin == self_ ||
+              (serves_all && !entities_.is_slow_to_stop(each.entity())));
     });
   }
   host_.wake_after(shard_timer::retry, retry_interval);
 }
 
 void shard::continue_closing() {
-  if (hand_off_.waits_for_entities() && entities_.empty()) {
+  if ((hand_off_.is_at(hand_off::step::probing) || hand_off_.is_at(hand_off::step::waiting)) &&
+      entities_.backlogs().slow().empty()) {
+    begin_closing(hand_off_.new_owner());
+  } else if (hand_off_.waits_for_entities() && entities_.empty()) {
     hand_off_.release(hand_off_.new_owner());
     keep_left_over();
     host_.release(epoch_, hand_off_.new_owner());

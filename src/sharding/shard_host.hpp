@@ -9,6 +9,7 @@
 #include "casty/core/duration.hpp"
 #include "casty/sharding/detail/shard_parcel.hpp"
 #include "casty/sharding/detail/shard_token.hpp"
+#include "runtime/services/place_pool.hpp"
 
 namespace casty::sharding {
 
@@ -28,7 +29,19 @@ enum class shard_timer : std::uint8_t {
   passivation_scan,  // entities may be idle
   requests,          // requests may have to be repeated
   failed_starts,     // entities that could not start may try again
+  probe_timeout,     // markers have not passed the mailboxes of an open shard
+  hand_off_limit,    // the time of a leave or a drain is over
+  calm,              // the last failure of an owner is long ago
 };
+
+/// How an entity that is not idle is stopped.
+enum class forced_stop : std::uint8_t {
+  behind_mailbox,
+  at_once,       // after its current message
+  with_backlog,  // the same, and the log has the number of its lost messages
+};
+
+class type_limits;
 
 /// @thread  The one of the shard actor.
 class shard_host {
@@ -45,7 +58,26 @@ class shard_host {
   /// then. A busy one continues.
   virtual void stop_when_idle(const actor_handle& entity, const std::string& id,
                               std::uint64_t run) = 0;
-  virtual void stop_now(const actor_handle& entity) = 0;
+  virtual void stop(const actor_handle& entity, forced_stop kind) = 0;
+  /// Puts a marker behind the messages of an entity, and reports when it has passed.
+  ///
+  /// @returns  True if it has passed already. Then nothing is reported.
+  [[nodiscard]] virtual bool mark(const actor_handle& entity, const std::string& id,
+                                  std::uint64_t round) = 0;
+
+  [[nodiscard]] virtual type_limits& limits() const noexcept = 0;
+  /// Requests a place under `running_max`. If it has to wait, the grant is reported with the id.
+  [[nodiscard]] virtual detail::place_pool::place request_place(const std::string& /*id*/) {
+    return {};
+  }
+  /// Lets the shard with the most entities passivate one.
+  virtual void request_eviction() {}
+
+  /// The time that a hand-off may still wait for a backlog. It is the maximum for a move for
+  /// balance, and 0 if the entities cannot work here.
+  [[nodiscard]] virtual duration hand_off_limit() const = 0;
+  /// A hand-off waits for this entity, or is given up for now.
+  virtual void report_backlog(const std::string& /*id*/, bool /*is_given_up*/) {}
 
   // For a type whose entities start again after a move, without a message: their ids are stored.
 

@@ -21,10 +21,13 @@ class shard_meter {
   shard_meter& operator=(const shard_meter&) = delete;
   ~shard_meter();
 
-  void count_message(const std::string& id) {
+  /// True if the message is in the sample.
+  [[nodiscard]] bool count_message(const std::string& id) {
     if (--until_sample_ == 0) [[unlikely]] {
       sample(id);
+      return true;
     }
+    return false;
   }
   void entity_started() noexcept;
   void entity_ended() noexcept;

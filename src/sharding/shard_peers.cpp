@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "sharding/type_limits.hpp"
+
 namespace casty::sharding {
 
 namespace {
@@ -39,7 +41,7 @@ void shard_peers::send(std::uint64_t member, parcel_ptr parcel) {
     parcel->drop(host_.self(), dead_letter_reason::peer_lost);
   } else if (found->second.actor.actor != nullptr) {
     parcel->send(found->second.actor);
-  } else if (found->second.waiting.size() >= waiting_max_for(*parcel) && parcel->flush == 0) {
+  } else if (!host_.limits().may_wait(*parcel, found->second.waiting.size())) {
     parcel->drop(host_.self(), dead_letter_reason::overflow);
   } else {
     found->second.waiting.push_back(std::move(parcel));

@@ -172,7 +172,7 @@ shard_actors open_region(clustered_actor_system& node, shard_type_options option
   type.may_move = options.pinned_to.empty();
   type.entities = std::make_shared<const sharding::entity_options>(services_of(node)->config,
                                                                    options.name, entities);
-  type.storage = std::make_shared<sharding::type_storage>(node, options, stored, type.is_singleton);
+  type.storage = std::make_shared<sharding::type_storage>(node, options, stored, type.meter);
   type.directory = &shards_of(node);
   const auto shards = std::make_shared<actors_and_storage>();
   shards->storage = type.storage;
@@ -326,8 +326,12 @@ void check_entity_id(std::string_view id) {
 }
 
 // Actors keep asking, also through futures: a hand-off may wait for their replies.
-bool is_too_late(const system_services* asker) noexcept {
-  return asker->has_run_hooks.load(std::memory_order_relaxed) && !worker::is_worker_thread();
+errc refusal_at_once(const system_services* asker) noexcept {
+  if (asker->has_run_hooks.load(std::memory_order_relaxed) && !worker::is_worker_thread()) {
+    return errc::system_terminated;
+  }
+  const std::uint64_t open = asker->first_inbox->open_requests.load(std::memory_order_relaxed);
+  return open > asker->open_requests_max ? errc::mailbox_full : errc{};
 }
 
 void name_receiver(ask_state* ask, const actor_handle& shard) noexcept {

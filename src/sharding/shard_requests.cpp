@@ -15,13 +15,18 @@ namespace {
 constexpr std::size_t open_max = 1024;
 constexpr duration tick_time = duration::milliseconds(100);
 constexpr std::uint32_t ticks_to_wait_max = 10;
-// An attempt can be lost without notice, for example with a former owner that has forwarded it.
-// Each attempt has twice the time of the previous one, because the entity may need longer.
-constexpr duration first_timeout = duration::seconds(5);
+// Links report their losses. These times are in case an attempt is lost without notice.
+constexpr std::uint32_t ticks_of_first_silence = 600;
+constexpr std::uint32_t ticks_after_new_epoch = 50;
 constexpr std::uint32_t doublings_max = 8;
 // The entity cannot start, or its handler fails or does not reply. More attempts would only keep
 // the entity from working.
 constexpr std::uint32_t without_reply_max = 3;
+
+std::uint32_t ticks_until(duration deadline) noexcept {
+  return static_cast<std::uint32_t>(
+      std::min<std::int64_t>(deadline.count() / tick_time.count() + 1, UINT32_MAX));
+}
 
 }  // namespace
 
@@ -40,10 +45,8 @@ void shard_requests::start(std::unique_ptr<repeated_request> request, std::uint6
     request->fail(errc::mailbox_full);
     return;
   }
-  const std::int64_t ticks = request->deadline.count() / tick_time.count() + 1;
-  waiting_.push_back(
-      {.request = std::move(request),
-       .ticks_left = static_cast<std::uint32_t>(std::min<std::int64_t>(ticks, UINT32_MAX))});
+  const std::uint32_t ticks = ticks_until(request->deadline);
+  waiting_.push_back({.request = std::move(request), .ticks_left = ticks});
   begin_waiting(epoch);
   if (!std::exchange(is_ticking_, true)) {
     host_.wake_after(shard_timer::requests, tick_time);
@@ -68,27 +71,43 @@ void shard_requests::begin_waiting(std::uint64_t epoch) {
     is_new_session_ = true;
   }
   while (!waiting_.empty() && epoch != 0 && open_.size() < open_max) {
+    if (is_skipped(waiting_.front())) {
+      waiting_.front().request->fail(errc::timeout);
+      waiting_.pop_front();
+      ticks_of_skipping_ = ticks_until(missed_deadline_);
+      continue;
+    }
     ++last_number_;
     if (std::exchange(is_new_session_, false)) {
       last_number_ = std::max(last_number_, epoch << detail::request_number_shift);
     }
     const auto begun = open_.emplace(last_number_, std::move(waiting_.front())).first;
     waiting_.pop_front();
-    send(begun->first, begun->second);
+    send(begun->first, begun->second, epoch);
   }
 }
 
-void shard_requests::send(std::uint64_t number, const open_request& sent) {
+// Otherwise each request would begin just before its deadline. See `late_asks`.
+bool shard_requests::is_skipped(const open_request& waiting) const noexcept {
+  const detail::ask_state* const caller = waiting.request->ask();
+  return ticks_of_skipping_ != 0 && waiting.request->deadline <= missed_deadline_ &&
+         caller != nullptr && detail::is_late(caller);
+}
+
+void shard_requests::send(std::uint64_t number, open_request& sent, std::uint64_t epoch) {
   const auto oldest = std::ranges::find_if(open_, [&](const auto& each) {
     return each.second.request->entity() == sent.request->entity();
   });
   const std::uint64_t older = std::min<std::uint64_t>(number - oldest->first, UINT32_MAX);
-  const std::uint32_t doublings = std::min(sent.failures, doublings_max);
-  route_(sent.request->attempt(host_.self(),
-                               {.request = number,
-                                .older = static_cast<std::uint32_t>(older),
-                                .sender = sent.request->sender},
-                               duration::nanoseconds(first_timeout.count() << doublings)));
+  parcel_ptr attempt = sent.request->attempt(
+      host_.self(), {.request = number,
+                     .older = static_cast<std::uint32_t>(older),
+                     .sender = sent.request->sender});
+  sent.attempt = request_attempt(attempt->ask());
+  sent.attempt.follow(sent.request->ask());
+  sent.epoch = epoch;
+  sent.ticks_to_wait = ticks_of_first_silence << std::min(sent.silences, doublings_max);
+  route_(std::move(attempt));
 }
 
 // If the shard table of this node lacks the raised epoch, the next tick tries again.
@@ -99,15 +118,18 @@ void shard_requests::refused(std::uint64_t number, errc failure, std::uint64_t e
     return;
   }
   ended.mapped().failures = 0;
+  ended.mapped().attempt = {};
   refused_.insert(std::move(ended));
   if (number < epoch << detail::request_number_shift) {
     begin_waiting(epoch);
   }
 }
 
-void shard_requests::ended(std::uint64_t number, errc failure, std::uint64_t epoch) {
+// Of an earlier attempt, only a reply counts.
+void shard_requests::ended(std::uint64_t number, errc failure, const detail::ask_state* attempt,
+                           std::uint64_t epoch) {
   const auto found = open_.find(number);
-  if (found == open_.end()) {
+  if (found == open_.end() || (failure != errc{} && !found->second.attempt.is(attempt))) {
     return;
   }
   if (failure == detail::number_refused || failure == detail::number_never_valid) {
@@ -117,22 +139,29 @@ void shard_requests::ended(std::uint64_t number, errc failure, std::uint64_t epo
   open_request& open = found->second;
   const bool has_failed = failure == errc::no_reply || failure == errc::start_failed;
   open.without_reply = has_failed ? open.without_reply + 1 : 0;
-  constexpr std::array final_failures{errc{}, errc::not_event_sourced, errc::schema_mismatch,
-                                      errc::too_large, errc::full};
+  // A timeout means that the entity has skipped the attempt.
+  constexpr std::array final_failures{
+      errc{},          errc::not_event_sourced, errc::schema_mismatch,
+      errc::too_large, errc::full,              errc::timeout};
   const bool is_final = std::ranges::find(final_failures, failure) != final_failures.end() ||
-                        open.without_reply == without_reply_max;
+                        open.without_reply == without_reply_max ||
+                        (failure == errc::overloaded && open.failures == 0);
   if (is_final) {
     if (failure != errc{}) {
       open.request->fail(failure);
     }
     open_.erase(found);
+    begin_waiting(epoch);
     return;
   }
+  open.attempt = {};
   open.ticks_to_wait = std::min(1U << std::min(open.failures++, 4U), ticks_to_wait_max);
 }
 
 void shard_requests::tick(std::uint64_t epoch) {
+  ticks_of_skipping_ -= ticks_of_skipping_ == 0 ? 0 : 1;
   const auto count_down = [](open_request& each) {
+    each.attempt.follow(each.request->ask());
     if (--each.ticks_left == 0) {
       each.request->fail(errc::timeout);
     }
@@ -140,13 +169,25 @@ void shard_requests::tick(std::uint64_t epoch) {
   std::ranges::for_each(open_, count_down, &decltype(open_)::value_type::second);
   std::ranges::for_each(refused_, count_down, &decltype(refused_)::value_type::second);
   std::ranges::for_each(waiting_, count_down);
+  if (!waiting_.empty() && waiting_.front().ticks_left == 0 && epoch != 0) {
+    missed_deadline_ = waiting_.front().request->deadline;
+    ticks_of_skipping_ = ticks_until(missed_deadline_);
+  }
   std::erase_if(refused_, [](const auto& each) { return each.second.ticks_left == 0; });
   std::erase_if(open_, [](const auto& each) { return each.second.ticks_left == 0; });
   std::erase_if(waiting_, [](const open_request& each) { return each.ticks_left == 0; });
   for (auto& [number, each] : open_) {
-    if (each.ticks_to_wait != 0 && --each.ticks_to_wait == 0) {
-      send(number, each);
+    if (epoch != 0 && std::exchange(each.epoch, epoch) != epoch) {
+      each.ticks_to_wait = std::min(each.ticks_to_wait, ticks_after_new_epoch);
     }
+    if (--each.ticks_to_wait != 0) {
+      continue;
+    }
+    if (!each.attempt.is(nullptr)) {  // it may still be applied
+      ++each.failures;
+      ++each.silences;
+    }
+    send(number, each, epoch);
   }
   begin_waiting(epoch);
   is_ticking_ = !open_.empty() || !refused_.empty() || !waiting_.empty();

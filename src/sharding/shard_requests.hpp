@@ -14,6 +14,7 @@
 #include "casty/core/error.hpp"
 #include "casty/sharding/detail/repeated_request.hpp"
 #include "sharding/parcel_queue.hpp"
+#include "sharding/request_attempt.hpp"
 #include "sharding/shard_host.hpp"
 
 namespace casty::sharding {
@@ -24,6 +25,9 @@ using detail::repeated_request;
 ///
 /// A request keeps its number while it is repeated, and the entity answers a number that it has
 /// applied before with the stored reply. Numbers belong to one membership of this node.
+///
+/// Repetitions would keep an overload alive. So an attempt stays open until it has a reply or an
+/// error. It is repeated besides only after a change of the owner, or after a long silence.
 ///
 /// An entity refuses a number that is too low for the claim of the cluster. If it has refused all
 /// attempts, or the number was never valid, the request was not applied, and gets a new number.
@@ -40,7 +44,8 @@ class shard_requests {
   /// @param epoch  Of the shard; 0: unknown, so the request waits.
   void start(std::unique_ptr<repeated_request> request, std::uint64_t epoch);
   /// @param failure  `errc{}`: the asker has its reply.
-  void ended(std::uint64_t number, errc failure, std::uint64_t epoch);
+  void ended(std::uint64_t number, errc failure, const detail::ask_state* attempt,
+             std::uint64_t epoch);
   void tick(std::uint64_t epoch);
   /// This node is not the same member any more, so it cannot repeat requests that it has sent.
   void end_session();
@@ -49,21 +54,28 @@ class shard_requests {
   struct open_request {
     std::unique_ptr<repeated_request> request;
     std::uint32_t ticks_left = 0;     // until the deadline
-    std::uint32_t ticks_to_wait = 0;  // until the next attempt; 0: one is under way
+    std::uint32_t ticks_to_wait = 0;  // until the next attempt
     std::uint32_t failures = 0;
     std::uint32_t without_reply = 0;  // failures in a row
+    std::uint32_t silences = 0;
+    std::uint64_t epoch = 0;       // in which `attempt` was sent
+    request_attempt attempt = {};  // the last one
   };
 
   void begin_waiting(std::uint64_t epoch);
   void refused(std::uint64_t number, errc failure, std::uint64_t epoch);
-  void send(std::uint64_t number, const open_request& sent);
+  [[nodiscard]] bool is_skipped(const open_request& waiting) const noexcept;
+  void send(std::uint64_t number, open_request& sent, std::uint64_t epoch);
 
   shard_host& host_;
   std::function<void(parcel_ptr)> route_;
-  std::map<std::uint64_t, open_request> open_;  // by number
-  std::deque<open_request> waiting_;            // without a number
+  std::map<std::uint64_t, open_request> open_;     // by number
+  std::deque<open_request> waiting_;               // without a number
   std::map<std::uint64_t, open_request> refused_;  // by their former number
   std::uint64_t last_number_ = 0;
+  // A request has reached this deadline before its first attempt, so late ones are not sent.
+  duration missed_deadline_;
+  std::uint32_t ticks_of_skipping_ = 0;
   bool is_new_session_ = true;
   bool is_ticking_ = false;
 };

@@ -10,7 +10,9 @@
 
 #include "casty/cluster/system.hpp"
 #include "persistence/admission.hpp"
+#include "runtime/actor/entity_markers.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
+#include "runtime/services/printable_text.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/list_dealer.hpp"
 #include "sharding/traced_parcel.hpp"
@@ -91,8 +93,10 @@ shard_runner::shard_runner(const context& ctx, std::shared_ptr<const shard_type>
     : ctx_(ctx),
       type_(std::move(type)),
       directory_(*type_->directory),
+      limits_(type_->storage->limits()),
       ready_epoch_(type_->storage->shards().ready_epoch(number)),
       number_(number),
+      checks_asks_(limits_.checks_asks()),
       meter_(type_->meter, number),
       shard_(
           *this, std::string(ctx.system().name()) + '/' + shard_actor_name(type_->name, number),
@@ -121,7 +125,7 @@ actor_handle shard_runner::start_entity(const std::string& id, std::uint64_t run
   const bool needs_lease = type_->is_singleton || keeps_list();
   const auto make = [&] {
     detail::behavior_base entity =
-        with_token(shard_.token(), {failed_starts, needs_lease},
+        with_token(shard_.token(), {failed_starts, needs_lease, !type_->storage->layout().is_data},
                    [type = type_, id] { return type->make_entity(id, type->shards); });
     if (const std::optional<one_for_one_strategy>& of_type = type_->entities->supervision()) {
       entity = supervised_by(std::move(entity), {*of_type, false, true});
@@ -180,7 +184,49 @@ void shard_runner::stop_when_idle(const actor_handle& entity, const std::string&
                          ref_access::seal<shard_event>(events, std::move(idle)));
 }
 
-void shard_runner::stop_now(const actor_handle& entity) { detail::request_stop(entity); }
+void shard_runner::stop(const actor_handle& entity, forced_stop kind) {
+  kind == forced_stop::behind_mailbox ? detail::stop_behind_mailbox(entity)
+  : kind == forced_stop::with_backlog ? detail::stop_with_backlog(entity)
+                                      : detail::request_stop(entity);
+}
+
+bool shard_runner::mark(const actor_handle& entity, const std::string& id, std::uint64_t round) {
+  detail::post_family_marker(entity, [shard_actor = self(), id, round](bool has_stash) {
+    tell(shard_actor, event_for(&shard::marker_passed, id, round, has_stash));
+  });
+  return false;
+}
+
+detail::place_pool::place shard_runner::request_place(const std::string& id) {
+  return limits_.running->request(number_, [shard_actor = self(), id] {
+    const detail::trace_switch untraced;
+    tell(shard_actor, event_for(&shard::place_granted, id));
+  });
+}
+
+void shard_runner::request_eviction() {
+  tell((*type_->shards)[limits_.running->largest_group()], event_for(&shard::evict_one));
+}
+
+duration shard_runner::hand_off_limit() const {
+  return is_storage_ready() ? type_->storage->services().shards.hand_off_limit(type_->name)
+                            : duration();
+}
+
+void shard_runner::report_backlog(const std::string& id, bool is_given_up) {
+  detail::entity_meter& meter = *type_->meter;
+  ++meter.delayed_moves;
+  detail::entity_trouble trouble{
+      {}, "has delayed the move of its shard, because it is busy", limits_.now().count()};
+  detail::append_printable(trouble.entity, id);
+  meter.delayed_move.change([&](auto& last) { last = trouble; });
+  ctx_.log().warning(is_given_up ? "a shard stays on this node for now, because an entity is busy"
+                                 : "a shard moves when a busy entity has finished",
+                     {{"type", type_->name}, {"id", id}});
+  if (!is_given_up) {
+    type_->storage->services().shards.await_backlog();
+  }
+}
 
 bool shard_runner::keeps_list() const noexcept { return type_->remember_in.has_value(); }
 
@@ -370,7 +416,17 @@ step handle_shard_event(cell* /*self*/, void* slot, envelope* message) {
 
 const actor_handle* entity_for(shard_runner& runner, const shard_header& header,
                                const std::string& id) {
-  runner.meter().count_message(id);
+  (void)runner.meter().count_message(id);
+  return runner.logic().entity_for(header, id, runner.has_lease());
+}
+
+const actor_handle* entity_for_request(shard_runner& runner, const shard_header& header,
+                                       const std::string& id) {
+  if (runner.meter().count_message(id) || runner.checks_asks()) [[unlikely]] {
+    if (header.sender != sender_kind::unknown) {
+      return nullptr;
+    }
+  }
   return runner.logic().entity_for(header, id, runner.has_lease());
 }
 
@@ -395,13 +451,13 @@ void start_request(const actor_handle& shard, std::unique_ptr<repeated_request> 
 }
 
 shard_event end_of_attempt(std::uint64_t request, errc failure, const ask_state* attempt) {
-  if (failure != errc::start_failed) {  // after a timeout, the attempt may be freed already
-    return sharding::event_for(&sharding::shard::attempt_ended, request, failure);
+  if (!takes_reason(failure)) {  // after a timeout, the attempt may be freed already
+    return sharding::event_for(&sharding::shard::attempt_ended, request, failure, attempt);
   }
   return sharding::runner_event(
       [=, reason = reason_of_ask(attempt, failure)](shard_runner& runner) {
         const reason_scope explained(reason);
-        runner.logic().attempt_ended(request, failure);
+        runner.logic().attempt_ended(request, failure, attempt);
       });
 }
 

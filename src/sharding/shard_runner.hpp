@@ -63,6 +63,7 @@ class shard_runner final : public shard_host {
   ~shard_runner() = default;
 
   [[nodiscard]] shard& logic() noexcept { return shard_; }
+  [[nodiscard]] bool checks_asks() const noexcept { return checks_asks_; }
   [[nodiscard]] shard_meter& meter() noexcept { return meter_; }
   /// Call it after each event that may change the queues of the shard.
   void measure() { meter_.set_waiting(shard_.waiting()); }
@@ -92,7 +93,14 @@ class shard_runner final : public shard_host {
   void token_retired() override;
   void stop_when_idle(const actor_handle& entity, const std::string& id,
                       std::uint64_t run) override;
-  void stop_now(const actor_handle& entity) override;
+  void stop(const actor_handle& entity, forced_stop kind) override;
+  [[nodiscard]] bool mark(const actor_handle& entity, const std::string& id,
+                          std::uint64_t round) override;
+  [[nodiscard]] type_limits& limits() const noexcept override { return limits_; }
+  [[nodiscard]] detail::place_pool::place request_place(const std::string& id) override;
+  void request_eviction() override;
+  [[nodiscard]] duration hand_off_limit() const override;
+  void report_backlog(const std::string& id, bool is_given_up) override;
   [[nodiscard]] bool keeps_list() const noexcept override;
   void open_list() override;
   void close_list() override;
@@ -139,9 +147,11 @@ class shard_runner final : public shard_host {
   context ctx_;
   std::shared_ptr<const shard_type> type_;
   detail::shard_directory& directory_;             // of `type_`; saves a load for each message
+  type_limits& limits_;                            // likewise
   const std::atomic<std::uint64_t>* ready_epoch_;  // see `shard_storage`
   const shard_access* storage_ = nullptr;          // of the token
   std::uint32_t number_;
+  bool checks_asks_;  // of `limits_`
   shard_meter meter_;
   shard shard_;
   std::optional<actor_ref<entity_list>> list_;

@@ -2,6 +2,8 @@
 /// Lets a message keep its trace while it waits in a shard.
 #pragma once
 
+#include <cstddef>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -21,6 +23,14 @@ class traced_parcel final : public detail::shard_parcel {
     inner_->header = header;
     inner_->deliver(entity);
   }
+  [[nodiscard]] const detail::ask_state* ask() const noexcept override { return inner_->ask(); }
+  void deliver_ask(const detail::actor_handle& entity,
+                   const std::shared_ptr<detail::ask_queue>& queue) override {
+    const detail::trace_switch traced(trace_);
+    inner_->header = header;
+    inner_->deliver_ask(entity, queue);
+  }
+  [[nodiscard]] std::size_t bytes() const noexcept override { return inner_->bytes(); }
   void send(const detail::actor_handle& peer) override {
     const detail::trace_switch traced(trace_);
     inner_->header = header;

@@ -1,5 +1,7 @@
 #include "casty/simulation/cluster.hpp"
 
+#include <cmath>
+#include <memory>
 #include <utility>
 
 #include "casty/testkit/unexpected.hpp"
@@ -7,6 +9,51 @@
 #include "simulation/run_state.hpp"
 
 namespace casty::simulation {
+
+namespace {
+
+struct open_load {
+  double per_second;
+  duration ends_at;
+  std::function<void()> request;
+};
+
+// The pauses of a Poisson process are exponential.
+void offer_next(detail::run_state& run, std::shared_ptr<const open_load> load) {
+  constexpr std::uint64_t steps = std::uint64_t{1} << 40U;
+  const double uniform = static_cast<double>((run.for_tests.next() % steps) + 1) / steps;
+  const duration pause = std::chrono::duration<double>(-std::log(uniform) / load->per_second);
+  if (const duration next = run.clockwork.now() + pause; next < load->ends_at) {
+    run.clockwork.at(next, [&run, load = std::move(load)] {
+      try {
+        load->request();
+      } catch (...) {
+        run.fail_by("thrown by a request of offer_load");
+      }
+      run.wake_all();
+      offer_next(run, load);
+    });
+  }
+}
+
+}  // namespace
+
+bool cluster::has_bug(std::string_view key, std::uint64_t one_in) const noexcept {
+  std::uint64_t hash = parts_.seed;
+  for (const char each : key) {
+    hash = testkit::seeded_random(hash + static_cast<unsigned char>(each)).next();
+  }
+  return one_in != 0 && hash % one_in == 0;
+}
+
+void cluster::offer_load(double per_second, duration lasts, std::function<void()> request) {
+  if (!(per_second > 0) || !std::isfinite(per_second)) {
+    throw error(errc::bad_argument, "offer_load: per_second must be positive, but is " +
+                                        std::to_string(per_second));
+  }
+  open_load load{per_second, parts_.clockwork.now() + lasts, std::move(request)};
+  offer_next(parts_, std::make_shared<const open_load>(std::move(load)));
+}
 
 unsigned cluster::size() const noexcept { return static_cast<unsigned>(parts_.nodes.size()); }
 

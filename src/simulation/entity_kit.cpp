@@ -144,7 +144,7 @@ void entity_kit::wait_for_shard(const std::string& type) {
 
 // These turns take no time, unlike those of the simulation.
 void entity_kit::run() {
-  for (unsigned turns = 0; parts_->scheduler().step(); ++turns) {
+  for (unsigned turns = 0; parts_->scheduler().turn(); ++turns) {
     if (turns == seeded_scheduler::turns_max) {
       throw unexpected(
           "expected all actors to come to rest, but they are busy after a million turns",

@@ -246,6 +246,20 @@ void node::slow_down(std::uint32_t times) {
   }
 }
 
+void node::occupy(duration span) {
+  casty::detail::worker* const current = casty::detail::worker::current();
+  const auto runs_it = [current](const auto& process) {
+    return process->system != nullptr && &process->system->engine() == &current->system;
+  };
+  if (current == nullptr || std::ranges::none_of(parts_->processes, runs_it)) {
+    throw error(errc::bad_argument, "occupy is only for a handler on " + parts_->address);
+  }
+  if (parts_->is_up && runs_it(parts_->processes.back())) {
+    parts_->process().runs.occupy(current->number, span);
+    current->interrupt_turn();
+  }
+}
+
 const actor_system::message_counts& node::ended_counts() const noexcept { return parts_->ended; }
 
 }  // namespace casty::simulation

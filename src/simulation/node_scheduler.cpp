@@ -1,5 +1,7 @@
 #include "simulation/node_scheduler.hpp"
 
+#include <algorithm>
+
 namespace casty::simulation {
 
 namespace {
@@ -11,9 +13,30 @@ constexpr std::uint64_t habit_most = 1000;  // turns
 void node_scheduler::leave() noexcept {
   if (!has_left_) {
     has_left_ = true;
+    occupied_until_.clear();
     time_.detach_from_world();
     world_.remove(number_);
   }
+}
+
+void node_scheduler::occupy(unsigned worker, duration span) {
+  duration& until = occupied_until_[worker];
+  until = std::max(until, time_.now()) + span;
+}
+
+bool node_scheduler::step(unsigned worker) noexcept {
+  if (const auto found = occupied_until_.find(worker); found != occupied_until_.end()) {
+    if (time_.now() < found->second) {
+      return false;
+    }
+    occupied_until_.erase(found);
+  }
+  return workers_->step(worker);
+}
+
+duration node_scheduler::next_due(unsigned worker) const noexcept {
+  const auto found = occupied_until_.find(worker);
+  return found == occupied_until_.end() ? workers_->next_due(worker) : found->second;
 }
 
 bool node_scheduler::stop(duration until) noexcept {
@@ -23,7 +46,7 @@ bool node_scheduler::stop(duration until) noexcept {
       if (!world_.step(time_.in_world(until))) {
         return all_ended();
       }
-    } else if (!step()) {
+    } else if (!stepped_scheduler::step()) {
       const duration due = stepped_scheduler::next_due();
       if (due > until) {
         return false;

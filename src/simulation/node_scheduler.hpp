@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 
 #include "casty/runtime/platform.hpp"
 #include "simulation/drifting_clock.hpp"
@@ -17,6 +18,7 @@ struct node_random {
 
 class node_scheduler final : private node_random,
                              public testkit::stepped_scheduler,
+                             private worker_loop,
                              public process {
  public:
   /// The limit for waits without a deadline.
@@ -37,18 +39,38 @@ class node_scheduler final : private node_random,
   void leave() noexcept;
   [[nodiscard]] bool has_left() const noexcept { return has_left_; }
 
+  /// The worker runs no turn for this time.
+  void occupy(unsigned worker, duration span);
+
   // scheduler
+  void start(worker_loop& loops) override {
+    workers_ = &loops;
+    stepped_scheduler::start(*this);
+  }
   bool stop(duration until) noexcept override;
   bool wait(const std::uint32_t& word, std::uint32_t value, duration until) noexcept override;
   [[nodiscard]] scheduler::turn choose(unsigned runnable) noexcept override;
 
   // process
-  bool turn() noexcept override { return step(); }
+  bool turn() noexcept override { return stepped_scheduler::step(); }
   [[nodiscard]] duration next_due() const noexcept override {
     return time_.in_world(stepped_scheduler::next_due());
   }
 
  private:
+  // worker_loop: the workers of the system, apart from those that are occupied
+  void run(unsigned worker) noexcept override { workers_->run(worker); }
+  bool step(unsigned worker) noexcept override;
+  [[nodiscard]] bool has_ended(unsigned worker) const noexcept override {
+    return workers_->has_ended(worker);
+  }
+  [[nodiscard]] bool is_idle(unsigned worker) const noexcept override {
+    return workers_->is_idle(worker);
+  }
+  [[nodiscard]] duration next_due(unsigned worker) const noexcept override;
+
+  worker_loop* workers_ = nullptr;
+  std::map<unsigned, duration> occupied_until_;
   world& world_;
   drifting_clock time_;
   bool is_adversarial_;

@@ -101,8 +101,22 @@ planted = {
       '../../src/persistence/messages/entity_calls.cpp',
       '../../src/persistence/messages/entity_messages.cpp',
       '../../src/persistence/messages/message_records.cpp',
+      '../../src/persistence/messages/stored_work.cpp',
     ],
     'support': 'messages',
+    'has_bugs_inside': true,
+  },
+  'backlogs': {
+    'test': '../sharding/type_limits_planted_bugs.cpp',
+    'units': ['sharding'],
+    'files': [
+      '../../src/persistence/detail/entity_base.cpp',
+      '../../src/persistence/messages/entity_calls.cpp',
+      '../../src/persistence/messages/noted_attempt.cpp',
+      '../../src/persistence/messages/stored_work.cpp',
+      '../../src/persistence/messages/work_queue.cpp',
+    ],
+    'support': 'backlogs',
     'has_bugs_inside': true,
   },
   'ddata': {

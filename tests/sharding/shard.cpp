@@ -206,6 +206,7 @@ TEST_CASE_FIXTURE(owned_shard, "sharding/shard: a hand-off is postponed three ti
     shard.woken(shard_timer::close_again);
   }
   shard.woken(shard_timer::stop_timeout);
+  shard.entity_ended("alice", 1);
 
   CHECK(delivered == std::vector{0, 1, 2, 3});
   CHECK(host.new_owners == std::vector<std::uint64_t>{2});
@@ -248,8 +249,12 @@ TEST_CASE_FIXTURE(owned_shard,
 
   CHECK(host.forced_stops == 1);
   CHECK(host.new_owners.empty());  // the entity may still be in a handler
-  SUBCASE("the entity ends") { shard.entity_ended("alice", 1); }
-  SUBCASE("the entity does not end") { shard.woken(shard_timer::stop_timeout); }
+  SUBCASE("the entity ends at once") {}
+  SUBCASE("the entity ends after the stop timeout") {
+    shard.woken(shard_timer::stop_timeout);
+    CHECK(host.new_owners.empty());
+  }
+  shard.entity_ended("alice", 1);
   CHECK(host.new_owners == std::vector<std::uint64_t>{2});
 }
 
@@ -278,6 +283,7 @@ TEST_CASE_FIXTURE(owned_shard,
   const auto abandoned_token = shard.token();
   shard.move_requested(5, 2);
   shard.woken(shard_timer::stop_timeout);
+  shard.entity_ended("alice", 1);
 
   shard.member_removed(2);
   shard.owner_changed({.epoch = 6, .member = 1, .address = host.own_address});

@@ -10,6 +10,7 @@
 
 #include "casty/cluster/detail/shard_directory.hpp"
 #include "sharding/shard_host.hpp"
+#include "sharding/type_limits.hpp"
 
 namespace support {
 
@@ -28,7 +29,18 @@ struct recording_shard_host final : casty::sharding::shard_host {
   }
   void stop_when_idle(const actor_handle& /*entity*/, const std::string& /*id*/,
                       std::uint64_t /*run*/) override {}
-  void stop_now(const actor_handle& /*entity*/) override { ++forced_stops; }
+  void stop(const actor_handle& /*entity*/, casty::sharding::forced_stop /*kind*/) override {
+    ++forced_stops;
+  }
+  [[nodiscard]] bool mark(const actor_handle& /*entity*/, const std::string& /*id*/,
+                          std::uint64_t round) override {
+    last_round = round;
+    return !has_backlog;
+  }
+  [[nodiscard]] casty::sharding::type_limits& limits() const noexcept override {
+    return type_limits;
+  }
+  [[nodiscard]] casty::duration hand_off_limit() const override { return limit; }
   [[nodiscard]] bool keeps_list() const noexcept override { return has_list; }
   void open_list() override { ++opened_lists; }
   void close_list() override {}
@@ -53,6 +65,10 @@ struct recording_shard_host final : casty::sharding::shard_host {
   [[nodiscard]] const std::string& address() const override { return own_address; }
 
   std::string own_address = "a:1";
+  mutable casty::sharding::type_limits type_limits{nullptr, {}, 1, nullptr};
+  casty::duration limit = casty::duration::max();
+  bool has_backlog = false;
+  std::uint64_t last_round = 0;
   bool has_list = false;
   unsigned starts = 0;
   unsigned forced_stops = 0;

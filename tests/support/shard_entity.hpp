@@ -49,6 +49,7 @@ class shard_entity : public std::enable_shared_from_this<shard_entity> {
   void start() { later(world_.up_to(duration::milliseconds(2)), &shard_entity::recover); }
   void deliver(message_id message) { put({.message = message}); }
   void stop_when_idle() { put({}); }
+  void mark(std::function<void()> passed) { put({.passed = std::move(passed)}); }
   void stop_now() {
     if (!std::exchange(has_ended_, true)) {
       for (const mail& each : std::exchange(mailbox_, {})) {
@@ -63,7 +64,8 @@ class shard_entity : public std::enable_shared_from_this<shard_entity> {
 
  private:
   struct mail {
-    std::optional<message_id> message = {};  // nothing: a request to stop
+    std::optional<message_id> message = {};  // nothing: a marker, or a request to stop
+    std::function<void()> passed = {};       // of a marker
   };
 
   static constexpr duration backoff_min = duration::milliseconds(100);
@@ -118,6 +120,9 @@ class shard_entity : public std::enable_shared_from_this<shard_entity> {
       const bool is_slow = world_.random_fraction() < world_.habits.slow;
       later(world_.up_to(is_slow ? duration::seconds(8) : world_.habits.work_max),
             &shard_entity::write);
+    } else if (next.passed) {
+      next.passed();
+      later(duration(), &shard_entity::take_next);
     } else if (mailbox_.empty() && world_.random_fraction() >= world_.habits.refuses) {
       parent_.entity_idle(self_.entity, self_.run);
       stop_now();

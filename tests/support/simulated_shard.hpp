@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "sharding/shard.hpp"
+#include "sharding/type_limits.hpp"
 #include "support/shard_entity.hpp"
 #include "support/shard_surroundings.hpp"
 
@@ -161,10 +162,28 @@ class simulated_shard final : public casty::sharding::shard_host, public shard_e
       found->stop_when_idle();
     }
   }
-  void stop_now(const actor_handle& entity) override {
-    if (const auto found = find(entity)) {
+  void stop(const actor_handle& entity, casty::sharding::forced_stop kind) override {
+    const auto found = find(entity);
+    if (found != nullptr && kind == casty::sharding::forced_stop::behind_mailbox) {
+      found->mark([stopped = found.get()] { stopped->stop_now(); });
+    } else if (found != nullptr) {
       found->stop_now();
     }
+  }
+  [[nodiscard]] bool mark(const actor_handle& entity, const std::string& id,
+                          std::uint64_t round) override {
+    const auto found = find(entity);
+    if (found != nullptr) {
+      found->mark([this, id, round] {
+        post([=](casty::sharding::shard& logic) { logic.marker_passed(id, round, false); });
+      });
+    }
+    return found == nullptr;
+  }
+  [[nodiscard]] casty::sharding::type_limits& limits() const noexcept override { return limits_; }
+  // Half of the shards move as for balance. The others move as in a leave, which has 10 s here.
+  [[nodiscard]] duration hand_off_limit() const override {
+    return number_ % 2 == 0 ? duration::max() : duration::seconds(8);
   }
   [[nodiscard]] bool keeps_list() const noexcept override { return world_.habits.remembers; }
   void open_list() override {
@@ -359,6 +378,7 @@ class simulated_shard final : public casty::sharding::shard_host, public shard_e
   std::array<std::uint64_t, 16> timers_ = {};                        // how often each was set
   std::map<std::uint32_t, std::shared_ptr<shard_entity>> entities_;  // by incarnation
   std::uint64_t list_ = 0;                                           // the number of the open one
+  mutable casty::sharding::type_limits limits_{nullptr, {}, 1, nullptr};
   std::optional<casty::sharding::shard> logic_;
 
   // For `sometimes`.

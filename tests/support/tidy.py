@@ -84,6 +84,7 @@ TOPICS = {
     "runtime/threads_fork",
     "runtime/threads_mailboxes",
     "runtime/turns",
+    "simulation/backlogs",
     "simulation/workload",
 }
 

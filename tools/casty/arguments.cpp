@@ -42,6 +42,10 @@ class parser {
     } catch (const CLI::ParseError& wrong) {
       throw usage_error(wrong.what() + hint());
     }
+    if (result_.asked == command::entity && result_.is_confirmed && !result_.erases &&
+        result_.dropped.empty() && result_.retried.empty()) {
+      throw usage_error("--yes requires --erase, --drop or --retry" + hint());
+    }
     if (!has_command_) {
       throw usage_error("a command is missing" + hint());
     }
@@ -106,7 +110,10 @@ class parser {
     add_text(entity, "TYPE", result_.type)->required();
     entity.add_option("ID", result_.id)->required();
     CLI::Option* const erase = entity.add_flag("--erase", result_.erases);
-    entity.add_flag("--yes", result_.is_confirmed)->needs(erase);
+    CLI::Option* const work = entity.add_flag("--work", result_.lists_work)->excludes(erase);
+    CLI::Option* const retry = add_text(entity, "--retry", result_.retried)->excludes(erase, work);
+    add_text(entity, "--drop", result_.dropped)->excludes(erase, work, retry);
+    entity.add_flag("--yes", result_.is_confirmed);
     add_text(add_command(program_, "entities", command::entities), "TYPE", result_.type)
         ->required();
   }

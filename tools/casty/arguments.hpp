@@ -54,6 +54,8 @@ struct arguments {
   std::string history = {};                // of `discard`; --keep
   std::string path = {};                   // of `backup`, `export` and `tree`; --file
   std::string id = {};                     // of `entity` and `events`
+  std::string retried = {};                // --retry
+  std::string dropped = {};                // --drop
   std::string journal = {};
   std::vector<std::string> paths = {};  // of `import`
   std::vector<std::string> skipped = {};
@@ -63,6 +65,7 @@ struct arguments {
   unsigned count = 20;  // of `tail`
   bool is_final = false;
   bool erases = false;
+  bool lists_work = false;
   bool is_once = false;
   bool is_cancelled = false;               // --cancel
   bool is_json = false;

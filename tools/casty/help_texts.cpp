@@ -22,7 +22,7 @@ of the program. The program is a node, or has a casty::observer.
 
   top              what is wrong, and where the time goes
   tree [PATH]      the actors, their mailboxes, and what they await
-  entity TYPE ID   where an entity is, and what it awaits; --erase deletes its data
+  entity TYPE ID   where an entity is, and what it awaits; its stored work, and its erasure
   entities TYPE    the ids of the stored entities of a type
   journal COMMAND  the entities and events of a journal
   cluster COMMAND  members, shards and distributed data; changes, export and import
@@ -63,6 +63,7 @@ example:
 )"},
     help_text{"entity",
               R"(usage: casty entity TYPE ID [--erase [--yes]] [--node HOST:PORT] [--json]
+       casty entity TYPE ID --work | --retry ITEM | --drop ITEM [--yes]
 
 Prints the shard of an entity, and its owner. If the owner runs on this machine, it adds
 whether the entity runs, its mailbox, and what it awaits. The command does not start the
@@ -71,10 +72,19 @@ entity. Put -- before an ID that begins with a dash.
   --erase  delete the events, snapshots and reminders of the entity, for good. Its next
            message finds the initial state. Waits for up to 30 s, and can be repeated. Exits
            with 1 if the entity has never stored anything, or if its data is not deleted yet.
+  --work   list the reminders of the entity, its outbox, and the deliveries to it that are
+           held after crashes, up to 1,000 of each kind. This starts the entity.
+  --retry ITEM
+           end the pause or the hold of an item of that list
+  --drop ITEM
+           remove an item of that list, for good. A delivery that is under way may still arrive.
   --yes    do not ask for a confirmation
+
+The owner of the entity logs each retry and drop.
 
 example:
   casty entity accounts alice
+  casty entity accounts alice --drop reminder:expiry
   casty entity accounts alice --erase
 )"},
     help_text{"entities",

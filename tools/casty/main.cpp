@@ -29,6 +29,7 @@
 #include "output.hpp"
 #include "report.hpp"
 #include "transfers.hpp"
+#include "work_report.hpp"
 
 namespace {
 
@@ -382,6 +383,16 @@ int erase_entity(const arguments& asked) {
   return exit_done;
 }
 
+int execute_for_entity(const arguments& asked) {
+  if (!asked.dropped.empty()) {
+    confirm(asked, "The entity never handles or sends " + asked.dropped + " again.");
+  }
+  if (asked.lists_work || !asked.retried.empty() || !asked.dropped.empty()) {
+    return tool::order_work(asked);
+  }
+  return asked.erases ? erase_entity(asked) : tool::show_entity(asked);
+}
+
 int execute_in_cluster(const arguments& asked) {
   const bool only_shows =
       asked.asked == tool::command::members || asked.asked == tool::command::leader ||
@@ -431,7 +442,7 @@ int execute(const arguments& asked) {
     case tool::command::tree:
       return tool::show_tree(asked);
     case tool::command::entity:
-      return asked.erases ? erase_entity(asked) : tool::show_entity(asked);
+      return execute_for_entity(asked);
     case tool::command::entities:
       return tool::show_entity_ids(asked);
     case tool::command::journal_entities:

@@ -72,6 +72,14 @@ struct supervision_settings {
 /// `sharding`, for a type of entities.
 struct sharding_settings {
   std::optional<std::uint32_t> num_shards = {};  ///< applies unless the code sets another than 100
+  // See `sharding_options`.
+  std::optional<bool> skips_late = {};
+  std::optional<double> wait_max_seconds = {};
+  std::optional<std::uint32_t> waking_max = {};
+  std::optional<std::uint32_t> running_max = {};
+  std::optional<std::uint32_t> reminders_max = {};
+  std::optional<std::uint32_t> deliveries_max = {};
+  std::optional<std::uint32_t> stored_bytes_max = {};
 
   friend bool operator==(const sharding_settings&, const sharding_settings&) = default;
 };

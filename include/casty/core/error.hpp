@@ -33,6 +33,7 @@ enum class errc : std::uint8_t {
   too_large,          ///< a message or reply exceeds the size limit for sending between nodes
   not_event_sourced,  ///< only event-sourced entities apply a request exactly once
   start_failed,       ///< the entity cannot start; the log of its node has the reason
+  overloaded,         ///< the entity has a backlog, and has not handled the request
 };
 
 /// The name of `code`, as in `errc`.

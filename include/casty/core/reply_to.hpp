@@ -114,6 +114,13 @@ class reply_to {
     }
   }
 
+  /// True if the caller has waited for half of its timeout, or has timed out. An overloaded actor
+  /// can leave such a request out. Always false for a future that nobody awaits, for a discarded
+  /// ask, and if the reply goes to an actor. Another node reports it within about 0.3 s.
+  [[nodiscard]] bool is_late() const noexcept {
+    return table_ == of_ask && detail::is_late(block());
+  }
+
  private:
   friend detail::reply_access;
 

@@ -167,8 +167,9 @@ class entity_ref {
   /// - schema_mismatch if its node cannot read the request, or its events. The same holds.
   /// - no_reply if the handler fails three times, or persists events without a reply
   /// - not_event_sourced
+  /// - overloaded if `sharding_options::wait_max` refuses the first attempt. It was not applied.
   /// - full if the command exceeds a limit of `command_context`
-  /// - too_large if the request or the reply exceeds the limit for sending between nodes
+  /// - too_large if the request, its events or its reply exceed a limit for their size
   ///
   /// @throws  `casty::error` with bad_argument if `deadline` is not positive.
   [[nodiscard]] exactly_once_ref<Protocol> exactly_once(

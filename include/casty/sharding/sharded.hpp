@@ -72,6 +72,28 @@ struct sharding_options {
   /// Accepts that the type begins without data, although its file has data of it in the other form:
   /// with replicas, or without. Otherwise `spawn` throws.
   bool starts_empty = false;
+
+  // The remaining options are about overload: see docs/overload.md. While one has its default,
+  // `[actors.TYPE.sharding]` may set it.
+
+  /// Entities skip asks whose callers have timed out. For a while after that, they also skip asks
+  /// that have used half of their timeout. These fail with timeout. Tells are never skipped.
+  bool skips_late = false;
+  /// New asks fail at once with `errc::overloaded` while the oldest ask of their entity has waited
+  /// for longer. Also, `exactly_once` obeys the capacity of the mailbox. 0: asks wait.
+  duration wait_max = {};
+  /// The most entities on this node that begin their due reminders at the same time. After 5 s, an
+  /// entity does not count any more. 0: 64 for each shard.
+  std::uint32_t waking_max = 0;
+  /// The most entities in memory on this node. For another one, an entity that has been idle for
+  /// long passivates. Not with `remember_in`. 0: no limit.
+  std::uint32_t running_max = 0;
+  /// The most reminders of one entity, up to 10,000. 0: 1,000.
+  std::uint32_t reminders_max = 0;
+  /// The most messages in the outbox of one entity, up to 1,000,000. 0: 10,000.
+  std::uint32_t deliveries_max = 0;
+  /// The most bytes of the reminders and the outbox of one entity, up to 1 GiB. 0: 16 MiB.
+  std::uint32_t stored_bytes_max = 0;
 };
 
 /// The entities of a type, as `behaviors::sharded` describes them.
@@ -128,8 +150,8 @@ namespace behaviors {
 ///     (const std::string& id [, const sharded_ref<Protocol>& entities]) -> behavior<Protocol>
 ///
 /// It is called on several threads, also for entities that restart. An entity that fails restarts
-/// after 0.1 s, and then after longer times up to 30 s, unless it has a strategy of its own. If its
-/// start fails four times, its asks fail with `errc::start_failed`.
+/// after 0.1 s, and then after longer times up to 30 s, unless it has a strategy of its own. An ask
+/// ends that pause. If its start fails four times, its asks fail with `errc::start_failed`.
 template <class Factory>
 [[nodiscard]] auto sharded(Factory factory, sharding_options options = {}) {
   if constexpr (detail::makes_behavior<Factory, const std::string&>) {

@@ -56,6 +56,16 @@ class cluster {
   /// `bound` is not 0.
   [[nodiscard]] std::uint64_t below(std::uint64_t bound) const noexcept;
 
+  /// Decides whether the message with this key has a bug, for one in `one_in` keys. The result
+  /// depends only on the seed and the key. So the bug recurs with each attempt, on each node.
+  [[nodiscard]] bool has_bug(std::string_view key, std::uint64_t one_in) const noexcept;
+
+  /// Calls `request` at random times, `per_second` on average, from now on for `lasts`. Like real
+  /// users, this load does not wait for replies. The call returns at once. `request` must not wait.
+  ///
+  /// @throws  `casty::error` with bad_argument unless `per_second` is positive.
+  void offer_load(double per_second, duration lasts, std::function<void()> request);
+
   /// Lets time pass.
   ///
   /// @throws  `testkit::unexpected` if anything has failed meanwhile. Also applies to the next two

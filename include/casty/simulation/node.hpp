@@ -119,7 +119,8 @@ class node {
   void restore_disk(const disk_image& image, disk_parts parts = disk_parts::everything);
   void set_disk(disk_state to);
   /// Adds this time to each operation of the disk, also to the one in progress, until the next call
-  /// or `cluster::heal`. With `duration::max()`, the disk hangs.
+  /// or `cluster::heal`. Operations run one after the other, so this also limits the throughput.
+  /// With `duration::max()`, the disk hangs.
   void set_disk_delay(duration delay);
   /// Limits the traffic to this machine, until the next call or `cluster::heal`. All senders share
   /// the bandwidth, except on a link with the fault `slow_link`. 0: no limit.
@@ -140,6 +141,12 @@ class node {
   ///
   /// @throws  `casty::error` with bad_argument if `times` is 0.
   void slow_down(std::uint32_t times);
+  /// Lets the running handler cost time, like one that computes or blocks. Call it in a handler on
+  /// this node. The handler returns at once, but its worker runs no actor for this time. The
+  /// network and the membership continue. A handler that only waits uses `ctx.sleep` instead.
+  ///
+  /// @throws  `casty::error` with bad_argument outside of an actor of this node.
+  void occupy(duration span);
 
   /// Sets `cluster_options::version` for later processes, to simulate a rolling update.
   void set_version(std::string version);

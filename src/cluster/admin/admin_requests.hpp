@@ -36,6 +36,8 @@
 ///                begins to list the ids of a type; the reply has the id of that `listing`
 ///   erase ?type=TYPE&id=ID
 ///                begins to erase an entity; that `listing` has the entity if it has existed
+///   work ?type=TYPE&id=ID&action=ACTION&item=ITEM
+///                begins to `list` the stored messages of an entity, or to `retry` or `drop` one
 ///   entities-page LISTING
 ///                the reply has the next `page`, or null until it has arrived
 ///

@@ -1,6 +1,6 @@
 /// @file
-/// Carries out `casty entities` and `casty entity --erase`. The node keeps the cursors, which may
-/// be too long for a request.
+/// Carries out `casty entities`, and the options of `casty entity`. The node keeps the cursors,
+/// which may be too long for a request.
 #pragma once
 
 #include <string>
@@ -8,6 +8,7 @@
 #include "casty/actor.hpp"
 #include "cluster/admin/admin_jobs.hpp"
 #include "cluster/services/entity_listing.hpp"
+#include "cluster/services/entity_orders.hpp"
 
 namespace casty::cluster {
 
@@ -20,6 +21,9 @@ class listing_admin {
   [[nodiscard]] std::string begin(duration now, const std::string& type);
   /// Begins an erasure, and returns the id of a listing. Its page has the entity if it has existed.
   [[nodiscard]] std::string erase(duration now, const std::string& type, const std::string& entity);
+  /// Begins a `work_order`, and returns the id of a listing. Its page has items instead of ids. A
+  /// last item may have the number of those that are `left_out`.
+  [[nodiscard]] std::string order(duration now, work_order asked);
   /// A JSON object with `entities` and `is_last`; `null` until the page has arrived. Then the
   /// listing continues with the next page.
   ///

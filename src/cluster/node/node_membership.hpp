@@ -159,12 +159,12 @@ class node_membership final : private membership_host, private remote::cluster_m
   node_barriers barriers_;
   node_copies copies_;
   loss_watch losses_;
-  leave_watch leaving_;
   node_journals journals_;
   node_sessions sessions_;
   data_objects data_;
   node_transfers transfers_;
   node_shards shards_;
+  leave_watch leaving_;
   node_services named_services_{shards_, copies_, sessions_, journals_, data_, transfers_};
   client_service clients_;
   seed_names seeds_;

@@ -49,6 +49,7 @@ void leave_watch::begin(duration since) {
     return;
   }
   since_ = since;
+  shards_.begin_leave(since);
   advanced_at_ = transport_.now();
   timer_ = transport_.after(leave_review_interval, [this] { review(); });
   std::vector<drain_store> marks;
@@ -145,6 +146,9 @@ void leave_watch::review() {
     }
     limit = std::max({limit, *since_ + copies_timeout,
                       last_copy_of_.empty() ? now : advanced_at_ + progress_timeout});
+  }
+  if (shards_.awaits_backlog()) {
+    limit = std::max(limit, *since_ + copies_timeout);
   }
   if (limit > now) {
     delayed_until_ = now + hand_off_time + leave_review_interval;

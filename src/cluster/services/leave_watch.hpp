@@ -1,6 +1,6 @@
 /// @file
-/// Keeps a leaving member in its cluster while other nodes need its copies, and announces a
-/// termination to the members that leave: see joint_stop.hpp.
+/// Keeps a leaving member in its cluster while other nodes need its copies, or its entities have a
+/// backlog. Announces a termination to the members that leave: see joint_stop.hpp.
 #pragma once
 
 #include <atomic>
@@ -13,6 +13,7 @@
 
 #include "casty/runtime/log.hpp"
 #include "cluster/services/node_copies.hpp"
+#include "cluster/services/node_shards.hpp"
 #include "cluster/state/cluster_service.hpp"
 #include "net/transport/transport.hpp"
 
@@ -26,11 +27,12 @@ class leave_watch final : public cluster_service {
  public:
   /// @param finishing_time  The limit for the hooks and the jobs of a node that terminates.
   leave_watch(logger log, net::transport& transport, service_host& host, const node_copies& copies,
-              const std::atomic<bool>& is_terminating, duration finishing_time)
+              node_shards& shards, const std::atomic<bool>& is_terminating, duration finishing_time)
       : log_(std::move(log)),
         transport_(transport),
         host_(host),
         copies_(copies),
+        shards_(shards),
         is_terminating_(is_terminating),
         finishing_time_(finishing_time) {}
 
@@ -55,6 +57,7 @@ class leave_watch final : public cluster_service {
   net::transport& transport_;
   service_host& host_;
   const node_copies& copies_;
+  node_shards& shards_;
   const std::atomic<bool>& is_terminating_;  // the actor system
   duration finishing_time_;
   std::set<member_id> announced_;  // they terminate, too

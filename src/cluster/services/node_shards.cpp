@@ -15,6 +15,8 @@ namespace {
 // Batches of moves. tests/sharding/sharded_many.cpp measures their effect.
 constexpr std::size_t batch_size_min = 2;
 constexpr std::size_t batches_max = 10;  // a leaving member has little time
+// A leaving member has 20 s. In the last two, the shards move.
+constexpr duration backlog_timeout = duration::seconds(18);
 constexpr duration batch_timeout = duration::milliseconds(100);
 // Nodes that start together spawn a type within this time.
 constexpr duration obstacle_warning_delay = duration::seconds(5);
@@ -496,6 +498,19 @@ void node_shards::received(const service_message& message) {
       move_requested(each);
     }
   }
+}
+
+duration node_shards::hand_off_limit(const std::string& type) {
+  if (const std::int64_t since = leaves_since_; since != INT64_MAX) {
+    return std::max(duration::nanoseconds(since) + backlog_timeout - transport_.now(),
+                    duration::nanoseconds(1));
+  }
+  const std::shared_ptr<const copy_view> view = copies_.view_of(type);
+  const auto stays = [&view](const store_row& each) {
+    return each.member == view->self && !each.is_draining;
+  };
+  return view == nullptr || std::ranges::any_of(view->stores, stays) ? duration::max()
+                                                                     : backlog_timeout;
 }
 
 // The request is from another node, so the shard may not exist.

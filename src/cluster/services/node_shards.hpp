@@ -93,6 +93,14 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   bool require_level(feature used);
   /// See `cluster_options`. Call it before the membership starts.
   void set_level_max(std::optional<protocol_level> level) noexcept { level_max_ = level; }
+  /// The time that a hand-off of this type may wait for a backlog. It is the maximum unless this
+  /// node leaves, or must give up its copies.
+  [[nodiscard]] duration hand_off_limit(const std::string& type);
+  /// A hand-off needs that time, so a leaving node should stay.
+  void await_backlog() noexcept { awaits_backlog_ = leaves_since_ != INT64_MAX; }
+  [[nodiscard]] bool awaits_backlog() const noexcept { return awaits_backlog_; }
+  /// @param since  The beginning of the termination.
+  void begin_leave(duration since) noexcept { leaves_since_ = since.count(); }
   /// Whether another member has `cluster_options::awaits_import`. No node owns shards of an empty
   /// journal before it has the records of the other hosts.
   [[nodiscard]] bool is_import_awaited() const noexcept { return is_import_awaited_; }
@@ -163,6 +171,8 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   node_copies& copies_;
   std::atomic<std::int64_t> acts_until_ = 0;
   std::atomic<std::uint8_t> required_level_ = 0;
+  std::atomic<std::int64_t> leaves_since_ = INT64_MAX;
+  std::atomic<bool> awaits_backlog_ = false;
   std::set<member_id> awaiting_import_;
   std::atomic<bool> is_import_awaited_ = false;
   node_journals& journals_;

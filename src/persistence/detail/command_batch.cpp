@@ -11,6 +11,7 @@
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/persistence/detail/spare_records.hpp"
 #include "core/check.hpp"
+#include "core/error_detail.hpp"
 #include "persistence/current_failure.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/services/system_services.hpp"
@@ -90,6 +91,8 @@ class command_batch::handler_call {
     }
   }
 
+  [[nodiscard]] const ask_state* ask() const noexcept { return request_.ask(); }
+
   // False for a repeated request.
   [[nodiscard, gnu::always_inline]] bool begin(void* message, const command_handler& handler) {
     deferred_.emplace(state_->log().actor());
@@ -119,12 +122,15 @@ class command_batch::handler_call {
     if (asked_ && deferred_ && made.needs_commit()) {
       made.records.push_back(state_->record(request_, asked_->get(), *deferred_));
     }
-    state_->end_change();
-    made.replies.take_deferred();
     std::size_t bytes = made.draft == nullptr ? 0 : made.draft->bytes();
     for (const stored_value& each : made.records) {
       bytes += each.bytes.size() + record_overhead_bytes;
     }
+    if (bytes >= full_bytes) [[unlikely]] {
+      check_size();
+    }
+    state_->end_change();
+    made.replies.take_deferred();
     made.bytes = static_cast<std::uint32_t>(std::min(bytes, full_bytes));
     publish_draft(nullptr);
   }
@@ -139,6 +145,7 @@ class command_batch::handler_call {
       }
       stored_->failure = current_failure();
     } catch (const command_refused& refused) {
+      const reason_scope explained(detail_of(refused));
       deferred_replies(state_->log().actor()).refuse(refused.code());
       state_->messages().log_refusal(refused);
     } catch (...) {
@@ -147,6 +154,18 @@ class command_batch::handler_call {
   }
 
  private:
+  // The journal would refuse the write, and the entity would restart for each attempt. Its state
+  // has the events already, so it recovers. `exactly_once` would repeat a persist_failed.
+  [[gnu::noinline]] void check_size() const {
+    const journal_status status = state_->log().check_size(
+        made_->records, made_->draft == nullptr ? 0 : made_->draft->bytes());
+    if (status.failed()) {
+      state_->begin_change();
+      throw command_refused(request_.has_id() ? status.failure : errc::persist_failed,
+                            std::string(to_string(status.failure)) + ": " + status.detail);
+    }
+  }
+
   void publish_draft(command_draft* running) const {
     if (made_->draft != nullptr) {
       state_->messages().set_running_draft(running);
@@ -190,7 +209,8 @@ command_batch::~command_batch() {
 
 task<behavior_base> command_batch::run(void* message, const command_handler& handler,
                                        stored_command* stored) {
-  if (handler.coroutine != nullptr || (stored == nullptr && !state_->is_current())) {
+  if (handler.coroutine != nullptr || (stored == nullptr && !state_->is_current()) ||
+      lacks_place()) {
     return run_waiting(message, handler, stored);
   }
   decision made(actor());
@@ -204,9 +224,12 @@ task<behavior_base> command_batch::run_waiting(void* message, const command_hand
   decision made(actor());
   {
     handler_call call(*this, made, stored);
-    if (is_open() || !state_->is_current()) {  // both, if the epoch was raised meanwhile
-      auto preparing = stored == nullptr ? make_current() : write();
-      co_await preparing;
+    if (is_open() || !state_->is_current() || lacks_place()) {
+      auto preparing = prepare_handler(call.ask(), stored != nullptr);
+      const bool is_wanted = co_await preparing;
+      if (!is_wanted) {
+        co_return behavior_base(outcome::same);
+      }
     }
     if (handler.coroutine == nullptr) {
       call.run_plain(message, handler);
@@ -225,6 +248,27 @@ task<behavior_base> command_batch::run_waiting(void* message, const command_hand
   }
   auto concluding = with_frame(conclude(made));
   co_return co_await concluding;
+}
+
+// False if the ask was skipped: its caller may give up while the entity waits for a place.
+task<bool> command_batch::prepare_handler(const ask_state* ask, bool is_stored) {
+  bool is_wanted = true;
+  const auto check_caller = [&] {
+    is_wanted = ask == nullptr || !fencing_token_of(actor())->host->skips(ask, actor());
+    return is_wanted;
+  };
+  if (lacks_place()) {
+    auto queuing = state_->log().place_to_write();
+    const bool has_waited = co_await queuing;
+    if (has_waited && !check_caller()) {
+      co_return false;
+    }
+  }
+  if (is_open() || !state_->is_current()) {  // both, if the epoch was raised meanwhile
+    auto preparing = is_stored ? write() : make_current(check_caller);
+    co_await preparing;
+  }
+  co_return is_wanted;
 }
 
 [[gnu::always_inline]] inline task<behavior_base> command_batch::conclude(decision& made) {
@@ -305,6 +349,7 @@ task<behavior_base> command_batch::join_and_write(decision& made) {
 task<behavior_base> command_batch::finish(remaining_steps steps, behavior_base next) {
   if (steps.awaits_append) {
     held_replies replies = take_replies();
+    const open_write counted = state_->log().count_write();
     auto append = std::move(steps.append);
     result<journal_status> reply = co_await append;
     end_write(std::move(reply), replies, steps.is_traced);
@@ -350,6 +395,7 @@ task<void> command_batch::write() {
     epoch = co_await preparing;
   }
   auto append = begin_write(epoch);
+  const open_write counted = state_->log().count_write();
   result<journal_status> reply = co_await append;
   end_write(std::move(reply), replies, commands_max_ == 1);
 }
@@ -414,12 +460,12 @@ task<void> command_batch::write_messages() {
   return write();
 }
 
-task<void> command_batch::make_current() {
+task<void> command_batch::make_current(std::function<bool()> is_needed) {
   auto writing = write();
   co_await writing;
   if (!state_->is_current()) {
     CASTY_CHECK(!is_open(), "a recovery would drop the events of an open batch");
-    auto recovering = state_->recover();
+    auto recovering = state_->recover(std::move(is_needed));
     co_await recovering;
   }
 }

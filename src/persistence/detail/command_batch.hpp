@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -63,7 +64,9 @@ class command_batch {
   /// Like `write`, and also for the records that `entity_messages` has got without a command.
   [[nodiscard]] task<void> write_messages();
   /// Writes an open batch, and then recovers if that is necessary.
-  [[nodiscard]] task<void> make_current();
+  ///
+  /// @param is_needed  See `entity_log::recover`.
+  [[nodiscard]] task<void> make_current(std::function<bool()> is_needed = {});
   /// Makes the entity write the batch, and then handle `command`.
   void write_before(envelope* command);
 
@@ -92,9 +95,13 @@ class command_batch {
   };
 
   [[nodiscard]] cell* actor() const noexcept { return state_->log().actor(); }
+  [[nodiscard]] bool lacks_place() const noexcept {
+    return !is_open() && state_->log().lacks_place();
+  }
   // The steps of `run`, in their order.
   [[nodiscard]] task<behavior_base> run_waiting(void* message, const command_handler& handler,
                                                 stored_command* stored);
+  [[nodiscard]] task<bool> prepare_handler(const ask_state* ask, bool is_stored);
   [[nodiscard]] task<behavior_base> conclude(decision& made);
   [[nodiscard]] task<behavior_base> conclude_alone(decision made);
   [[nodiscard]] task<behavior_base> join_and_write(decision& made);

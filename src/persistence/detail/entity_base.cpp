@@ -8,6 +8,8 @@
 #include "persistence/detail/command_batch.hpp"
 #include "persistence/detail/entity_state.hpp"
 #include "persistence/messages/entity_calls.hpp"
+#include "persistence/messages/work_queue.hpp"
+#include "runtime/messaging/identified_requests.hpp"
 
 namespace casty::detail {
 
@@ -24,6 +26,7 @@ struct entity_core {
 
   entity_state state;
   command_batch batch;
+  std::unique_ptr<work_queue> work;  // from the first call on
 };
 
 namespace {
@@ -58,11 +61,15 @@ entity_base& entity_base::operator=(entity_base&& other) noexcept {
 entity_base::~entity_base() = default;
 
 task<behavior_base> entity_base::run(void* command, const command_handler& handler) {
+  if (core_->work != nullptr) [[unlikely]] {
+    core_->work->command_begins();
+  }
   return core_->batch.run(command, handler);
 }
 
 task<behavior_base> entity_base::serve(recovery /*message*/) {
-  return same_after(core_->batch.make_current());
+  cell* const self = core_->state.log().actor();
+  return same_after(core_->batch.make_current([self] { return !skip_waiting_asks(self); }));
 }
 
 task<behavior_base> entity_base::serve(end_of_batch /*message*/) {
@@ -70,7 +77,11 @@ task<behavior_base> entity_base::serve(end_of_batch /*message*/) {
 }
 
 task<behavior_base> entity_base::serve(const entity_call& message) {
-  return serve_call(core_->state, core_->batch, message.call.get());
+  if (core_->work == nullptr) {
+    core_->work =
+        std::make_unique<work_queue>(core_->state.log().actor(), commands().handlers.size());
+  }
+  return serve_call(core_->state, core_->batch, *core_->work, message.call);
 }
 
 bool entity_base::has_open_batch() const noexcept { return core_->batch.is_open(); }

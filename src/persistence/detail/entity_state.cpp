@@ -20,7 +20,7 @@ entity_messages& entity_state::messages() {
   return *messages_;
 }
 
-task<void> entity_state::recover() {
+task<void> entity_state::recover(std::function<bool()> is_needed) {
   const auto recovered = [this] {
     if (messages_ != nullptr) {
       messages_->recovered();
@@ -28,7 +28,7 @@ task<void> entity_state::recover() {
     entity_->recovered();
     is_changing_ = false;
   };
-  return log_.recover([this] { return replay(); }, recovered);
+  return log_.recover([this] { return replay(); }, recovered, std::move(is_needed));
 }
 
 // Skipping a gap saves a snapshot, which must not replace a state that another program could read.

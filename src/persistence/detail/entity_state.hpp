@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -43,7 +44,9 @@ class entity_state {
   /// If not, the entity recovers before its next command.
   [[nodiscard]] bool is_current() const noexcept { return !is_changing_ && log_.is_current(); }
   /// Restores the state from the newest snapshot and all events after it.
-  [[nodiscard]] task<void> recover();
+  ///
+  /// @param is_needed  See `entity_log::recover`.
+  [[nodiscard]] task<void> recover(std::function<bool()> is_needed);
   void become_partial(const stored_type& stored) {
     snapshots_.become_partial(*entity_, log_, stored);
   }

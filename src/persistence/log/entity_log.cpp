@@ -53,6 +53,7 @@ task<void> entity_log::choose_place() {
   const log_place* place = nullptr;
   if (token != nullptr) {
     place = &storage_of(*token).log_of_entity(*named_);
+    places_ = has_limits(actor_) ? &storage_of(*token).places() : nullptr;
   } else if (token = token_of_ancestor(actor_); token != nullptr) {
     auto searching = storage_of(*token).log_of_descendant(*this);
     place = co_await searching;
@@ -62,10 +63,39 @@ task<void> entity_log::choose_place() {
   }
 }
 
-task<void> entity_log::recover(std::function<task<void>()> replay,
-                               std::function<void()> recovered) {
+// A place is never held during a wait for one shard, which could stop the starts of all others.
+task<bool> entity_log::open_and_replay(const std::function<task<void>()>& replay,
+                                       const std::function<bool()>& is_needed,
+                                       unsigned& own_outages) {
+  const bool opens_first = place_->opens_without_call();
+  if (opens_first) {
+    auto opening = place_->open(*this, admitted_, own_outages);
+    co_await opening;
+  }
+  place_pool::place turn;
+  if (places_ != nullptr) {
+    place_wait queuing(actor_, *places_->replays, places_->shard);
+    (void)co_await queuing;
+    if (is_needed && !is_needed()) {
+      co_return false;
+    }
+    turn = queuing.take();
+  }
+  if (!opens_first) {
+    auto opening = place_->open(*this, admitted_, own_outages);
+    co_await opening;
+  }
+  sequence_ = 0;
+  auto replaying = replay();
+  co_await replaying;
+  co_return true;
+}
+
+task<void> entity_log::recover(std::function<task<void>()> replay, std::function<void()> recovered,
+                               std::function<bool()> is_needed) {
   phase_ = phase::replaying;
   set_recovering(actor_, true);
+  const storage_wait waiting(actor_, true);
   const std::int64_t began = system_of(actor_)->now().count();
   if (place_.get() == &direct_place()) {
     auto choosing = choose_place();
@@ -73,12 +103,14 @@ task<void> entity_log::recover(std::function<task<void>()> replay,
   }
   for (unsigned own_outages = 0;;) {
     try {
-      auto opening = place_->open(*this, admitted_, own_outages);
-      co_await opening;
-      sequence_ = 0;
-      auto replaying = replay();
-      co_await replaying;
-      break;
+      auto replaying = open_and_replay(replay, is_needed, own_outages);
+      const bool has_replayed = co_await replaying;
+      if (has_replayed) {
+        break;
+      }
+      close();
+      set_recovering(actor_, false);
+      co_return;
     } catch (const journal_outage& outage) {
       if (++own_outages == own_outages_max) {
         throw error(outage);

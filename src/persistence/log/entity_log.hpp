@@ -13,6 +13,7 @@
 
 #include "casty/persistence/detail/journal_client.hpp"
 #include "persistence/log/log_place.hpp"
+#include "persistence/log/storage_waits.hpp"
 #include "persistence/log/timed_calls.hpp"
 
 namespace casty::detail {
@@ -69,8 +70,11 @@ class entity_log {
 
   /// Opens the log, and calls `replay` to rebuild the state. In a shard, it repeats both while the
   /// journal is unavailable. Then it calls `recovered`, whose failure is one of the recovery.
+  ///
+  /// @param is_needed  Called when the replay has its place. With false, the log stays closed.
   [[nodiscard]] task<void> recover(std::function<task<void>()> replay,
-                                   std::function<void()> recovered);
+                                   std::function<void()> recovered,
+                                   std::function<bool()> is_needed = {});
   /// The state does not match the journal any more.
   void close() noexcept { phase_ = phase::closed; }
 
@@ -87,6 +91,20 @@ class entity_log {
   /// Returns false after the last page. A gap before the page is an error.
   [[nodiscard]] bool apply(const event_page& page, const event_reader& reader);
 
+  /// Too many writes of the type are open. A handler should await `place_to_write` first.
+  [[nodiscard]] bool lacks_place() const noexcept {
+    return places_ != nullptr && places_->writes->is_full(places_->shard);
+  }
+  [[nodiscard]] place_wait place_to_write() const {
+    return {actor_, *places_->writes, places_->shard};
+  }
+  /// Keep it while an append is awaited.
+  [[nodiscard]] open_write count_write() const { return {actor_, places_}; }
+  /// See `log_place`.
+  [[nodiscard]] journal_status check_size(const std::vector<stored_value>& events,
+                                          std::size_t more_bytes) const {
+    return place_->check_size(*this, events, more_bytes);
+  }
   [[nodiscard]] pending<journal_status> append(std::vector<stored_value>& events,
                                                append_options options = {});
   /// False if the append has failed. `reply` then has the reason.
@@ -130,11 +148,15 @@ class entity_log {
   [[nodiscard]] const journal& store() const noexcept { return place_->store(*this); }
   [[nodiscard]] pending<event_page> load(std::uint64_t previous, std::size_t count_max) const;
   [[nodiscard]] task<void> choose_place();
+  [[nodiscard]] task<bool> open_and_replay(const std::function<task<void>()>& replay,
+                                           const std::function<bool()>& is_needed,
+                                           unsigned& own_outages);
 
   cell* actor_;
   const std::string* id_;
   const journal* named_;
   std::shared_ptr<const log_place> place_;  // keeps the token of its shard
+  const storage_places* places_ = nullptr;  // null: the actor has no limits
   log_admission admitted_;
   std::uint64_t sequence_ = 0;
   std::uint32_t appended_ = 0;  // events of the open append

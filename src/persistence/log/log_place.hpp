@@ -3,6 +3,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <string_view>
 #include <vector>
@@ -58,6 +59,15 @@ class log_place {
   [[nodiscard]] virtual const journal& store(const entity_log& log) const noexcept;
   virtual void append(const entity_log& log, std::vector<stored_value>& events,
                       append_options options, reply_to<journal_status>&& done) const;
+  /// False if `open` is a call of the journal. Otherwise it may wait for its shard alone.
+  [[nodiscard]] virtual bool opens_without_call() const noexcept { return false; }
+  /// @param more_bytes  Of records that will be added.
+  /// @returns           A failure if `append` would refuse the size.
+  [[nodiscard]] virtual journal_status check_size(const entity_log& /*log*/,
+                                                  const std::vector<stored_value>& /*events*/,
+                                                  std::size_t /*more_bytes*/) const {
+    return {};
+  }
   /// May turn the reply into a failure.
   virtual void append_ended(result<journal_status>& /*reply*/) const {}
   virtual void delete_events(const entity_log& log, std::uint64_t sequence) const;

@@ -10,15 +10,14 @@ namespace casty::detail {
 
 namespace {
 
-constexpr std::size_t reminders_max = 1000;
-constexpr std::size_t deliveries_max = 10'000;
-constexpr std::size_t stored_messages_bytes_max = std::size_t{16} << 20U;
 constexpr std::size_t draft_bytes_max = std::size_t{4} << 20U;
 
-void check_limit(std::size_t wanted, std::size_t limit, const char* unit) {
-  if (wanted > limit) {
+// A command that adds nothing passes, also after the limit was lowered.
+void check_limit(std::size_t wanted, std::size_t former, std::size_t limit, const char* unit,
+                 const char* name) {
+  if (wanted > limit && wanted > former) {
     throw command_refused(errc::full, "the command needs " + std::to_string(wanted) + ' ' + unit +
-                                          "; the limit is " + std::to_string(limit));
+                                          "; the limit is " + std::to_string(limit) + name);
   }
 }
 
@@ -83,16 +82,42 @@ void command_draft::check() const {
   for (const stored_delivery& each : record_.deliveries) {
     total += bytes_of(each);
   }
-  check_limit(count, reminders_max, "reminders");
-  check_limit(deliveries(), deliveries_max, "messages in the outbox");
-  check_limit(bytes(), draft_bytes_max, "bytes for its new reminders and deliveries");
-  check_limit(total, stored_messages_bytes_max, "bytes for all reminders and deliveries");
+  const message_limits& limits = waker_->limits();
+  check_limit(count, records_->reminders().size(), limits.reminders_max, "reminders",
+              " (reminders_max)");
+  check_limit(bytes(), 0, draft_bytes_max, "bytes for its new reminders and deliveries",
+              " for one command");
+  // Only this handler can shorten the outbox from which its delivery comes.
+  if (record_.marks.empty() || !records_->is_open(record_.marks.front().number)) {
+    check_limit(deliveries(), records_->deliveries().size(), limits.deliveries_max,
+                "messages in the outbox", " (deliveries_max)");
+    check_limit(total, records_->bytes(), limits.stored_bytes_max,
+                "bytes for all reminders and deliveries", " (stored_bytes_max)");
+  }
   if (const std::string obstacle = waker_->level_obstacle(); !obstacle.empty()) {
     throw command_refused(errc::unavailable, "reminders, outboxes and erasure need " + obstacle);
   }
 }
 
+// A note ends with its message.
+void command_draft::end_notes() {
+  const auto end = [this](std::string key) {
+    if (records_->notes().contains(key)) {
+      record_.ended_reminders.push_back(std::move(key));
+    }
+  };
+  for (const auto& [key, reminder] : reminders_) {
+    end(note_key_of_reminder(key));
+  }
+  for (const received_mark& each : record_.marks) {
+    end(note_key_of_sender(each.sender));
+  }
+}
+
 messages_record command_draft::take_record() {
+  if (!records_->notes().empty()) {
+    end_notes();
+  }
   for (auto& [key, reminder] : reminders_) {
     if (reminder) {
       record_.reminders.push_back(std::move(*reminder));
@@ -124,6 +149,9 @@ void erase_with_commit(command_draft& draft) {
 void set_reminder(command_draft& draft, std::string_view key, stored_message&& message,
                   duration since_1970, std::optional<duration> interval) {
   draft.waker().check_wake_ups();
+  if (key.starts_with(note_prefix)) {
+    throw error(errc::bad_argument, "this key of a reminder is reserved for casty");
+  }
   if (interval && *interval < duration::seconds(1)) {
     throw error(errc::bad_argument, "the interval of the reminder '" + std::string(key) +
                                         "' is under 1 s; use ctx.timers() for that");

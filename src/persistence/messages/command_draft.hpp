@@ -60,6 +60,8 @@ class command_draft {
   [[nodiscard]] std::vector<shared_function<void()>>& actions() noexcept { return actions_; }
 
  private:
+  void end_notes();
+
   const entity_waker* waker_;
   const message_records* records_;
   std::map<std::string, std::optional<stored_reminder>, std::less<>> reminders_;  // empty: ended

@@ -1,18 +1,17 @@
 /// @file
-/// The work of an entity for an `entity_call`: a wake-up, a delivery, a receipt or an erasure.
+/// Handles an `entity_call`. Deliveries and wake-ups wait for their turn in the `work_queue`.
+/// Receipts, erasures and the orders of operators run at once.
 #pragma once
 
 #include "persistence/detail/command_batch.hpp"
-#include "persistence/messages/wake_host.hpp"
+#include "persistence/messages/work_queue.hpp"
 
 namespace casty::detail {
 
-/// A reminder or a delivery takes the path of a command. Its draft also has the end of the
-/// reminder, or the mark of the delivery, so one write stores that with the events. Returns the
-/// next behavior.
+/// Returns the next behavior, like `command_batch::run`.
 ///
-/// @param call  Null: the timer of an actor without a wake list.
+/// @param call  Null: the timer of an actor without a wake list. It outlives the task.
 [[nodiscard]] task<behavior_base> serve_call(entity_state& state, command_batch& batch,
-                                             const open_call* call);
+                                             work_queue& queue, const work_queue::call_ptr& call);
 
 }  // namespace casty::detail

@@ -7,7 +7,7 @@
 #include "casty/runtime/context.hpp"
 #include "core/check.hpp"
 #include "core/error_detail.hpp"
-#include "runtime/services/system_services.hpp"
+#include "runtime/messaging/limited_log.hpp"
 
 namespace casty::detail {
 
@@ -73,10 +73,9 @@ void entity_messages::run_actions() noexcept {
 
 void entity_messages::log_refusal(const error& refusal) const {
   system_services& system = *system_of(log_->actor());
-  if (system.measures.refusal_log.allows(system.now().count())) {
-    logger(&system).error("a command was refused, and has stored nothing",
-                          {{"entity", log_->id()}, {"reason", detail_of(refusal)}});
-  }
+  log_limited(system, system.measures.refusal_log, log_level::error,
+              "a command was refused, and has stored nothing",
+              {{"entity", log_->id()}, {"reason", detail_of(refusal)}});
 }
 
 void entity_messages::stage(messages_record&& record) {
@@ -127,8 +126,9 @@ entity_work entity_messages::report(std::uint64_t list) {
   const message_records& records = state_.records;
   state_.list = 0;
   state_.announced = records.earliest_reminder();
-  const auto poison = std::ranges::count_if(
-      records.reminders(), [](const auto& each) { return each.second.retry_at != 0; });
+  const auto poison = std::ranges::count_if(records.reminders(), [&records](const auto& each) {
+    return each.second.retry_at != 0 || records.held_until(each.second) != 0;
+  });
   return {waker_->next_work(), records.oldest_ticket(list),
           static_cast<std::uint32_t>(records.deliveries().size()),
           static_cast<std::uint32_t>(poison)};
@@ -142,7 +142,7 @@ bool entity_messages::needs_ticket() const noexcept {
 
 wall_ms entity_messages::unannounced_time() const noexcept {
   wall_ms due = never_due;
-  if (!waker_->needs_announcements()) {
+  if (waker_->shard() == nullptr) {
     return due;
   }
   for (const messages_record& record : state_.unwritten) {
@@ -176,7 +176,8 @@ task<wake_grant> entity_messages::prepare() {
   }
   const bool has_deliveries = needs_ticket();
   auto announcing = ask_journal<wake_grant>(log_->actor(), [&](reply_to<wake_grant> done) {
-    waker_->announce({due, has_deliveries, std::move(done), made_at});
+    waker_->shard()->announce(self_of(log_->actor()),
+                              {due, has_deliveries, std::move(done), made_at});
   });
   result<wake_grant> grant = co_await announcing;
   if (!grant) {

@@ -22,7 +22,7 @@ namespace casty::detail {
 
 /// A reminder or a delivery must be stored with the events of its command, and must not be
 /// forgotten while its entity sleeps. This class keeps their records until `command_batch` writes
-/// them, and announces that write. entity_calls.hpp runs them when they are due.
+/// them, and announces that write. stored_work.hpp runs them when they are due.
 ///
 /// Invariants:
 ///  - `records` includes the unwritten ones.
@@ -60,6 +60,7 @@ class entity_messages {
   void log_refusal(const error& refusal) const;
 
   // Records without a command. `command_batch::write_messages` writes them.
+  void stage(messages_record&& record);
   void stage(stored_reminder changed);
   /// Adds an empty record. `seal` puts the receipts into it, if there are any.
   void stage_receipts() { stage(messages_record()); }
@@ -70,6 +71,8 @@ class entity_messages {
 
   /// Ends a delivery. Its receipt joins the next record of messages; true if that must come now.
   [[nodiscard]] bool confirm(const delivery_number& number);
+  /// The next write sends the delivery again, if it is the first one for its receiver.
+  void hasten(const stored_delivery& delivery) { state_.records.hasten(delivery, waker_->now()); }
   [[nodiscard]] bool has_receipts() const noexcept { return !state_.receipts.empty(); }
   /// Ends a wake-up by the list with this id. All records are written.
   [[nodiscard]] entity_work report(std::uint64_t list);
@@ -107,7 +110,6 @@ class entity_messages {
     std::uint64_t blank_until = 0;      // a sequence number: see `messages_record::is_blank`
   };
 
-  void stage(messages_record&& record);
   [[nodiscard]] bool needs_ticket() const noexcept;
   /// `never_due` if the entity is woken early enough.
   [[nodiscard]] wall_ms unannounced_time() const noexcept;

@@ -8,18 +8,12 @@
 #include "casty/runtime/context.hpp"
 #include "persistence/messages/stored_trace.hpp"
 #include "persistence/storage_host.hpp"
+#include "runtime/messaging/identified_requests.hpp"
 #include "runtime/services/system_services.hpp"
 
 namespace casty::detail {
 
 namespace {
-
-envelope* seal_call(const actor_handle& entity, std::size_t commands,
-                    std::shared_ptr<const open_call> call) {
-  return seal_with<entity_call>(
-      entity, tag_of(own_message::entity_call, commands),
-      [&](void* storage) { ::new (storage) entity_call{std::move(call)}; });
-}
 
 void fail_call(const void* message, errc failure) {
   static_cast<const entity_call*>(message)->call->fail(failure);
@@ -30,6 +24,7 @@ class list_waker final : public entity_waker {
   list_waker(const entity_log& log, message_records& records, const wake_host& list) noexcept
       : entity_waker(log, records), list_(&list) {}
 
+  [[nodiscard]] const wake_host* shard() const noexcept override { return list_; }
   [[nodiscard]] wall_ms next_work() const noexcept override {
     return std::min(entity_waker::next_work(), records().next_attempt());
   }
@@ -46,11 +41,6 @@ class list_waker final : public entity_waker {
   }
   [[nodiscard]] bool may_lose_commits() const noexcept override {
     return list_->may_lose_commits();
-  }
-
-  [[nodiscard]] bool needs_announcements() const noexcept override { return true; }
-  void announce(announcement&& announced) const override {
-    list_->announce(self(), std::move(announced));
   }
 
   void recovered() override {
@@ -132,10 +122,20 @@ class timer_waker final : public entity_waker {
 
 }  // namespace
 
+envelope* seal_call(const actor_handle& entity, std::size_t commands,
+                    std::shared_ptr<const open_call> call) {
+  return seal_with<entity_call>(
+      entity, tag_of(own_message::entity_call, commands),
+      [&](void* storage) { ::new (storage) entity_call{std::move(call)}; });
+}
+
 void post_call(const actor_handle& entity, std::shared_ptr<const open_call> call) {
   static constexpr request_operations operations{&operations_of<entity_call>, &fail_call};
   const std::size_t commands = call->readers.size();
-  post_identified({{}, &operations}, seal_call(entity, commands, std::move(call)));
+  // A sender has one open delivery at a time. Behind a backlog, it would not get its share.
+  const auto post =
+      call->content.kind == call_kind::delivery ? post_identified_first : post_identified;
+  post({{}, &operations}, seal_call(entity, commands, std::move(call)));
 }
 
 duration wall_time_of(cell* actor) noexcept {
@@ -148,6 +148,11 @@ std::unique_ptr<entity_waker> entity_waker::of(const entity_log& log, message_re
     return std::make_unique<list_waker>(log, records, storage_of(*token).wakes());
   }
   return std::make_unique<timer_waker>(log, records, commands);
+}
+
+const message_limits& entity_waker::limits() const noexcept {
+  static constexpr message_limits defaults;
+  return shard() == nullptr ? defaults : shard()->limits();
 }
 
 // A descendant has a timer, but its records are in the storage of a shard.

@@ -14,6 +14,9 @@ namespace casty::detail {
 
 /// The clock of reminders.
 [[nodiscard]] duration wall_time_of(cell* actor) noexcept;
+/// @param commands  The number of messages in the protocol of the entity.
+[[nodiscard]] envelope* seal_call(const actor_handle& entity, std::size_t commands,
+                                  std::shared_ptr<const open_call> call);
 
 /// An entity of a shard may sleep or move, so the wake list of its shard wakes it. Any other actor
 /// has a timer, and no outbox. This interface hides the difference.
@@ -39,6 +42,9 @@ class entity_waker {
   /// Empty if the level is only a matter of time.
   [[nodiscard]] std::string level_obstacle() const;
   [[nodiscard]] virtual wall_ms next_work() const noexcept;
+  /// Null unless the actor is an entity of a shard.
+  [[nodiscard]] virtual const wake_host* shard() const noexcept { return nullptr; }
+  [[nodiscard]] const message_limits& limits() const noexcept;
   /// Failures before this time do not lengthen the pause before the next attempt.
   [[nodiscard]] virtual wall_ms earliest_failure() const noexcept { return 0; }
 
@@ -46,10 +52,6 @@ class entity_waker {
   virtual void check_wake_ups() const {}
   virtual void check_outbox() const = 0;
   [[nodiscard]] virtual bool may_lose_commits() const noexcept { return false; }
-
-  /// Whether a commit that gives the entity earlier work needs `announce`.
-  [[nodiscard]] virtual bool needs_announcements() const noexcept { return false; }
-  virtual void announce(announcement&& announced) const { announced.reply_to.tell({}); }
 
   // The waker follows these events of the entity.
   virtual void recovered() = 0;

@@ -32,6 +32,24 @@ stored_message stored_message_of(const wire::type_label& label, byte_view bytes)
           std::string(reinterpret_cast<const char*>(bytes.data()), bytes.size())};
 }
 
+std::string note_key_of_reminder(std::string_view key) {
+  return std::string(note_prefix).append("reminder:").append(key);
+}
+
+std::string note_key_of_sender(std::string_view sender) {
+  return std::string(note_prefix).append("incoming:").append(sender);
+}
+
+stored_reminder as_reminder(std::string key, const attempt_note& note) {
+  return {std::move(key), store_message(note), never_due};
+}
+
+attempt_note note_in(const stored_reminder& stored) {
+  bool has_skipped = false;
+  return wire::decode_stored<attempt_note>(stored.message.label(), stored.message.view(),
+                                           &has_skipped);
+}
+
 stored_value messages_event(const messages_record& record) { return stored_value::of(record); }
 
 std::optional<messages_record> messages_in(const stored_value& event) {

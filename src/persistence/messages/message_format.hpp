@@ -81,6 +81,28 @@ struct received_mark {
   wake_ticket floor = {};  // all senders of the list have stored the receipts for lower tickets
 };
 
+/// An entity stores it before a stored message that may have crashed the former owner of its shard,
+/// and removes it with the result. So a note that a later process finds shows another crash.
+///
+/// It is stored as a reminder that is never due, which release 0.4 can keep.
+struct attempt_note {
+  // The message: a reminder has its `due`, and a delivery its number.
+  wall_ms due = 0;
+  delivery_number number = {};
+  std::string message = {};   // the name of its type
+  std::uint64_t process = 0;  // that has begun an attempt; 0: the message is held, or was
+  std::uint32_t crashes = 0;  // in noted attempts
+  wall_ms held_until = 0;
+};
+/// Begins the keys of notes. Reminders of users cannot have it.
+inline constexpr std::string_view note_prefix{"\0casty.note/", 12};
+[[nodiscard]] std::string note_key_of_reminder(std::string_view key);
+/// A sender has one delivery under way to each receiver.
+[[nodiscard]] std::string note_key_of_sender(std::string_view sender);
+[[nodiscard]] stored_reminder as_reminder(std::string key, const attempt_note& note);
+/// @throws  `casty::error` with corrupt or schema_mismatch.
+[[nodiscard]] attempt_note note_in(const stored_reminder& stored);
+
 /// Applying it again changes nothing.
 struct messages_record {
   std::vector<stored_reminder> reminders = {};
@@ -135,6 +157,10 @@ struct casty::schema<casty::detail::stored_delivery> {
 template <>
 struct casty::schema<casty::detail::received_mark> {
   static constexpr std::string_view name = "casty.received";
+};
+template <>
+struct casty::schema<casty::detail::attempt_note> {
+  static constexpr std::string_view name = "casty.note";
 };
 template <>
 struct casty::schema<casty::detail::messages_record> {

@@ -10,6 +10,16 @@ void message_records::end_reminder(const std::string& key) {
   if (const auto ended = reminders_.extract(key); !ended.empty()) {
     bytes_ -= bytes_of(ended.mapped());
   }
+  notes_.erase(key);
+}
+
+// After a rollback, release 0.4 may have left a note of an earlier reminder.
+wall_ms message_records::held_until(const stored_reminder& reminder) const {
+  if (notes_.empty()) {
+    return 0;
+  }
+  const auto found = notes_.find(note_key_of_reminder(reminder.key));
+  return found != notes_.end() && found->second.due == reminder.due ? found->second.held_until : 0;
 }
 
 void message_records::add(const stored_delivery& delivery) {
@@ -71,8 +81,12 @@ void message_records::apply(const messages_record& record) {
   }
   for (const stored_reminder& each : record.reminders) {
     end_reminder(each.key);
-    bytes_ += bytes_of(each);
-    reminders_.emplace(each.key, each);
+    if (each.key.starts_with(note_prefix)) {
+      notes_.emplace(each.key, note_in(each));
+    } else {
+      bytes_ += bytes_of(each);
+      reminders_.emplace(each.key, each);
+    }
   }
   for (const std::uint64_t index : record.confirmed) {
     remove_delivery(index, 0);
@@ -93,6 +107,7 @@ void message_records::erase(std::uint64_t sequence) {
   for (const auto& [key, each] : std::exchange(reminders_, {})) {
     bytes_ -= bytes_of(each);
   }
+  notes_.clear();
   erased_at_ = sequence;
   last_erased_index_ = deliveries_.empty() ? 0 : deliveries_.rbegin()->first;
 }
@@ -111,6 +126,9 @@ std::vector<messages_record> message_records::parts() const {
   for (const auto& [key, each] : reminders_) {
     append(&messages_record::reminders, each);
   }
+  for (const auto& [key, each] : notes_) {
+    append(&messages_record::reminders, as_reminder(key, each));
+  }
   for (const auto& [index, each] : deliveries_) {
     append(&messages_record::deliveries, each);
   }
@@ -123,7 +141,7 @@ std::vector<messages_record> message_records::parts() const {
 }
 
 std::size_t message_records::size() const noexcept {
-  std::size_t count = reminders_.size() + deliveries_.size();
+  std::size_t count = reminders_.size() + notes_.size() + deliveries_.size();
   for (const auto& [list, known] : marks_) {
     count += known.senders.size();
   }
@@ -133,7 +151,7 @@ std::size_t message_records::size() const noexcept {
 wall_ms message_records::earliest_reminder() const noexcept {
   wall_ms earliest = never_due;
   for (const auto& [key, each] : reminders_) {
-    earliest = std::min(earliest, each.fires_at());
+    earliest = std::min(earliest, fires_at(each));
   }
   return earliest;
 }
@@ -148,9 +166,13 @@ bool message_records::is_repetition(const received_mark& received) const {
          (last != known->second.senders.end() && received.number <= last->second);
 }
 
-bool message_records::confirm(const delivery_number& number, wall_ms now) {
+bool message_records::is_open(const delivery_number& number) const noexcept {
   const auto open = deliveries_.find(number.index);
-  if (open == deliveries_.end() || open->second.number != number) {
+  return open != deliveries_.end() && open->second.number == number;
+}
+
+bool message_records::confirm(const delivery_number& number, wall_ms now) {
+  if (!is_open(number)) {
     return false;
   }
   remove_delivery(number.index, now);
@@ -175,6 +197,13 @@ std::vector<const stored_delivery*> message_records::take_attempts(wall_ms now,
     }
   }
   return taken;
+}
+
+void message_records::hasten(const stored_delivery& delivery, wall_ms now) {
+  lane& queue = lanes_.at({delivery.type, delivery.id});
+  attempts_.erase({std::exchange(queue.next_attempt, 0), *queue.indexes.begin()});
+  attempts_.emplace(0, *queue.indexes.begin());
+  queue.first_attempt = now;
 }
 
 wall_ms message_records::next_attempt() const noexcept {

@@ -2,6 +2,7 @@
 /// The reminders, the outbox and the received marks of an entity, without I/O.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -26,13 +27,20 @@ class message_records {
   [[nodiscard]] std::vector<messages_record> parts() const;
 
   [[nodiscard]] const reminder_table& reminders() const noexcept { return reminders_; }
+  /// By their key. They are not among the reminders, and count toward no limit.
+  [[nodiscard]] const std::map<std::string, attempt_note>& notes() const noexcept { return notes_; }
+  /// 0 unless the reminder is held after crashes.
+  [[nodiscard]] wall_ms held_until(const stored_reminder& reminder) const;
+  [[nodiscard]] wall_ms fires_at(const stored_reminder& reminder) const {
+    return std::max(reminder.fires_at(), held_until(reminder));
+  }
   /// By their index.
   [[nodiscard]] const std::map<std::uint64_t, stored_delivery>& deliveries() const noexcept {
     return deliveries_;
   }
   /// Of the reminders and deliveries.
   [[nodiscard]] std::size_t bytes() const noexcept { return bytes_; }
-  /// The number of reminders, deliveries and marks.
+  /// The number of reminders, notes, deliveries and marks.
   [[nodiscard]] std::size_t size() const noexcept;
   [[nodiscard]] wall_ms earliest_reminder() const noexcept;
   [[nodiscard]] bool is_repetition(const received_mark& received) const;
@@ -48,6 +56,10 @@ class message_records {
   [[nodiscard]] std::vector<const stored_delivery*> take_attempts(wall_ms now,
                                                                   wall_ms failing_since);
   [[nodiscard]] wall_ms next_attempt() const noexcept;
+  /// Makes the next attempt to the receiver of this delivery due.
+  void hasten(const stored_delivery& delivery, wall_ms now);
+  /// Whether the entity has this delivery in its own outbox.
+  [[nodiscard]] bool is_open(const delivery_number& number) const noexcept;
   /// Of the open deliveries with that list id.
   [[nodiscard]] wake_ticket oldest_ticket(std::uint64_t list) const noexcept;
 
@@ -81,6 +93,7 @@ class message_records {
   void check_sums() const noexcept;
 
   reminder_table reminders_;
+  std::map<std::string, attempt_note> notes_;
   std::map<std::uint64_t, stored_delivery> deliveries_;
   std::map<std::pair<std::string, std::string>, lane> lanes_;
   std::set<std::pair<wall_ms, std::uint64_t>> attempts_;  // with the first index of each lane

@@ -39,8 +39,16 @@ struct announcement {
   wall_ms made_at = 0;  // if the clock is behind it, the entity must correct its times
 };
 
-/// Nodes exchange the first two, and publications: the messages of a topic.
-enum class call_kind : std::uint8_t { delivery = 1, erasure = 2, wake_up, receipt, publication };
+/// Nodes exchange all but wake-ups, receipts and turns.
+enum class call_kind : std::uint8_t {
+  delivery = 1,
+  erasure = 2,
+  wake_up,
+  receipt,
+  publication,  // the messages of a topic
+  order,        // of an operator: see work_orders.hpp
+  turn,         // of a `work_queue`
+};
 
 /// Nodes exchange it, so new fields come last.
 struct call_content {
@@ -51,7 +59,7 @@ struct call_content {
   std::uint64_t erasure_id = 0;  // random; an erasure with the same id only waits for the first
   // A publication has the label of its values in `message`, and its data shard in `mark.sender`.
   std::vector<std::string> values = {};
-  std::uint64_t epoch = 0;  // of that shard
+  std::uint64_t epoch = 0;  // of that shard; a delivery has its `added_at` here, or 0 from 0.4
 };
 
 struct open_call {
@@ -69,6 +77,13 @@ struct open_call {
 /// Sends a call to an entity. An entity that is not event-sourced fails it with not_event_sourced.
 void post_call(const actor_handle& entity, std::shared_ptr<const open_call> call);
 
+/// Of one entity. The names are those of `sharding_options`.
+struct message_limits {
+  std::uint32_t reminders_max = 1000;
+  std::uint32_t deliveries_max = 10'000;
+  std::uint32_t stored_bytes_max = std::uint32_t{16} << 20U;
+};
+
 /// The shard, for the stored messages of its entities.
 ///
 /// @thread  Any.
@@ -80,6 +95,12 @@ class wake_host {
   [[nodiscard]] virtual bool may_lose_commits() const noexcept = 0;
   /// The time at which this node has become the owner of the shard.
   [[nodiscard]] virtual wall_ms owned_since() const noexcept = 0;
+  /// Whether the shard has lately lost an owner that had not released it.
+  [[nodiscard]] virtual bool follows_failure() const noexcept = 0;
+  [[nodiscard]] virtual bool is_closing() const noexcept = 0;
+  /// A random number, which is the same until this process ends. It is not 0.
+  [[nodiscard]] virtual std::uint64_t process() const noexcept = 0;
+  [[nodiscard]] virtual const message_limits& limits() const noexcept = 0;
   /// Whether the cluster refuses the releases that cannot read stored messages. Proposes that.
   [[nodiscard]] virtual bool require_level() const = 0;
   /// The reason why a member blocks that proposal, with the remedy, or an empty text.
@@ -89,6 +110,12 @@ class wake_host {
   /// The entity has recovered with work. A list that has lost its entry wakes it.
   virtual void found_work(const actor_handle& entity) const = 0;
   virtual void send(const actor_handle& entity, const stored_delivery& delivery) const = 0;
+  /// An operator has removed the delivery from its outbox.
+  virtual void dropped(const actor_handle& entity, const delivery_number& number) const = 0;
+  /// The handler of a reminder begins.
+  virtual void fires(const actor_handle& entity) const = 0;
+  /// For the metric.
+  virtual void count_hold() const noexcept = 0;
   /// The entity has no state any more, and may stop.
   virtual void erased(const actor_handle& entity) const = 0;
 

@@ -58,13 +58,25 @@ using record_list = std::vector<record_ptr, detail::block_allocator<record_ptr>>
 inline constexpr std::size_t record_bytes_max = std::size_t{8} << 20U;
 
 /// The size of a record for budgets: its names and values, and a fixed amount for each of them.
-[[nodiscard]] inline std::size_t bytes_of(const stream_record& record) noexcept {
+[[nodiscard]] inline std::size_t bytes_of(const std::string& entity,
+                                          const std::vector<stored_value>& values) noexcept {
   constexpr std::size_t fixed_bytes = 16;
-  std::size_t bytes = fixed_bytes + record.entity.size();
-  for (const stored_value& each : record.values) {
+  std::size_t bytes = fixed_bytes + entity.size();
+  for (const stored_value& each : values) {
     bytes += fixed_bytes + each.bytes.size();
   }
   return bytes;
+}
+[[nodiscard]] inline std::size_t bytes_of(const stream_record& record) noexcept {
+  return bytes_of(record.entity, record.values);
+}
+[[nodiscard]] inline journal_status check_record_size(std::size_t bytes) {
+  if (bytes <= record_bytes_max) {
+    return {};
+  }
+  return {errc::too_large, "the write has " + std::to_string(bytes) +
+                               " bytes; the limit of a replicated journal is " +
+                               std::to_string(record_bytes_max)};
 }
 
 struct copy_state {

@@ -24,7 +24,12 @@ void become_entity(cell* actor, std::shared_ptr<const fencing_token> token, enti
     rare.token = std::move(token);
     rare.failed_starts = static_cast<std::uint8_t>(traits.failed_starts);
     rare.needs_lease = traits.needs_lease;
+    rare.has_limits = traits.has_limits;
   }
+}
+
+bool has_limits(const cell* actor) noexcept {
+  return actor->rare != nullptr && actor->rare->has_limits;
 }
 
 void set_recovering(cell* actor, bool is_recovering) {

@@ -10,6 +10,8 @@
 #include <vector>
 
 #include "casty/runtime/context.hpp"
+#include "runtime/actor/entity_markers.hpp"
+#include "runtime/actor/reminder.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
 #include "runtime/state/worker.hpp"
 
@@ -176,7 +178,8 @@ void worker::begin_idle_stop(cell* actor, envelope* request) {
 
 void worker::stop_if_idle(cell* actor) noexcept {
   envelope* const request = std::exchange(actor->rare->idle_stop, nullptr);
-  if (has_only_message(actor, system_message::reminder)) {
+  if (has_only_message(actor, system_message::reminder) &&
+      (actor->mail.first()->flags & work_flag) == 0) {
     enqueue(actor, request);  // the reminder completes the messages before the request
     return;
   }
@@ -200,6 +203,10 @@ void worker::stop_if_idle(cell* actor) noexcept {
 }
 
 void worker::stop_in_back_off(cell* actor) noexcept {
+  while ((actor->flags & (restarting | ending)) == restarting && is_marker(actor->mail.first())) {
+    count_own_message();
+    handle_system_message(actor->mail.pop());
+  }
   if ((actor->flags & restarting) != 0 && actor->rare->children == 0 &&
       has_only_message(actor, system_message::stop_when_idle)) {
     count_own_message();

@@ -5,6 +5,7 @@
 #include "runtime/actor/spans.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_errors.hpp"
+#include "runtime/messaging/limited_log.hpp"
 #include "runtime/services/system_services.hpp"
 
 namespace casty::detail {
@@ -50,11 +51,9 @@ void report_slow_call(worker& worker, const cell* actor, std::string_view text) 
                     std::string(name_of_operation(call.operation)), worker.now - begin_of(call),
                     worker.now};
   system.measures.slow_journal.change([&](std::optional<stall>& last) { last = found; });
-  if (system.measures.journal_log.allows(worker.now)) {
-    system.log.write(log_level::warning, text,
-                     {{"operation", found.activity}, {"seconds", rounded_seconds(found.lasted_ns)}},
-                     found.actor);
-  }
+  log_limited(system, system.measures.journal_log, log_level::warning, text,
+              {{"operation", found.activity}, {"seconds", rounded_seconds(found.lasted_ns)}},
+              found.actor);
 }
 
 void check_open_calls(worker& worker, worker_timer& expired) noexcept;

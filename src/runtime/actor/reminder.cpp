@@ -45,6 +45,7 @@ envelope* reminder::wrap(envelope* message) {
   CASTY_ASSERT(queued_ == nullptr, "a reminder queues one message at a time");
   queued_ = make_system_message<queued_reminder>(system_message::reminder, handle_of(actor_), this,
                                                  message);
+  queued_->flags = is_work_ ? work_flag : 0;
   return queued_;
 }
 

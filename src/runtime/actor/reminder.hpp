@@ -6,13 +6,18 @@
 
 namespace casty::detail {
 
+/// In the `flags` of a queued reminder.
+inline constexpr std::uint8_t work_flag = 64;
+
 /// Queues one message for its own actor. The message is dropped if the reminder is destroyed before
 /// the actor takes it. It needs no capacity in a bounded mailbox.
 ///
 /// @thread  The thread of the actor.
 class reminder {
  public:
-  explicit reminder(cell* actor) noexcept : actor_(actor) {}
+  /// @param is_work  While it is queued, the actor is not idle. Otherwise a stop waits for it.
+  explicit reminder(cell* actor, bool is_work = false) noexcept
+      : actor_(actor), is_work_(is_work) {}
   reminder(const reminder&) = delete;
   reminder& operator=(const reminder&) = delete;
   ~reminder();
@@ -30,6 +35,7 @@ class reminder {
 
   cell* actor_;
   envelope* queued_ = nullptr;
+  bool is_work_;
 };
 
 /// Queues a message before the mailbox, and behind unstashed messages. It keeps the id of the

@@ -165,6 +165,15 @@ void record_failure(system_services& system, const cell* actor, const envelope* 
   }
 }
 
+// The outermost strategy of an entity resumes after an outage, which its node logs once.
+void log_resume(system_services& system, cell* actor, const interceptor& strategy,
+                const std::exception_ptr& failure) noexcept {
+  if (actor->rare->token == nullptr || strategy.outer != nullptr) {
+    system.log.write_exception("actor failed, it resumes", failure,
+                               any_ref(handle_of(actor)).path());
+  }
+}
+
 }  // namespace
 
 void worker::stop_without_lease(cell* entity) noexcept {
@@ -223,10 +232,7 @@ void worker::decide(cell* actor, const std::exception_ptr& failure) noexcept {
     switch (ask_decider(*strategy, failure, system.log)) {
       case directive::resume:
         if (actor->operations != nullptr && actor->rare->restart == nullptr) {
-          // The outermost strategy of an entity resumes after an outage, which its node logs once.
-          if (actor->rare->token == nullptr || interceptor->outer != nullptr) {
-            system.log.write_exception("actor failed, it resumes", failure, path);
-          }
+          log_resume(system, actor, *interceptor, failure);
           return;
         }
         escalates = false;
@@ -234,6 +240,8 @@ void worker::decide(cell* actor, const std::exception_ptr& failure) noexcept {
         break;
       case directive::restart:
         if (plan_restart(actor, *interceptor, failure)) {
+          // One bad request must not make the good ones time out.
+          actor->rare->restart->ends_for_ask = strategy->is_entity_default && !is_failed_start;
           system.log.write_exception("actor failed, it restarts", failure, path);
           return;
         }
@@ -452,7 +460,8 @@ bool worker::end_restart(cell* actor) {
       return false;
     }
   }
-  if (rare.restart->delay.count() > 0 && !rare.restart->waited) {
+  if (rare.restart->delay.count() > 0 && !rare.restart->waited &&
+      !(rare.restart->ends_for_ask && actor->mail.has_any_with(envelope::of_ask))) {
     rare.restart->waited = true;
     rare.restart->wakes.actor = actor;
     rare.restart->wakes.due = (system.now() + rare.restart->delay).count();

@@ -5,6 +5,7 @@
 #include "runtime/actor/timers.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/bounded_mailbox.hpp"
+#include "runtime/messaging/identified_requests.hpp"
 #include "runtime/services/system_services.hpp"
 
 namespace casty::detail {
@@ -96,7 +97,13 @@ void worker::handle_system_message(envelope* message) noexcept {
     case system_message::stop_when_idle:
     case system_message::identified_request:
       if (lives() && (actor->flags & ending) == 0) {
+        envelope_queue passed;
+        if (message->tag == tag_of(system_message::identified_request) &&
+            payload_of<identified_message>(message).goes_first) {
+          std::swap(passed, actor->mail);
+        }
         enqueue(actor, message);
+        actor->mail.append(passed);
         stop_in_back_off(actor);
         return;
       }

@@ -272,7 +272,13 @@ void worker::end_turn(cell* actor) noexcept {
 }
 
 envelope* worker::take_special(cell* actor, envelope* queued) {
-  envelope* const message = queued->kind == envelope_kind::message ? queued : unwrap(actor, queued);
+  envelope* message = queued->kind == envelope_kind::message ? queued : unwrap(actor, queued);
+  if (message != nullptr && (message->flags & carrier_flag) != 0) [[unlikely]] {
+    message = unwrap_ask(actor, message);
+    if (message == nullptr) {
+      count_own_message();
+    }
+  }
   if (message != nullptr && (message->flags & traced_flag) != 0) [[unlikely]] {
     begin_span(actor, message);
   }

@@ -119,7 +119,7 @@ void abandon_ask(ask_state* block) noexcept {
   block->home = worker.inbox;
   block->waiting = nullptr;
   block->receiver = receiver.actor;
-  block->timer.due = ask_timeout.count();
+  block->timer.due = timer_wheel::due_after(ask_timeout);
   worker.ask_timeouts.set_span(block->timer);
   if (receiver.actor != nullptr) [[likely]] {  // not a sleep, or an operation of a journal
     ++worker.stats.asks;
@@ -169,7 +169,7 @@ void cancel_timeout(ask_state* block) noexcept {
   }
   block->has_timeout = false;
   if (block->home == current_inbox) [[likely]] {
-    timer_wheel::cancel(block->timer);
+    timer_wheel::withdraw(block->timer);
     note_end_of_ask(*current_worker, block);
   } else {
     cancel_timeout_on_other_worker(block);

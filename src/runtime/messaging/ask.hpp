@@ -33,12 +33,15 @@ inline constexpr std::int64_t packed_timeout_max = (1 << 14) - 1;
   return static_cast<std::uint16_t>(unit << 14 | static_cast<unsigned>(number));
 }
 
-// The timeout of an ask, rounded up. Any thread that holds a `reply_to` may call this.
-[[nodiscard]] inline duration timeout_of(const ask_state* block) noexcept {
-  const std::uint16_t packed = __atomic_load_n(&block->head.tag, __ATOMIC_RELAXED);
+// Rounded up.
+[[nodiscard]] constexpr duration unpack_timeout(std::uint16_t packed) noexcept {
   const std::int64_t number = packed & packed_timeout_max;
   return packed == UINT16_MAX ? duration::max()
                               : duration::nanoseconds((number + 1) * timeout_units[packed >> 14]);
+}
+// The timeout of an ask, rounded up. Any thread that holds a `reply_to` may call this.
+[[nodiscard]] inline duration timeout_of(const ask_state* block) noexcept {
+  return unpack_timeout(__atomic_load_n(&block->head.tag, __ATOMIC_RELAXED));
 }
 
 // Tells an actor that a piped future has ended, or that a piped ask has timed out.
@@ -140,6 +143,8 @@ void release_holder(ask_state* block) noexcept;
 bool complete_future(ask_state* block) noexcept;
 // True if `complete_future` would return false.
 [[nodiscard]] bool is_future_abandoned(const ask_state* block) noexcept;
+// The deadline of a future while its owner waits. 0 after its timeout, and otherwise INT64_MAX.
+[[nodiscard]] std::int64_t awaited_until(const ask_state* block) noexcept;
 void release_future(ask_state* block) noexcept;
 void destroy_reply(ask_state* block) noexcept;
 // A late reply, reported by a thread that runs no actors.

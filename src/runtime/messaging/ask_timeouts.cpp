@@ -21,9 +21,9 @@ forwarded_timeout::forwarded_timeout(ask_state* ask) noexcept : block(ask) { add
 forwarded_timeout::~forwarded_timeout() { release_holder(block); }
 
 void change_timeout(worker& worker, const changed_timeout& change) noexcept {
-  timer_wheel::cancel(change.block->timer);
+  timer_wheel::withdraw(change.block->timer);
   if (change.timeout.count() != 0) {
-    change.block->timer.due = (worker.system.now() + change.timeout).count();
+    store(change.block->timer.due, (worker.system.now() + change.timeout).count());
     worker.ask_timeouts.set(change.block->timer);
   } else {
     note_end_of_ask(worker, change.block);
@@ -34,7 +34,7 @@ void set_timeout(ask_state* block, duration timeout) noexcept {
   __atomic_store_n(&block->head.tag, pack_timeout(timeout), __ATOMIC_RELAXED);
   if (block->of_thread) {
     if (const system_services* system = system_of(*block->home)) {
-      block->timer.due = (system->now() + timeout).count();
+      store(block->timer.due, (system->now() + timeout).count());
     }
     return;
   }
@@ -43,7 +43,7 @@ void set_timeout(ask_state* block, duration timeout) noexcept {
   }
   if (block->home == current_inbox) [[likely]] {
     timer_wheel::cancel(block->timer);
-    block->timer.due = timeout.count();
+    store(block->timer.due, timer_wheel::due_after(timeout));
     worker::current()->ask_timeouts.set_span(block->timer);
   } else {
     send_to(*block->home, make_system_message<changed_timeout>(

@@ -17,6 +17,7 @@
 #include "runtime/messaging/dead_letters.hpp"
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
+#include "runtime/messaging/limited_log.hpp"
 #include "runtime/messaging/traced_messages.hpp"
 #include "runtime/services/system_services.hpp"
 
@@ -237,21 +238,23 @@ void free_bound(cell* actor) noexcept {
 
 // Logs a slow receiver once, until its mailbox has not overflowed for a while. The time is set
 // before the line is written, because the line may be sent to the same receiver.
-static void log_overflow(const system_services& system, const actor_handle& actor) noexcept {
+static void log_overflow(system_services& system, const actor_handle& actor) noexcept {
   const std::uint32_t number = __atomic_load_n(&actor.actor->permits, __ATOMIC_ACQUIRE);
   if (number == 0) {
     return;
   }
   permit_counter& word = counter_at(number);
   const std::int64_t now = system.now().count();
+  constexpr std::string_view text =
+      "a mailbox is full, its receiver is too slow: further messages become dead letters";
   if (now < word.logs_again_at.exchange(now + overflow_rest.count(), std::memory_order_relaxed)) {
+    leave_out(system, log_level::warning, text);
     return;
   }
   try {
-    system.log.write(
-        log_level::warning,
-        "a mailbox is full, its receiver is too slow: further messages become dead letters",
-        {{"capacity", word.capacity.load(std::memory_order_relaxed)}}, any_ref(actor).path());
+    system.log.write(log_level::warning, text,
+                     {{"capacity", word.capacity.load(std::memory_order_relaxed)}},
+                     any_ref(actor).path());
   } catch (const std::bad_alloc&) {  // no memory for its path: the next message tries again
     word.logs_again_at.store(0, std::memory_order_relaxed);
   }

@@ -5,6 +5,8 @@
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
+#include "runtime/messaging/identified_requests.hpp"
+#include "runtime/messaging/limited_log.hpp"
 #include "runtime/messaging/traced_messages.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
@@ -63,7 +65,7 @@ bool is_logged(dead_letter_reason reason) noexcept {
   }
 }
 
-// Logs the first dead letter at once, and then at most one line a second with their number.
+// Logs the first dead letter at once. Those of the next second follow as numbers.
 void log_dead_letter(system_services& system, const dead_letter& lost, const actor_handle& to) {
   if (!is_logged(lost.reason) || !system.log.writes(log_level::info)) {
     return;
@@ -72,19 +74,18 @@ void log_dead_letter(system_services& system, const dead_letter& lost, const act
   if (system.is_terminating && (lost.message == "terminated" || lost.message == "shard_event")) {
     return;
   }
-  system.unlogged_dead_letters.fetch_add(1, std::memory_order_relaxed);
-  const std::int64_t now = system.now().count();
-  std::int64_t next = system.log_dead_letters_at.load(std::memory_order_relaxed);
-  if (now < next || !system.log_dead_letters_at.compare_exchange_strong(
-                        next, now + std::int64_t{1'000'000'000}, std::memory_order_relaxed)) {
-    return;
+  constexpr std::int64_t interval_ns = 1'000'000'000;
+  const std::string_view reason = to_string(lost.reason);
+  if (system.measures.dead_letter_log.allows(system.now().count(), interval_ns)) {
+    system.log.write(log_level::info, "a message became a dead letter",
+                     {{"message", lost.message}, {"reason", reason}, {"count", 1U}},
+                     path_text_of(to));
+  } else {
+    leave_out(system,
+              {log_level::info, "messages became dead letters", {"message", lost.message},
+               {"reason", reason}},
+              interval_ns, to);
   }
-  const std::uint64_t count = system.unlogged_dead_letters.exchange(0, std::memory_order_relaxed);
-  system.log.write(
-      log_level::info,
-      count == 1 ? "a message became a dead letter" : "messages became dead letters",
-      {{"message", lost.message}, {"reason", to_string(lost.reason)}, {"count", count}},
-      path_text_of(to));
 }
 
 // Finding the path is slow, so a worker leaves out the other receivers of a flood.
@@ -139,6 +140,9 @@ errc drop_error() noexcept { return current_drop_error; }
 
 void to_dead_letters(system_services* system, envelope* message,
                      dead_letter_reason reason) noexcept {
+  if (message->kind != envelope_kind::reply && (message->flags & carrier_flag) != 0) {
+    message = unwrap_lost_ask(message, reason);
+  }
   const std::string_view name = message->operations->name;
   if (system != nullptr && message->kind != envelope_kind::system && !tells_of_loss(message)) {
     const actor_handle to{message->actor, message->generation, 0};

@@ -220,11 +220,16 @@ void worker::deliver_where_bounded(cell* actor, envelope* message) noexcept {
     to_dead_letters(message, dead_letter_reason::stopped);
     return;
   }
-  if (!acquire_permit(*this, actor, message, displaced)) {
+  if ((actor->flags & bounded) != 0 && !acquire_permit(*this, actor, message, displaced)) {
     to_dead_letters(message, dead_letter_reason::overflow);
     return;
   }
   actor->mail.push(message);
+  if ((actor->flags & restarting) != 0 && (message->flags & envelope::of_ask) != 0 &&
+      actor->rare->restart->ends_for_ask && timer_wheel::is_set(actor->rare->restart->wakes)) {
+    timer_wheel::cancel(actor->rare->restart->wakes);
+    schedule(actor);
+  }
   if (displaced != nullptr) {
     to_dead_letters(displaced, dead_letter_reason::overflow);
   }

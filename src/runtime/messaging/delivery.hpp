@@ -26,7 +26,7 @@ void send_by(worker_inbox& to, envelope* message, std::int64_t due) noexcept;
     if (++worker->exchanged.sent % sender_interval == 0) {
       to.last_sender.store(worker->number, std::memory_order_relaxed);
     }
-    message->flags &= envelope::mailbox_flags | traced_flag;
+    message->flags &= travelling_flags;
   } else {
     message->flags |= envelope::from_outside;
   }

@@ -60,10 +60,6 @@ recent_reasons& reason_table() {
 
 constinit thread_local std::uint64_t current_reason_key = 0;  // 0: none
 
-bool takes_reason(errc failure) noexcept {
-  return failure == errc::start_failed || failure == errc::persist_failed;
-}
-
 std::uint64_t reason_key_of(const actor_handle& entity) noexcept {
   return reinterpret_cast<std::uintptr_t>(entity.actor) * 0x9E3779B97F4A7C15U + entity.generation;
 }
@@ -80,6 +76,11 @@ std::string_view reason_in(const std::exception_ptr& failure) noexcept {
 }
 
 }  // namespace
+
+bool takes_reason(errc failure) noexcept {
+  return failure == errc::start_failed || failure == errc::persist_failed ||
+         failure == errc::full || failure == errc::too_large || failure == errc::overloaded;
+}
 
 reason_scope::reason_scope(std::string_view reason) noexcept
     : outer_key_(std::exchange(current_reason_key, 0)) {

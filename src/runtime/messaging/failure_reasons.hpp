@@ -1,5 +1,5 @@
 /// @file
-/// Carries the reason of `start_failed` and `persist_failed` to the asker.
+/// Carries the reason of `start_failed`, `persist_failed` and some other failures to the asker.
 ///
 /// A failed ask stores a key in the place of its reply, and a table of the process has the recent
 /// texts. So an ask that succeeds needs no further byte or instruction.
@@ -14,7 +14,9 @@
 
 namespace casty::detail {
 
-/// While it exists, asks that this thread drops or refuses with one of the two codes get a reason.
+[[nodiscard]] bool takes_reason(errc failure) noexcept;
+
+/// While it exists, asks that this thread drops or refuses with such a code get a reason.
 /// It must not exist across an await.
 class reason_scope {
  public:
@@ -37,7 +39,7 @@ void attach_reason(ask_state* block, errc failure) noexcept;
 /// Fails an ask, unless it has a reply. The caller keeps its `reply_to`.
 void fail_with_reason(const ask_state* ask, errc failure, std::string_view reason) noexcept;
 /// For an ask that has ended with `failure`. Empty if it has no reason, or if thousands of other
-/// reasons have followed. The block is only read for the two codes.
+/// reasons have followed. The block is only read for a code that takes a reason.
 [[nodiscard]] std::string reason_of_ask(const ask_state* block, errc failure) noexcept;
 
 /// Remembers why the start of an entity has failed, also beyond the end of its actor.

@@ -4,7 +4,7 @@
 //   blocked --end of a limited wait--> open
 //   open, called, blocked --reply--> done
 //   called, blocked --deadline--> expired
-//   any --release--> left
+//   any but expired --release--> left
 //
 // The thread that changes `called` to `done` calls the continuation. A reply that finds `expired`
 // or `left` is destroyed. In all other states the future takes the reply.
@@ -177,6 +177,14 @@ bool is_future_abandoned(const ask_state* block) noexcept {
   return seen == expired || seen == left;
 }
 
+std::int64_t awaited_until(const ask_state* block) noexcept {
+  const std::uint32_t seen = state_of(block);
+  if (seen == blocked || seen == called) {
+    return load(block->timer.due);
+  }
+  return seen == expired ? 0 : INT64_MAX;
+}
+
 bool complete_future(ask_state* block) noexcept {
   const errc failure = block->failure;
   const bool is_counted = is_counted_request(block);
@@ -218,6 +226,7 @@ void release_future(ask_state* block) noexcept {
   if (state == done) {
     destroy_reply(block);
   } else if (state == expired) {
+    __atomic_store_n(&block->word, expired, __ATOMIC_RELEASE);  // its request may be skipped
     note_end_of_future(block);
   } else {
     end_listener(block, true);

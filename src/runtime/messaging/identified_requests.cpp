@@ -5,13 +5,49 @@
 
 #include "casty/core/detail/ask_state.hpp"
 #include "casty/runtime/events.hpp"
+#include "runtime/messaging/ask_deadlines.hpp"
+#include "runtime/messaging/ask_queue.hpp"
+#include "runtime/messaging/bounded_mailbox.hpp"
+#include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/messaging/identified_requests.hpp"
 #include "runtime/messaging/traced_messages.hpp"
+#include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
 
 namespace casty::detail {
 
+namespace {
+
+envelope* take_carried(envelope* carrier) noexcept {
+  envelope* const message = std::exchange(payload_of<identified_message>(carrier).message, nullptr);
+  discard(carrier);
+  return message;
+}
+
+void discard_traced(envelope* message) noexcept {
+  if ((message->flags & traced_flag) != 0) {
+    (void)detach_trace(message);
+  }
+  discard(message);
+}
+
+// In an overload, each ask that passes is almost late. So a second check after the recovery would
+// waste all recoveries.
+bool is_skipped(const cell* entity, envelope* carrier) noexcept {
+  auto& carried = payload_of<identified_message>(carrier);
+  const auto& token = entity->rare->token;
+  const ask_state* const ask = carried.request.ask;
+  return token != nullptr &&
+         (!std::exchange(carried.has_begun, true) || deadline_of(ask).is_expired()) &&
+         token->host->skips(ask, entity);
+}
+
+}  // namespace
+
 identified_message::~identified_message() {
+  if (queue != nullptr) {
+    queue->note_left();
+  }
   if (message == nullptr) {
     return;
   }
@@ -29,6 +65,80 @@ void post_identified(const identified_request& request, envelope* message) {
                                                message));
 }
 
+void post_identified_first(const identified_request& request, envelope* message) {
+  const actor_handle to{message->actor, message->generation, 0};
+  attach_trace(message);
+  envelope* const carrier = make_system_message<identified_message>(
+      system_message::identified_request, to, request, message);
+  payload_of<identified_message>(carrier).goes_first = true;
+  post(carrier);
+}
+
+// Without `wait_max`, a request with an id waits even in a full mailbox.
+void post_ask(const identified_request& request, envelope* message,
+              std::shared_ptr<ask_queue> queue) {
+  const actor_handle to{message->actor, message->generation, 0};
+  attach_trace(message);
+  envelope* const carrier = make_system_message<identified_message>(
+      system_message::identified_request, to, request, message);
+  carrier->kind = envelope_kind::message;
+  carrier->flags = carrier_flag | envelope::of_ask;
+  if (request.operations != nullptr && queue == nullptr) {
+    carrier->flags |= envelope::passes_bound;
+  }
+  payload_of<identified_message>(carrier).queue = std::move(queue);
+  const trace_switch untraced;
+  post(carrier);
+}
+
+envelope* unwrap_ask(cell* entity, envelope* carrier) {
+  const auto& carried = payload_of<identified_message>(carrier);
+  rare_data& rare = rare_data_of(entity);
+  if (carried.queue != nullptr && rare.asks == nullptr) {
+    rare.asks = carried.queue;
+    rare.asks->end_storage_wait(worker::current()->system.now());
+  }
+  if (is_skipped(entity, carrier)) {
+    discard_traced(take_carried(carrier));
+    return nullptr;
+  }
+  if (carried.request.operations != nullptr) {
+    return unwrap_identified(entity, carrier);
+  }
+  if (rare.request != nullptr) {
+    *rare.request = carried.request;
+  }
+  return take_carried(carrier);
+}
+
+envelope* unwrap_lost_ask(envelope* carrier, dead_letter_reason reason) noexcept {
+  const auto& carried = payload_of<identified_message>(carrier);
+  if (reason == dead_letter_reason::overflow && carried.request.operations != nullptr &&
+      carried.queue != nullptr) {
+    fail_with_reason(carried.request.ask,
+                     carried.queue->refusal_of_attempt(worker::current()->system.now()),
+                     "its mailbox is full");
+  }
+  return take_carried(carrier);
+}
+
+// A remembered entity runs without messages, too.
+bool skip_waiting_asks(cell* entity) noexcept {
+  worker& worker = *worker::current();
+  bool has_skipped = false;
+  for (; !entity->mail.empty() && (entity->mail.first()->flags & carrier_flag) != 0 &&
+         is_skipped(entity, const_cast<envelope*>(entity->mail.first()));
+       has_skipped = true) {
+    envelope* const carrier = entity->mail.pop();
+    if (carrier->kind == envelope_kind::counted) {
+      release_permit_of_message(worker, entity);
+    }
+    discard_traced(take_carried(carrier));
+    worker.count_own_message();
+  }
+  return has_skipped && entity->mail.empty() && !entity->rare->needs_lease;
+}
+
 envelope* unwrap_identified(cell* actor, envelope* queued) {
   auto& carried = payload_of<identified_message>(queued);
   envelope* message = std::exchange(carried.message, nullptr);
@@ -36,7 +146,7 @@ envelope* unwrap_identified(cell* actor, envelope* queued) {
     *actor->rare->request = carried.request;
   } else {
     carried.request.operations->fail(payload_address(message), errc::not_event_sourced);
-    discard(std::exchange(message, nullptr));
+    discard_traced(std::exchange(message, nullptr));
   }
   discard(queued);
   return message;
@@ -59,12 +169,13 @@ void end_request(cell* actor) noexcept {
 }
 
 envelope* with_current_id(const cell* actor, envelope* message) {
-  const identified_request current =
+  identified_request current =
       actor->rare == nullptr ? identified_request() : detail::current_request(actor);
   if (current.operations == nullptr ||
       current.operations->message->name != message->operations->name) {
     return message;
   }
+  current.ask = nullptr;  // the message may be a copy, with another ask
   const actor_handle to{message->actor, message->generation, 0};
   return make_system_message<identified_message>(system_message::identified_request, to, current,
                                                  message);

@@ -1,8 +1,14 @@
 /// @file
-/// The system message that carries a request with its id.
+/// The envelope that carries a request with its id, or an ask that an entity may skip.
+///
+/// The carrier of an ask is of kind `message`, so that a bounded mailbox counts it. It has the
+/// `carrier_flag`. Other carriers are system messages.
 #pragma once
 
+#include <memory>
+
 #include "casty/core/detail/identified_request.hpp"
+#include "casty/runtime/events.hpp"
 #include "runtime/state/system_message.hpp"
 
 namespace casty::detail {
@@ -16,7 +22,21 @@ struct identified_message {
 
   identified_request request;
   envelope* message;
+  std::shared_ptr<ask_queue> queue;
+  bool goes_first = false;
+  bool has_begun = false;  // its entity has recovered for it
 };
+
+/// Like `post_identified`, but the request passes the messages that wait in the mailbox.
+void post_identified_first(const identified_request& request, envelope* message);
+
+/// Returns the ask in a carrier that the entity has taken. Null if it is skipped, or has failed.
+[[nodiscard]] envelope* unwrap_ask(cell* entity, envelope* carrier);
+/// Returns the ask in a carrier that becomes a dead letter.
+[[nodiscard]] envelope* unwrap_lost_ask(envelope* carrier, dead_letter_reason reason) noexcept;
+/// Skips the late asks at the front of the mailbox, before the entity recovers. True if nothing
+/// else has wanted that start.
+[[nodiscard]] bool skip_waiting_asks(cell* entity) noexcept;
 
 /// Returns the message, and gives its id to the actor. Null if the actor does not remember
 /// requests; then the request has failed.

@@ -15,11 +15,18 @@ namespace casty::detail {
 
 /// In `envelope::flags`.
 inline constexpr std::uint8_t traced_flag = 128;
+/// In `envelope::flags`: see identified_requests.hpp.
+inline constexpr std::uint8_t carrier_flag = 32;
+/// A message keeps these flags on its way to another worker.
+inline constexpr std::uint8_t travelling_flags =
+    envelope::mailbox_flags | envelope::of_ask | carrier_flag | traced_flag;
 
-/// True for an envelope that is traced, or is not of kind `message`. One instruction tests both.
+/// True for an envelope that has one of these flags, or is not of kind `message`. One instruction
+/// tests all that.
 [[nodiscard, gnu::always_inline]] inline bool is_special(const envelope* queued) noexcept {
   static_assert(offsetof(envelope, flags) == offsetof(envelope, kind) + 1);
-  constexpr auto mask = std::bit_cast<std::uint16_t>(std::array<std::uint8_t, 2>{255, traced_flag});
+  constexpr auto mask =
+      std::bit_cast<std::uint16_t>(std::array<std::uint8_t, 2>{255, traced_flag | carrier_flag});
   std::uint16_t both = 0;
   std::memcpy(&both, reinterpret_cast<const char*>(queued) + offsetof(envelope, kind),
               sizeof(both));

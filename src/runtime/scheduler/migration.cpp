@@ -449,7 +449,7 @@ void worker::deliver_early_messages() noexcept {
 // messages of other threads. In the inbox, later messages could overtake it once the actor is here.
 // A message for another incarnation need not wait.
 void worker::keep_early_message(envelope* message) noexcept {
-  message->flags &= envelope::mailbox_flags | traced_flag;
+  message->flags &= travelling_flags;
   if (load(message->actor->generation) == message->generation) {
     early_messages_.push(message);
   } else {

@@ -6,6 +6,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -41,9 +42,10 @@ inline constexpr std::int64_t stall_log_interval_ns = 10'000'000'000;
 /// Lets one of several threads write a line in each `stall_log_interval_ns`.
 class log_limit {
  public:
-  [[nodiscard]] bool allows(std::int64_t now) noexcept {
+  [[nodiscard]] bool allows(std::int64_t now,
+                            std::int64_t interval_ns = stall_log_interval_ns) noexcept {
     std::int64_t next = next_at_.load(std::memory_order_relaxed);
-    return now >= next && next_at_.compare_exchange_strong(next, now + stall_log_interval_ns);
+    return now >= next && next_at_.compare_exchange_strong(next, now + interval_ns);
   }
 
  private:
@@ -85,6 +87,13 @@ struct sampled_actor {
   }
 };
 
+/// The last entity of a type that had some kind of trouble.
+struct entity_trouble {
+  std::string entity;
+  std::string_view effect;  // completes a sentence about the entity
+  std::int64_t seen_at = 0;
+};
+
 /// One type of entities on this node. Its shard actors write it.
 struct entity_meter {
   /// About one message in so many is sampled.
@@ -101,11 +110,21 @@ struct entity_meter {
   top_list<std::string> busiest;          // messages by id
   log_limit queue_log;
 
+  std::atomic<std::uint64_t> skipped_asks = 0;
+  std::atomic<std::uint64_t> refused_asks = 0;
+  std::atomic<std::uint64_t> held_messages = 0;
+  std::atomic<std::uint64_t> delayed_moves = 0;
+  locked<std::optional<entity_trouble>> overload;
+  locked<std::optional<entity_trouble>> delayed_move;
+  log_limit overload_log;
+  log_limit overflow_log;
+
   // Sums over the wake lists: see `wake_figures`.
   std::atomic<std::int64_t> scheduled = 0;
   std::atomic<std::int64_t> late = 0;
   std::atomic<std::int64_t> open_deliveries = 0;
   std::atomic<std::int64_t> poison_messages = 0;
+  locked<std::map<std::uint32_t, std::string>> poison_entities;  // one for each shard
   std::atomic<std::int64_t> failing_lists = 0;
   log_limit wake_log;
   log_limit delivery_log;
@@ -139,6 +158,7 @@ struct system_measures {
   top_list<sampled_actor> busiest;  // nanoseconds
   locked<std::optional<stall>> long_handler;
   locked<std::optional<stall>> slow_journal;
+  log_limit dead_letter_log;
   log_limit journal_log;
   log_limit poison_log;
   log_limit refusal_log;                      // of commands beyond a limit of stored messages

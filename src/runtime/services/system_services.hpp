@@ -13,10 +13,12 @@
 #include "casty/runtime/system.hpp"
 #include "runtime/services/effect_sink.hpp"
 #include "runtime/services/event_bus.hpp"
+#include "runtime/services/left_out_lines.hpp"
 #include "runtime/services/log_sink.hpp"
 #include "runtime/services/measures.hpp"
 #include "runtime/services/names.hpp"
 #include "runtime/services/node_link.hpp"
+#include "runtime/services/place_pool.hpp"
 #include "runtime/state/inbox.hpp"
 
 namespace casty::detail {
@@ -72,8 +74,11 @@ struct system_services {
   std::atomic<bool> terminated{false};  // no actor can be spawned any more
   // A warning was logged that the configuration cannot supervise some actors.
   std::atomic<bool> has_logged_uncopyable{false};
-  std::atomic<std::uint64_t> unlogged_dead_letters{0};
-  std::atomic<std::int64_t> log_dead_letters_at{INT64_MIN};  // the next line, in nanoseconds
+  // Further asks of threads to entities fail: see `client_options::requests_max`.
+  std::uint64_t open_requests_max = UINT64_MAX;
+  left_out_lines left_out;
+  // One stored message at a time runs although it may have crashed a process.
+  place_pool suspect_turns{1, 1};
   // The system ends like a killed process: the stop hooks of its actors do not run.
   bool is_killed = false;
   // In a deterministic run: a hash over all handled messages in their order.

@@ -98,6 +98,13 @@ class envelope_queue {
       }
     }
   }
+  [[nodiscard]] bool has_any_with(std::uint8_t flag) const noexcept {
+    const envelope* each = first();
+    while (each != last_ && (each->flags & flag) == 0) {
+      each = each->next;
+    }
+    return each != nullptr && (each->flags & flag) != 0;
+  }
   // Moves all envelopes of `later` to the end of this queue.
   void append(envelope_queue& later) noexcept {
     later.prepend(*this);
@@ -197,6 +204,7 @@ struct restart_plan {
   std::exception_ptr failure;
   duration delay;
   bool waited = false;
+  bool ends_for_ask = false;  // a waiting ask ends the delay
   bool has_left = false;    // the interceptors inside `from` are destroyed
   std::size_t started = 0;  // number of interceptors that do not run `pre_start` again
   worker_timer wakes;
@@ -282,6 +290,7 @@ struct rare_data {
   bool refuses_stash = false;   // see `refuse_stashing`
   bool is_unreadable = false;   // see `set_unreadable`
   bool needs_lease = false;     // see `entity_traits`
+  bool has_limits = false;      // likewise
   std::uint8_t failed_starts = 0;                                // in a row; only of an entity
   dead_letter_reason stop_reason = dead_letter_reason::stopped;  // for its mailbox
   std::uint32_t failures = 0;  // of all incarnations; see `post_marker`
@@ -305,6 +314,7 @@ struct rare_data {
   const ask_state* awaited = nullptr;  // by a coroutine that has not resumed yet
   journal_call journal;
   std::unique_ptr<actor_traces> traces;
+  std::shared_ptr<ask_queue> asks;  // of an entity with `wait_max`, from its first ask on
 };
 
 static_assert(sizeof(rare_data) <= pooled_units * block_unit);
@@ -332,7 +342,7 @@ enum cell_flag : std::uint16_t {
   // No further message enters the mailbox.
   ending = stop_requested | stopping,
   // Delivery checks more than the generation of the actor.
-  watchful = ending | bounded,
+  watchful = ending | bounded | restarting,
   // A message that arrives does not schedule the actor: something else does.
   busy = scheduled | waiting | restarting | unadopted,
 };

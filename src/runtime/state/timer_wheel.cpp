@@ -21,7 +21,8 @@ void timer_wheel::begin_all_spans(std::int64_t now) noexcept {
   while (spans_.next != &spans_) {
     timer_node& timer = *spans_.next;
     unlink(timer);
-    timer.due = (duration::nanoseconds(now) + duration::nanoseconds(timer.due)).count();
+    const duration due = duration::nanoseconds(now) + duration::nanoseconds(~timer.due);
+    __atomic_store_n(&timer.due, due.count(), __ATOMIC_RELAXED);
     set(timer);
   }
 }

@@ -22,11 +22,22 @@ class timer_wheel {
 
   /// Sets `timer` to `timer.due`, in nanoseconds of the clock. The timer must not be set already.
   void set(timer_node& timer) noexcept;
-  /// Sets `timer`, whose `due` is a time span: it begins at the next call of `begin_spans`.
+  /// The `due` of a timer whose span has not begun. It is negative, unlike each time.
+  [[nodiscard]] static constexpr std::int64_t due_after(duration span) noexcept {
+    return ~std::max<std::int64_t>(span.count(), 0);
+  }
+  /// Sets `timer`, whose `due` is from `due_after`: it begins at the next call of `begin_spans`.
   void set_span(timer_node& timer) noexcept { link_last(spans_, timer); }
   void begin_spans(std::int64_t now) noexcept {
     if (spans_.next != &spans_) {
       begin_all_spans(now);
+    }
+  }
+  /// Like `cancel`, for the timer of an ask: unless it has expired, it is never due.
+  static void withdraw(timer_node& timer) noexcept {
+    if (is_set(timer)) {
+      unlink(timer);
+      __atomic_store_n(&timer.due, INT64_MAX, __ATOMIC_RELAXED);
     }
   }
   /// Cancels a timer. Does nothing if the timer is not set.

@@ -166,6 +166,7 @@ struct worker {
   void begin_idle_stop(cell* actor, envelope* request);
   void stop_if_idle(cell* actor) noexcept;
   // Decides a `stop_when_idle` that is the only message of an actor that waits for its restart.
+  // Markers at the front of its mailbox pass, too.
   void stop_in_back_off(cell* actor) noexcept;
   [[nodiscard]] path_step* kept_step(cell* actor);
 

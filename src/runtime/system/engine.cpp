@@ -166,6 +166,9 @@ bool engine::terminate(duration deadline) {
   if (link != nullptr) {
     link->system_terminated();
   }
+  if (!is_killed) {
+    left_out.write_due(log, INT64_MAX);
+  }
   if (!in_time) {
     has_left_threads_.store(true, std::memory_order_release);
     log_unstopped(current, deadline);

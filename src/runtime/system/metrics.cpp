@@ -146,6 +146,14 @@ void add_entity_metrics(metric_list& to, const detail::system_measures& measures
     to.add({"entity_starts_total", "Entities that this node has started."}, labels, each->starts);
     to.add({"shard_messages_waiting", "Messages that wait for the owner of their shard."}, labels,
            each->waiting);
+    to.add({"asks_skipped_total", "Late asks that entities have skipped."}, labels,
+           each->skipped_asks);
+    to.add({"asks_refused_total", "Asks that were refused because of wait_max."}, labels,
+           each->refused_asks);
+    to.add({"messages_held_total", "Stored messages that were held after crashes."}, labels,
+           each->held_messages);
+    to.add({"shard_moves_delayed_total", "Moves of shards that have waited for a backlog."}, labels,
+           each->delayed_moves);
     to.add({"entities_scheduled", "Entities with reminders, open deliveries or an erasure."},
            labels, each->scheduled);
     to.add({"entities_late", "Scheduled entities whose work is more than a second late."}, labels,

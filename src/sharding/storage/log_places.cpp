@@ -7,6 +7,7 @@
 #include "casty/runtime/context.hpp"
 #include "persistence/log/entity_log.hpp"
 #include "persistence/log/timed_calls.hpp"
+#include "persistence/streams/stream_record.hpp"
 #include "sharding/storage/shard_access.hpp"
 
 namespace casty::sharding {
@@ -188,6 +189,15 @@ void stream_place::send(const write& sent, std::vector<stored_value>& events,
     stream_->persist_as({{}, sent.options.epoch}, sent.id, sent.previous, std::move(events),
                         std::move(done));
   }
+}
+
+// The record of reminders and deliveries has a header, too.
+journal_status stream_place::check_size(const entity_log& log,
+                                        const std::vector<stored_value>& events,
+                                        std::size_t more_bytes) const {
+  constexpr std::size_t header_bytes_max = 1024;
+  return streams::check_record_size(streams::bytes_of(log.id(), events) +
+                                    (more_bytes == 0 ? 0 : more_bytes + header_bytes_max));
 }
 
 task<std::uint64_t> stream_place::epoch_of_mark(const entity_log& log,

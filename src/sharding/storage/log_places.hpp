@@ -2,6 +2,7 @@
 /// The places of the logs in a shard. They obey its exports and imports: see `storage_limit`.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string_view>
@@ -95,6 +96,10 @@ class stream_place final : public fenced_place {
     return store_;
   }
   [[nodiscard]] bool has_late_writes() const noexcept override { return false; }
+  [[nodiscard]] bool opens_without_call() const noexcept override { return true; }
+  [[nodiscard]] journal_status check_size(const detail::entity_log& log,
+                                          const std::vector<stored_value>& events,
+                                          std::size_t more_bytes) const override;
   [[nodiscard]] task<std::uint64_t> epoch_of_mark(const detail::entity_log& log,
                                                   std::string_view mark) const override;
   void skip_to(const detail::entity_log& log, std::uint64_t sequence,

@@ -17,7 +17,8 @@ shard_access::shard_access(std::shared_ptr<type_storage> type, std::uint32_t sha
       token_(token.get()),
       shared_token_(token),
       shard_actor_(shard_actor),
-      wakes_(*type_, shard_actor),
+      wakes_(*type_, *token, shard_actor),
+      places_{&type_->limits().replays, &type_->limits().writes, shard},
       descendants_place_(*this),
       fenced_place_(*this, *token) {
   if (const auto stream = type_->shards().stream_of(shard, *token)) {

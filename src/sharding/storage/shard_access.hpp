@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "persistence/admission.hpp"
+#include "persistence/log/storage_waits.hpp"
 #include "persistence/storage_host.hpp"
 #include "sharding/storage/log_places.hpp"
 #include "sharding/storage/type_storage.hpp"
@@ -92,6 +93,10 @@ class shard_access final : public detail::storage_host {
   [[nodiscard]] bool has_lease() const noexcept override { return shards_->has_lease(); }
   void entity_stops(const detail::actor_handle& entity, detail::entity_end reason,
                     unsigned failed_starts) const override;
+  [[nodiscard]] bool skips(const detail::ask_state* ask,
+                           const detail::cell* entity) const noexcept override {
+    return type_->limits().skips(ask, entity);
+  }
 
   // storage_host
   [[nodiscard]] const detail::log_place& log_of_entity(
@@ -99,6 +104,7 @@ class shard_access final : public detail::storage_host {
   [[nodiscard]] task<const detail::log_place*> log_of_descendant(
       const detail::entity_log& log) const override;
   [[nodiscard]] const detail::wake_host& wakes() const noexcept override { return wakes_; }
+  [[nodiscard]] const detail::storage_places& places() const noexcept override { return places_; }
 
  private:
   [[nodiscard]] std::string closure_by(const part_status& status) const;
@@ -115,6 +121,7 @@ class shard_access final : public detail::storage_host {
   std::weak_ptr<const detail::shard_token> shared_token_;
   detail::actor_handle shard_actor_;
   shard_wakes wakes_;
+  detail::storage_places places_;
   std::optional<journal> store_;
   limited_place descendants_place_;
   fenced_place fenced_place_;

@@ -14,7 +14,8 @@
 namespace casty::sharding {
 
 type_storage::type_storage(clustered_actor_system& node, detail::shard_type_options& type,
-                           const sharding_options& options, bool is_singleton)
+                           const sharding_options& options,
+                           std::shared_ptr<detail::entity_meter> meter)
     : node_(&node),
       running_projections_(std::make_shared<type_projections>()),
       shards_(choose_storage(node, type, options)),
@@ -24,12 +25,18 @@ type_storage::type_storage(clustered_actor_system& node, detail::shard_type_opti
               .type = type.name,
               .num_shards = type.num_shards,
               .is_data = is_data_protocol(type.protocol),
-              .is_singleton = is_singleton,
+              .is_singleton = meter->is_singleton,
               .name_prefix = options.name_prefix,
               .descendant_separator = options.descendant_separator},
       tokens_(type.num_shards) {
   shards_->describe(layout_);
   check_prefix();
+  detail::system_services* const system = detail::services_of(node);
+  limits_ = std::make_unique<type_limits>(
+      system,
+      layout_.is_data ? chosen_limits()
+                      : choose_limits(*system, type.name, options, layout_.is_singleton),
+      type.num_shards, std::move(meter));
   if (options.remember_in) {
     note_use(*options.remember_in);
   } else if (layout_.has_streams() && !layout_.is_data) {

@@ -15,6 +15,7 @@
 #include "casty/sharding/detail/shard_token.hpp"
 #include "cluster/services/node_services.hpp"
 #include "sharding/storage/shard_storage.hpp"
+#include "sharding/type_limits.hpp"
 
 namespace casty::sharding {
 
@@ -43,7 +44,7 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   ///
   /// @throws  `casty::error` with bad_argument.
   type_storage(clustered_actor_system& node, detail::shard_type_options& type,
-               const sharding_options& options, bool is_singleton);
+               const sharding_options& options, std::shared_ptr<detail::entity_meter> meter);
 
   /// As in `shard_storage`.
   void spawn(clustered_actor_system& node, const replication::shard_hooks& hooks);
@@ -52,6 +53,7 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   [[nodiscard]] clustered_actor_system& node() const noexcept { return *node_; }
   [[nodiscard]] type_projections& projections() const noexcept { return *running_projections_; }
   [[nodiscard]] shard_storage& shards() const noexcept { return *shards_; }
+  [[nodiscard]] type_limits& limits() const noexcept { return *limits_; }
   [[nodiscard]] const storage_layout& layout() const noexcept { return layout_; }
   [[nodiscard]] const cluster::node_services& services() const noexcept { return *services_; }
   [[nodiscard]] bool awaits_import() const noexcept {
@@ -97,6 +99,7 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   const cluster::node_services* services_;
   std::optional<journal> journal_;  // of the options
   storage_layout layout_;
+  std::unique_ptr<type_limits> limits_;
   std::atomic<bool> has_other_journal_ = false;
   std::atomic<bool> has_stray_descendants_ = false;
   std::atomic<bool> has_unprefixed_ = false;

@@ -20,7 +20,7 @@ using detail::call_kind;
 
 bool is_for_any_node(call_kind kind) noexcept {
   return kind == call_kind::delivery || kind == call_kind::erasure ||
-         kind == call_kind::publication;
+         kind == call_kind::publication || kind == call_kind::order;
 }
 
 // The reply follows when the entity has handled the messages, so a slow entity gets no more.
@@ -68,6 +68,9 @@ class call_parcel final : public shard_parcel {
   void deliver(const actor_handle& entity) override {
     is_publication() ? post_publication(entity, *call_, sealers_)
                      : detail::post_call(entity, std::move(call_));
+  }
+  [[nodiscard]] std::size_t bytes() const noexcept override {
+    return sizeof(*call_) + detail::heap_bytes(call_->content);
   }
   void send(const actor_handle& peer) override {
     if (!is_for_any_node(call_->content.kind)) {

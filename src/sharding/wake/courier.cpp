@@ -30,6 +30,18 @@ std::optional<courier::attempt> courier::add(attempt&& added) {
   return std::nullopt;
 }
 
+void courier::drop(const std::string& sender, const detail::delivery_number& number) {
+  known_.erase({sender, number});
+  poison_.erase({sender, number});
+  for (auto& [name, each] : receivers_) {
+    each.waiting.remove_if([&](const attempt& waiting) {
+      const bool is_dropped = waiting.sender == sender && waiting.delivery.number == number;
+      waiting_bytes_ -= is_dropped ? detail::bytes_of(waiting.delivery) : 0;
+      return is_dropped;
+    });
+  }
+}
+
 courier::attempt courier::take_waiting(receiver& from) {
   attempt first = std::move(from.waiting.front());
   from.waiting.pop_front();
@@ -39,8 +51,8 @@ courier::attempt courier::take_waiting(receiver& from) {
 
 std::optional<courier::attempt> courier::end(const attempt& ended, ending kind) {
   const delivery_key key(ended.sender, ended.delivery.number);
-  known_.erase(key);
-  if (kind == ending::poison) {
+  const bool is_dropped = known_.erase(key) == 0;
+  if (kind == ending::poison && !is_dropped) {
     poison_.insert(key);
   } else if (kind == ending::applied) {
     poison_.erase(key);

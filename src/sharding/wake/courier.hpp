@@ -29,8 +29,15 @@ class courier {
   /// Returns the attempt that begins in place of this one. `ended` need not have its message.
   [[nodiscard]] std::optional<attempt> end(const attempt& ended, ending kind);
 
+  /// The delivery has left its outbox without a receipt. An open attempt may still be applied.
+  void drop(const std::string& sender, const detail::delivery_number& number);
+
   /// The deliveries whose receivers have refused them.
   [[nodiscard]] std::size_t poison() const noexcept { return poison_.size(); }
+  /// The sender of one of them, or an empty text.
+  [[nodiscard]] std::string poison_sender() const {
+    return poison_.empty() ? std::string() : poison_.begin()->first;
+  }
 
  private:
   using delivery_key = std::pair<std::string, detail::delivery_number>;

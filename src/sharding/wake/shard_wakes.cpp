@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "cluster/services/node_services.hpp"
-#include "runtime/services/system_services.hpp"
+#include "runtime/messaging/limited_log.hpp"
 #include "sharding/shard_runner.hpp"
 #include "sharding/storage/journal_calls.hpp"
 #include "sharding/storage/shard_access.hpp"
@@ -32,17 +32,19 @@ void tell_list(const actor_handle& shard_actor, const actor_handle& entity, Fiel
 // An outage has its own lines in the log.
 void log_failed_search(const shard_runner& runner, const journal_status& status) {
   detail::system_services* const system = detail::system_of(runner.self().actor);
-  if (status.failure != errc::unavailable &&
-      runner.type().meter->wake_log.allows(system->now().count())) {
-    logger(system).error("a shard cannot look for reminders and deliveries",
-                         {{"type", runner.type().name}, {"reason", status.detail}});
+  if (status.failure != errc::unavailable) {
+    log_limited(*system, runner.type().meter->wake_log, log_level::error,
+                "a shard cannot look for reminders and deliveries",
+                {{"type", runner.type().name}, {"reason", status.detail}});
   }
 }
 
 }  // namespace
 
-shard_wakes::shard_wakes(const type_storage& type, const actor_handle& shard_actor) noexcept
+shard_wakes::shard_wakes(const type_storage& type, const detail::shard_token& token,
+                         const actor_handle& shard_actor) noexcept
     : type_(&type),
+      token_(&token),
       shard_actor_(shard_actor),
       owned_since_(
           detail::whole_ms(detail::services_of(type.node())->platform.clock->wall_time())) {}
@@ -56,6 +58,14 @@ void shard_wakes::check_journal(const journal& own) const {
 }
 
 bool shard_wakes::may_lose_commits() const noexcept { return type_->shards().may_lose_commits(); }
+
+std::uint64_t shard_wakes::process() const noexcept { return type_->limits().process(); }
+
+const detail::message_limits& shard_wakes::limits() const noexcept {
+  return type_->limits().chosen().messages;
+}
+
+void shard_wakes::count_hold() const noexcept { ++type_->limits().meter().held_messages; }
 
 bool shard_wakes::require_level() const {
   return type_->services().shards.require_level(cluster::features::stored_messages);
@@ -75,6 +85,20 @@ void shard_wakes::found_work(const actor_handle& entity) const {
 
 void shard_wakes::send(const actor_handle& entity, const detail::stored_delivery& delivery) const {
   tell_list<courier::attempt>(shard_actor_, entity, delivery);
+}
+
+void shard_wakes::dropped(const actor_handle& entity, const detail::delivery_number& number) const {
+  tell_list<delivery_dropped>(shard_actor_, entity, number);
+}
+
+// A reminder does not make an entity remembered, so such a type stops it after its wake-up.
+void shard_wakes::fires(const actor_handle& entity) const {
+  const detail::trace_switch untraced;
+  tell(shard_actor_, runner_event([entity](shard_runner& runner) {
+         if (runner.type().passivate_after != duration()) {
+           runner.logic().reminder_fires(entity);
+         }
+       }));
 }
 
 void shard_wakes::erased(const actor_handle& entity) const {
@@ -142,6 +166,7 @@ void shard_runner::close_wake_list() {
 void shard_runner::wake_up_ended(const std::string& id) {
   if (type_->passivate_after != duration() || keeps_list()) {
     shard_.passivate_unused(id);
+    shard_.limit_woken();
   }
 }
 

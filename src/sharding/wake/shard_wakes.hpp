@@ -2,8 +2,10 @@
 /// The way from the entities of a shard to its wake list, which the shard actor opens on demand.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
+#include "casty/sharding/detail/shard_token.hpp"
 #include "persistence/messages/wake_host.hpp"
 
 namespace casty::sharding {
@@ -13,11 +15,17 @@ class type_storage;
 /// @thread  Any.
 class shard_wakes final : public detail::wake_host {
  public:
-  shard_wakes(const type_storage& type, const detail::actor_handle& shard_actor) noexcept;
+  /// @param token  Owns this object.
+  shard_wakes(const type_storage& type, const detail::shard_token& token,
+              const detail::actor_handle& shard_actor) noexcept;
 
   void check_journal(const journal& own) const override;
   [[nodiscard]] bool may_lose_commits() const noexcept override;
   [[nodiscard]] detail::wall_ms owned_since() const noexcept override { return owned_since_; }
+  [[nodiscard]] bool follows_failure() const noexcept override { return token_->follows_failure; }
+  [[nodiscard]] bool is_closing() const noexcept override { return token_->is_closing; }
+  [[nodiscard]] std::uint64_t process() const noexcept override;
+  [[nodiscard]] const detail::message_limits& limits() const noexcept override;
   [[nodiscard]] bool require_level() const override;
   [[nodiscard]] std::string level_obstacle() const override;
   void announce(const detail::actor_handle& entity,
@@ -25,10 +33,15 @@ class shard_wakes final : public detail::wake_host {
   void found_work(const detail::actor_handle& entity) const override;
   void send(const detail::actor_handle& entity,
             const detail::stored_delivery& delivery) const override;
+  void dropped(const detail::actor_handle& entity,
+               const detail::delivery_number& number) const override;
+  void fires(const detail::actor_handle& entity) const override;
+  void count_hold() const noexcept override;
   void erased(const detail::actor_handle& entity) const override;
 
  private:
   const type_storage* type_;
+  const detail::shard_token* token_;
   detail::actor_handle shard_actor_;
   detail::wall_ms owned_since_;
 };

@@ -37,6 +37,11 @@ void wake_entries::set(const std::string& entity, const entity_work& work, wall_
   }
   sums_.open_deliveries -= former.work.deliveries;
   sums_.poison_messages -= former.work.poison_reminders;
+  if (work.poison_reminders != 0 && work.due != never_due) {
+    poison_entities_.insert(entity);
+  } else if (former.work.poison_reminders != 0) {
+    poison_entities_.erase(entity);
+  }
   if (work.due == never_due) {
     entries_.erase(known);
     return;
@@ -122,7 +127,7 @@ void wake_entries::see_time(wall_ms now) {
 }
 
 wall_ms wake_entries::next_wake_up() const noexcept {
-  return queue_.empty() || open_.size() >= open_max ? never_due : queue_.begin()->first;
+  return queue_.empty() ? never_due : queue_.begin()->first;
 }
 
 std::string wake_entries::begin_wake_up() {

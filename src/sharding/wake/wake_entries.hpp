@@ -51,8 +51,6 @@ struct wake_figures {
 /// deleted, so a replay may begin with any event.
 class wake_entries {
  public:
-  static constexpr std::size_t open_max = 64;  // wake-ups
-
   void replay(const wake_record& record);
   /// Ends the replay.
   void open(std::uint64_t epoch, std::uint64_t new_id);
@@ -71,7 +69,11 @@ class wake_entries {
   /// If the clock has jumped back, all entities wake to correct their intervals.
   void see_time(wall_ms now);
 
-  /// `never_due` also while no further wake-up may open.
+  /// An entity with a poison reminder, or an empty text.
+  [[nodiscard]] std::string poison_entity() const {
+    return poison_entities_.empty() ? std::string() : *poison_entities_.begin();
+  }
+
   [[nodiscard]] wall_ms next_wake_up() const noexcept;
   [[nodiscard]] bool is_waking() const noexcept { return !open_.empty(); }
   /// Opens the next wake-up, and returns its entity.
@@ -113,6 +115,7 @@ class wake_entries {
   std::map<std::string, entity_work> open_;
   std::map<std::string, wall_ms> failing_since_;
   wake_figures sums_;
+  std::set<std::string> poison_entities_;
 
   std::vector<std::string> announced_;
   std::set<std::string> changed_;

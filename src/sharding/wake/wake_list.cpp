@@ -11,20 +11,24 @@
 #include "core/retry_schedule.hpp"
 #include "persistence/current_failure.hpp"
 #include "persistence/log/entity_log.hpp"
-#include "runtime/services/system_services.hpp"
+#include "runtime/messaging/limited_log.hpp"
+#include "runtime/services/printable_text.hpp"
 #include "sharding/entity_places.hpp"
 #include "sharding/shard_runner.hpp"
 #include "sharding/storage/journal_calls.hpp"
 #include "sharding/storage/shard_access.hpp"
 #include "sharding/wake/call_parcel.hpp"
 #include "sharding/wake/wake_entries.hpp"
+#include "sharding/wake/wake_places.hpp"
 
 namespace casty::sharding {
 
 namespace {
 
-constexpr duration call_timeout = duration::seconds(5);
-constexpr duration wake_up_timeout_max = duration::seconds(60);
+// A silent call may only wait behind a backlog. It is repeated in case it was lost without notice.
+constexpr duration first_silence = duration::seconds(60);
+constexpr duration silence_max = duration::seconds(600);
+constexpr duration other_behavior_timeout = duration::seconds(5);
 constexpr duration wake_tick = duration::seconds(1);  // for reports, figures and failures
 constexpr duration closed_list_pause = duration::milliseconds(100);
 constexpr wall_ms due_soon = 5000;  // a woken entity keeps running for work within this time
@@ -32,6 +36,7 @@ constexpr wall_ms due_soon = 5000;  // a woken entity keeps running for work wit
 struct wake_up_ended {
   std::uint64_t recovery;
   std::string entity;
+  duration timeout;
   result<entity_work> report;
 };
 struct attempt_ended {
@@ -39,8 +44,8 @@ struct attempt_ended {
   result<detail::call_result> reply;
 };
 // Begins like `wake_requests`.
-struct wake_inputs : protocol<work_announced, work_found, courier::attempt, wake_review,
-                              wake_up_ended, attempt_ended> {};
+struct wake_inputs : protocol<work_announced, work_found, courier::attempt, delivery_dropped,
+                              wake_review, wake_up_ended, attempt_ended> {};
 
 // The messages that arrive during a write share the next one.
 class wake_list {
@@ -50,19 +55,21 @@ class wake_list {
       : ctx_(ctx),
         system_(detail::system_of(self())),
         type_(std::move(type)),
+        shard_(shard),
         shard_actor_((*type_->shards)[shard]),
         name_(layout().wake_entity(shard)),
         journal_(type_->storage->named_journal()),
         log_(self(), name_, journal_),
         token_(
             std::static_pointer_cast<const detail::shard_token>(detail::fencing_token_of(self()))),
+        places_(type_->storage->limits(), shard, [list = ctx.self()] { list.tell(wake_review{}); }),
         clock_offset_(wall_time() - system_->now()) {
     review_soon();
   }
   wake_list(const wake_list&) = delete;
   wake_list& operator=(const wake_list&) = delete;
   ~wake_list() {
-    publish({});
+    publish({}, {});
     set_failing(false);
   }
 
@@ -80,22 +87,31 @@ class wake_list {
 
   void take(courier::attempt&& attempt) { begin(courier_.add(std::move(attempt))); }
 
+  void take(delivery_dropped&& dropped) {
+    courier_.drop(dropped.entity, dropped.number);
+    entries_.hasten(dropped.entity, now());
+    review_soon();
+  }
+
   void take(wake_up_ended&& ended) {
     if (ended.recovery != recoveries_) {
+      return;
+    }
+    places_.end(ended.entity);
+    if (!ended.report && ended.report.error() == errc::timeout && may_wake()) {
+      log_failed_wake_up(ended);
+      wake(std::move(ended.entity), std::min(ended.timeout + ended.timeout, silence_max));
       return;
     }
     if (!ended.report) {
       entries_.failed(ended.entity, now());
       // It has changed to another behavior, and is event-sourced again at its next start.
       if (ended.report.error() == errc::not_event_sourced &&
-          entries_.failing_for(ended.entity, now()) >= call_timeout) {
+          entries_.failing_for(ended.entity, now()) >= other_behavior_timeout) {
         tell(shard_actor_, event_for(&shard::stop_when_idle, ended.entity));
       }
-      if (may_wake() && allows_log(type_->meter->wake_log)) {
-        ctx_.log().warning("an entity has not finished its wake-up, which is repeated",
-                           {{"type", type_->name},
-                            {"id", ended.entity},
-                            {"reason", to_string(ended.report.error())}});
+      if (may_wake()) {
+        log_failed_wake_up(ended);
       }
     } else if (entries_.reported(ended.entity, *ended.report) > now() + due_soon) {
       tell(shard_actor_, runner_event([id = std::move(ended.entity)](shard_runner& runner) {
@@ -133,6 +149,9 @@ class wake_list {
     } catch (...) {
       fail(detail::current_failure());
     }
+    if (!is_wake_up_due()) {
+      places_.cancel_request();
+    }
     schedule();
     co_return behaviors::same;
   }
@@ -161,8 +180,14 @@ class wake_list {
   [[nodiscard]] bool is_stream() const noexcept { return layout().has_streams(); }
   [[nodiscard]] duration wall_time() const noexcept { return system_->platform.clock->wall_time(); }
   [[nodiscard]] wall_ms now() const noexcept { return detail::whole_ms(wall_time()); }
-  [[nodiscard]] bool allows_log(detail::log_limit& limit) const noexcept {
-    return limit.allows(system_->now().count());
+  void log(detail::log_limit& limit, log_level level, std::string_view text,
+           logger::fields fields) const {
+    log_limited(*system_, limit, level, text, fields, ctx_.self().path().view());
+  }
+  void log_failed_wake_up(const wake_up_ended& ended) const {
+    log(type_->meter->wake_log, log_level::warning,
+        "an entity has not finished its wake-up, which is repeated",
+        {{"type", type_->name}, {"id", ended.entity}, {"reason", to_string(ended.report.error())}});
   }
   // No later owner has read the list.
   [[nodiscard]] bool is_only_owner() const noexcept {
@@ -173,6 +198,10 @@ class wake_list {
            !access().has(storage_limit::closed) && access().wakes().require_level();
   }
 
+  [[nodiscard]] bool is_wake_up_due() const {
+    return entries_.next_wake_up() <= now() && may_wake();
+  }
+
   void review_soon() {
     if (!std::exchange(is_review_queued_, true)) {
       ctx_.self().tell(wake_review{});
@@ -181,6 +210,7 @@ class wake_list {
 
   task<void> work() {
     if (!log_.is_current()) {
+      places_.clear();
       if (!is_stream()) {
         auto checking = check_layout();
         co_await checking;
@@ -194,8 +224,11 @@ class wake_list {
       }
     }
     watch_clock();
-    while (entries_.next_wake_up() <= now() && may_wake()) {
-      wake(entries_.begin_wake_up());
+    places_.end_slow(system_->now());
+    while (is_wake_up_due() && places_.has_place()) {
+      std::string entity = entries_.begin_wake_up();
+      places_.begin(entity, system_->now());
+      wake(std::move(entity), first_silence);
     }
     const bool may_write = is_only_owner() && system_->now() >= writes_at_;
     if (!waiting_.empty() || (entries_.has_changes() && may_write)) {
@@ -271,15 +304,17 @@ class wake_list {
   void fail(const journal_status& status) {
     log_.close();
     ++recoveries_;
+    places_.clear();
     if ((status.failure == errc::conflict || admitted_epoch() != token_->epoch) && !is_failing_) {
       review_soon();
     } else {
       failure_ = status;
       recovers_at_ = system_->now() + (is_failing_ ? wake_tick : duration());
       refuse_all(status);
-      if (status.failure != errc::unavailable && allows_log(type_->meter->wake_log)) {
-        ctx_.log().error("reminders and deliveries wait, because a wake list has failed",
-                         {{"type", type_->name}, {"reason", status.detail}});
+      if (status.failure != errc::unavailable) {
+        log(type_->meter->wake_log, log_level::error,
+            "reminders and deliveries wait, because a wake list has failed",
+            {{"type", type_->name}, {"reason", status.detail}});
       }
     }
     set_failing(true);
@@ -288,9 +323,10 @@ class wake_list {
   void watch_clock() {
     const duration offset = wall_time() - system_->now();
     const wall_ms jump = detail::whole_ms(offset - std::exchange(clock_offset_, offset));
-    if (std::abs(jump) > detail::whole_ms(wake_tick) && allows_log(type_->meter->clock_log)) {
-      ctx_.log().warning("the wall clock has jumped, and reminders follow it",
-                         {{"type", type_->name}, {"seconds", jump / 1000}});
+    if (std::abs(jump) > detail::whole_ms(wake_tick)) {
+      log(type_->meter->clock_log, log_level::warning,
+          "the wall clock has jumped, and reminders follow it",
+          {{"type", type_->name}, {"seconds", jump / 1000}});
     }
     entries_.see_time(now());
   }
@@ -302,7 +338,8 @@ class wake_list {
       publishes_at_ = steady + wake_tick;
       wake_figures figures = entries_.figures(now());
       figures.poison_messages += static_cast<std::int64_t>(courier_.poison());
-      publish(figures);
+      publish(figures,
+              courier_.poison() != 0 ? courier_.poison_sender() : entries_.poison_entity());
     }
     duration delay =
         are_figures_due && !entries_.is_waking() ? duration::max() : publishes_at_ - steady;
@@ -311,8 +348,10 @@ class wake_list {
     } else if (!waiting_.empty()) {
       review_soon();
     } else if (!entries_.empty() || entries_.has_changes()) {
-      delay = std::min({delay, detail::delay_until(entries_.next_wake_up(), wall_time()),
-                        entries_.has_changes() ? writes_at_ - steady : delay});
+      delay = std::min(
+          {delay,
+           places_.waits() ? wake_tick : detail::delay_until(entries_.next_wake_up(), wall_time()),
+           entries_.has_changes() ? writes_at_ - steady : delay});
       delay = std::max(delay, may_wake() ? duration() : closed_list_pause);
     }
     if (delay != duration::max()) {
@@ -320,20 +359,17 @@ class wake_list {
     }
   }
 
-  // The timeout grows, because the mailbox of the entity may be long.
-  void wake(std::string entity) {
-    const duration timeout = std::clamp(call_timeout + entries_.failing_for(entity, now()),
-                                        call_timeout, wake_up_timeout_max);
+  void wake(std::string entity, duration timeout) {
     pending<entity_work> report = ctx_.await<entity_work>([&](reply_to<entity_work> done) {
       send_call(shard_actor_, entity,
                 {.content = {detail::call_kind::wake_up, {.number = {entries_.id()}}},
                  .report_to = std::move(done)});
     });
-    ctx_.pipe_to_self(
-        std::move(report).within(timeout),
-        [recovery = recoveries_, id = std::move(entity)](result<entity_work> ended) mutable {
-          return wake_up_ended{recovery, std::move(id), std::move(ended)};
-        });
+    ctx_.pipe_to_self(std::move(report).within(timeout),
+                      [recovery = recoveries_, timeout,
+                       id = std::move(entity)](result<entity_work> ended) mutable {
+                        return wake_up_ended{recovery, std::move(id), timeout, std::move(ended)};
+                      });
   }
 
   // The floor of this list says nothing about a delivery from before an import.
@@ -346,7 +382,11 @@ class wake_list {
     const bool has_floor = log_.is_current() && delivery.number.list == entries_.id();
     detail::call_content content{
         .mark = {attempt->sender, delivery.number, has_floor ? entries_.floor() : wake_ticket()},
-        .message = std::exchange(delivery.message, {delivery.message.name})};
+        .message = std::exchange(delivery.message, {delivery.message.name}),
+        .epoch = static_cast<std::uint64_t>(delivery.added_at)};
+    const wall_ms tried_since = std::max(delivery.added_at, access().wakes().owned_since());
+    const duration timeout =
+        std::clamp(duration::milliseconds(now() - tried_since), first_silence, silence_max);
     const actor_handle to = find_shard_actor(*type_->directory, delivery.type, delivery.id);
     pending<call_result> receipt = ctx_.await<call_result>([&](reply_to<call_result> done) {
       if (to.actor == nullptr) {
@@ -355,7 +395,7 @@ class wake_list {
         send_call(to, delivery.id, {std::move(content), {}, std::move(done)});
       }
     });
-    ctx_.pipe_to_self(std::move(receipt).within(call_timeout),
+    ctx_.pipe_to_self(std::move(receipt).within(timeout),
                       [sent = std::move(*attempt)](result<call_result> reply) mutable {
                         return attempt_ended{std::move(sent), std::move(reply)};
                       });
@@ -375,25 +415,33 @@ class wake_list {
     const std::size_t known_poison = courier_.poison();
     begin(
         courier_.end(attempt, is_poison ? courier::ending::poison : courier::ending::not_reached));
-    if (allows_log(type_->meter->delivery_log) || courier_.poison() > known_poison) {
-      ctx_.log().warning("a delivery has failed, and stays in the outbox",
-                         {{"from", type_->name + '/' + attempt.sender},
-                          {"to", failed.entity},
-                          {"message", failed.message},
-                          {"reason", failed.reason}});
-    }
+    detail::log_limit none;
+    log(courier_.poison() > known_poison ? none : type_->meter->delivery_log, log_level::warning,
+        "a delivery has failed, and stays in the outbox",
+        {{"from", type_->name + '/' + attempt.sender},
+         {"to", failed.entity},
+         {"message", failed.message},
+         {"reason", failed.reason}});
     if (is_poison && !reply) {
       ctx_.system().event_stream().publish(failed);
     }
   }
 
-  void publish(const wake_figures& figures) noexcept {
+  void publish(const wake_figures& figures, const std::string& poison_entity) {
     const wake_figures former = std::exchange(published_, figures);
     detail::entity_meter& meter = *type_->meter;
     meter.scheduled += figures.scheduled - former.scheduled;
     meter.late += figures.late - former.late;
     meter.open_deliveries += figures.open_deliveries - former.open_deliveries;
     meter.poison_messages += figures.poison_messages - former.poison_messages;
+    if (figures.poison_messages != 0 || former.poison_messages != 0) {
+      meter.poison_entities.change([&](auto& named) {
+        named.erase(shard_);
+        if (figures.poison_messages != 0) {
+          detail::append_printable(named[shard_], poison_entity);
+        }
+      });
+    }
   }
 
   void set_failing(bool is_failing) noexcept {
@@ -405,11 +453,13 @@ class wake_list {
   actor_context<wake_inputs> ctx_;
   detail::system_services* system_;
   std::shared_ptr<const shard_type> type_;
+  std::uint32_t shard_;
   actor_handle shard_actor_;
   std::string name_;
   journal journal_;
   detail::entity_log log_;
   token_ptr token_;
+  wake_places places_;
   wake_entries entries_;
   courier courier_;
   std::deque<work_announced> waiting_;
@@ -443,7 +493,7 @@ detail::behavior_base wake_list_behavior(std::shared_ptr<const shard_type> type,
     return behaviors::receive<wake_inputs>(
         taken_by<work_announced>(list), taken_by<work_found>(list),
         taken_by<courier::attempt>(list), taken_by<wake_up_ended>(list),
-        taken_by<attempt_ended>(list),
+        taken_by<delivery_dropped>(list), taken_by<attempt_ended>(list),
         [list](context& /*ctx*/, wake_review /*due*/) { return list->review(); });
   });
 }

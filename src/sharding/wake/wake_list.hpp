@@ -22,9 +22,15 @@ struct work_announced {
 struct work_found {
   std::string entity;
 };
+/// See `wake_host::dropped`.
+struct delivery_dropped {
+  std::string entity;
+  detail::delivery_number number;
+};
 /// Lets the list recover, write and wake, as far as that is due.
 struct wake_review {};
-struct wake_requests : protocol<work_announced, work_found, courier::attempt, wake_review> {};
+struct wake_requests
+    : protocol<work_announced, work_found, courier::attempt, delivery_dropped, wake_review> {};
 
 /// The actor needs the token of the shard.
 [[nodiscard]] detail::behavior_base wake_list_behavior(std::shared_ptr<const shard_type> type,

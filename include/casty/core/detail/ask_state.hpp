@@ -48,7 +48,8 @@ struct pipe {
 
 // Threads: the reply and `failure` belong to the thread that has won the right to reply, later to
 // the asker. `ref_count`, `holders`, `has_replier`, and the `word` of a future are atomic. `timer`
-// belongs to the worker of `home`. Only the asker uses the other members.
+// belongs to the worker of `home`, but any thread may read its `due`: see ask_deadlines.hpp. Only
+// the asker uses the other members.
 struct ask_state {
   // `operations` points to `reply_operations`, and `tag` is the packed timeout. `actor` is the
   // asker; if a thread has asked, it is the receiver of the request.
@@ -144,6 +145,8 @@ void post_reply(cell* actor, std::uint32_t generation, envelope* message) noexce
 // Count the copies of a reply_to. If the last copy is dropped without a reply, the ask fails.
 void add_reference(ask_state* block) noexcept;
 void drop_reference(ask_state* block) noexcept;
+// See `reply_to::is_late`.
+[[nodiscard]] bool is_late(const ask_state* block) noexcept;
 // Makes a reply without a waiting asker a dead letter.
 void refuse_reply(worker_inbox* home, const message_operations& operations) noexcept;
 

@@ -69,6 +69,7 @@ struct envelope {
   static constexpr std::uint8_t has_permit = 2;    // the sender has acquired a permit for it
   static constexpr std::uint8_t passes_bound = 4;  // accepted by a full mailbox, not counted
   static constexpr std::uint8_t found_full = 8;    // the sender has found the mailbox full
+  static constexpr std::uint8_t of_ask = 16;       // a caller waits for this message to an entity
   static constexpr std::uint8_t mailbox_flags = has_permit | passes_bound;
 };
 

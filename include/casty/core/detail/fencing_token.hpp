@@ -13,6 +13,8 @@
 
 namespace casty::detail {
 
+struct ask_state;
+
 /// The reason why the runtime stops an entity that has not decided to stop.
 enum class entity_end : std::uint8_t {
   no_lease,       // another member may run it already
@@ -31,6 +33,8 @@ class entity_host {
   /// Called before the end of the entity is reported to its watchers.
   virtual void entity_stops(const actor_handle& entity, entity_end reason,
                             unsigned failed_starts) const = 0;
+  /// Called before the work for an ask. True if the host has failed the ask instead.
+  [[nodiscard]] virtual bool skips(const ask_state* ask, const cell* entity) const noexcept = 0;
 };
 
 /// Shared by all entities of a shard, while their node owns it. A later owner gets another one,
@@ -60,10 +64,13 @@ inline constexpr unsigned failed_starts_max = 4;
 struct entity_traits {
   unsigned failed_starts = 0;  // of earlier actors for the same entity
   bool needs_lease = false;    // before each message; the actor needs a bounded mailbox for that
+  bool has_limits = false;     // it takes places of its type: see `place_pool`
 };
 
 /// Called in each start of the actor.
 void become_entity(cell* actor, std::shared_ptr<const fencing_token> token, entity_traits traits);
+/// See `entity_traits`.
+[[nodiscard]] bool has_limits(const cell* actor) noexcept;
 /// A failure of an event-sourced actor counts as a failed start while the actor recovers.
 void set_recovering(cell* actor, bool is_recovering);
 /// The next failure of an entity of a shard ends it, whatever its strategy.

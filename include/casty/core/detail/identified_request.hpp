@@ -4,10 +4,14 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 
 #include "casty/core/detail/envelope.hpp"
 
 namespace casty::detail {
+
+class ask_queue;
+struct ask_state;
 
 /// `sender` and `number` identify a request. The numbers of a sender grow.
 struct request_id {
@@ -33,11 +37,17 @@ struct request_operations {
 struct identified_request {
   request_id id = {};
   const request_operations* operations = nullptr;  // null: no request
+  const ask_state* ask = nullptr;  // also without an id; null: the message is never skipped
 };
 
 /// Sends a request to an actor. It fails with not_event_sourced if the actor does not remember
 /// requests.
 void post_identified(const identified_request& request, envelope* message);
+/// Sends an ask to an entity, which may skip it if its caller gives up. It need not have an id.
+///
+/// @param queue  Null: the type has no `wait_max`.
+void post_ask(const identified_request& request, envelope* message,
+              std::shared_ptr<ask_queue> queue);
 
 // For the actor, on its own thread.
 

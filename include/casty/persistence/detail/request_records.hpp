@@ -47,6 +47,8 @@ class request_scope {
     }
   }
   [[nodiscard]] bool has_id() const noexcept { return request_.operations != nullptr; }
+  /// Null if the message is never skipped.
+  [[nodiscard]] const ask_state* ask() const noexcept { return request_.ask; }
   [[nodiscard]] const request_id& id() const noexcept { return request_.id; }
   [[nodiscard]] const recorded_request& operations() const noexcept {
     return static_cast<const recorded_request&>(*request_.operations);

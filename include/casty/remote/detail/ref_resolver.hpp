@@ -43,6 +43,8 @@ class pending_reply {
 class reply_route {
  public:
   virtual ~reply_route() = default;
+  /// The local ask that stands for the remote one. It outlives the route.
+  virtual void opened(casty::detail::ask_state* /*ask*/) {}
   /// Begins the message that contains the reply.
   virtual void begin(message_writer& to) = 0;
   /// @throws  `casty::error` with too_large. Nothing was sent.

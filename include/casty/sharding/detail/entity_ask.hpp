@@ -24,9 +24,10 @@ struct lambda_makes_no_shard_envelope;
 
 namespace casty::detail {
 
-/// True if an ask of this thread must fail unsent, because its node leaves the cluster.
-[[nodiscard]] bool is_too_late(const system_services* asker) noexcept;
-[[nodiscard]] constexpr bool is_too_late(const cell* /*asker*/) noexcept { return false; }
+/// The failure of an ask of this thread that is not sent: its node leaves the cluster, or is a
+/// client with too many open asks. Otherwise `errc{}`.
+[[nodiscard]] errc refusal_at_once(const system_services* asker) noexcept;
+[[nodiscard]] constexpr errc refusal_at_once(const cell* /*asker*/) noexcept { return {}; }
 
 /// Replaces the receiver of an ask whose request has not been sent, for the text of errors.
 void name_receiver(ask_state* ask, const actor_handle& shard) noexcept;
@@ -87,8 +88,8 @@ template <template <class> class Ask, class Message, class Sent = Message, class
   detail::name_entity(block, id);
   awaitable_with<Ask<reply_type>, Fields...> made = ask_access::make<Ask<reply_type>>(block);
   reply_to<reply_type> reply = reply_access::make<reply_type>(block);
-  if (detail::is_too_late(asker)) [[unlikely]] {
-    reply_access::fail(reply, errc::system_terminated);
+  if (const errc refusal = detail::refusal_at_once(asker); refusal != errc{}) [[unlikely]] {
+    reply_access::fail(reply, refusal);
     return made;
   }
   send(block, detail::entity_request<Sent>(reply, std::forward<Fields>(fields)...));

@@ -21,11 +21,13 @@ class repeated_request {
 
   [[nodiscard]] virtual const std::string& entity() const noexcept = 0;
   /// Returns a copy to be sent. Its reply goes to the asker, and then the shard actor receives the
-  /// end of the attempt.
+  /// end of the attempt. The caller manages the timeout of its `ask`.
   ///
   /// @thread  The one of the shard actor.
-  [[nodiscard]] virtual parcel_ptr attempt(const actor_handle& shard, const shard_header& header,
-                                           duration timeout) = 0;
+  [[nodiscard]] virtual parcel_ptr attempt(const actor_handle& shard,
+                                           const shard_header& header) = 0;
+  /// Of the caller.
+  [[nodiscard]] virtual const ask_state* ask() const noexcept = 0;
   virtual void fail(errc failure) = 0;
 
   const duration deadline;  // from the start of the request

@@ -24,6 +24,12 @@ template <request Message>
 inline constexpr bool can_be_repeated<Message> =
     can_be_copied<Message> && wire::detail::storable<reply_of<Message>>;
 
+/// True if a shard can find the ask of a message.
+template <class Message>
+inline constexpr bool has_visible_ask = false;
+template <request Message>
+inline constexpr bool has_visible_ask<Message> = wire::derived_layout<Message>;
+
 template <class Message>
 [[nodiscard]] auto& reply_field(Message& request) noexcept {
   return meta::field_at<reply_at<std::remove_const_t<Message>>>(request);

@@ -31,6 +31,10 @@ void destroy_runner(void* slot) noexcept;
 // See the functions of `shard` with these names.
 [[nodiscard]] const actor_handle* entity_for(sharding::shard_runner& runner,
                                              const shard_header& header, const std::string& id);
+// Like `entity_for`, but null also for an ask that the entity should check.
+[[nodiscard]] const actor_handle* entity_for_request(sharding::shard_runner& runner,
+                                                     const shard_header& header,
+                                                     const std::string& id);
 [[nodiscard]] const actor_handle* peer_for(sharding::shard_runner& runner, shard_header& header);
 void receive_parcel(sharding::shard_runner& runner, parcel_ptr parcel);
 
@@ -49,11 +53,20 @@ template <class Protocol, class Message>
 template <class Protocol, class Message>
 [[nodiscard]] step handle_routed(cell* /*self*/, void* slot, envelope* incoming) {
   routed<Message>& message = detail::payload_of<routed<Message>>(incoming);
-  if (const actor_handle* const entity =
-          detail::entity_for(*runner_slot::stored_in(slot), message.header, message.entity)) {
-    ref_access::make<Protocol>(*entity).tell(std::move(message.message));
-  } else {
+  constexpr auto find = has_visible_ask<Message> ? &entity_for_request : &entity_for;
+  const actor_handle* const entity =
+      find(*runner_slot::stored_in(slot), message.header, message.entity);
+  if (entity == nullptr) {
     detail::route_further<Protocol>(slot, message);
+  } else if constexpr (request<Message>) {
+    constexpr unsigned position = meta::index_of<messages_of<Protocol>, Message>;
+    envelope* const sealed = detail::seal_with<Message>(
+        *entity, static_cast<std::uint16_t>(position),
+        [&](void* storage) { ::new (storage) Message(std::move(message.message)); });
+    sealed->flags = message.header.sender == sender_kind::unknown ? 0 : envelope::of_ask;
+    detail::post_message(*entity, sealed);
+  } else {
+    ref_access::make<Protocol>(*entity).tell(std::move(message.message));
   }
   message.~routed();
   return step::same;

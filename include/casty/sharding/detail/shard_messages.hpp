@@ -6,7 +6,9 @@
 
 #include <algorithm>
 #include <array>
+#include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -14,6 +16,7 @@
 #include "casty/actor.hpp"
 #include "casty/core/detail/shared_function.hpp"
 #include "casty/remote/detail/protocol_descriptor.hpp"
+#include "casty/sharding/detail/heap_bytes.hpp"
 #include "casty/sharding/detail/request_reply.hpp"
 #include "casty/sharding/detail/shard_parcel.hpp"
 #include "casty/wire/schema.hpp"
@@ -115,15 +118,28 @@ class parcel_of final : public shard_parcel {
 
   [[nodiscard]] const std::string& entity() const noexcept override { return id_; }
   void deliver(const actor_handle& entity) override {
-    if constexpr (can_be_repeated<Message>) {
-      if (header.request != 0) {
-        detail::post_identified({{header.origin, header.request, header.request - header.older},
-                                 &request_reply<Message>::operations},
-                                seal_for(entity));
-        return;
+    if (const identified_request request = identity(); request.operations != nullptr) {
+      detail::post_identified(request, seal_for(entity));
+    } else {
+      detail::post_message(entity, seal_for(entity));
+    }
+  }
+  [[nodiscard]] const ask_state* ask() const noexcept override {
+    if constexpr (has_visible_ask<Message>) {
+      if (header.sender != sender_kind::unknown) {
+        return reply_access::ask_of(detail::reply_field(message_));
       }
     }
-    ref_access::make<Protocol>(entity).tell(std::move(message_));
+    return nullptr;
+  }
+  void deliver_ask(const actor_handle& entity, const std::shared_ptr<ask_queue>& queue) override {
+    if constexpr (has_visible_ask<Message>) {
+      const identified_request request = identity();
+      detail::post_ask(request, seal_for(entity), queue);
+    }
+  }
+  [[nodiscard]] std::size_t bytes() const noexcept override {
+    return sizeof(*this) + id_.size() + detail::heap_bytes(message_);
   }
   void send(const actor_handle& peer) override {
     ref_access::make<shard_traffic<Protocol>>(peer).tell(
@@ -134,6 +150,16 @@ class parcel_of final : public shard_parcel {
   }
 
  private:
+  [[nodiscard]] identified_request identity() const noexcept {
+    if constexpr (can_be_repeated<Message>) {
+      if (header.request != 0) {
+        return {{header.origin, header.request, header.request - header.older},
+                &request_reply<Message>::operations,
+                ask()};
+      }
+    }
+    return {.ask = ask()};
+  }
   [[nodiscard]] envelope* seal_for(const actor_handle& entity) {
     constexpr unsigned position = meta::index_of<messages_of<Protocol>, Message>;
     return detail::seal_with<Message>(

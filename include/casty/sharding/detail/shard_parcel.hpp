@@ -3,11 +3,14 @@
 /// form in which they wait.
 #pragma once
 
+#include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
 
 #include "casty/core/detail/envelope.hpp"
+#include "casty/core/detail/identified_request.hpp"
 #include "casty/core/protocol.hpp"
 #include "casty/core/ref.hpp"
 #include "casty/core/reply_to.hpp"
@@ -81,10 +84,23 @@ class shard_parcel {
   explicit shard_parcel(shard_header route) noexcept : header(route) {}
   shard_parcel(const shard_parcel&) = delete;
   shard_parcel& operator=(const shard_parcel&) = delete;
-  virtual ~shard_parcel() = default;
+  virtual ~shard_parcel() {
+    if (counted_in != nullptr) {
+      *counted_in -= counted_bytes;
+    }
+  }
 
   [[nodiscard]] virtual const std::string& entity() const noexcept = 0;
   virtual void deliver(const actor_handle& entity) = 0;
+  /// The ask whose caller has sent this message. Null for a tell, also with a `reply_to`.
+  [[nodiscard]] virtual const ask_state* ask() const noexcept { return nullptr; }
+  /// Like `deliver`, for a parcel with an `ask`. See `post_ask`.
+  virtual void deliver_ask(const actor_handle& entity,
+                           const std::shared_ptr<ask_queue>& /*queue*/) {
+    deliver(entity);
+  }
+  /// An estimate of its memory.
+  [[nodiscard]] virtual std::size_t bytes() const noexcept { return 0; }
   /// Sends it to the shard actor of another node.
   virtual void send(const actor_handle& peer) = 0;
   /// Makes it a dead letter.
@@ -94,6 +110,9 @@ class shard_parcel {
   std::uint64_t flush = 0;  // the number of a `shard_flush`; 0: a message
   bool is_repeated = false;  // by its sender, so it need not wait in a long queue
   bool is_quiet = false;     // it does not count as a use of the entity
+  // From its first wait on, it counts toward a limit of its type.
+  std::atomic<std::size_t>* counted_in = nullptr;
+  std::size_t counted_bytes = 0;
 };
 using parcel_ptr = std::unique_ptr<shard_parcel>;
 

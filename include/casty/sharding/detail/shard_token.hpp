@@ -22,6 +22,7 @@ struct shard_token : fencing_token {
   std::atomic<bool> is_closing = false;
   std::atomic<bool> is_released = false;  // a hand-off has let the next owner begin
   std::atomic<bool> is_retired = false;  // the shard has moved, or has a newer token
+  bool follows_failure = false;          // see `wake_host`
   std::uint64_t member = 0;              // its owner
 };
 

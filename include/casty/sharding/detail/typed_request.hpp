@@ -26,11 +26,9 @@ class typed_request final : public repeated_request {
       : repeated_request(time), entity_(std::move(entity)), request_(std::move(request)) {}
 
   [[nodiscard]] const std::string& entity() const noexcept override { return entity_; }
-  [[nodiscard]] parcel_ptr attempt(const actor_handle& shard, const shard_header& header,
-                                   duration timeout) override {
+  [[nodiscard]] parcel_ptr attempt(const actor_handle& shard, const shard_header& header) override {
     using reply_type = reply_of<Message>;
     ask_state* const block = detail::open_ask_for<reply_type, Message>(shard.actor);
-    detail::set_timeout(block, timeout);
     auto asked = ask_access::make<pending<reply_type>>(block);
     routed<Message> sent{header, entity_, request_};
     detail::reply_field(sent.message) = reply_access::make<reply_type>(block);
@@ -45,9 +43,10 @@ class typed_request final : public repeated_request {
         .pipe_to_self(std::move(asked), std::move(pass_on));
     return parcel_ptr(new parcel_of<Protocol, Message>(std::move(sent)));
   }
-  void fail(errc failure) override {
-    detail::fail_request(reply_access::ask_of(detail::reply_field(request_)), failure);
+  [[nodiscard]] const ask_state* ask() const noexcept override {
+    return reply_access::ask_of(detail::reply_field(request_));
   }
+  void fail(errc failure) override { detail::fail_request(ask(), failure); }
 
  private:
   std::string entity_;

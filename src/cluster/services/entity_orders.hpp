@@ -1,0 +1,30 @@
+/// @file
+/// Lists, retries and drops the stored messages of an entity, for the program `casty`. The folder
+/// sharding implements it.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "casty/cluster/detail/shard_directory.hpp"
+#include "casty/persistence/journal.hpp"
+#include "persistence/messages/work_listing.hpp"
+
+namespace casty::cluster {
+
+/// See `carry_out_order`.
+struct work_order {
+  std::string type;
+  std::string id;
+  std::string action;
+  std::string item;
+  std::function<void(const journal_status& status, const casty::detail::work_listing& listing)>
+      done;
+};
+
+/// Returns at once. Calls `done` once, from any thread.
+///
+/// @throws  `casty::error` with bad_argument or too_large.
+void start_work_order(clustered_actor_system& node, work_order order);
+
+}  // namespace casty::cluster

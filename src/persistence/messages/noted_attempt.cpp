@@ -1,0 +1,111 @@
+#include "persistence/messages/noted_attempt.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+
+#include "casty/persistence/events.hpp"
+#include "runtime/services/system_services.hpp"
+
+namespace casty::detail {
+
+namespace {
+
+constexpr std::uint32_t crashes_of_a_hold = 2;  // and the first one, which has left no note
+constexpr wall_ms first_hold = 3'600'000;
+constexpr std::uint32_t hold_doublings_max = 8;
+constexpr duration suspect_turn_max = duration::seconds(30);
+
+bool predates_failure(const entity_messages& messages, wall_ms due) noexcept {
+  const wake_host* const shard = messages.waker().shard();
+  return shard != nullptr && shard->follows_failure() && due <= shard->owned_since();
+}
+
+}  // namespace
+
+bool noted_attempt::may_be_needed(const entity_messages& messages, wall_ms due) noexcept {
+  return predates_failure(messages, due) ||
+         (!messages.records().notes().empty() && messages.waker().shard() != nullptr);
+}
+
+task<bool> noted_attempt::begin(wall_ms due) {
+  entity_messages& messages = state_->messages();
+  const auto found = messages.records().notes().find(key_);
+  if (found != messages.records().notes().end() && found->second.due == note_.due &&
+      found->second.number == note_.number) {
+    note_ = found->second;
+  } else if (!predates_failure(messages, due)) {
+    co_return true;
+  }
+  if (note_.held_until > messages.waker().now()) {
+    co_return false;
+  }
+  // A note of this process has survived a failed write, and no crash.
+  const std::uint64_t process = messages.waker().shard()->process();
+  if (note_.process != 0 && note_.process != process) {
+    if (++note_.crashes >= crashes_of_a_hold) {
+      auto holding = hold();
+      co_await holding;
+      co_return false;
+    }
+    logger(system_of(state_->log().actor()))
+        .warning("a process has ended during a stored message, which now runs alone",
+                 {{"entity", state_->log().id()}, {"message", note_.message}});
+  }
+  if (note_.crashes != 0) {
+    auto waiting = wait_for_turn();
+    co_await waiting;
+  }
+  if (std::exchange(note_.process, process) != process) {
+    note_.held_until = 0;
+    auto storing = store_note();
+    co_await storing;
+  }
+  co_return true;
+}
+
+task<void> noted_attempt::end(bool has_failed) {
+  entity_messages& messages = state_->messages();
+  if (has_failed && messages.records().notes().contains(key_)) {
+    messages.stage(messages_record{.ended_reminders = {key_}});
+    return batch_->write_messages();
+  }
+  return batch_->write();
+}
+
+task<void> noted_attempt::store_note() {
+  state_->messages().stage(as_reminder(key_, note_));
+  return batch_->write_messages();
+}
+
+task<void> noted_attempt::hold() {
+  const entity_waker& waker = state_->messages().waker();
+  const wall_ms span =
+      first_hold << std::min(note_.crashes - crashes_of_a_hold, hold_doublings_max);
+  note_.process = 0;
+  note_.held_until = waker.now() + span;
+  auto storing = store_note();
+  co_await storing;
+  waker.shard()->count_hold();
+  system_services* const system = system_of(state_->log().actor());
+  logger(system).error(
+      "a stored message is poison: processes have ended during it, so it is held; see casty entity "
+      "--work",
+      {{"entity", state_->log().id()}, {"message", note_.message}, {"hours", span / first_hold}});
+  event_stream(system).publish(stored_message_failed{
+      state_->log().id(), note_.message, "processes have ended during it, so it is held"});
+}
+
+// A future keeps the place, so that it also ends while the handler blocks its thread.
+task<void> noted_attempt::wait_for_turn() {
+  cell* const actor = state_->log().actor();
+  place_wait queuing(actor, system_of(actor)->suspect_turns, 0);
+  (void)co_await queuing;
+  ask_state* const block = open_ask_for<bool>(system_of(actor));
+  turn_ = reply_access::make<bool>(block);
+  ask_access::make<future<bool>>(block)
+      .within(suspect_turn_max)
+      .then([place = queuing.take()](const result<bool>& /*ended*/) {});
+}
+
+}  // namespace casty::detail

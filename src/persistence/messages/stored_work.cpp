@@ -1,0 +1,298 @@
+#include "persistence/messages/stored_work.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "casty/persistence/event_sourcing.hpp"
+#include "persistence/current_failure.hpp"
+#include "persistence/messages/noted_attempt.hpp"
+#include "persistence/messages/stored_trace.hpp"
+#include "runtime/actor/spans.hpp"
+#include "runtime/messaging/limited_log.hpp"
+
+namespace casty::detail {
+
+namespace {
+
+// A delivery of release 0.4 lacks its time. It counts as old for so long after a failure.
+constexpr wall_ms care_for_unknown_age = 60'000;
+
+class stash_refusal {
+ public:
+  explicit stash_refusal(cell* actor) noexcept : actor_(actor) { refuse_stashing(actor_, true); }
+  stash_refusal(const stash_refusal&) = delete;
+  stash_refusal& operator=(const stash_refusal&) = delete;
+  ~stash_refusal() { refuse_stashing(actor_, false); }
+
+ private:
+  cell* actor_;
+};
+
+// The name has no namespace, as in the spans of other messages.
+void begin_stored_span(cell* entity, const stored_message& message) noexcept {
+  begin_inner_span(entity, stored_trace_of(message),
+                   std::string_view(message.name).substr(message.name.rfind(':') + 1));
+}
+
+class work_turn {
+ public:
+  work_turn(entity_state& state, command_batch& batch, work_queue& queue)
+      : state_(&state), batch_(&batch), queue_(&queue), messages_(&state.messages()) {}
+
+  [[nodiscard]] task<behavior_base> run();
+
+ private:
+  [[nodiscard]] cell* actor() const noexcept { return state_->log().actor(); }
+  [[nodiscard]] const message_records& records() const noexcept { return messages_->records(); }
+  [[nodiscard]] entity_waker& waker() const noexcept { return messages_->waker(); }
+  [[nodiscard]] bool is_closing() const noexcept {
+    return waker().shard() != nullptr && waker().shard()->is_closing();
+  }
+  [[nodiscard]] wall_ms added_at(const call_content& delivery) const noexcept;
+  /// Null if no reminder is due by that time.
+  [[nodiscard]] const stored_reminder* first_reminder(wall_ms due) const;
+  void report_poison(const stored_message& message, const std::string& reason, bool is_new) const;
+  [[nodiscard]] task<journal_status> handle(message_readers readers, const stored_message& message,
+                                            command_draft& draft);
+  [[nodiscard]] task<void> receive(const open_call& call);
+  [[nodiscard]] task<void> continue_wake_up(work_queue::wake_up& open);
+  [[nodiscard]] task<void> fire(message_readers readers, stored_reminder reminder);
+  [[nodiscard]] task<void> end_wake_up(const work_queue::wake_up& open);
+  void report(const work_queue::wake_up& open) const;
+
+  entity_state* state_;
+  command_batch* batch_;
+  work_queue* queue_;
+  entity_messages* messages_;
+  behavior_base next_{outcome::same};
+};
+
+// The sender's node logs each new poison delivery.
+void work_turn::report_poison(const stored_message& message, const std::string& reason,
+                              bool is_new) const {
+  system_services& system = *system_of(actor());
+  const stored_message_failed failed{state_->log().id(), message.name, reason};
+  log_limit none;
+  log_limited(system, is_new ? none : system.measures.poison_log, log_level::error,
+              "a stored message cannot be handled; it stays, and is tried again",
+              {{"entity", failed.entity}, {"message", failed.message}, {"reason", failed.reason}});
+  event_stream(&system).publish(failed);
+}
+
+// Returns the failure of a poison message. Only a failure of the journal is one of the actor.
+task<journal_status> work_turn::handle(message_readers readers, const stored_message& message,
+                                       command_draft& draft) {
+  if (message.trace_bytes() != 0) [[unlikely]] {
+    begin_stored_span(actor(), message);
+  }
+  command_batch::stored_command stored{&draft};
+  std::optional<decoded_message> decoded;
+  try {
+    decoded = read_message(readers, message);
+  } catch (...) {
+    stored.failure = current_failure();
+  }
+  if (decoded) {
+    const stash_refusal refusal(actor());
+    auto running = with_frame(batch_->run(
+        decoded->message.get(), state_->entity().commands().handlers[decoded->position], &stored));
+    next_ = co_await running;
+  }
+  if (message.trace_bytes() != 0) [[unlikely]] {
+    end_inner_span(actor(), stored.failure.detail);
+  }
+  co_return std::move(stored.failure);
+}
+
+wall_ms work_turn::added_at(const call_content& delivery) const noexcept {
+  return delivery.epoch != 0 ? static_cast<wall_ms>(delivery.epoch)
+                             : waker().now() - care_for_unknown_age;
+}
+
+// The receipt of a repetition waits, too: its first attempt may be in the open batch.
+task<void> work_turn::receive(const open_call& call) {
+  const call_content& delivery = call.content;
+  journal_status status;
+  if (waker().may_lose_commits()) {
+    status = {errc::bad_argument,
+              "the receiver of a delivery needs replication.min_acks of at least 1"};
+  } else if (!records().is_repetition(delivery.mark)) {
+    std::optional<noted_attempt> noted;
+    if (noted_attempt::may_be_needed(*messages_, added_at(delivery))) {
+      noted.emplace(*state_, *batch_, note_key_of_sender(delivery.mark.sender),
+                    attempt_note{.number = delivery.mark.number, .message = delivery.message.name});
+      auto noting = noted->begin(added_at(delivery));
+      const bool may_run = co_await noting;
+      if (!may_run) {
+        call.reply_to.tell({errc::unavailable, "processes have ended during it, so it is held"});
+        co_return;
+      }
+    }
+    command_draft draft = messages_->new_draft();
+    draft.add(delivery.mark);
+    auto handling = handle(call.readers, delivery.message, draft);
+    status = co_await handling;
+    if (noted) {
+      auto ending = noted->end(status.failed());
+      co_await ending;
+    }
+  }
+  if (status.failed()) {
+    report_poison(call.content.message, status.detail, false);
+    call.reply_to.tell({status.failure, status.detail});
+  } else if (batch_->is_open()) {
+    messages_->add_action(shared_function<void()>([receipt = call.reply_to] { receipt.tell({}); }));
+  } else {
+    call.reply_to.tell({});
+  }
+}
+
+// The end of the reminder, or its next time, is a part of the commit of its handler.
+task<void> work_turn::fire(message_readers readers, stored_reminder reminder) {
+  std::optional<noted_attempt> noted;
+  if (noted_attempt::may_be_needed(*messages_, reminder.fires_at())) {
+    noted.emplace(*state_, *batch_, note_key_of_reminder(reminder.key),
+                  attempt_note{.due = reminder.due, .message = reminder.message.name});
+    auto noting = noted->begin(reminder.fires_at());
+    const bool may_run = co_await noting;
+    if (!may_run) {
+      co_return;
+    }
+  }
+  if (waker().shard() != nullptr) {
+    waker().shard()->fires(self_of(actor()));
+  }
+  command_draft draft = messages_->new_draft();
+  if (reminder.interval == 0) {
+    (void)draft.cancel(reminder.key);
+  } else {
+    const wall_ms missed = std::max<wall_ms>(waker().now() - reminder.due, 0) / reminder.interval;
+    draft.set({reminder.key, without_trace(reminder.message),
+               reminder.due + ((missed + 1) * reminder.interval), reminder.interval});
+  }
+  auto handling = handle(readers, reminder.message, draft);
+  const journal_status status = co_await handling;
+  if (status.failed()) {
+    report_poison(reminder.message, status.detail, reminder.retry_at == 0);
+    reminder.retry_at =
+        time_of_retry(std::max(reminder.due, waker().earliest_failure()), waker().now());
+    if (reminder.retry_at - reminder.due > traced_lateness_max) {
+      drop_trace(reminder.message);
+    }
+    messages_->stage(std::move(reminder));
+    auto postponing = batch_->write_messages();
+    co_await postponing;
+  }
+  if (noted) {
+    auto ending = noted->end(status.failed());
+    co_await ending;
+  }
+}
+
+const stored_reminder* work_turn::first_reminder(wall_ms due) const {
+  const auto fires_at = [this](const auto& each) { return records().fires_at(each.second); };
+  const auto first = std::ranges::min_element(records().reminders(), {}, fires_at);
+  const bool is_due = first != records().reminders().end() &&
+                      fires_at(*first) <= std::min(due, waker().now());  // the clock may jump
+  return is_due ? &first->second : nullptr;
+}
+
+// A reminder that is as slow as its interval is always due, so later ones need another wake-up.
+task<void> work_turn::continue_wake_up(work_queue::wake_up& open) {
+  const wall_ms began_at = open.began_at.value_or(waker().now());
+  if (!std::exchange(open.began_at, began_at)) {
+    auto writing = batch_->write();
+    co_await writing;
+    while (messages_->stage_corrections(command_batch::full_bytes)) {
+      auto correcting = batch_->write_messages();
+      co_await correcting;
+    }
+  }
+  if (const stored_reminder* const first = first_reminder(began_at)) {
+    auto firing = fire(
+        open.calls.empty() ? state_->entity().commands().reminders : open.calls.front()->readers,
+        *first);
+    co_await firing;
+  }
+  if (is_last_behavior(next_)) {  // all is written, and no failure may cancel the end
+    if (state_->is_current()) {
+      report(open);
+    }
+  } else if (first_reminder(began_at) == nullptr) {
+    auto ending = end_wake_up(open);
+    co_await ending;
+    queue_->end_wake_up();
+  }
+}
+
+task<void> work_turn::end_wake_up(const work_queue::wake_up& open) {
+  auto writing = batch_->make_current();
+  co_await writing;
+  // A late write could add work that the report lacks. A later write makes it fail.
+  const bool needs_fence = !open.calls.empty() && state_->log().may_have_late_write();
+  if (needs_fence || messages_->has_receipts()) {
+    messages_->stage_receipts();
+    auto storing = batch_->write_messages();
+    co_await storing;
+  }
+  if (records().can_finish_erasure()) {
+    auto finishing = batch_->finish_erasure();
+    co_await finishing;
+  }
+  if (open.calls.empty()) {
+    waker().continue_work();
+  }
+  report(open);
+  if (state_->is_snapshot_due()) {
+    auto saving = batch_->save_snapshot();
+    co_await saving;
+  }
+}
+
+void work_turn::report(const work_queue::wake_up& open) const {
+  for (const work_queue::call_ptr& each : open.calls) {
+    each->report_to.tell(messages_->report(each->content.mark.number.list));
+  }
+}
+
+// The next owner of a closing shard finds the work.
+task<behavior_base> work_turn::run() {
+  while (queue_->continues() && !is_last_behavior(next_) && !is_closing()) {
+    if (!state_->is_current()) {
+      auto recovering = batch_->make_current();
+      co_await recovering;
+    }
+    const work_queue::call_ptr delivery = queue_->begin_step();
+    auto working =
+        delivery == nullptr ? continue_wake_up(*queue_->open_wake_up()) : receive(*delivery);
+    co_await working;
+  }
+  if (batch_->is_open()) {
+    auto writing = batch_->write();
+    co_await writing;
+  }
+  if (is_last_behavior(next_) || is_closing()) {
+    queue_->end_wake_up();  // it may have its report
+    queue_->fail_all();
+  }
+  queue_->end_turn();
+  co_return std::move(next_);
+}
+
+}  // namespace
+
+task<behavior_base> run_turn_of_work(entity_state& state, command_batch& batch, work_queue& queue) {
+  work_turn turn(state, batch, queue);
+  try {
+    auto running = turn.run();
+    co_return co_await running;
+  } catch (...) {
+    queue.fail_all();  // the actor may resume
+    throw;
+  }
+}
+
+}  // namespace casty::detail

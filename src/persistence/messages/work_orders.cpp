@@ -1,0 +1,142 @@
+#include "persistence/messages/work_orders.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "casty/runtime/context.hpp"
+#include "persistence/messages/work_listing.hpp"
+#include "runtime/services/system_services.hpp"
+
+namespace casty::detail {
+
+namespace {
+
+// One member besides `shown` is set.
+struct found_item {
+  work_item shown;
+  const stored_reminder* reminder = nullptr;
+  const stored_delivery* delivery = nullptr;
+  const attempt_note* incoming = nullptr;
+};
+
+// Within each kind, the items that are stuck come first: an outbox is stuck at its oldest one.
+std::vector<std::vector<found_item>> items_of(const message_records& records) {
+  std::vector<found_item> reminders;
+  for (const auto& [key, each] : records.reminders()) {
+    const char* const state = records.held_until(each) != 0 ? "held"
+                              : each.retry_at != 0          ? "failing"
+                                                            : "waiting";
+    reminders.push_back(
+        {{"reminder:" + key, each.message.name, state, records.fires_at(each), each.interval},
+         &each});
+  }
+  std::ranges::stable_sort(reminders, {}, [](const found_item& each) {
+    return std::pair(each.shown.state == "waiting", each.shown.time);
+  });
+  std::vector<found_item> deliveries;
+  for (const auto& [index, each] : records.deliveries()) {
+    deliveries.push_back({.shown = {"delivery:" + std::to_string(index), each.message.name,
+                                    "waiting", each.added_at, 0, each.type + '/' + each.id},
+                          .delivery = &each});
+  }
+  std::vector<found_item> incoming;
+  for (const auto& [key, each] : records.notes()) {
+    if (key.starts_with(note_key_of_sender("")) && each.held_until != 0) {
+      incoming.push_back(
+          {.shown = {key.substr(note_prefix.size()), each.message, "held", each.held_until},
+           .incoming = &each});
+    }
+  }
+  return {std::move(reminders), std::move(deliveries), std::move(incoming)};
+}
+
+// The count of crashes stays, so one more crash holds the message again.
+void stage_retry(entity_messages& messages, const found_item& item) {
+  messages_record record;
+  const std::string key = std::string(note_prefix) + item.shown.name;
+  if (const auto held = messages.records().notes().find(key);
+      held != messages.records().notes().end()) {
+    attempt_note note = held->second;
+    note.held_until = 0;
+    record.reminders.push_back(as_reminder(key, note));
+  }
+  if (item.reminder != nullptr) {
+    record.reminders.emplace_back(*item.reminder).retry_at = 0;
+  } else if (item.delivery != nullptr) {
+    messages.hasten(*item.delivery);
+  }
+  messages.stage(std::move(record));
+}
+
+// A held delivery counts as applied, so its sender gets a receipt.
+void stage_drop(entity_messages& messages, const found_item& item) {
+  command_draft draft = messages.new_draft();
+  if (item.reminder != nullptr) {
+    (void)draft.cancel(item.reminder->key);
+  } else if (item.incoming != nullptr) {
+    draft.add(received_mark{item.shown.name.substr(item.shown.name.find(':') + 1),
+                            item.incoming->number});
+  } else {
+    const delivery_number number = item.delivery->number;
+    (void)messages.confirm(number);
+  }
+  messages.stage(draft.take_record());
+}
+
+call_result result_with(const work_listing& listing) {
+  return {.reason = store_message(listing).bytes};
+}
+
+}  // namespace
+
+task<void> carry_out_order(entity_state& state, command_batch& batch, const open_call& call) {
+  const std::vector<std::string>& words = call.content.values;
+  if (words.size() != 2 || (words[0] != "list" && words[0] != "retry" && words[0] != "drop")) {
+    call.reply_to.tell({errc::bad_argument, "the owner of the entity lacks this order"});
+    co_return;
+  }
+  entity_messages& messages = state.messages();
+  work_listing listing;
+  std::optional<found_item> named;
+  for (std::vector<found_item>& kind : items_of(messages.records())) {
+    const std::size_t shown = std::min(kind.size(), work_listing::items_of_a_kind_max);
+    listing.left_out += kind.size() - shown;
+    for (std::size_t at = 0; at < kind.size(); ++at) {
+      named = kind[at].shown.name == words[1] ? std::optional(kind[at]) : named;
+      if (at < shown) {
+        listing.items.push_back(std::move(kind[at].shown));
+      }
+    }
+  }
+  if (words[0] == "list") {
+    call.reply_to.tell(result_with(listing));
+    co_return;
+  }
+  if (!named) {
+    call.reply_to.tell({errc::bad_argument, "the entity has no such item; list them with --work"});
+    co_return;
+  }
+  const bool drops = words[0] == "drop";
+  const delivery_number sent = named->delivery ? named->delivery->number : delivery_number();
+  drops ? stage_drop(messages, *named) : stage_retry(messages, *named);
+  auto writing = batch.write_messages();
+  co_await writing;
+  if (drops && sent.list != 0) {
+    messages.waker().shard()->dropped(self_of(state.log().actor()), sent);
+  }
+  logger(system_of(state.log().actor()))
+      .warning(drops ? "an operator has dropped a stored message"
+                     : "an operator has retried a stored message",
+               {{"entity", state.log().id()},
+                {"item", named->shown.name},
+                {"message", named->shown.message}});
+  listing = {{std::move(named->shown)}};
+  call.reply_to.tell(result_with(listing));
+}
+
+}  // namespace casty::detail

@@ -1,0 +1,17 @@
+/// @file
+/// Carries out the orders of `casty entity` on the stored work of an entity.
+#pragma once
+
+#include "persistence/detail/command_batch.hpp"
+#include "persistence/messages/wake_host.hpp"
+
+namespace casty::detail {
+
+/// The `values` of the call are "list", "retry" or "drop", and the name of a `work_item`. The
+/// `reason` of its reply is an encoded `work_listing`: of all items, or of the changed one.
+///
+/// The entity is current, and its batch is closed.
+[[nodiscard]] task<void> carry_out_order(entity_state& state, command_batch& batch,
+                                         const open_call& call);
+
+}  // namespace casty::detail

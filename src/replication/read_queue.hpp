@@ -1,0 +1,56 @@
+/// @file
+/// The reads of a replicator that wait for their turn at its store.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <utility>
+
+#include "replication/store_link.hpp"
+
+namespace casty::replication {
+
+/// A store works in order. After a restart, the replays of many entities would delay each write,
+/// and the store would seem to hang. So reads go to it in small groups, and writes pass the others.
+///
+/// Invariant: one group is at the store at most.
+class read_queue {
+ public:
+  explicit read_queue(const store_link& store) noexcept : store_(&store) {}
+
+  void add(std::function<void()> read) { waiting_.push_back(std::move(read)); }
+  /// The size of the next group. 0 while the last one is at the store.
+  [[nodiscard]] std::size_t ready() const noexcept {
+    const std::size_t size = events_of_a_group / std::max<std::size_t>(usual_events_, 1);
+    return store_->ended() < group_end_
+               ? 0
+               : std::min(waiting_.size(), std::clamp(size, group_min, group_max));
+  }
+  /// @param count  From `ready`.
+  void begin_group(std::size_t count) {
+    for (std::size_t each = 0; each < count; ++each) {
+      const std::function<void()> read = std::move(waiting_.front());
+      waiting_.pop_front();
+      read();
+      group_end_ = store_->begun();
+    }
+  }
+  /// A load has returned so many events.
+  void loaded(std::size_t events) noexcept { usual_events_ = ((3 * usual_events_) + events) / 4; }
+
+ private:
+  // Each event may cost a page of a file, so this takes about 10 ms.
+  static constexpr std::size_t events_of_a_group = 1500;
+  static constexpr std::size_t group_min = 4;
+  static constexpr std::size_t group_max = 128;
+
+  const store_link* store_;
+  std::deque<std::function<void()>> waiting_;
+  std::uint64_t group_end_ = 0;
+  std::size_t usual_events_ = 100;
+};
+
+}  // namespace casty::replication

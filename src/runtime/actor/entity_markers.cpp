@@ -1,0 +1,112 @@
+#include "runtime/actor/entity_markers.hpp"
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "runtime/messaging/ask_errors.hpp"
+#include "runtime/messaging/delivery.hpp"
+#include "runtime/messaging/inflight_sends.hpp"
+#include "runtime/services/system_services.hpp"
+#include "runtime/state/worker.hpp"
+
+namespace casty::detail {
+
+namespace {
+
+constexpr std::uint8_t marker_flag = 64;  // of a system message `call`
+
+// The markers of one family share it.
+struct family_pass {
+  explicit family_pass(std::function<void(bool)> then) noexcept : passed(std::move(then)) {}
+  family_pass(const family_pass&) = delete;
+  family_pass& operator=(const family_pass&) = delete;
+  ~family_pass() { passed(has_stash); }
+
+  std::function<void(bool)> passed;
+  std::atomic<bool> has_stash = false;
+};
+
+struct entity_marker : worker_call {
+  std::shared_ptr<family_pass> pass;  // null: it stops the actor
+};
+
+void send_marker(const actor_handle& to, std::shared_ptr<family_pass> pass);
+
+void reach_entity_marker(worker& worker, cell* actor, worker_call& call) {
+  const std::shared_ptr<family_pass>& pass = static_cast<entity_marker&>(call).pass;
+  if (pass == nullptr) {
+    worker.request_stop(actor);
+    return;
+  }
+  const rare_data& rare = rare_data_of(actor);
+  if (!rare.stash.empty()) {
+    pass->has_stash = true;
+  }
+  std::vector<actor_handle> children = rare.dedicated_children;
+  children.insert(children.end(), rare.migrated_children.begin(), rare.migrated_children.end());
+  for (std::uint32_t next = rare.first_child; next != 0; next = cell_at(next)->next_sibling) {
+    children.push_back(handle_of(cell_at(next)));
+  }
+  for (const actor_handle& each : children) {
+    send_marker(each, pass);
+  }
+}
+
+void enqueue_entity_marker(worker& worker, cell* actor, worker_call& call) {
+  if ((actor->flags & ending) != 0) {
+    return;
+  }
+  envelope* const queued = make_system_message<entity_marker>(
+      system_message::call, handle_of(actor), worker_call{&reach_entity_marker},
+      std::move(static_cast<entity_marker&>(call).pass));
+  queued->flags = marker_flag;
+  worker.enqueue(actor, queued);
+  worker.stop_in_back_off(actor);
+}
+
+void send_marker(const actor_handle& to, std::shared_ptr<family_pass> pass) {
+  post(make_system_message<entity_marker>(system_message::call, to,
+                                          worker_call{&enqueue_entity_marker}, std::move(pass)));
+}
+
+std::uint64_t count_lost(cell* actor) noexcept {
+  std::uint64_t count = (actor->flags & waiting) != 0 ? 1 : 0;
+  (void)actor->mail.take_first([&count](const envelope* each) {
+    count += each->kind == envelope_kind::system ? 0 : 1;
+    return false;
+  });
+  return count + (actor->rare == nullptr ? 0 : actor->rare->stash.size());
+}
+
+void log_and_stop(worker& worker, cell* actor, worker_call& /*call*/) {
+  if ((actor->flags & ending) != 0) {
+    return;
+  }
+  worker.system.log.write(log_level::error, "an entity is stopped before the end of its backlog",
+                          {{"lost_messages", count_lost(actor)}},
+                          shown_path_of(worker.system, handle_of(actor)));
+  worker.request_stop(actor);
+}
+
+}  // namespace
+
+void post_family_marker(const actor_handle& to, std::function<void(bool)> passed) {
+  send_marker(to, std::make_shared<family_pass>(std::move(passed)));
+}
+
+void stop_behind_mailbox(const actor_handle& actor) { send_marker(actor, nullptr); }
+
+void stop_with_backlog(const actor_handle& actor) {
+  post(make_system_message<worker_call>(system_message::call, actor, &log_and_stop));
+  interrupt_turn(*home_of(actor.actor));
+}
+
+bool is_marker(const envelope* queued) noexcept {
+  return queued != nullptr && queued->kind == envelope_kind::system &&
+         queued->tag == tag_of(system_message::call) && (queued->flags & marker_flag) != 0;
+}
+
+}  // namespace casty::detail

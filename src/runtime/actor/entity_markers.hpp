@@ -1,0 +1,25 @@
+/// @file
+/// Markers with which a closing shard finds out whether an entity still has messages to handle.
+///
+/// A marker waits behind the mailbox and the current handler, also a suspended one. It does not
+/// wait for the delay of a restart.
+#pragma once
+
+#include <functional>
+
+#include "casty/core/detail/envelope.hpp"
+
+namespace casty::detail {
+
+/// Calls `passed` when the actor has handled the earlier messages, and its descendants have then
+/// handled theirs. Also if they stop before. It runs once, on any thread, and must not throw.
+void post_family_marker(const actor_handle& to, std::function<void(bool has_stash)> passed);
+/// Stops the actor when it has handled the earlier messages.
+void stop_behind_mailbox(const actor_handle& actor);
+/// Stops the actor after its current message, and logs how many messages it loses.
+void stop_with_backlog(const actor_handle& actor);
+
+/// @param queued  May be null.
+[[nodiscard]] bool is_marker(const envelope* queued) noexcept;
+
+}  // namespace casty::detail

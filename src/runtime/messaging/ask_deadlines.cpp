@@ -1,0 +1,39 @@
+#include "runtime/messaging/ask_deadlines.hpp"
+
+#include <algorithm>
+
+#include "runtime/messaging/ask.hpp"
+#include "runtime/services/system_services.hpp"
+
+namespace casty::detail {
+
+bool ask_deadline::is_late() const noexcept {
+  return timeout != UINT16_MAX && left.count() <= unpack_timeout(timeout).count() / 2;
+}
+
+ask_deadline deadline_of(const ask_state* ask, duration now) noexcept {
+  const std::int64_t due = ask->of_thread ? awaited_until(ask) : load(ask->timer.due);
+  if (due < 0 || due == INT64_MAX) {
+    return {};
+  }
+  return {std::max(duration::nanoseconds(due) - now, duration()), load(ask->head.tag)};
+}
+
+ask_deadline deadline_of(const ask_state* ask) noexcept {
+  const worker* const current = worker::current();
+  if (current != nullptr && &current->system == system_of(*ask->home)) {
+    return deadline_of(ask, current->system.now());
+  }
+  ask_deadline found;
+  use_system_of(*ask->home, [&](system_services& home) { found = deadline_of(ask, home.now()); });
+  return found;
+}
+
+void show_deadline(ask_state* ask, const ask_deadline& deadline, duration now) noexcept {
+  store(ask->head.tag, deadline.timeout);
+  store(ask->timer.due, (now + deadline.left).count());
+}
+
+bool is_late(const ask_state* block) noexcept { return deadline_of(block).is_late(); }
+
+}  // namespace casty::detail

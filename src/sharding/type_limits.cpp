@@ -1,0 +1,176 @@
+#include "sharding/type_limits.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <new>
+#include <utility>
+
+#include "casty/config/settings.hpp"
+#include "casty/sharding/sharded.hpp"
+#include "runtime/messaging/ask_errors.hpp"
+#include "runtime/messaging/failure_reasons.hpp"
+#include "runtime/messaging/limited_log.hpp"
+#include "runtime/services/printable_text.hpp"
+
+namespace casty::sharding {
+
+namespace {
+
+// Akka allows 50 recoveries. With more, writes would wait longer, and replays would be no quicker.
+constexpr std::uint32_t replays_max = 64;
+constexpr std::uint32_t writes_max = 4096;
+constexpr std::uint32_t shares_of_shards = 4;
+constexpr std::size_t parcel_bytes_min = 256;
+constexpr std::int64_t trouble_sample_ns = 100'000'000;
+
+// The path is "/user/TYPE:SHARD/ID".
+std::string id_of_entity(detail::system_services& system, const detail::cell* entity) {
+  const std::string path = shown_path_of(system, detail::handle_of(entity));
+  return path.substr(path.find('/', std::string_view("/user/").size()) + 1);
+}
+
+}  // namespace
+
+chosen_limits choose_limits(const detail::system_services& system, const std::string& type,
+                            const sharding_options& code, bool is_singleton) {
+  const actor_settings configured_type =
+      system.config.get() == nullptr ? actor_settings() : settings_for(*system.config.get(), type);
+  const sharding_settings& file = configured_type.sharding;
+  const auto refuse = [&type](const std::string& option, const std::string& problem) {
+    throw error(errc::bad_argument, option + " of '" + type + "' " + problem);
+  };
+  const auto choose = [&](const char* option, std::uint32_t own,
+                          const std::optional<std::uint32_t>& configured, std::uint32_t built_in,
+                          std::uint32_t most = UINT32_MAX) {
+    if (own > most) {
+      refuse(option, "is " + std::to_string(own) + "; allowed are up to " + std::to_string(most));
+    }
+    return own != 0 ? own : configured.value_or(built_in);
+  };
+  if (code.wait_max < duration()) {
+    refuse("wait_max", "is negative; use 0 for no limit");
+  }
+  if (code.running_max != 0 && code.remember_in) {
+    refuse("running_max", "would stop entities that remember_in keeps running; remove one option");
+  }
+  const detail::message_limits usual;
+  const duration configured_wait = std::chrono::duration<double>(file.wait_max_seconds.value_or(0));
+  return {.skips_late = code.skips_late || file.skips_late.value_or(false),
+          .wait_max = code.wait_max != duration() ? code.wait_max : configured_wait,
+          .waking_max = choose("waking_max", code.waking_max, file.waking_max, 0),
+          .running_max = is_singleton || code.remember_in
+                             ? 0
+                             : choose("running_max", code.running_max, file.running_max, 0),
+          .messages = {choose("reminders_max", code.reminders_max, file.reminders_max,
+                              usual.reminders_max, 10'000),
+                       choose("deliveries_max", code.deliveries_max, file.deliveries_max,
+                              usual.deliveries_max, 1'000'000),
+                       choose("stored_bytes_max", code.stored_bytes_max, file.stored_bytes_max,
+                              usual.stored_bytes_max, 1U << 30U)}};
+}
+
+type_limits::type_limits(detail::system_services* system, const chosen_limits& chosen,
+                         std::uint32_t num_shards, std::shared_ptr<detail::entity_meter> meter)
+    : replays(replays_max, num_shards, shares_of_shards),
+      writes(writes_max, num_shards, shares_of_shards),
+      system_(system),
+      chosen_(chosen),
+      meter_(std::move(meter)),
+      process_(system == nullptr ? 1 : system->platform.random->next() | 1U) {
+  if (chosen.waking_max != 0) {
+    wake_ups.emplace(chosen.waking_max, num_shards, shares_of_shards);
+  }
+  if (chosen.running_max != 0) {
+    running.emplace(chosen.running_max, num_shards);
+  }
+}
+
+duration type_limits::now() const noexcept { return system_->now(); }
+
+// A name takes locks, so a flood is sampled.
+template <class Name>
+void type_limits::note_overload(std::string_view effect, const Name& name) noexcept try {
+  const std::int64_t time = now().count();
+  if (!sample_limit_.allows(time, trouble_sample_ns)) {
+    return;
+  }
+  detail::entity_trouble trouble{{}, effect, time};
+  detail::append_printable(trouble.entity, name());
+  meter_->overload.change([&](auto& last) { last = trouble; });
+  if (checks_asks() && meter_->overload_log.allows(time)) {
+    system_->log.write(log_level::warning, "entities are overloaded, and leave out asks",
+                       {{"type", meter_->type},
+                        {"example", trouble.entity},
+                        {"skipped_total", meter_->skipped_asks.load()},
+                        {"refused_total", meter_->refused_asks.load()}});
+  }
+} catch (const std::bad_alloc&) {
+  return;  // the metrics have it
+}
+
+template <class Name>
+bool type_limits::check(const detail::ask_state* ask, const Name& name) noexcept {
+  const detail::ask_deadline deadline = detail::deadline_of(ask);
+  if (chosen_.skips_late) {
+    if (!deadline.is_late() || !late_asks_.skips(deadline, now())) {
+      return false;
+    }
+    ++meter_->skipped_asks;
+    detail::fail_with_reason(ask, errc::timeout, {});
+    note_overload("skips late asks", name);
+    return true;
+  }
+  if (!deadline.is_expired()) {
+    expired_share_.count_timely();
+    return false;
+  }
+  note_overload("works for callers that have timed out", name);
+  if (expired_share_.count_expired(now())) {
+    system_->log.write(log_level::warning,
+                       "entities have mostly worked for callers that had timed out; with "
+                       "sharding_options::skips_late, they would recover by themselves",
+                       {{"type", meter_->type}});
+  }
+  return false;
+}
+
+bool type_limits::skips(const detail::ask_state* ask, const detail::cell* entity) noexcept {
+  return check(ask, [&] { return id_of_entity(*system_, entity); });
+}
+
+bool type_limits::skips(const shard_parcel& parcel) noexcept {
+  return chosen_.skips_late && parcel.ask() != nullptr &&
+         check(parcel.ask(), [&] { return parcel.entity(); });
+}
+
+void type_limits::refuse(const shard_parcel& parcel, errc failure) {
+  ++meter_->refused_asks;
+  detail::fail_with_reason(parcel.ask(), failure, "asks have waited for longer than wait_max");
+  note_overload("refuses asks, because its queue stands", [&] { return parcel.entity(); });
+}
+
+// Repeated calls must not keep out the messages that have only one attempt. A load that fills the
+// queues must not keep out the asks that a hand-off waits for.
+bool type_limits::may_wait(shard_parcel& parcel, std::size_t queued) {
+  if (parcel.is_repeated && queued >= waiting_max / 4) {
+    return false;
+  }
+  if (parcel.flush != 0 || parcel.counted_in != nullptr) {
+    return true;
+  }
+  const std::size_t bytes = std::max(parcel.bytes(), parcel_bytes_min);
+  if (queued_bytes_ + bytes > (is_blocking(parcel) ? 2 : 1) * queued_bytes_max) {
+    if (system_ != nullptr) {
+      log_limited(*system_, meter_->overflow_log, log_level::warning,
+                  "256 MiB of messages wait for their shards, so another one is dropped",
+                  {{"type", meter_->type}, {"id", parcel.entity()}});
+    }
+    return false;
+  }
+  queued_bytes_ += bytes;
+  parcel.counted_in = &queued_bytes_;
+  parcel.counted_bytes = bytes;
+  return true;
+}
+
+}  // namespace casty::sharding

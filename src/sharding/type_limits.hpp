@@ -1,0 +1,97 @@
+/// @file
+/// `type_limits`: keeps the backlogs of one type on this node small. See docs/overload.md.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "persistence/messages/wake_host.hpp"
+#include "runtime/services/measures.hpp"
+#include "runtime/services/place_pool.hpp"
+#include "sharding/late_asks.hpp"
+#include "sharding/parcel_queue.hpp"
+
+namespace casty {
+struct sharding_options;
+}  // namespace casty
+
+namespace casty::sharding {
+
+/// See `sharding_options`.
+struct chosen_limits {
+  bool skips_late = false;
+  duration wait_max = {};
+  std::uint32_t waking_max = 0;
+  std::uint32_t running_max = 0;
+  detail::message_limits messages = {};
+};
+
+/// From the code, then from `[actors.TYPE]`, then from `[defaults]`.
+///
+/// @throws  `casty::error` with bad_argument.
+[[nodiscard]] chosen_limits choose_limits(const detail::system_services& system,
+                                          const std::string& type, const sharding_options& code,
+                                          bool is_singleton);
+
+/// The shards of a type share its journal and its workers, so they also share these limits.
+///
+/// @thread  Any.
+class type_limits {
+ public:
+  /// For all messages that wait for a move of their shard, or for an entity that stops.
+  static constexpr std::size_t queued_bytes_max = std::size_t{256} << 20U;
+  /// The most entities that run only because of their reminders.
+  static constexpr std::int64_t woken_max = 10'000;
+
+  /// @param system  Null only for tests whose messages have no asks.
+  type_limits(detail::system_services* system, const chosen_limits& chosen,
+              std::uint32_t num_shards, std::shared_ptr<detail::entity_meter> meter);
+
+  [[nodiscard]] const chosen_limits& chosen() const noexcept { return chosen_; }
+  /// Otherwise only a sample of the asks is checked, for a warning.
+  [[nodiscard]] bool checks_asks() const noexcept {
+    return chosen_.skips_late || chosen_.wait_max != duration();
+  }
+  [[nodiscard]] duration now() const noexcept;
+  /// See `wake_host`.
+  [[nodiscard]] std::uint64_t process() const noexcept { return process_; }
+  [[nodiscard]] detail::entity_meter& meter() const noexcept { return *meter_; }
+
+  /// See `entity_host`.
+  [[nodiscard]] bool skips(const detail::ask_state* ask, const detail::cell* entity) noexcept;
+  /// The same for a message whose entity has not started.
+  [[nodiscard]] bool skips(const shard_parcel& parcel) noexcept;
+  /// Fails the ask of a parcel because of `wait_max`.
+  void refuse(const shard_parcel& parcel, errc failure);
+  /// Whether the parcel may wait. From then on it counts, until it is destroyed.
+  ///
+  /// @param queued  The messages before it. Repeated calls have a limit for that number, too.
+  [[nodiscard]] bool may_wait(shard_parcel& parcel, std::size_t queued);
+
+  detail::place_pool replays;
+  detail::place_pool writes;
+  std::optional<detail::place_pool> wake_ups;  // with `waking_max`
+  std::optional<detail::place_pool> running;   // with `running_max`
+  std::atomic<std::int64_t> woken = 0;
+
+ private:
+  template <class Name>
+  [[nodiscard]] bool check(const detail::ask_state* ask, const Name& name) noexcept;
+  template <class Name>
+  void note_overload(std::string_view effect, const Name& name) noexcept;
+
+  detail::system_services* system_;
+  chosen_limits chosen_;
+  std::shared_ptr<detail::entity_meter> meter_;
+  std::uint64_t process_;
+  late_asks late_asks_;
+  expired_share expired_share_;
+  detail::log_limit sample_limit_;
+  std::atomic<std::size_t> queued_bytes_ = 0;
+};
+
+}  // namespace casty::sharding

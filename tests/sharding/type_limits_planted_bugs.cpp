@@ -1,0 +1,44 @@
+// The scenarios of backlogs find the bugs of support/backlogs_planted_bugs.py.
+#include <array>
+#include <cstdint>
+#include <span>
+
+#include <doctest/doctest.h>
+
+#include "support/backlog_scenarios.hpp"
+#include "support/seed_search.hpp"
+
+namespace casty::sharding {
+
+extern int planted_bug;
+extern const std::span<const char* const> planted_bugs;
+
+}  // namespace casty::sharding
+
+namespace {
+
+using namespace support::backlogs;
+using support::detection;
+
+simulation::report run_twice_the_capacity(std::uint64_t seed) {
+  return run_overload(seed, 2, false, 0);
+}
+simulation::report run_starts(std::uint64_t seed) { return run_many_starts(seed, 2); }
+simulation::report run_join(std::uint64_t seed) { return run_move(seed, true, false); }
+simulation::report run_crashing_reminder(std::uint64_t seed) { return run_crashes(seed, false); }
+
+TEST_CASE("sharding/type_limits: each planted bug breaks a promise within 500 seeds") {
+  constexpr std::array detections{detection{run_bad_day, 1},
+                                  detection{run_twice_the_capacity, 1},
+                                  detection{run_blocked_handler, 1},
+                                  detection{run_patient_requests, 1},
+                                  detection{run_delivery_flood, 1},
+                                  detection{run_starts, 1},
+                                  detection{run_join, 1},
+                                  detection{run_throwing_commands, 1},
+                                  detection{run_crashing_reminder, 1}};
+
+  support::detect_each(detections, casty::sharding::planted_bugs, casty::sharding::planted_bug);
+}
+
+}  // namespace

@@ -1,0 +1,41 @@
+#!/usr/bin/env python3
+"""Copies the sources of the rules for backlogs. Each bug gives one rule its behavior of release 0.4.
+
+usage: backlogs_planted_bugs.py SOURCE... OUTPUT
+"""
+
+import planted_bugs
+
+BUGS = {
+    "no ask is skipped": [
+        ("if (!deadline.is_late() || ", "if (BUG || !deadline.is_late() || "),
+    ],
+    "only expired asks are skipped": [
+        ("const bool is_skipping = ", "const bool is_skipping = !BUG && "),
+    ],
+    "a queue that stands refuses nothing": [
+        ("if (receiver.asks->stands(now))", "if (!BUG && receiver.asks->stands(now))"),
+    ],
+    "silence repeats a request": [
+        ("= ticks_of_first_silence <<", "= (BUG ? 50 : ticks_of_first_silence) <<"),
+    ],
+    "stored work has no share": [
+        ("return due_at_ + duration::", "return BUG ? duration() : due_at_ + duration::"),
+    ],
+    "replays need no place": [
+        (": replays(replays_max,", ": replays(BUG ? 1'000'000 : replays_max,"),
+    ],
+    "a timer ends a hand-off": [
+        ("duration shard::time_for_backlog() {\n",
+         "duration shard::time_for_backlog() {\n  if (BUG) { return {}; }\n"),
+    ],
+    "no ask ends the pause of a restart": [
+        ("is_entity_default = is_entity;", "is_entity_default = is_entity && !BUG;"),
+    ],
+    "no attempt is noted": [
+        ("return shard != nullptr && shard->follows", "return !BUG && shard != nullptr && shard->follows"),
+    ],
+}
+
+if __name__ == "__main__":
+    planted_bugs.main("sharding", BUGS)
