@@ -105,8 +105,8 @@ void shard::drop(parcel_ptr parcel, dead_letter_reason reason) {
 }
 
 void shard::keep(parcel_queue& queue, parcel_ptr parcel) {
-  const bool awaits_failover = owner_ == 0 && queue.size() >= waiting_max && parcel->flush == 0;
-  if (!awaits_failover && host_.limits().may_wait(*parcel, queue.size())) {
+  const bool outage = (owner_ == 0 || lease_ != lease_state::valid) && parcel->flush == 0;
+  if (!(outage && queue.size() >= waiting_max) && host_.limits().may_wait(*parcel, queue.size())) {
     queue.push_back(std::move(parcel));
   } else {
     drop(std::move(parcel), dead_letter_reason::overflow);

@@ -248,6 +248,10 @@ bool shard_entities::is_interrupted(const std::string& id) const noexcept {
 void shard_entities::continue_stopping() {
   backlogs_.mark_again();
   awaits_retry_ = false;
+  // The entities that were chosen may be busy for long.
+  if (starts_.size() != 0 && std::exchange(last_run_at_retry_, last_run_) == last_run_) {
+    host_.request_eviction(eviction_from::next_shard);
+  }
   make_places();
   for (const std::string& id : std::exchange(postponed_, {})) {
     if (auto* const found = find(id);
@@ -291,7 +295,7 @@ void shard_entities::abandon(forced_stop kind) {
       each.become(entity_state::abandoned);
     }
     const bool is_harmless = kind == forced_stop::with_backlog && !slow.contains(id);
-    host_.stop(each.actor, is_harmless ? forced_stop::at_once : kind);
+    host_.stop(each.actor, is_harmless ? forced_stop::behind_mailbox : kind);
     backlogs_.await_end(id, each.actor);
     std::ranges::move(std::exchange(each.waiting, {}), std::back_inserter(left_over_));
   }
@@ -519,7 +523,7 @@ void shard_entities::make_places() {
   while (evicted_ < starts_.size() && evict_one()) {
   }
   if (evicted_ == 0) {
-    host_.request_eviction();
+    host_.request_eviction(eviction_from::largest_shard);
   }
   if (!std::exchange(awaits_retry_, true)) {
     host_.wake_after(shard_timer::retry, passivation_retry_delay);

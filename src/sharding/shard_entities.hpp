@@ -188,6 +188,7 @@ class shard_entities {
   bool awaits_retry_ = false;  // of the evictions
   std::uint64_t last_run_ = 0;
   std::uint64_t last_run_before_closing_ = 0;
+  std::uint64_t last_run_at_retry_ = 0;
   std::uint64_t clock_ = 0;  // advances with starts and scans, so it orders the last uses
   std::uint64_t last_scan_ = 0;
   std::map<std::uint64_t, std::string> woken_;  // entities that only reminders have used

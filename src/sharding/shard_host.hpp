@@ -34,6 +34,8 @@ enum class shard_timer : std::uint8_t {
   calm,              // the last failure of an owner is long ago
 };
 
+enum class eviction_from : std::uint8_t { largest_shard, next_shard };
+
 /// How an entity that is not idle is stopped.
 enum class forced_stop : std::uint8_t {
   behind_mailbox,
@@ -70,8 +72,8 @@ class shard_host {
   [[nodiscard]] virtual detail::place_pool::place request_place(const std::string& /*id*/) {
     return {};
   }
-  /// Lets the shard with the most entities passivate one.
-  virtual void request_eviction() {}
+  /// Lets a shard of the type on this node passivate an entity.
+  virtual void request_eviction(eviction_from /*source*/) {}
 
   /// The time that a hand-off may still wait for a backlog. It is the maximum for a move for
   /// balance, and 0 if the entities cannot work here.

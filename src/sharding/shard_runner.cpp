@@ -204,8 +204,11 @@ detail::place_pool::place shard_runner::request_place(const std::string& id) {
   });
 }
 
-void shard_runner::request_eviction() {
-  tell((*type_->shards)[limits_.running->largest_group()], event_for(&shard::evict_one));
+void shard_runner::request_eviction(eviction_from source) {
+  const std::uint32_t chosen = source == eviction_from::largest_shard
+                                   ? limits_.running->largest_group()
+                                   : limits_.running->next_group();
+  tell((*type_->shards)[chosen], event_for(&shard::evict_one));
 }
 
 duration shard_runner::hand_off_limit() const {

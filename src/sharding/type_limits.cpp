@@ -21,6 +21,7 @@ constexpr std::uint32_t replays_max = 64;
 constexpr std::uint32_t writes_max = 4096;
 constexpr std::uint32_t shares_of_shards = 4;
 constexpr std::size_t parcel_bytes_min = 256;
+constexpr std::uint64_t logged_asks_min = 10;  // a hand-off may cause a few
 constexpr std::int64_t trouble_sample_ns = 100'000'000;
 
 // The path is "/user/TYPE:SHARD/ID".
@@ -97,7 +98,8 @@ void type_limits::note_overload(std::string_view effect, const Name& name) noexc
   detail::entity_trouble trouble{{}, effect, time};
   detail::append_printable(trouble.entity, name());
   meter_->overload.change([&](auto& last) { last = trouble; });
-  if (checks_asks() && meter_->overload_log.allows(time)) {
+  if (meter_->skipped_asks + meter_->refused_asks >= logged_asks_min &&
+      meter_->overload_log.allows(time)) {
     system_->log.write(log_level::warning, "entities are overloaded, and leave out asks",
                        {{"type", meter_->type},
                         {"example", trouble.entity},
@@ -124,7 +126,7 @@ bool type_limits::check(const detail::ask_state* ask, const Name& name) noexcept
     expired_share_.count_timely();
     return false;
   }
-  note_overload("works for callers that have timed out", name);
+  note_overload("works for callers that have timed out (see skips_late)", name);
   if (expired_share_.count_expired(now())) {
     system_->log.write(log_level::warning,
                        "entities have mostly worked for callers that had timed out; with "
@@ -147,6 +149,16 @@ void type_limits::refuse(const shard_parcel& parcel, errc failure) {
   ++meter_->refused_asks;
   detail::fail_with_reason(parcel.ask(), failure, "asks have waited for longer than wait_max");
   note_overload("refuses asks, because its queue stands", [&] { return parcel.entity(); });
+}
+
+void type_limits::note_slow_starts(const shard_parcel& parcel, bool is_refused) {
+  if (is_refused) {
+    ++meter_->refused_asks;
+    detail::fail_with_reason(parcel.ask(), errc::overloaded,
+                             "its node has running_max entities, and they are busy");
+  }
+  note_overload("waits for its start, because running_max entities are busy",
+                [&] { return parcel.entity(); });
 }
 
 // Repeated calls must not keep out the messages that have only one attempt. A load that fills the

@@ -9,15 +9,15 @@
 
 namespace casty::sharding {
 
-bool waiting_starts::stands() const noexcept {
-  const duration wait_max = host_.limits().chosen().wait_max;
-  return wait_max != duration() && !entered_at_.empty() &&
-         host_.limits().now() - entered_at_.front() > wait_max;
-}
-
 detail::place_pool::place waiting_starts::enter(parcel_ptr& parcel) {
-  if (parcel->ask() != nullptr && stands()) {
-    host_.limits().refuse(*parcel, errc::overloaded);
+  type_limits& limits = host_.limits();
+  const duration waited = entered_at_.empty() ? duration() : limits.now() - entered_at_.front();
+  const duration wait_max = limits.chosen().wait_max;
+  const bool is_refused = parcel->ask() != nullptr && wait_max != duration() && waited > wait_max;
+  if (is_refused || waited > duration::seconds(1)) {
+    limits.note_slow_starts(*parcel, is_refused);
+  }
+  if (is_refused) {
     return {};
   }
   auto found = starts_.find(parcel->entity());

@@ -35,8 +35,6 @@ class waiting_starts {
   void take_waiting(parcel_queue& to);
 
  private:
-  [[nodiscard]] bool stands() const noexcept;
-
   shard_host& host_;
   std::unordered_map<std::string, start> starts_;
   std::deque<duration> entered_at_;  // places are granted in this order

@@ -23,4 +23,15 @@ TEST_CASE("remote/opcodes: a peer of release 0.3, or of an unknown one, gets no 
   CHECK(kind_of(notice(6, "full").view()) == opcode::failed);
 }
 
+TEST_CASE("remote/opcodes: a peer of release 0.4 gets mailbox_full in place of overloaded") {
+  const auto is_same = [](std::uint16_t version) {
+    using casty::remote::failure_notice;
+    return std::ranges::equal(failure_notice(version, 1, 2, casty::errc::overloaded, "").view(),
+                              failure_notice(version, 1, 2, casty::errc::mailbox_full, "").view());
+  };
+
+  CHECK(is_same(6));
+  CHECK_FALSE(is_same(7));
+}
+
 }  // namespace

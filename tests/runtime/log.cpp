@@ -100,11 +100,14 @@ TEST_CASE("runtime/log: dead letters are logged at once, and then once a second"
 
   lose(3);
   system.advance(casty::duration::seconds(1));
-  lose(1);
 
   const std::string letter = "message=Say reason=no_such_actor count=";
   CHECK(lines == Lines{"2 logged /user/speaker a message became a dead letter " + letter + "1u",
-                       "2 logged /user/speaker messages became dead letters " + letter + "3u"});
+                       "2 logged /user/speaker messages became dead letters " + letter + "2u"});
+  lose(5);
+  system.terminate();
+  REQUIRE(lines.size() == 4);
+  CHECK(lines[3] == "2 logged /user/speaker messages became dead letters " + letter + "4u");
 }
 
 TEST_CASE("runtime/log: lines below the level are not written, and none if the log is off") {

@@ -2,6 +2,7 @@
 #include "sharding/hand_off.hpp"
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <string>
 
@@ -42,6 +43,22 @@ TEST_CASE("sharding/hand_off: a finding names the entity that keeps its shard fr
   });
 }
 
+TEST_CASE("sharding/hand_off: a leave ends the pause of a restart, so good tells are handled") {
+  service s;
+  s.caller = std::nullopt;
+  (void)s.run(1, [&](cluster& c) {
+    const unsigned owner = s.owner_of("0");
+    for (int each = 0; each < 20; ++each) {
+      s.desk("0").tell(Told{s.numbered({.has = bug::throws})});
+      s.desk("0").tell(Told{s.numbered({.persists = true})});
+    }
+    c.run_for(27s);
+    c[owner].stop();
+
+    CHECK(s.read("0").size() == 20);
+  });
+}
+
 TEST_CASE("sharding/hand_off: a leave ends at its limit, and logs what an entity loses") {
   service s;
   s.caller = std::nullopt;
@@ -53,6 +70,11 @@ TEST_CASE("sharding/hand_off: a leave ends at its limit, and logs what an entity
     }
     c.run_for(100ms);
     const tally& others = s.offer({10, 30s, {.persists = true}, 3, 15s, true});
+    std::size_t told = 0;
+    c.offer_load(10, 30s, [&] {
+      s.desk("steady").tell(Told{s.numbered({.work_ms = 40, .persists = true})});
+      ++told;
+    });
     const duration began = c.now();
     c[owner].stop();
 
@@ -61,6 +83,7 @@ TEST_CASE("sharding/hand_off: a leave ends at its limit, and logs what an entity
     c.run_for(40s);
     CHECK(others.share_of_replies({}) == 1);
     CHECK(others.replies_per_second(began + 8s, began + 16s) > 5);
+    CHECK(s.read("steady").size() == told);
     CHECK(s.owner_of("slow") != owner);
   });
 }

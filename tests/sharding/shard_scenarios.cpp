@@ -195,7 +195,7 @@ void fail_entity(shard_world& world) {
   world.poisoned = static_cast<std::uint32_t>(world.members.pick(world.habits.entities));
   support::move_shards(world, duration::seconds(2));
   world.members.run(duration::seconds(6));
-  // A hand-off waits for it, but not for longer than 5 s.
+  // A hand-off that waits for it delays the others for at most 5 s.
   require(world.has_replies(duration::seconds(6), {world.poisoned}),
           "an entity that fails affects others");
 }

@@ -118,6 +118,39 @@ TEST_CASE("sharding/type_limits: at running_max, an entity that is in use stays"
   });
 }
 
+TEST_CASE("sharding/type_limits: at running_max, busy entities do not stop the starts of others") {
+  service s;
+  s.options.running_max = 10;
+  s.options.num_shards = 100;
+  (void)s.run(1, [&](cluster& c) {
+    for (int id = 0; id < 12; ++id) {
+      s.desk("busy " + std::to_string(id)).tell(Told{s.numbered({.work_ms = 60'000})});
+    }
+    const tally& others = s.offer({20, 20s, {}, UINT32_MAX});
+    c.run_for(30s);
+
+    CHECK(others.share_of_replies({}) == 1);
+  });
+}
+
+TEST_CASE("sharding/type_limits: a refusal and a finding name running_max") {
+  service s;
+  s.options.running_max = 1;
+  s.options.num_shards = 1;
+  s.options.wait_max = 1s;
+  (void)s.run(1, [&](cluster& c) {
+    s.desk("busy").tell(Told{s.numbered({.work_ms = 60'000})});
+    s.desk("next").tell(Told{s.numbered({})});
+    c.run_for(2s);
+    const auto refused = s.system().ask<Call>(s.desk("late"), Job{}).wait();
+
+    CHECK(support::error_text(refused).find("running_max") != std::string::npos);
+    CHECK(s.findings().find("'late' of 'desks' waits for its start") != std::string::npos);
+    c.run_for(60s);
+    CHECK(s.runs.size() == 2);
+  });
+}
+
 TEST_CASE("sharding/type_limits: waking_max limits the reminders that run at once") {
   with_limit(&casty::sharding_options::waking_max, 4, "waking_max = 4", [](service& s, cluster& c) {
     for (int id = 0; id < 60; ++id) {

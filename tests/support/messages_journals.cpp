@@ -101,9 +101,14 @@ void journal_watch::read_list(const shard_key& shard) {
 void journal_watch::apply(stored_account& to, const casty::detail::messages_record& record) {
   for (const std::string& key : record.ended_reminders) {
     to.reminders.erase(key);
+    to.notes.erase(key);
   }
   for (const auto& each : record.reminders) {
-    to.reminders[each.key] = each;
+    if (each.key.starts_with(casty::detail::note_prefix)) {
+      to.notes.insert(each.key);
+    } else {
+      to.reminders[each.key] = each;
+    }
   }
   for (const std::uint64_t index : record.confirmed) {
     to.deliveries.erase(index);
@@ -213,6 +218,9 @@ std::string journal_watch::unfinished() const {
     }
   }
   for (const auto& [name, each] : stored) {
+    if (!each.notes.empty()) {
+      return "a note of " + name;
+    }
     for (const auto& [to, total] : each.state.sent) {
       if (!stored.contains(to) || total != total_in(stored.at(to).state.received, name)) {
         return "the transfers of " + name;

@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -24,6 +25,7 @@ struct stored_account {
   std::map<std::string, casty::detail::stored_reminder> reminders;
   std::map<std::uint64_t, casty::detail::stored_delivery> deliveries;
   std::uint64_t sequence = 0;
+  std::set<std::string> notes = {};  // of attempts
 };
 struct stored_list {
   std::map<std::string, casty::detail::entity_work> entries;

@@ -148,7 +148,7 @@ class shard_world final : private membership_world::application, private shard_s
           return checks.open_messages() == 0 && checks.open_asks() == 0 && !is_handing_off() &&
                  is_balanced();
         },
-        duration::seconds(40), duration::milliseconds(200));
+        duration::seconds(120), duration::milliseconds(200));  // moves rest for 10, 20 and 40 s
     require(has_settled || members.needs_operator(),
             checks.open_messages() != 0 ? "messages are forgotten" : "a hand-off does not end");
     require(habits.passivate_after != duration() || members.needs_operator() ||

@@ -140,8 +140,10 @@ class simulated_shard final : public casty::sharding::shard_host, public shard_e
       return entity_name(each.second->self().entity) == entity;
     });
   }
-  /// It has begun to hand off the shard, and is still its owner.
-  [[nodiscard]] bool is_handing_off() const { return moves_to_ != 0; }
+  /// It has begun to hand off the shard, and is still its owner. It may have given up a move.
+  [[nodiscard]] bool is_handing_off() const {
+    return moves_to_ != 0 && logic_ && logic_->token() != nullptr && logic_->token()->is_closing;
+  }
 
   // casty::sharding::shard_host
   [[nodiscard]] actor_handle start_entity(const std::string& id, std::uint64_t run,

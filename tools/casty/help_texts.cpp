@@ -73,7 +73,8 @@ entity. Put -- before an ID that begins with a dash.
            message finds the initial state. Waits for up to 30 s, and can be repeated. Exits
            with 1 if the entity has never stored anything, or if its data is not deleted yet.
   --work   list the reminders of the entity, its outbox, and the deliveries to it that are
-           held after crashes, up to 1,000 of each kind. This starts the entity.
+           held after crashes, up to 1,000 of each kind. This starts the entity. Keys are
+           percent-encoded. TIME is the next attempt, or when a delivery was added.
   --retry ITEM
            end the pause or the hold of an item of that list
   --drop ITEM

@@ -385,7 +385,7 @@ int erase_entity(const arguments& asked) {
 
 int execute_for_entity(const arguments& asked) {
   if (!asked.dropped.empty()) {
-    confirm(asked, "The entity never handles or sends " + asked.dropped + " again.");
+    confirm(asked, "This removes " + asked.dropped + " from the entity, for good.");
   }
   if (asked.lists_work || !asked.retried.empty() || !asked.dropped.empty()) {
     return tool::order_work(asked);

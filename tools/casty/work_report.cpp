@@ -1,7 +1,9 @@
 #include "work_report.hpp"
 
 #include <array>
+#include <cctype>
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <ctime>
 #include <string>
@@ -20,6 +22,11 @@ namespace tool {
 
 namespace {
 
+constexpr const char* delivery_hint =
+    "An old delivery that is unconfirmed fails at its receiver, or is held there. See the log, "
+    "and\n"
+    "--work of that entity.\n";
+
 std::string work_field(const boost::json::value& item, const char* name) {
   return boost::json::value_to<std::string>(item.at(name));
 }
@@ -36,6 +43,7 @@ std::string utc_time(std::int64_t milliseconds) {
 std::string work_table(const boost::json::array& items) {
   std::vector<row> rows{{"ITEM", "MESSAGE", "STATE", "TIME (UTC)", "DETAIL"}};
   std::string left_out;
+  bool has_deliveries = false;
   for (const boost::json::value& each : items) {
     if (const boost::json::value* const count = each.as_object().if_contains("left_out")) {
       left_out = "And " + boost::json::serialize(*count) + " more.\n";
@@ -43,6 +51,7 @@ std::string work_table(const boost::json::array& items) {
     }
     const auto interval = boost::json::value_to<std::int64_t>(each.at("interval_ms"));
     const std::string receiver = work_field(each, "receiver");
+    has_deliveries = has_deliveries || !receiver.empty();
     rows.push_back({work_field(each, "item"), work_field(each, "message"),
                     work_field(each, "state"),
                     utc_time(boost::json::value_to<std::int64_t>(each.at("time_ms"))),
@@ -51,14 +60,18 @@ std::string work_table(const boost::json::array& items) {
                                         : ""});
   }
   return items.empty() ? "The entity has no reminders and no open deliveries.\n"
-                       : table(rows) + left_out;
+                       : table(rows) + left_out + (has_deliveries ? delivery_hint : "");
 }
 
-// An item is listed in percent-encoding, so its own % signs stay.
+// An item is listed in percent-encoding, so its escapes stay.
 std::string encoded_item(const std::string& item) {
   std::string encoded;
-  for (const char each : item) {
-    encoded += each == '%' ? "%" : casty::observe::percent_encoded({&each, 1});
+  const auto is_digit = [&item](std::size_t at) {
+    return at < item.size() && std::isxdigit(static_cast<unsigned char>(item[at])) != 0;
+  };
+  for (std::size_t at = 0; at < item.size(); ++at) {
+    const bool is_escape = item[at] == '%' && is_digit(at + 1) && is_digit(at + 2);
+    encoded += is_escape ? "%" : casty::observe::percent_encoded(item.substr(at, 1));
   }
   return encoded;
 }

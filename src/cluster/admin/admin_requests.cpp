@@ -168,7 +168,7 @@ std::string reply_to_request(admin& node, duration now, std::string_view request
   } catch (const observe::query_failure& failed) {
     reason = failed.reason;
   } catch (const error& failed) {
-    reason = failed.what();
+    reason = failed.what() + std::string_view("casty: ").size();
   }
   return observe::json_object(
              {{"version", std::string(admin_version)}, {"error", json_string(reason)}}) +

@@ -7,6 +7,7 @@
 #include "casty/runtime/context.hpp"
 #include "core/check.hpp"
 #include "core/error_detail.hpp"
+#include "runtime/messaging/ask_errors.hpp"
 #include "runtime/messaging/limited_log.hpp"
 
 namespace casty::detail {
@@ -75,7 +76,14 @@ void entity_messages::log_refusal(const error& refusal) const {
   system_services& system = *system_of(log_->actor());
   log_limited(system, system.measures.refusal_log, log_level::error,
               "a command was refused, and has stored nothing",
-              {{"entity", log_->id()}, {"reason", detail_of(refusal)}});
+              {{"entity", log_->id()}, {"reason", detail_of(refusal)}},
+              shown_path_of(system, handle_of(log_->actor())));
+}
+
+void entity_messages::write_log(log_level level, std::string_view text,
+                                logger::fields fields) const {
+  system_services& system = *system_of(log_->actor());
+  system.log.write(level, text, fields, shown_path_of(system, handle_of(log_->actor())));
 }
 
 void entity_messages::stage(messages_record&& record) {

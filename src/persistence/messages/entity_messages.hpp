@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "casty/runtime/log.hpp"
 #include "persistence/log/entity_log.hpp"
 #include "persistence/messages/command_draft.hpp"
 #include "persistence/messages/entity_waker.hpp"
@@ -58,6 +59,8 @@ class entity_messages {
   void add_action(shared_function<void()> action) { state_.actions.push_back(std::move(action)); }
   void run_actions() noexcept;
   void log_refusal(const error& refusal) const;
+  /// Writes a line with the path of the actor, which names the type of an entity.
+  void write_log(log_level level, std::string_view text, logger::fields fields) const;
 
   // Records without a command. `command_batch::write_messages` writes them.
   void stage(messages_record&& record);

@@ -48,9 +48,9 @@ task<bool> noted_attempt::begin(wall_ms due) {
       co_await holding;
       co_return false;
     }
-    logger(system_of(state_->log().actor()))
-        .warning("a process has ended during a stored message, which now runs alone",
-                 {{"entity", state_->log().id()}, {"message", note_.message}});
+    messages.write_log(
+        log_level::warning, "a process has ended during a stored message, which now runs alone",
+        {{"entity", state_->log().id()}, {"item", item()}, {"message", note_.message}});
   }
   if (note_.crashes != 0) {
     auto waiting = wait_for_turn();
@@ -87,13 +87,17 @@ task<void> noted_attempt::hold() {
   auto storing = store_note();
   co_await storing;
   waker.shard()->count_hold();
-  system_services* const system = system_of(state_->log().actor());
-  logger(system).error(
+  state_->messages().write_log(
+      log_level::error,
       "a stored message is poison: processes have ended during it, so it is held; see casty entity "
       "--work",
-      {{"entity", state_->log().id()}, {"message", note_.message}, {"hours", span / first_hold}});
-  event_stream(system).publish(stored_message_failed{
-      state_->log().id(), note_.message, "processes have ended during it, so it is held"});
+      {{"entity", state_->log().id()},
+       {"item", item()},
+       {"message", note_.message},
+       {"hours", span / first_hold}});
+  event_stream(system_of(state_->log().actor()))
+      .publish(stored_message_failed{state_->log().id(), note_.message,
+                                     "processes have ended during it, so it is held"});
 }
 
 // A future keeps the place, so that it also ends while the handler blocks its thread.

@@ -37,6 +37,8 @@ class noted_attempt {
   [[nodiscard]] task<void> end(bool has_failed);
 
  private:
+  /// As `casty entity --work` names it.
+  [[nodiscard]] std::string item() const { return key_.substr(note_prefix.size()); }
   [[nodiscard]] task<void> store_note();
   [[nodiscard]] task<void> hold();
   [[nodiscard]] task<void> wait_for_turn();

@@ -11,6 +11,7 @@
 #include "persistence/messages/noted_attempt.hpp"
 #include "persistence/messages/stored_trace.hpp"
 #include "runtime/actor/spans.hpp"
+#include "runtime/messaging/ask_errors.hpp"
 #include "runtime/messaging/limited_log.hpp"
 
 namespace casty::detail {
@@ -54,7 +55,8 @@ class work_turn {
   [[nodiscard]] wall_ms added_at(const call_content& delivery) const noexcept;
   /// Null if no reminder is due by that time.
   [[nodiscard]] const stored_reminder* first_reminder(wall_ms due) const;
-  void report_poison(const stored_message& message, const std::string& reason, bool is_new) const;
+  void report_poison(const stored_message& message, const std::string& item,
+                     const std::string& reason, bool is_new) const;
   [[nodiscard]] task<journal_status> handle(message_readers readers, const stored_message& message,
                                             command_draft& draft);
   [[nodiscard]] task<void> receive(const open_call& call);
@@ -71,14 +73,21 @@ class work_turn {
 };
 
 // The sender's node logs each new poison delivery.
-void work_turn::report_poison(const stored_message& message, const std::string& reason,
-                              bool is_new) const {
+void work_turn::report_poison(const stored_message& message, const std::string& item,
+                              const std::string& reason, bool is_new) const {
   system_services& system = *system_of(actor());
   const stored_message_failed failed{state_->log().id(), message.name, reason};
   log_limit none;
+  if (is_new) {
+    (void)system.measures.poison_log.allows(system.now().count());
+  }
   log_limited(system, is_new ? none : system.measures.poison_log, log_level::error,
               "a stored message cannot be handled; it stays, and is tried again",
-              {{"entity", failed.entity}, {"message", failed.message}, {"reason", failed.reason}});
+              {{"entity", failed.entity},
+               {"item", item},
+               {"message", failed.message},
+               {"reason", failed.reason}},
+              shown_path_of(system, handle_of(actor())));
   event_stream(&system).publish(failed);
 }
 
@@ -141,7 +150,7 @@ task<void> work_turn::receive(const open_call& call) {
     }
   }
   if (status.failed()) {
-    report_poison(call.content.message, status.detail, false);
+    report_poison(delivery.message, "from " + delivery.mark.sender, status.detail, false);
     call.reply_to.tell({status.failure, status.detail});
   } else if (batch_->is_open()) {
     messages_->add_action(shared_function<void()>([receipt = call.reply_to] { receipt.tell({}); }));
@@ -176,7 +185,8 @@ task<void> work_turn::fire(message_readers readers, stored_reminder reminder) {
   auto handling = handle(readers, reminder.message, draft);
   const journal_status status = co_await handling;
   if (status.failed()) {
-    report_poison(reminder.message, status.detail, reminder.retry_at == 0);
+    report_poison(reminder.message, "reminder:" + reminder.key, status.detail,
+                  reminder.retry_at == 0);
     reminder.retry_at =
         time_of_retry(std::max(reminder.due, waker().earliest_failure()), waker().now());
     if (reminder.retry_at - reminder.due > traced_lateness_max) {

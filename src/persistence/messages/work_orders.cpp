@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -39,9 +40,12 @@ std::vector<std::vector<found_item>> items_of(const message_records& records) {
     return std::pair(each.shown.state == "waiting", each.shown.time);
   });
   std::vector<found_item> deliveries;
+  std::set<std::string> receivers;
   for (const auto& [index, each] : records.deliveries()) {
-    deliveries.push_back({.shown = {"delivery:" + std::to_string(index), each.message.name,
-                                    "waiting", each.added_at, 0, each.type + '/' + each.id},
+    const std::string receiver = each.type + '/' + each.id;
+    const char* const state = receivers.insert(receiver).second ? "unconfirmed" : "waiting";
+    deliveries.push_back({.shown = {"delivery:" + std::to_string(index), each.message.name, state,
+                                    each.added_at, 0, receiver},
                           .delivery = &each});
   }
   std::vector<found_item> incoming;
@@ -118,7 +122,9 @@ task<void> carry_out_order(entity_state& state, command_batch& batch, const open
     co_return;
   }
   if (!named) {
-    call.reply_to.tell({errc::bad_argument, "the entity has no such item; list them with --work"});
+    call.reply_to.tell(
+        {errc::bad_argument,
+         "the entity has no such item; give it as --work lists it, such as reminder:KEY"});
     co_return;
   }
   const bool drops = words[0] == "drop";
@@ -126,15 +132,15 @@ task<void> carry_out_order(entity_state& state, command_batch& batch, const open
   drops ? stage_drop(messages, *named) : stage_retry(messages, *named);
   auto writing = batch.write_messages();
   co_await writing;
-  if (drops && sent.list != 0) {
+  if (drops) {  // the wake list would count the item until its former time
     messages.waker().shard()->dropped(self_of(state.log().actor()), sent);
   }
-  logger(system_of(state.log().actor()))
-      .warning(drops ? "an operator has dropped a stored message"
-                     : "an operator has retried a stored message",
-               {{"entity", state.log().id()},
-                {"item", named->shown.name},
-                {"message", named->shown.message}});
+  messages.write_log(log_level::warning,
+                     drops ? "an operator has dropped a stored message"
+                           : "an operator has retried a stored message",
+                     {{"entity", state.log().id()},
+                      {"item", named->shown.name},
+                      {"message", named->shown.message}});
   listing = {{std::move(named->shown)}};
   call.reply_to.tell(result_with(listing));
 }

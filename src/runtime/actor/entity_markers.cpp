@@ -62,9 +62,12 @@ void enqueue_entity_marker(worker& worker, cell* actor, worker_call& call) {
   envelope* const queued = make_system_message<entity_marker>(
       system_message::call, handle_of(actor), worker_call{&reach_entity_marker},
       std::move(static_cast<entity_marker&>(call).pass));
-  queued->flags = marker_flag;
+  queued->flags = marker_flag | envelope::of_ask;
   worker.enqueue(actor, queued);
   worker.stop_in_back_off(actor);
+  if (!actor->mail.empty()) {
+    end_pause_for_ask(worker, actor);
+  }
 }
 
 void send_marker(const actor_handle& to, std::shared_ptr<family_pass> pass) {

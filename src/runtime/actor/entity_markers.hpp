@@ -2,7 +2,7 @@
 /// Markers with which a closing shard finds out whether an entity still has messages to handle.
 ///
 /// A marker waits behind the mailbox and the current handler, also a suspended one. It does not
-/// wait for the delay of a restart.
+/// wait for the delay of a restart, and ends that delay like an ask if messages precede it.
 #pragma once
 
 #include <functional>

@@ -225,16 +225,22 @@ void worker::deliver_where_bounded(cell* actor, envelope* message) noexcept {
     return;
   }
   actor->mail.push(message);
-  if ((actor->flags & restarting) != 0 && (message->flags & envelope::of_ask) != 0 &&
-      actor->rare->restart->ends_for_ask && timer_wheel::is_set(actor->rare->restart->wakes)) {
-    timer_wheel::cancel(actor->rare->restart->wakes);
-    schedule(actor);
+  if ((message->flags & envelope::of_ask) != 0) {
+    end_pause_for_ask(*this, actor);
   }
   if (displaced != nullptr) {
     to_dead_letters(displaced, dead_letter_reason::overflow);
   }
   if ((actor->flags & busy) == 0) {
     schedule(actor);
+  }
+}
+
+void end_pause_for_ask(worker& worker, cell* actor) noexcept {
+  if ((actor->flags & restarting) != 0 && actor->rare->restart->ends_for_ask &&
+      timer_wheel::is_set(actor->rare->restart->wakes)) {
+    timer_wheel::cancel(actor->rare->restart->wakes);
+    worker.schedule(actor);
   }
 }
 

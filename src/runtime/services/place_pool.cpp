@@ -88,4 +88,12 @@ std::uint32_t place_pool::largest_group() const noexcept {
   return static_cast<std::uint32_t>(largest - groups_.begin());
 }
 
+std::uint32_t place_pool::next_group() {
+  const std::lock_guard lock(mutex_);
+  do {
+    last_group_ = (last_group_ + 1) % static_cast<std::uint32_t>(groups_.size());
+  } while (taken_ != 0 && groups_[last_group_].taken == 0);
+  return last_group_;
+}
+
 }  // namespace casty::detail

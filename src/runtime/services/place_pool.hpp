@@ -71,6 +71,8 @@ class place_pool {
   [[nodiscard]] place request(std::uint32_t group, std::function<void()> granted);
   /// The group with the most places.
   [[nodiscard]] std::uint32_t largest_group() const noexcept;
+  /// Returns the groups that have places, one after the other.
+  [[nodiscard]] std::uint32_t next_group();
 
  private:
   struct group_state {
@@ -93,6 +95,7 @@ class place_pool {
   // The first ticket of each group that waits and is not full.
   std::set<std::pair<std::uint64_t, std::uint32_t>> next_;
   std::uint64_t last_ticket_ = 0;
+  std::uint32_t last_group_ = 0;
 };
 
 }  // namespace casty::detail

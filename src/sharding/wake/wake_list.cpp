@@ -416,7 +416,11 @@ class wake_list {
     begin(
         courier_.end(attempt, is_poison ? courier::ending::poison : courier::ending::not_reached));
     detail::log_limit none;
-    log(courier_.poison() > known_poison ? none : type_->meter->delivery_log, log_level::warning,
+    const bool is_new = courier_.poison() > known_poison;
+    if (is_new) {
+      (void)type_->meter->delivery_log.allows(system_->now().count());
+    }
+    log(is_new ? none : type_->meter->delivery_log, log_level::warning,
         "a delivery has failed, and stays in the outbox",
         {{"from", type_->name + '/' + attempt.sender},
          {"to", failed.entity},

@@ -55,6 +55,7 @@ TEST_CASE("ddata/client/client: a termination does not drop producers behind a s
       [](data_cluster& nodes) {
         const auto queue = nodes[1].queue<int>("q", {.capacity = 10});
         CHECK(queue.enqueue(0).get() == 1);
+        nodes.c.run_for(12s);  // all shards load, which would otherwise occupy the slow disks
         nodes.c[0].set_disk_delay(1500ms);
         nodes.c[2].set_disk_delay(1500ms);
         (void)queue.enqueue(1);

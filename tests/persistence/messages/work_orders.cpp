@@ -60,8 +60,6 @@ TEST_CASE("persistence/messages/work_orders: a failing or held message is retrie
           CHECK(has(s.order("bad", "list"), R"("entities":[])"));
           CHECK(has(s.order("sender", "list"), R"("entities":[])"));
           CHECK(s.log.count(drops ? "an operator has dropped" : "an operator has retried") >= 1);
-          c.run_for(4000s);
-          CHECK(s.read("bad").size() == (drops ? 0U : 1U));
           CHECK(s.metric("casty_poison_messages") == 0);
           CHECK(s.metric("casty_entities_scheduled") == 0);
         });

@@ -142,7 +142,8 @@ TEST_CASE(
 
   system.advance(casty::duration::seconds(11));
   overflow_mailbox();
-  CHECK(named.size() == 2);
+  // The second line has the count of those that were left out.
+  CHECK(named == std::vector<std::string>{"/user/slow", "", "/user/slow"});
   system.stop(slow);
 }
 

@@ -29,6 +29,9 @@ TEST_CASE("sharding/wake/wake_list: a woken entity fires in time, and passivates
     CHECK(all.seen.recoveries == 2);
 
     CHECK(all.after(2s, first).state.fired == 1);
+    CHECK(all.seen.is_running(first));
+    all.perform(first, {{action::cancel, "key"}});
+    all.c.run_for(241s);
     CHECK_FALSE(all.seen.is_running(first));
   });
 }
