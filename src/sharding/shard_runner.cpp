@@ -198,6 +198,9 @@ bool shard_runner::mark(const actor_handle& entity, const std::string& id, std::
 }
 
 detail::place_pool::place shard_runner::request_place(const std::string& id) {
+  if (!limits_.running) {
+    return {};
+  }
   return limits_.running->request(number_, [shard_actor = self(), id] {
     const detail::trace_switch untraced;
     tell(shard_actor, event_for(&shard::place_granted, id));
@@ -205,6 +208,9 @@ detail::place_pool::place shard_runner::request_place(const std::string& id) {
 }
 
 void shard_runner::request_eviction(eviction_from source) {
+  if (!limits_.running) {
+    return;
+  }
   const std::uint32_t chosen = source == eviction_from::largest_shard
                                    ? limits_.running->largest_group()
                                    : limits_.running->next_group();

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Copies the sources of the rules for backlogs. Each bug gives one rule its behavior of release 0.4.
+"""Copies the sources of the rules for backlogs. Each bug removes one rule.
 
 usage: backlogs_planted_bugs.py SOURCE... OUTPUT
 """
@@ -33,7 +33,7 @@ BUGS = {
         ("is_entity_default = is_entity;", "is_entity_default = is_entity && !BUG;"),
     ],
     "no attempt is noted": [
-        ("return shard != nullptr && shard->follows", "return !BUG && shard != nullptr && shard->follows"),
+        ("&& shard->follows_failure()", "&& !BUG && shard->follows_failure()"),
     ],
 }
 

@@ -29,7 +29,7 @@ bool noted_attempt::may_be_needed(const entity_messages& messages, wall_ms due) 
 }
 
 task<bool> noted_attempt::begin(wall_ms due) {
-  entity_messages& messages = state_->messages();
+  const entity_messages& messages = state_->messages();
   const auto found = messages.records().notes().find(key_);
   if (found != messages.records().notes().end() && found->second.due == note_.due &&
       found->second.number == note_.number) {

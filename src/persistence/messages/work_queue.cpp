@@ -35,7 +35,7 @@ void work_queue::add(const call_ptr& call) {
     }
     return;
   }
-  wake_up& open = wake_up_ ? *wake_up_ : wake_up_.emplace();
+  wake_up& open = wake_up_ ? *wake_up_ : wake_up_.emplace(wake_up{});
   if (call != nullptr) {
     open.calls.push_back(call);
   }

@@ -67,7 +67,10 @@ place_pool::place place_pool::request(std::uint32_t group, std::function<void()>
 void place_pool::leave(std::uint32_t group, std::uint64_t ticket) noexcept {
   decltype(waiting_)::node_type ended;
   std::unique_lock lock(mutex_);
-  if (ticket != 0 && !(ended = waiting_.extract({group, ticket})).empty()) {
+  if (ticket != 0) {
+    ended = waiting_.extract({group, ticket});
+  }
+  if (!ended.empty()) {
     update_next(group);
     return;
   }

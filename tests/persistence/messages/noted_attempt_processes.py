@@ -48,7 +48,7 @@ class Supervisor:
 def hold_and_drop(nodes):
     others = [f"good{number}" for number in range(30)]
     for name in others:
-        wait_until(f"{name} has a reminder", lambda name=name: nodes.ask(f"remind {name} 0") == ["0"])
+        wait_until(f"{name} is set", lambda name=name: nodes.ask(f"remind {name} 0") == ["0"])
     check(nodes.ask("remind bad 1") == ["0"], "the reminder was not set")
     wait_until("the log names the entity", lambda: nodes.has_logged("is poison", "entity=bad"))
     for name in others:

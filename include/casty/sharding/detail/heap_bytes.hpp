@@ -31,7 +31,7 @@ template <class Struct, std::size_t... Positions>
 
 template <class Value>
 std::size_t heap_bytes(const Value& value) noexcept {
-  if constexpr (std::is_trivially_destructible_v<Value>) {
+  if constexpr (std::is_trivially_destructible_v<Value>) {  // NOLINT(bugprone-branch-clone)
     return 0;
   } else if constexpr (requires { value.get_allocator(), std::size(value); }) {
     using element = typename Value::value_type;
