@@ -25,7 +25,7 @@ using casty::errc;
 
 enum class bug : std::uint8_t { none, throws, kills, oversized };
 
-/// What a handler does for one message.
+/// The work of a handler for one message.
 struct Job {
   std::int64_t work_ms = 0;
   bool occupies = false;  ///< its thread; otherwise it awaits
