@@ -7,6 +7,8 @@
 #include "persistence/messages/message_format.hpp"
 #include "persistence/numbers.hpp"
 #include "persistence/page_budget.hpp"
+#include "persistence/sqlite/file_check.hpp"
+#include "persistence/sqlite/log_mark.hpp"
 #include "persistence/sqlite/stream_catalog.hpp"
 
 namespace casty::archive {
@@ -40,6 +42,9 @@ archive_reader::archive_reader(const std::string& path)
     read_manifest();
   } else if (const std::string found = file_.text("PRAGMA integrity_check(1)"); found != "ok") {
     fail("it is damaged: " + found);
+  } else {
+    for (sqlite::file_check check(file_, {}, true); check.advance();) {
+    }
   }
 }
 
@@ -56,6 +61,9 @@ sqlite::database& archive_reader::checked_file() {
   }
   if (file_.is_log_damaged()) {
     fail("its write-ahead log is damaged");
+  }
+  if (sqlite::log_mark::is_log_lost(file_)) {
+    fail("its write-ahead log is missing; put the -wal file beside it");
   }
   if (sqlite::stream_catalog::exists_in(file_)) {
     throw error(errc::bad_argument,

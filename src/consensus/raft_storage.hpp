@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "casty/core/error.hpp"
@@ -22,6 +23,7 @@ struct log_identity {
 struct stored_log {
   log_identity identity = {};
   stored_state state = {};
+  std::string note = {};  // see `keep_note`
 };
 
 /// @thread  The event loop.
@@ -44,6 +46,9 @@ class raft_storage {
   /// failure, all later writes fail.
   virtual void write(storage_write written, write_result done) = 0;
   [[nodiscard]] virtual bool is_durable() const noexcept { return true; }
+  /// Starts to store bytes of the node beside a log that was loaded or created. They are not a part
+  /// of the log. The note is empty after a release up to 0.4 has used the log.
+  virtual void keep_note(std::string /*note*/) {}
 };
 
 /// Stores nothing: the Raft core has all entries in memory, and the log ends with the process.

@@ -11,6 +11,7 @@
 #include "consensus/raft_codec.hpp"
 #include "persistence/checksum.hpp"
 #include "persistence/sqlite/database.hpp"
+#include "persistence/sqlite/log_mark.hpp"
 #include "persistence/write_ahead_log.hpp"
 
 namespace casty::consensus {
@@ -28,6 +29,7 @@ constexpr const char* schema =
 // Rows of the table `facts`.
 constexpr std::int64_t head_row = 1;
 constexpr std::int64_t snapshot_row = 2;
+constexpr std::int64_t note_row = 3;  // counts only if the head has a further byte
 
 // The seed reveals a row under the wrong key.
 std::int64_t checksum_of(std::int64_t id, byte_view content) noexcept {
@@ -66,12 +68,13 @@ class sqlite_storage::log_file {
     if (is_damaged_) {
       throw error(errc::corrupt, "the write-ahead log is damaged");
     }
+    if (sqlite::log_mark::is_log_lost(database_)) {
+      throw error(errc::corrupt, "the write-ahead log is missing");
+    }
     if (is_empty_) {
       return std::nullopt;
     }
-    if (const std::string found = database_.text("PRAGMA quick_check(1)"); found != "ok") {
-      throw error(errc::corrupt, found);
-    }
+    database_.run_check("quick_check");
     if (database_.text("SELECT group_concat(sql, ';') FROM sqlite_schema") != schema) {
       throw error(errc::corrupt, "the tables have other columns");
     }
@@ -91,6 +94,8 @@ class sqlite_storage::log_file {
     restarts_ = 0;
     vote_ = {};
     last_index_ = founded.index;
+    has_note_ = false;
+    new_note_.reset();
     statements_.reset();
     in_transaction([&] {
       database_.execute("DROP TABLE IF EXISTS entries; DROP TABLE IF EXISTS facts");
@@ -111,20 +116,33 @@ class sqlite_storage::log_file {
     }
     has_failed_ = true;
     database_.check_files();
-    bool is_stored = false;
+    awaits_repetition_ = true;
     try {
       in_transaction([&] { apply(written); });
-      is_stored = true;
+      awaits_repetition_ = false;
+      new_note_.reset();
       if (database_.log_pages() >= checkpoint_pages) {
         (void)database_.checkpoint();
       }
     } catch (const error& failure) {
       has_failed_ = failure.code() != errc::full;
-      if (has_failed_ || !is_stored) {
+      if (has_failed_ || awaits_repetition_) {
         throw;
       }
     }
     has_failed_ = false;
+  }
+
+  // After a failure, only the repetition of that write may follow. It takes the note along.
+  void keep_note(std::string note) {
+    new_note_ = std::move(note);
+    try {
+      if (!awaits_repetition_) {
+        write({});
+      }
+    } catch (const error&) {
+      awaits_repetition_ = false;  // the next write meets the failure, too
+    }
   }
 
  private:
@@ -148,7 +166,9 @@ class sqlite_storage::log_file {
     database_.execute("BEGIN IMMEDIATE");
     try {
       work();
+      mark_.before_commit();
       database_.execute("COMMIT");
+      mark_.after_commit();
     } catch (...) {
       if (database_.in_transaction()) {
         database_.execute("ROLLBACK");
@@ -177,6 +197,12 @@ class sqlite_storage::log_file {
       insert(statements_->entry, static_cast<std::int64_t>(each.index));
       last_index_ = each.index;
     }
+    if (new_note_) {
+      encoded_.clear();
+      encoded_.append(new_note_->data(), new_note_->size());
+      insert(statements_->fact, note_row);
+      has_note_ = true;
+    }
     write_head();
   }
 
@@ -189,6 +215,9 @@ class sqlite_storage::log_file {
     encoded_.append_number(vote_.term);
     encoded_.append_number(vote_.vote);
     encoded_.append_number(last_index_);
+    if (has_note_) {
+      encoded_.append_number(true);
+    }
     insert(statements_->fact, head_row);
   }
   [[nodiscard]] stored_log read_head() {
@@ -200,7 +229,9 @@ class sqlite_storage::log_file {
     vote_.term = bytes.read_number<std::uint64_t>();
     vote_.vote = bytes.read_number<log_id>();
     last_index_ = bytes.read_number<std::uint64_t>();
-    return {identity_, {.vote = vote_}};
+    has_note_ = bytes.left() != 0;
+    const std::vector<std::byte> note = has_note_ ? read_fact(note_row) : std::vector<std::byte>();
+    return {identity_, {.vote = vote_}, {reinterpret_cast<const char*>(note.data()), note.size()}};
   }
 
   void write_snapshot(const snapshot& saved) {
@@ -270,8 +301,12 @@ class sqlite_storage::log_file {
 
   bool is_damaged_;
   sqlite::database database_;
+  sqlite::log_mark mark_{database_};
   bool is_empty_ = true;
+  bool has_note_ = false;
+  std::optional<std::string> new_note_;
   bool has_failed_ = false;
+  bool awaits_repetition_ = false;
   std::optional<statements> statements_;
   wire::byte_buffer encoded_;
   log_identity identity_;
@@ -336,6 +371,10 @@ std::optional<stored_log> sqlite_storage::load() {
 stored_log sqlite_storage::create(const log_identity& identity, snapshot founded) {
   file_->create(identity, founded);
   return {identity, {.saved = std::move(founded)}};
+}
+
+void sqlite_storage::keep_note(std::string note) {
+  thread_.run([file = file_, note = std::move(note)] { file->keep_note(note); }, [] {});
 }
 
 void sqlite_storage::write(storage_write written, write_result done) {

@@ -43,6 +43,7 @@ class sqlite_storage final : public raft_storage {
   [[nodiscard]] std::optional<stored_log> load() override;
   [[nodiscard]] stored_log create(const log_identity& identity, snapshot founded) override;
   void write(storage_write written, write_result done) override;
+  void keep_note(std::string note) override;
 
   /// The damage for which a log was discarded; empty if there was none.
   [[nodiscard]] const std::string& damage() const noexcept { return damage_; }

@@ -8,6 +8,8 @@
 #include <span>
 #include <vector>
 
+#include "persistence/store_requests.hpp"
+
 namespace casty::detail {
 
 namespace {
@@ -17,7 +19,7 @@ constexpr std::size_t header_bytes = 32;
 constexpr std::size_t frame_header_bytes = 24;
 constexpr std::size_t summed_header_bytes = 24;  // of the file
 constexpr std::size_t summed_frame_header_bytes = 8;
-constexpr std::size_t sector_bytes = 512;  // the least that a disk writes at once
+constexpr std::size_t sector_bytes = 512;    // the least that a disk writes at once
 constexpr std::uint32_t magic = 0x377F0682;  // the last bit is the byte order of checksums
 
 using bytes = std::span<const unsigned char>;
@@ -53,6 +55,15 @@ class checksum_chain {
   std::array<std::uint32_t, 2> sums_ = {};
 };
 
+std::vector<char> content_of_log(const std::string& path) {
+  try {
+    std::ifstream file(path, std::ios::binary);
+    return {std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
+  } catch (const std::ios_base::failure&) {
+    throw store_failure(errc::unavailable, path + ": disk I/O error", false);
+  }
+}
+
 }  // namespace
 
 // SQLite begins a transaction only after the one before is durable. So if frames follow the end of
@@ -61,9 +72,7 @@ class checksum_chain {
 // After a checkpoint, SQLite overwrites the log from its beginning, with another salt. A loss of
 // power can leave stale sectors between the new ones. Their commit marks end no transaction.
 bool is_write_ahead_log_damaged(const std::string& database) {
-  std::ifstream file(database + "-wal", std::ios::binary);
-  const std::vector<char> content{std::istreambuf_iterator<char>(file),
-                                  std::istreambuf_iterator<char>()};
+  const std::vector<char> content = content_of_log(database + "-wal");
   const bytes log(reinterpret_cast<const unsigned char*>(content.data()), content.size());
   if (log.size() < header_bytes + frame_header_bytes) {
     return false;

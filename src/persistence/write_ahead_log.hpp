@@ -14,6 +14,7 @@ namespace casty::detail {
 /// found, because it looks like an interrupted write.
 ///
 /// @param database  The path of the database.
+/// @throws          `casty::error` with unavailable if the log cannot be read.
 [[nodiscard]] bool is_write_ahead_log_damaged(const std::string& database);
 
 }  // namespace casty::detail

@@ -56,10 +56,19 @@ rival_history rival_of(const stream_context& context, std::uint32_t shard) {
 std::vector<cluster::side_history> review_histories(stream_context& context,
                                                     std::span<local_copy* const> copies) {
   std::map<std::uint64_t, cluster::side_history> kept;
+  context.damaged_copies = 0;
   for (local_copy* const copy : copies) {
     for (const auto& [number, state] : streams::side_histories(copy->histories())) {
-      if (is_ordered(context, operator_order::verb::discard, number) ||
-          !is_other_history(state, copy->state())) {
+      const bool is_damaged = streams::is_damaged_copy(number);
+      if (is_damaged && !(copy->is_verified() && is_complete(copy->state()))) {
+        ++context.damaged_copies;
+      } else if (is_damaged && copy->is_repaired_by(state, copy->state())) {
+        copy->discard(number);
+        ++context.repaired_copies;
+        context.log.info("a copy of a shard is repaired",
+                         {{"type", context.type}, {"shard", copy->shard()}});
+      } else if (is_ordered(context, operator_order::verb::discard, number) ||
+                 (!is_damaged && !is_other_history(state, copy->state()))) {
         copy->discard(number);
       } else {
         cluster::set_shard_bit(kept[number].shards, copy->shard());

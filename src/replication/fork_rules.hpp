@@ -20,7 +20,8 @@ struct rival_history {
 /// For the owner of the shard.
 [[nodiscard]] rival_history rival_of(const stream_context& context, std::uint32_t shard);
 
-/// Deletes the histories that an operator has discarded, or that are a part of the running one.
+/// Deletes the histories that an operator has discarded, or that are a part of the running one. A
+/// damaged copy stays until its successor has caught up, and is not a history before that.
 ///
 /// @param copies  Those that have histories.
 /// @returns       The others.

@@ -37,13 +37,15 @@ void list_keeper::reset(streams::store_list stored, bool has_copies) {
   record_.store = context_->store;
   record_.is_blank = !has_copies && stored_.version == 0;
   record_.has_failed = false;
+  record_.is_damaged = false;
   record_.list = context_->hosts;
   publish();
   announce(true);
 }
 
-void list_keeper::store_failed() {
+void list_keeper::store_failed(bool stays_closed) {
   record_.has_failed = true;
+  record_.is_damaged = stays_closed;
   publish();
 }
 

@@ -19,7 +19,7 @@ class list_keeper {
 
   /// The store was opened.
   void reset(streams::store_list stored, bool has_copies);
-  void store_failed();
+  void store_failed(bool stays_closed);
   /// Call it after each change of the view, before the streams get it.
   void review();
   /// The store has written this list.

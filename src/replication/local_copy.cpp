@@ -26,6 +26,44 @@ void local_copy::forget_promise() noexcept {
   is_in_step_ = false;
 }
 
+void local_copy::set_aside_damaged() {
+  is_verified_ = false;
+  // The confirmed position lags, so a copy may have acknowledged records without any.
+  stream_position confirmed = state_.confirmed;
+  if (is_blank(state_)) {
+    confirmed = is_complete(state_) ? stream_position() : confirmed;
+    state_.confirmed = {};
+    cut(change_kind::erase, 0);
+  } else {
+    confirmed = confirmed.index == 0 ? state_.epochs.front() : confirmed;
+    const std::uint64_t number =
+        has_damaged_copy() ? histories_.rbegin()->first + 1 : streams::first_damaged_copy;
+    histories_[number] = std::exchange(state_, {});
+    stored_confirmed_ = {};
+    context_->out.write.changes.push_back(
+        {.kind = change_kind::set_aside, .shard = shard_, .history = number});
+  }
+  state_.confirmed = confirmed;
+  store({}, 0);
+}
+
+// After a recovery, the running copy may have gaps where the damaged one has records.
+bool local_copy::is_repaired_by(const copy_state& damaged, const copy_state& complete) const {
+  return context_->view->shards[shard_].copies.lost_at == 0 && !is_other_history(damaged, complete);
+}
+
+bool local_copy::salvage() {
+  const cluster::copy_row& row = context_->view->shards[shard_].copies;
+  if (!has_damaged_copy() || state_.end != 0 || !row.in_sync.empty() || row.lost_at == 0) {
+    return false;
+  }
+  take_back(std::max_element(histories_.lower_bound(streams::first_damaged_copy), histories_.end(),
+                             [](const auto& left, const auto& right) {
+                               return last_position(left.second) < last_position(right.second);
+                             }));
+  return true;
+}
+
 // The promise is not stored: a node that has restarted has a newer shard table.
 bool local_copy::accepts(const note& received) const {
   return received.epoch >= std::max(promise_, context_->view->shards[shard_].epoch);
@@ -56,6 +94,9 @@ void local_copy::receive(member_id owner, note&& received) {
     begin(owner, begun->primary);
   } else if (const auto* const erased = std::get_if<erase_copy>(&received.body)) {
     give_way(erased->primary);
+    if (has_damaged_copy() && is_repaired_by(histories_.rbegin()->second, erased->primary)) {
+      discard(histories_.rbegin()->first);
+    }
   }
 }
 
@@ -125,9 +166,12 @@ void local_copy::review() {
 
 void local_copy::follow_choice() {
   const auto chosen = choice() == nullptr ? histories_.end() : histories_.find(choice()->history);
-  if (chosen == histories_.end()) {
-    return;
+  if (chosen != histories_.end()) {
+    take_back(chosen);
   }
+}
+
+void local_copy::take_back(streams::side_histories::iterator chosen) {
   give_way(chosen->second);
   state_ = std::move(chosen->second);
   stored_confirmed_ = state_.confirmed;
@@ -153,8 +197,8 @@ void local_copy::cut(change_kind kind, std::uint64_t end) {
 
 void local_copy::offer() {
   const cluster::shard_copies& row = context_->view->shards[shard_];
-  if (state_.end != 0 && row.owner != 0 && row.owner != context_->view->self &&
-      !has(row.copies.in_sync, context_->store)) {
+  if ((state_.end != 0 || has_damaged_copy()) && row.owner != 0 &&
+      row.owner != context_->view->self && !has(row.copies.in_sync, context_->store)) {
     context_->out.send({row.owner, {shard_, row.epoch, 0, copy_offer{}}});
   }
 }

@@ -30,6 +30,19 @@ class local_copy {
   void reset(copy_state stored, streams::side_histories histories);
   /// Epochs of the earlier cluster say nothing about those of the new one.
   void forget_promise() noexcept;
+  /// The copy may have records that the cluster has never seen.
+  void distrust() noexcept { is_verified_ = false; }
+
+  /// Sets the copy aside, because the store cannot read it. The empty copy keeps the confirmed
+  /// position, so it is incomplete until it has caught up, and cannot lead.
+  void set_aside_damaged();
+  [[nodiscard]] bool has_damaged_copy() const noexcept {
+    return !histories_.empty() && streams::is_damaged_copy(histories_.rbegin()->first);
+  }
+  /// Whether a complete copy with this state makes a damaged one superfluous.
+  [[nodiscard]] bool is_repaired_by(const copy_state& damaged, const copy_state& complete) const;
+  /// After a recovery, an empty copy takes what can be read of the damaged one. False otherwise.
+  [[nodiscard]] bool salvage();
 
   /// False for a note of a former owner.
   [[nodiscard]] bool accepts(const note& received) const;
@@ -65,6 +78,7 @@ class local_copy {
   void append(member_id owner, append_records&& received);
   /// Empties the copy. It is set aside if `other` lacks some of its records.
   void give_way(const copy_state& other);
+  void take_back(streams::side_histories::iterator chosen);
   void cut(streams::change_kind kind, std::uint64_t end);
   [[nodiscard]] outbox::addressed_note reply(member_id owner, note_body body) const {
     return {owner, {shard_, promise_, round_, std::move(body)}};

@@ -35,9 +35,11 @@ auto rank_of_copy(const copy_state& copy) noexcept {
   return std::pair(is_complete(copy), last_position(copy));
 }
 
-// After a loss, an incomplete copy is better than an empty one.
+// After a loss, an incomplete copy is better than an empty one. An empty copy with a confirmed
+// position stands for a damaged one.
 auto rank_of_remains(const copy_state& copy) noexcept {
-  return std::pair(is_complete(copy) && copy.end != 0, last_position(copy));
+  return std::tuple(is_complete(copy) && copy.end != 0, last_position(copy),
+                    copy.end == 0 ? copy.confirmed : stream_position());
 }
 
 template <class Candidates>
@@ -135,6 +137,20 @@ promotion_step promotion::continue_with(const candidate& best) const {
   return {.next = begin};
 }
 
+// The machine may have returned to a snapshot, and then the cluster has already gone on from this
+// state, with the same epochs. Equal epochs would hide that the two histories differ.
+promotion_step promotion::continue_alone(promotion_step step) const {
+  if (step.next != begin) {
+    return step;
+  }
+  if (context_->lone_floor == 0) {
+    context_->lone_floor = stream_.epoch + 1 + (context_->epoch_jump % raise_margin);
+  }
+  return stream_.epoch >= context_->lone_floor
+             ? step
+             : promotion_step{raise_epochs, context_->lone_floor, "a new epoch"};
+}
+
 promotion_step promotion::decide_in_set(const std::vector<store_id>& in_sync) {
   if (own_->is_verified() && is_complete(own_->state())) {
     return continue_with(candidates().front());
@@ -160,8 +176,10 @@ promotion_step promotion::decide_in_set(const std::vector<store_id>& in_sync) {
   }
   const candidate best = best_of(copies, rank_of_copy);
   if (!has_all_confirmed(*best.copy, copies)) {
-    return wait_for_operator("the copies that are present lack confirmed events; in sync were " +
-                             context_->names_of(in_sync));
+    return wait_for_operator(
+        "the copies that are present are damaged, or lack confirmed events; "
+        "in sync were " +
+        context_->names_of(in_sync));
   }
   // The file of another cluster has no record in common.
   const auto is_newer = [&best](const candidate& each) {
@@ -174,6 +192,9 @@ promotion_step promotion::decide_in_set(const std::vector<store_id>& in_sync) {
         "start all nodes with files before recover, which takes the newest copy");
   }
   promotion_step step = continue_with(best);
+  if (copies.size() == 1 && context_->is_durable && context_->hosts.hosts.size() > 1) {
+    step = continue_alone(std::move(step));
+  }
   if (is_alone && step.next == begin && !std::exchange(context_->has_logged_lone_start, true)) {
     context_->log.warning(
         "shards continue with this node's copy, because the other in-sync copies are absent; if "
@@ -277,8 +298,12 @@ bool promotion::has_answered(const listed_host& host) const {
   const bool has_no_memory =
       std::ranges::count(view.members, host.address) != 0 &&
       std::ranges::count(view.awaited, host.address, &cluster::awaited_node::address) == 0;
-  return present_at(view, host.address) != nullptr || host.status == host_status::retired ||
-         (!context_->is_durable && has_no_memory);
+  const bool is_damaged = std::ranges::any_of(view.users, [&](const auto& each) {
+    const cluster::store_record* const record = context_->record_of(each.first);
+    return each.second == host.address && record != nullptr && record->is_damaged;
+  });
+  return present_at(view, host.address) != nullptr || is_damaged ||
+         host.status == host_status::retired || (!context_->is_durable && has_no_memory);
 }
 
 std::optional<promotion_step> promotion::wait_for_stores(const shown_list& list) const {
@@ -358,7 +383,7 @@ promotion_step promotion::decide_without_set() {
     return {.next = accept_loss, .reason = "all copies lack confirmed events"};
   }
   if (!has_all_confirmed(*best.copy, copies)) {
-    return wait_for_operator("all journal files lack confirmed events");
+    return wait_for_operator("all journal files are damaged, or lack confirmed events");
   }
   return continue_with(best);
 }

@@ -62,6 +62,7 @@ class promotion {
   [[nodiscard]] promotion_step decide_in_set(const std::vector<store_id>& in_sync);
   [[nodiscard]] promotion_step decide_without_set();
   [[nodiscard]] promotion_step continue_with(const candidate& best) const;
+  [[nodiscard]] promotion_step continue_alone(promotion_step step) const;
   /// The own copy is the first.
   [[nodiscard]] std::vector<candidate> candidates() const;
   [[nodiscard]] std::vector<store_id> all_stores() const;

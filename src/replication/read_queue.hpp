@@ -42,9 +42,9 @@ class read_queue {
   void loaded(std::size_t events) noexcept { usual_events_ = ((3 * usual_events_) + events) / 4; }
 
  private:
-  // Each event may cost a page of a file, so this takes about 10 ms.
-  static constexpr std::size_t events_of_a_group = 1500;
-  static constexpr std::size_t group_min = 4;
+  // Each event may cost a page of a file, so this takes about 5 ms.
+  static constexpr std::size_t events_of_a_group = 750;
+  static constexpr std::size_t group_min = 2;
   static constexpr std::size_t group_max = 128;
 
   const store_link* store_;

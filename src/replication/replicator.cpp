@@ -5,7 +5,9 @@
 #include <span>
 #include <variant>
 
+#include "casty/cluster/members.hpp"
 #include "casty/persistence/detail/journal_client.hpp"
+#include "casty/runtime/events.hpp"
 #include "replication/fork_rules.hpp"
 #include "runtime/services/system_services.hpp"
 
@@ -13,14 +15,13 @@ namespace casty::replication {
 
 namespace {
 
-constexpr duration reopen_delay = duration::seconds(10);
 // Notes wait for a view that has their sender. Otherwise they would wait for their repetition.
 constexpr duration early_timeout = duration::seconds(2);
 constexpr std::size_t early_notes_max = 65'536;
 // A store that hangs takes no further notes. Their records are limited by the tails of the
 // primaries.
 constexpr std::size_t unwritten_notes_max = 65'536;
-// A file is checked in the background, and only its next operation reports the damage.
+// A file that has failed in the background reports that only to its next operation.
 constexpr duration idle_read_interval = duration::seconds(30);
 // If all disks are slow, nothing should move. Gossip shows that within this time.
 constexpr duration step_back_delay = duration::milliseconds(500);
@@ -117,30 +118,27 @@ void replicator::store_opened(streams::store_description& description) {
   if (description.status.failed()) {
     return;
   }
-  if (!std::exchange(store_problem_, {}).empty()) {
-    context_.log.info("the store of a replicated type works again", {{"type", context_.type}});
-  }
+  troubles_.opened(description);
   context_.store = description.id;
+  context_.epoch_jump = new_store_id(ctx_) >> 1U;
   list_.reset(std::move(description.list), !description.copies.empty());
   for (std::uint32_t shard = 0; shard < streams_.size(); ++shard) {
     streams_[shard].copy().reset(std::move(description.copies[shard]),
                                  std::move(description.histories[shard]));
+    if (description.damaged.contains(shard)) {
+      streams_[shard].copy().set_aside_damaged();
+    }
+    if (!description.file_damage.empty()) {
+      streams_[shard].copy().distrust();
+    }
   }
   review();
 }
 
 // The primaries end before the cluster may give their shards to other members.
 void replicator::store_failed(const journal_status& status) {
-  const bool is_damaged = status.failure == errc::corrupt;
-  if (std::exchange(store_problem_, status.detail) != status.detail) {
-    context_.log.error(
-        is_damaged ? "the store of a replicated type is damaged, and stays closed; move its "
-                     "file away and restart the node, which then gets new copies"
-                   : "the store of a replicated type has failed, and is closed for 10 s",
-        {{"type", context_.type}, {"reason", status.detail}});
-  }
-  list_.store_failed();
-  reopen_at_ = is_damaged ? 0 : context_.tick + ticks_in(reopen_delay);
+  troubles_.failed(status);
+  list_.store_failed(troubles_.stays_closed());
   if (std::exchange(context_.store, 0) != 0) {
     review();
     context_.out.write = {};
@@ -153,7 +151,7 @@ void replicator::store_failed(const journal_status& status) {
 
 void replicator::backup(const std::string& path, const std::function<void(std::string)>& done) {
   if (context_.store == 0) {
-    done(store_.has_store() ? "the store is closed: " + store_problem_
+    done(store_.has_store() ? "the store is closed: " + troubles_.problem()
                             : "this node keeps no copies of the type");
     return;
   }
@@ -171,13 +169,17 @@ void replicator::view_changed(std::shared_ptr<const cluster::copy_view> view) {
   const bool is_other_member = view->self != context_.view->self;
   const bool is_other_cluster =
       view->self != 0 && std::exchange(cluster_id_, view->cluster_id) != view->cluster_id;
+  const bool was_split = view->splits != context_.view->splits;
   context_.view = std::move(view);
   for (shard_stream& each : streams_) {
     if (is_other_member) {
       each.end_ownership();
     }
-    if (is_other_cluster) {
+    if (is_other_cluster || was_split) {
       each.copy().forget_promise();
+    }
+    if (was_split) {
+      each.copy().distrust();
     }
   }
   // A new cluster has the same numbers of members, and accepts any epoch at first.
@@ -312,6 +314,23 @@ void replicator::watch_store() {
   }
 }
 
+void replicator::take_findings() {
+  const streams::store_findings found = store_->take_findings();
+  unchecked_seconds_ = found.unchecked_seconds;
+  for (const streams::store_findings::repeated_event& each : found.repeats) {
+    context_.log.error(
+        "an entity has two events with one number, so the copy of a primary was wrong; the later "
+        "event is kept in the stream, but the entity does not load it. Check the disks",
+        {{"type", context_.type}, {"entity", each.entity}, {"sequence", each.sequence}});
+    ctx_.system().event_stream().publish(shard_forked{context_.type, each.shard});
+  }
+  if (found.has_damage) {
+    store_.fail({errc::corrupt, "its check has found damage"});
+  } else if (context_.damaged_copies != 0) {
+    review_histories();
+  }
+}
+
 void replicator::tick() {
   ++context_.tick;
   watch_store();
@@ -319,7 +338,7 @@ void replicator::tick() {
     peer.pages.tick(context_.written_bytes);
   }
   context_.written_bytes = 0;
-  if (context_.tick == reopen_at_) {
+  if (troubles_.is_opening_due()) {
     open_store();
   }
   if (context_.tick % ticks_in(early_timeout) == 0) {
@@ -327,6 +346,9 @@ void replicator::tick() {
   }
   const std::uint64_t choice_version = context_.choice.version();
   if (context_.tick % ticks_in(wait_reporter::interval) == 0) {
+    if (context_.store != 0) {
+      take_findings();
+    }
     context_.choice.update(*context_.view, context_.tick);
     report();
   }
@@ -356,7 +378,11 @@ void replicator::update_active(bool has_new_choice) {
 }
 
 void replicator::report() {
-  cluster::copy_report current{.store_problem = store_problem_, .copied = context_.copied};
+  cluster::copy_report current{.store_problem = troubles_.problem(),
+                               .copied = context_.copied,
+                               .damaged_copies = context_.damaged_copies,
+                               .repaired_copies = context_.repaired_copies,
+                               .unchecked_minutes = unchecked_seconds_ / 60};
   active_.sort();
   for (const std::uint32_t shard : active_.shards()) {
     if (std::optional<cluster::shard_report> of_shard = streams_[shard].report()) {

@@ -25,6 +25,7 @@
 #include "replication/shard_set.hpp"
 #include "replication/shard_stream.hpp"
 #include "replication/store_link.hpp"
+#include "replication/store_troubles.hpp"
 #include "replication/wait_reporter.hpp"
 
 namespace casty::replication {
@@ -102,6 +103,7 @@ class replicator final : stream_host {
   void receive(member_id member, store_id store, note&& content);
   void review_histories();
   void watch_store();
+  void take_findings();
   void tick();
   /// Selects the streams that get this tick.
   void update_active(bool has_new_choice);
@@ -135,11 +137,11 @@ class replicator final : stream_host {
   list_keeper list_;
   event_reader reader_;
   wait_reporter reporter_;
+  store_troubles troubles_{context_};
 
   pace store_pace_{duration::seconds(3)};
   std::uint64_t slow_ticks_ = 0;
-  std::string store_problem_;
-  std::uint64_t reopen_at_ = 0;       // a tick; 0: never
+  std::uint64_t unchecked_seconds_ = 0;
   std::uint64_t cluster_id_ = 0;      // of the promises
   std::vector<incoming_note> early_;  // of members or stores that the view lacks
   std::map<std::uint64_t, std::vector<shard_epoch>> proposals_;  // by token

@@ -119,6 +119,9 @@ void shard_stream::promote() {
     promotion_ = std::make_unique<promotion>(*context_, copy_, stream);
   }
   last_step_ = promotion_->decide();
+  if (last_step_.next == begin && copy_.salvage()) {
+    last_step_ = promotion_->decide();
+  }
   context_->host->schedule(shard_);
   if (last_step_.next == begin) {
     promotion_.reset();

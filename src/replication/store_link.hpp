@@ -64,11 +64,17 @@ class store_link {
       --outdated_;
       reply = detail::refusal<Reply>(failure_);
     } else if (status.failed() && !is_refusal) {
-      outdated_ = open_.size();
-      failure_ = {errc::unavailable, "the store of this node has failed: " + status.detail};
-      on_failure_(std::exchange(status, failure_));
+      fail(status);
+      status = failure_;
     }
     then(&reply);
+  }
+
+  /// Also for a failure that no operation has reported.
+  void fail(const journal_status& status) {
+    outdated_ = open_.size();
+    failure_ = {errc::unavailable, "the store of this node has failed: " + status.detail};
+    on_failure_(status);
   }
 
  private:

@@ -136,6 +136,10 @@ struct stream_context {
   cluster::replication_rules own_rules = {};       // with the floor
   std::map<std::uint64_t, dispute> disputes = {};  // by history
   bool has_new_histories = false;
+  std::uint32_t damaged_copies = 0;  // that wait for their repair
+  std::uint64_t repaired_copies = 0;
+  std::uint64_t epoch_jump = 0;  // random: see `promotion::continue_alone`
+  std::uint64_t lone_floor = 0;  // of the epochs, from that jump; 0: not chosen yet
   std::uint64_t tick = 1;
   outbox out = {};
 

@@ -133,6 +133,24 @@ void disk::restore(const disk_content& content, disk_parts parts) {
   }
 }
 
+bool disk::damage_copy() {
+  std::vector<std::pair<streams::kept_streams*, std::uint32_t>> intact;
+  for (const auto& [name, file] : kept_) {
+    for (auto& [type, store] : file->stores) {
+      for (std::uint32_t shard = 0; shard < store.num_shards(); ++shard) {
+        if (store.copy(shard).state().end != 0 && !store.damaged().contains(shard)) {
+          intact.emplace_back(&store, shard);
+        }
+      }
+    }
+  }
+  if (!intact.empty()) {
+    const auto [store, shard] = intact[world_.below(intact.size())];
+    store->damage(shard);
+  }
+  return !intact.empty();
+}
+
 void disk::begin(operation operation, process_number process) {
   in_flight_.push_back(std::move(operation));
   if (in_flight_.size() == 1) {
@@ -148,7 +166,7 @@ void disk::finish_first(process_number owner) {
     }
     const operation first = std::move(in_flight_.front());
     in_flight_.pop_front();
-    const bool is_refused = first.writes && refuses_writes();
+    const bool is_refused = first.writes ? refuses_writes() : state_ == disk_state::unreadable;
     if (!is_refused) {
       first.happens(true);
     } else if (state_ == disk_state::full) {

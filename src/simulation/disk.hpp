@@ -46,6 +46,10 @@ class disk {
   /// Call it only while no process runs.
   void restore(const disk_content& content, disk_parts parts);
   void set(disk_state to) noexcept { state_ = to; }
+  /// See `node::damage_copy`.
+  bool damage_copy();
+  /// Whether the check in the background reaches a damaged copy in this second.
+  [[nodiscard]] bool finds_damage() { return world_.below(4) == 0; }
   void set_delay(duration delay) noexcept { delay_ = delay; }
   [[nodiscard]] disk_state state() const noexcept { return state_; }
   /// Called when the process has ended. The first of the operations in progress are done, the

@@ -83,6 +83,21 @@ class disk_log::storage final : public consensus::raft_storage {
                         volume_.process_.number());
   }
 
+  void keep_note(std::string note) override {
+    if (volume_.process_.has_left()) {
+      return;
+    }
+    const auto happens = [&log = volume_.disk_.agreed_log(), file = file_,
+                          note = std::move(note)](bool /*sends_reply*/) {
+      if (log && !file->has_failed) {
+        log->note = note;
+      }
+    };
+    volume_.disk_.begin(
+        {.happens = happens, .fails = [](const journal_status& /*status*/) {}, .writes = true},
+        volume_.process_.number());
+  }
+
  private:
   using write_reporter = std::function<void(const std::optional<error>& failure)>;
 

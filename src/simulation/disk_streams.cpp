@@ -11,6 +11,8 @@ namespace casty::simulation {
 
 namespace {
 
+journal_status damaged_status() { return {errc::corrupt, "the simulation has damaged a copy"}; }
+
 journal_status make_backup(disk& storage, const disk_file& original, const std::string& type,
                            const std::string& path, streams::store_id new_id) {
   if (new_id == 0) {
@@ -21,6 +23,9 @@ journal_status make_backup(disk& storage, const disk_file& original, const std::
   }
   disk_file backup = original.copy();
   for (auto& [name, store] : backup.stores) {
+    if (!store.damaged().empty()) {
+      return damaged_status();
+    }
     if (store.id() != 0) {
       store.replace_id(name == type ? new_id : streams::id_in_backup(new_id, name));
     }
@@ -45,35 +50,35 @@ class disk_store final : public streams::stream_store {
   }
   void read(std::uint32_t shard, std::uint64_t previous, std::size_t bytes_max,
             reply_to<streams::stream_page> done) override {
-    run(false, std::move(done), [data = data_, shard, previous, bytes_max] {
+    query(shard, std::move(done), [data = data_, shard, previous, bytes_max] {
       return data->copy(shard).read(previous, bytes_max);
     });
   }
   void load(std::uint32_t shard, std::string_view entity, std::uint64_t previous,
             std::size_t count_max, reply_to<event_page> done) override {
-    run(false, std::move(done),
-        [data = data_, plain = handle_.file->plain, shard, name = std::string(entity), previous,
-         count_max] {
-          return casty::detail::streams_in_memory(plain).has_plain_events(name)
-                     ? casty::detail::refusal<event_page>(streams::entity_outside_streams(name))
-                     : data->copy(shard).load(name, previous, count_max);
-        });
+    query(shard, std::move(done),
+          [data = data_, plain = handle_.file->plain, shard, name = std::string(entity), previous,
+           count_max] {
+            return casty::detail::streams_in_memory(plain).has_plain_events(name)
+                       ? casty::detail::refusal<event_page>(streams::entity_outside_streams(name))
+                       : data->copy(shard).load(name, previous, count_max);
+          });
   }
   void load_snapshot(std::uint32_t shard, std::string_view entity,
                      reply_to<snapshot_result> done) override {
-    run(false, std::move(done), [data = data_, shard, name = std::string(entity)] {
+    query(shard, std::move(done), [data = data_, shard, name = std::string(entity)] {
       return data->copy(shard).load_snapshot(name);
     });
   }
   void entities(std::uint32_t shard, std::string_view previous, std::size_t count_max,
                 reply_to<entity_page> done) override {
-    run(false, std::move(done), [data = data_, shard, name = std::string(previous), count_max] {
+    query(shard, std::move(done), [data = data_, shard, name = std::string(previous), count_max] {
       return data->copy(shard).entities(name, count_max);
     });
   }
   void events(std::uint32_t shard, std::uint64_t previous, std::size_t count_max,
               reply_to<event_stream_page> done) override {
-    run(false, std::move(done), [data = data_, shard, previous, count_max] {
+    query(shard, std::move(done), [data = data_, shard, previous, count_max] {
       return data->copy(shard).events(previous, count_max);
     });
   }
@@ -83,8 +88,18 @@ class disk_store final : public streams::stream_store {
       return make_backup(*handle.storage, *handle.file, type, path, new_id);
     });
   }
+  [[nodiscard]] streams::store_findings take_findings() override {
+    return {.has_damage = !data_->damaged().empty() && handle_.storage->finds_damage()};
+  }
 
  private:
+  template <class Reply, class Act>
+  void query(std::uint32_t shard, reply_to<Reply> done, Act act) {
+    run(false, std::move(done), [data = data_, shard, act = std::move(act)] {
+      return data->damaged().contains(shard) ? casty::detail::refusal<Reply>(damaged_status())
+                                             : act();
+    });
+  }
   // `act`: () -> Reply. The disk keeps the file while the process has operations in progress.
   template <class Reply, class Act>
   void run(bool writes, reply_to<Reply> done, Act act) {

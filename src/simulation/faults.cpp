@@ -14,10 +14,14 @@ namespace {
 
 using testkit::seeded_random;
 
-constexpr const char* names[fault_kinds] = {"partition",    "one_way_cut", "hold",      "delay",
-                                            "reset",        "half_open",   "slow_link", "pause",
-                                            "kill",         "power_cut",   "lost_disk", "slow_disk",
-                                            "failing_disk", "full_disk",   "drift"};
+constexpr const char* names[all_fault_kinds] = {
+    "partition",    "one_way_cut",     "hold",         "delay",        "reset",
+    "half_open",    "slow_link",       "pause",        "kill",         "power_cut",
+    "lost_disk",    "slow_disk",       "failing_disk", "full_disk",    "drift",
+    "damaged_copy", "unreadable_disk", "wrong_clock",  "restored_disk"};
+constexpr std::int64_t seconds_of_a_year = std::int64_t{365} * 86'400;
+
+bool is_of_wrong_machine(fault_kind kind) { return static_cast<unsigned>(kind) >= fault_kinds; }
 
 std::string name_of(unsigned node) { return "node" + std::to_string(node); }
 
@@ -66,6 +70,15 @@ std::string fault_description(const fault& fault) {
     case fault_kind::drift:
       return "the clock of " + first + " goes " + std::to_string(fault.amount) +
              " parts of a million faster";
+    case fault_kind::damaged_copy:
+      return "a copy on " + first + " is damaged";
+    case fault_kind::unreadable_disk:
+      return "the disk of " + first + " cannot be read";
+    case fault_kind::wrong_clock:
+      return "the wall clock of " + first + " is " + std::to_string(fault.amount) + " s ahead";
+    case fault_kind::restored_disk:
+      return first + " is killed, and its disk goes back by " +
+             seconds(duration::nanoseconds(fault.amount));
   }
   return {};
 }
@@ -125,6 +138,15 @@ void check_amount(const fault& fault) {
              kind + ": an amount of parts of a million, up to " + std::to_string(drift_ppm_max) +
                  ", not 0" + text);
       break;
+    case fault_kind::wrong_clock:
+      demand(fault.amount != 0 && fault.amount >= -50 * seconds_of_a_year &&
+                 fault.amount <= 50 * seconds_of_a_year,
+             kind + ": an amount of seconds, up to 50 years, not 0" + text);
+      break;
+    case fault_kind::restored_disk:
+      demand(fault.amount > 0 && fault.amount <= fault.at.count(),
+             kind + ": an amount of nanoseconds above 0, and up to the time of the fault" + text);
+      break;
     default:
       demand(fault.amount == 0, kind + ": no amount" + text);
       break;
@@ -138,7 +160,7 @@ void check_options(const fault_options& options, unsigned nodes) {
          "faults come every millisecond at most, here every " + seconds(options.every));
   demand(options.longest >= duration{}, "the longest fault lasts " + seconds(options.longest));
   for (const fault_kind each : options.kinds) {
-    demand(static_cast<unsigned>(each) < fault_kinds, "unknown kind of fault");
+    demand(static_cast<unsigned>(each) < all_fault_kinds, "unknown kind of fault");
   }
   for (const unsigned each : options.spared) {
     demand(each < nodes,
@@ -149,7 +171,10 @@ void check_options(const fault_options& options, unsigned nodes) {
 class drawing {
  public:
   drawing(std::uint64_t seed, unsigned nodes, const fault_options& options)
-      : generator_(seed ^ 0xFA017), nodes_(nodes), options_(options) {}
+      : generator_(seed ^ 0xFA017),
+        nodes_(nodes),
+        wrong_node_(static_cast<unsigned>(seed % std::max(nodes, 1U))),
+        options_(options) {}
 
   [[nodiscard]] std::vector<fault_kind> mix() {
     std::vector<fault_kind> kinds;
@@ -169,15 +194,16 @@ class drawing {
     } else if (is_of_link(kind)) {
       made.nodes = two_nodes();
     } else {
-      made.nodes = {static_cast<unsigned>(below(nodes_))};
+      made.nodes = {is_of_wrong_machine(kind) ? wrong_node_ : static_cast<unsigned>(below(nodes_))};
     }
-    made.amount = amount_of(kind);
+    made.amount = kind == fault_kind::restored_disk ? below(time).count() + 1 : amount_of(kind);
     return made;
   }
   // False if the fault would end a node that is spared.
   [[nodiscard]] bool may_be(const fault& fault) const {
     const bool ends = fault.kind == fault_kind::pause || fault.kind == fault_kind::kill ||
-                      fault.kind == fault_kind::power_cut || fault.kind == fault_kind::lost_disk;
+                      fault.kind == fault_kind::power_cut || fault.kind == fault_kind::lost_disk ||
+                      fault.kind == fault_kind::restored_disk;
     return !fault.nodes.empty() &&
            (!ends ||
             std::ranges::find(options_.spared, fault.nodes.front()) == options_.spared.end());
@@ -220,6 +246,10 @@ class drawing {
       case fault_kind::drift:
         return static_cast<std::int64_t>(below(2 * drift_most + 1)) -
                static_cast<std::int64_t>(drift_most);
+      case fault_kind::wrong_clock: {
+        const std::int64_t sign = below(2) == 0 ? 1 : -1;
+        return sign * (std::int64_t{60} << below(20));
+      }
       default:
         return 0;
     }
@@ -227,6 +257,7 @@ class drawing {
 
   seeded_random generator_;
   unsigned nodes_;
+  unsigned wrong_node_;
   const fault_options& options_;
 };
 
@@ -239,11 +270,12 @@ std::string seconds(duration span) {
 }
 
 bool is_momentary(fault_kind kind) noexcept {
-  return kind == fault_kind::reset || kind == fault_kind::half_open;
+  return kind == fault_kind::reset || kind == fault_kind::half_open ||
+         kind == fault_kind::damaged_copy;
 }
 
 void check_fault(const fault& fault, unsigned nodes) {
-  demand(static_cast<unsigned>(fault.kind) < fault_kinds, "unknown kind of fault");
+  demand(static_cast<unsigned>(fault.kind) < all_fault_kinds, "unknown kind of fault");
   check_nodes(fault, nodes);
   check_amount(fault);
   const std::string kind = to_string(fault.kind);
@@ -254,7 +286,7 @@ void check_fault(const fault& fault, unsigned nodes) {
 }
 
 void check_mended(const fault& fault, unsigned nodes) {
-  demand(static_cast<unsigned>(fault.kind) < fault_kinds, "unknown kind of fault");
+  demand(static_cast<unsigned>(fault.kind) < all_fault_kinds, "unknown kind of fault");
   check_nodes(fault, nodes);
   demand(!is_momentary(fault.kind),
          to_string(fault.kind) + std::string(": a momentary fault cannot be mended"));
@@ -272,6 +304,11 @@ fault_options fault_options::of_network() {
   using enum fault_kind;
   return {.kinds = {partition, one_way_cut, hold, delay, reset, half_open, slow_link},
           .packet_loss = 0.001};
+}
+
+fault_options fault_options::of_wrong_machine() {
+  using enum fault_kind;
+  return {.kinds = {damaged_copy, unreadable_disk, wrong_clock, restored_disk}};
 }
 
 fault_options fault_options::all() {

@@ -206,6 +206,8 @@ void node::restore_disk(const disk_image& image, disk_parts parts) {
 
 void node::set_disk(disk_state to) { parts_->storage.set(to); }
 
+bool node::damage_copy() { return parts_->storage.damage_copy(); }
+
 void node::set_disk_delay(duration delay) { parts_->storage.set_delay(delay); }
 
 void node::set_bandwidth(std::uint64_t bytes_per_second) {

@@ -10,6 +10,9 @@
 
 namespace casty::simulation {
 
+/// With the kinds of a wrong machine.
+inline constexpr unsigned all_fault_kinds = fault_kinds + 4;
+
 /// Draws faults, sorted by their times, which are below `length`.
 ///
 /// @throws  `casty::error` with bad_argument if options are out of range.

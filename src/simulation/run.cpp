@@ -149,7 +149,7 @@ outcome running::once(const chosen& faults, bool is_first) const {
   end.trace = parts.clockwork.trace();
   end.named = std::move(parts.named);
   end.reached = std::move(parts.reached);
-  end.begun.assign(parts.begun, parts.begun + fault_kinds);
+  end.begun.assign(parts.begun, parts.begun + all_fault_kinds);
   return end;
 }
 
@@ -229,7 +229,7 @@ void add(report& to, const outcome& result, unsigned runs) {
   for (const std::string& each : result.reached) {
     ++to.reached[each];
   }
-  for (unsigned kind = 0; kind < fault_kinds; ++kind) {
+  for (unsigned kind = 0; kind < all_fault_kinds; ++kind) {
     if (result.begun[kind] != 0) {
       to.faults[to_string(static_cast<fault_kind>(kind))] += result.begun[kind];
     }

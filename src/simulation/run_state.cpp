@@ -128,7 +128,9 @@ bool is_at_same_place(const fault& left, const fault& right) {
     switch (kind) {
       case fault_kind::power_cut:
       case fault_kind::lost_disk:
+      case fault_kind::restored_disk:
         return fault_kind::kill;
+      case fault_kind::unreadable_disk:
       case fault_kind::failing_disk:
       case fault_kind::full_disk:
         return fault_kind::slow_disk;
@@ -155,7 +157,10 @@ std::int64_t wanted_by(const fault& fault) {
     case fault_kind::kill:
     case fault_kind::power_cut:
     case fault_kind::lost_disk:
+    case fault_kind::restored_disk:
       return -1;
+    case fault_kind::unreadable_disk:
+      return static_cast<std::int64_t>(disk_state::unreadable);
     case fault_kind::slow_disk:
       return static_cast<std::int64_t>(disk_state::slow);
     case fault_kind::failing_disk:
@@ -185,7 +190,11 @@ std::int64_t run_state::state_of(const fault& fault) {
     case fault_kind::kill:
     case fault_kind::power_cut:
     case fault_kind::lost_disk:
+    case fault_kind::restored_disk:
       return node.is_up() ? starts : -starts;
+    case fault_kind::wrong_clock:
+      return node.inside().wall_clock_error.count() / duration::seconds(1).count();
+    case fault_kind::unreadable_disk:
     case fault_kind::slow_disk:
     case fault_kind::failing_disk:
     case fault_kind::full_disk:
@@ -210,6 +219,7 @@ void run_state::set_state(const fault& fault, std::int64_t to) {
     case fault_kind::kill:
     case fault_kind::power_cut:
     case fault_kind::lost_disk:
+    case fault_kind::restored_disk:
       if (to > 0) {
         node.start();
         break;
@@ -217,7 +227,12 @@ void run_state::set_state(const fault& fault, std::int64_t to) {
       fault.kind == fault_kind::power_cut ? node.cut_power() : node.kill();
       if (fault.kind == fault_kind::lost_disk) {
         node.wipe_disk();
+      } else if (fault.kind == fault_kind::restored_disk) {
+        node.restore_disk(node.inside().earlier_disk);
       }
+      break;
+    case fault_kind::wrong_clock:
+      node.set_wall_clock_error(duration::seconds(to));
       break;
     case fault_kind::drift:
       node.set_drift(static_cast<std::int32_t>(to));
@@ -276,9 +291,14 @@ void run_state::set_links(const fault& fault, bool begins) {
 void run_state::begin(const fault& fault) {
   acting_fault acts{++last_fault, fault, state_of(fault), 0};
   acts.injected.at = since_start();
-  has_state(fault.kind) ? set_state(fault, wanted_by(fault)) : set_links(fault, true);
+  if (fault.kind != fault_kind::damaged_copy) {
+    has_state(fault.kind) ? set_state(fault, wanted_by(fault)) : set_links(fault, true);
+  } else if (!nodes[fault.nodes.front()]->damage_copy()) {
+    return;
+  }
   acts.made = state_of(fault);
-  if (!has_state(fault.kind) || acts.made != acts.previous || fault.kind == fault_kind::lost_disk) {
+  if (!has_state(fault.kind) || acts.made != acts.previous || fault.kind == fault_kind::lost_disk ||
+      fault.kind == fault_kind::restored_disk) {
     ++begun[static_cast<unsigned>(fault.kind)];
     tell(to_string(acts.injected));
   }
@@ -333,8 +353,15 @@ void run_state::schedule_faults() {
 }
 
 void run_state::schedule(const fault& fault) {
-  clockwork.at(begun_at + fault.at, [this, fault, heals_before = heals] {
+  const auto image = std::make_shared<disk_image>();
+  if (fault.kind == fault_kind::restored_disk) {
+    const duration saved_at = begun_at + fault.at - duration::nanoseconds(fault.amount);
+    clockwork.at(std::max(saved_at, clockwork.now()),
+                 [image, &machine = *nodes[fault.nodes.front()]] { *image = machine.save_disk(); });
+  }
+  clockwork.at(begun_at + fault.at, [this, fault, image, heals_before = heals] {
     if (heals_before == heals) {
+      nodes[fault.nodes.front()]->inside().earlier_disk = *image;
       begin(fault);
     }
   });

@@ -19,6 +19,7 @@
 #include "simulation/fabric.hpp"
 #include "simulation/journal_server.hpp"
 #include "simulation/node_scheduler.hpp"
+#include "simulation/plan.hpp"
 #include "simulation/store_server.hpp"
 #include "simulation/transport.hpp"
 #include "simulation/world.hpp"
@@ -111,6 +112,7 @@ struct node::run_state {
   std::uint32_t slowness = 1;
   duration wall_clock_error = {};
   database_state store_link = database_state::good;
+  disk_image earlier_disk = {};        // for the next `restored_disk`
   std::optional<std::string> version;  // in place of that of the run
   actor_system::message_counts ended = {};
 
@@ -181,7 +183,7 @@ struct run_state {
   std::vector<check> sometimes;
   std::set<std::string> named;  // the names given to `sometimes`
   std::set<std::string> reached;
-  unsigned begun[fault_kinds] = {};
+  unsigned begun[all_fault_kinds] = {};
   std::uint64_t last_run = 0;
   bool is_verbose = false;  // prints what happens to stderr
 

@@ -78,6 +78,19 @@ planted = {
     'support': 'cluster',
     'has_bugs_inside': true,
   },
+  'files': {
+    'test': '../persistence/sqlite/store_planted_bugs.cpp',
+    'files': [
+      '../../src/persistence/sqlite/file_journal.cpp',
+      '../../src/persistence/sqlite/log_mark.cpp',
+      '../../src/persistence/sqlite/plain_tables.cpp',
+      '../../src/persistence/sqlite/store.cpp',
+      '../../src/persistence/sqlite/stream_file.cpp',
+      '../../src/persistence/sqlite/stream_tables.cpp',
+      '../../src/persistence/sqlite_journal.cpp',
+    ],
+    'library': [casty_core_dep, sqlite],
+  },
   'sources': {'test': '../sources/sink_planted_bugs.cpp', 'units': ['sources']},
   'archive': {
     'test': '../archive/transfers_planted_bugs.cpp',

@@ -237,7 +237,7 @@ class Files(CliTest):
 
         cluster.check_file_of(node)
 
-    def test_a_damaged_file_is_refused_until_it_is_moved_away(self):
+    def test_a_damaged_file_is_repaired_from_the_others(self):
         cluster = Cluster(self)
         node = cluster.nodes[2]
         cluster.kill(node)
@@ -254,9 +254,8 @@ class Files(CliTest):
             cluster.wait_for_log(node, str(cluster.path(node, "db")))
             cluster.wait_for_writes()
             cluster.check()
-            cluster.kill(node)
-        cluster.remove_file(node)
-        cluster.start(node)
+            if complaint != "malformed":
+                cluster.kill(node)
 
         cluster.check_file_of(node)
 

@@ -12,6 +12,7 @@
 #include "support/replicated_races.hpp"
 #include "support/replicated_scenarios.hpp"
 #include "support/seed_search.hpp"
+#include "support/wrong_machine_scenarios.hpp"
 
 namespace casty::replication {
 
@@ -25,6 +26,7 @@ namespace {
 using namespace support::replicated;
 using support::detection;
 namespace copies = support::copies;
+namespace wrong = support::wrong_machine;
 
 // A primary has one open proposal, and learns its end. So no run has an outdated one.
 simulation::report run_outdated_proposal(std::uint64_t /*seed*/) {
@@ -64,7 +66,8 @@ TEST_CASE("replication/replicator: each planted bug breaks a promise within 500 
       detection{copies::run_forks, 1},        detection{copies::run_rolling_update, 1},
       detection{copies::run_partition, 1},    detection{copies::run_slow_parts, 1},
       detection{copies::run_slow_parts, 1},   detection{copies::run_slow_parts, 1},
-      detection{run_many_shards, 1}};
+      detection{run_many_shards, 1},          detection{wrong::run_damage_of_all_copies, 1},
+      detection{wrong::run_split, 1},         detection{wrong::run_wrong_clock, 1}};
 
   support::detect_each(detections, casty::replication::planted_bugs,
                        casty::replication::planted_bug);

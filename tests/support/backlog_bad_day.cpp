@@ -121,7 +121,9 @@ class bad_day : dice {
       plan.count = 1;
     }
     plan.job = s_->numbered(plan.job, plan.count);
-    const std::string id = plan.to.empty() ? any_entity() : "sender";
+    // The later deliveries of its sender wait behind a held one.
+    const char* const sender = plan.job.has == bug::kills ? "crashing sender" : "sender";
+    const std::string id = plan.to.empty() ? any_entity() : sender;
     s_->system()
         .ask<Store>(s_->desk(id).exactly_once(60s), plan)
         .then([this, plan](const casty::result<bool>& reply) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <iterator>
+#include <memory>
 #include <stdexcept>
 
 #include "casty/config/load.hpp"
@@ -104,6 +105,13 @@ class desk_handlers {
     }
   }
 
+  void note_end() const {
+    if (service::handler_run& last = all_->last_runs_[id_];
+        last.node == node_->number() && last.start == start_) {
+      last.until = {};
+    }
+  }
+
   casty::task<effect> work(context& ctx, Job job,
                            std::optional<casty::reply_to<bool>> reply_to) const {
     if (!is_alive(node_->number(), start_)) {  // the turn continues after a kill
@@ -116,6 +124,8 @@ class desk_handlers {
       std::int64_t& running = all_->handlers_[node_->number()];
       const counted_handler counted(running);
       all_->handlers_max = std::max(all_->handlers_max, running);
+      // A stop of the entity ends a handler that awaits.
+      const std::shared_ptr<void> ends(nullptr, [this](void* /*none*/) { note_end(); });
       auto sleeping = ctx.sleep(duration::milliseconds(job.work_ms));
       co_await sleeping;
     }

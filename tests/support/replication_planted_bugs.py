@@ -117,6 +117,18 @@ BUGS = {
     "a large command is not split": [
         ("bytes->size() > part_bytes_max &&", "!BUG && bytes->size() > part_bytes_max &&"),
     ],
+    "a damaged copy looks like a complete, empty one": [
+        (
+            "  state_.confirmed = confirmed;",
+            "  state_.confirmed = BUG ? stream_position() : confirmed;",
+        ),
+    ],
+    "two clusters with one id both stay": [
+        ("if (found.is_settled &&", "if (!BUG && found.is_settled &&"),
+    ],
+    "each node believes its own clock": [
+        ("set_offset(are_close(own, median) ?", "set_offset(BUG || are_close(own, median) ?"),
+    ],
 }
 
 if __name__ == "__main__":

@@ -130,6 +130,8 @@ class parser {
     add("events", command::journal_events).add_option("ID", result_.id)->required();
     add("tail", command::journal_tail).add_option("-n", result_.count)->check(CLI::Range(1, 1000));
     add("check", command::journal_check);
+    add_text(add_change(group, "accept-loss", command::journal_accept_loss), "--file", result_.path)
+        ->required();
   }
 
   void add_cluster() {

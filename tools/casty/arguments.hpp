@@ -42,6 +42,7 @@ enum class command {
   journal_events,
   journal_tail,
   journal_check,
+  journal_accept_loss,
 };
 
 struct arguments {

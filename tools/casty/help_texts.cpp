@@ -104,14 +104,16 @@ example:
     help_text{"journal",
               R"(usage: casty journal COMMAND [--journal NAME] [--node NAME] [--json]
        casty journal COMMAND --file PATH [--json]
+       casty journal accept-loss --file PATH [--yes]
 
-Reads a journal, and never changes it. The program must have added the journal to its
-observer. With --file, the command reads a temporary copy of a closed SQLite journal.
+Reads a journal. The program must have added the journal to its observer. With --file, the
+command reads a temporary copy of a closed SQLite journal. Only accept-loss changes a file.
 
   entities        the ids of all entities
   events ID       the events of one entity
   tail [-n N]     the last N events of all entities, by default 20, at most 1,000
   check           reads all events and snapshots; exits with 1 if any is damaged
+  accept-loss     lets a file open again whose -wal file is damaged or missing
 
   --journal NAME  the journal, if the program has added several
   --json          print one JSON object on each line

@@ -11,5 +11,6 @@ namespace tool {
 [[nodiscard]] int show_entity(const arguments& asked);
 [[nodiscard]] int show_entity_ids(const arguments& asked);
 [[nodiscard]] int show_journal(const arguments& asked);
+[[nodiscard]] int accept_loss(const arguments& asked);
 
 }  // namespace tool

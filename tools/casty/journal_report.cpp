@@ -18,6 +18,7 @@
 #include "json.hpp"
 #include "observe/query.hpp"
 #include "output.hpp"
+#include "persistence/sqlite/file_replacement.hpp"
 
 namespace tool {
 
@@ -300,6 +301,13 @@ int check(const arguments& asked, const journal_source& source) {
 }
 
 }  // namespace
+
+int accept_loss(const arguments& asked) {
+  const bool had_loss = casty::sqlite::accept_loss(asked.path);
+  print_row(asked, {}, {{"had_loss", had_loss}},
+            had_loss ? "The journal can be used again." : "The journal has no such loss.");
+  return exit_done;
+}
 
 int show_journal(const arguments& asked) {
   if (!asked.path.empty()) {

@@ -12,9 +12,9 @@
 
 #include <boost/json/parse.hpp>
 
-#include "casty/persistence/sqlite_journal.hpp"
 #include "node_client.hpp"
 #include "observe/journal_views.hpp"
+#include "persistence/sqlite/store.hpp"
 
 namespace tool {
 
@@ -96,7 +96,8 @@ class closed_journal {
   casty::journal open_copy() const {
     copy_closed_file(path_, copy_);
     try {
-      return casty::sqlite_journal(copy_, {.waits_for_disk = false});
+      return casty::sqlite::open_journal(copy_, {.waits_for_disk = false}, nullptr,
+                                         {.replaces_damaged_file = false});
     } catch (const casty::error& failed) {
       const std::string text = failed.what();
       throw std::runtime_error(with_path(text.substr(text.find(' ') + 1), copy_, path_));

@@ -452,6 +452,9 @@ int execute(const arguments& asked) {
     case tool::command::journal_check:
       tool::check_archive(asked);
       return tool::show_journal(asked);
+    case tool::command::journal_accept_loss:
+      confirm(asked, "The journal " + asked.path + " goes on without the events that it has lost.");
+      return tool::accept_loss(asked);
     case tool::command::status:
       return tool::show_status(asked);
     case tool::command::export_archive:

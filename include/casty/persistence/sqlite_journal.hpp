@@ -28,7 +28,8 @@ struct sqlite_options {
 ///
 /// The file also keeps this node's copies of replicated entities, in separate tables. The functions
 /// of the journal itself, such as `read` and `entities`, do not see these entities. So a projection
-/// of the file does not receive their events.
+/// of the file does not receive their events. A damaged file with only such copies is kept as
+/// `path`.damaged-N, and a new one takes its place.
 ///
 /// @throws  `casty::error` with unavailable if another process has opened the file, or if it cannot
 ///          be read or written. With corrupt if the file is damaged, or is not a journal of casty.
@@ -43,7 +44,8 @@ struct sqlite_options {
 /// The function blocks until then, so an actor needs a dedicated thread to call it.
 ///
 /// @throws  `casty::error` with bad_argument if `path` exists, or if `source` is not a SQLite
-///          journal. With full or unavailable if the copy cannot be written.
+///          journal. With full or unavailable if the copy cannot be written. With corrupt if the
+///          copy shows damage of the journal.
 void back_up_sqlite_journal(const journal& source, const std::string& path);
 
 }  // namespace casty

@@ -26,7 +26,15 @@ enum class fault_kind : std::uint8_t {
   failing_disk,  ///< writes fail, but the data may be on the disk
   full_disk,     ///< writes fail
   drift,         ///< a clock runs too fast or too slow; random faults: by up to 1 %
+
+  // A machine that is wrong. Random faults of these kinds all hit the same node of a run.
+
+  damaged_copy,     ///< one copy of a replicated shard cannot be read any more
+  unreadable_disk,  ///< reads of journals fail, but no data changes
+  wrong_clock,      ///< a wall clock is ahead or behind; random faults: by 1 min to 1 year
+  restored_disk,    ///< a process is killed, and its disk returns to an earlier moment
 };
+/// The number of kinds in `fault_options::all`. The kinds of a wrong machine follow them.
 inline constexpr unsigned fault_kinds = 15;
 
 [[nodiscard]] const char* to_string(fault_kind kind) noexcept;
@@ -39,7 +47,9 @@ struct fault {
   /// One side of a partition; the two ends of a link, from and to; or the affected node.
   std::vector<unsigned> nodes = {};
   /// For a delay: nanoseconds, above 0. For a slow link: bytes per second, above 0. For a drift:
-  /// parts per million, not 0, from `-drift_ppm_max` to `drift_ppm_max`. Not used by other faults.
+  /// parts per million, not 0, from `-drift_ppm_max` to `drift_ppm_max`. For a wrong clock: seconds
+  /// ahead, not 0, up to 50 years. For a restored disk: the age of its content in nanoseconds,
+  /// from above 0 to `at`. Not used by other faults.
   std::int64_t amount = 0;
 };
 
@@ -67,10 +77,12 @@ struct fault_options {
   /// Nodes that are neither killed nor paused.
   std::vector<unsigned> spared = {};
 
-  /// All kinds of faults, and the loss of one packet in a thousand.
+  /// All kinds of faults but those of a wrong machine, and the loss of one packet in a thousand.
   [[nodiscard]] static fault_options all();
   /// All kinds of network faults, and the loss of one packet in a thousand.
   [[nodiscard]] static fault_options of_network();
+  /// The four kinds of a wrong machine.
+  [[nodiscard]] static fault_options of_wrong_machine();
 };
 
 }  // namespace casty::simulation

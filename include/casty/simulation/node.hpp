@@ -17,6 +17,7 @@ enum class disk_state : std::uint8_t {
   slow,     ///< operations take a hundred times as long
   failing,  ///< writes fail, but the data may be on the disk
   full,     ///< writes fail, and the data is not on the disk
+  unreadable,  ///< reads of journals fail
 };
 
 /// The parts of a disk that `node::restore_disk` replaces.
@@ -118,6 +119,11 @@ class node {
   /// @throws  `casty::error` with bad_argument if the node is up.
   void restore_disk(const disk_image& image, disk_parts parts = disk_parts::everything);
   void set_disk(disk_state to);
+  /// Damages a random copy of a replicated shard on the disk, so that it cannot be read any more.
+  /// The node finds that at its next read of the copy, or within some seconds.
+  ///
+  /// @returns  False if the disk has no intact copy with records.
+  bool damage_copy();
   /// Adds this time to each operation of the disk, also to the one in progress, until the next call
   /// or `cluster::heal`. Operations run one after the other, so this also limits the throughput.
   /// With `duration::max()`, the disk hangs.
@@ -133,7 +139,7 @@ class node {
   void set_drift(std::int32_t millionths);
   /// Sets the wall clock of the machine ahead by this time, or back if it is negative. A process
   /// reads the wall clock when it starts, for its incarnation and the epochs of a new cluster.
-  /// Distributed data reads it to continue its deadlines when a shard gets another owner.
+  /// Reminders and distributed data follow the wall clocks of most members.
   ///
   /// @throws  `casty::error` with bad_argument if the error exceeds 50 years.
   void set_wall_clock_error(duration ahead);

@@ -99,6 +99,13 @@ std::string idle_contact_text(const std::string& contact) {
          contact + ".";
 }
 
+std::string restart_wait_text(const std::vector<std::string>& seeds) {
+  return "This node was the last one to stop, so its data_dir may be an older copy. It waits until "
+         "more than half of its seed_nodes have replied. Missing: " +
+         listed(seeds) +
+         ". Start one of them. If they are gone for good, use casty cluster take-over.";
+}
+
 std::string seconds_since(duration now, duration then) {
   return std::to_string((now - then).count() / duration::seconds(1).count());
 }
@@ -160,6 +167,7 @@ std::string admin::status(duration now) const {
   if (is_member) {
     add_projections(noted, *core->state(), journals_);
     add_level_limits(noted, *core->state(), core->records());
+    add_clocks(noted, *core->state(), core->records());
   }
   for (const observe::finding& each : noted.findings) {
     notes.push_back(each.text);
@@ -278,7 +286,9 @@ std::vector<admin::obstacle> admin::membership_obstacles(duration now) const {
                      "The disk with data_dir is full, so this node does not vote or lead. Free "
                      "some space; the node tries again each second."});
   }
-  if (const std::string contact = core->idle_contact(); !contact.empty()) {
+  if (const std::vector<std::string> seeds = driver_.awaited_seeds(); !seeds.empty()) {
+    found.push_back({"missing_seeds", restart_wait_text(seeds), seeds});
+  } else if (const std::string contact = core->idle_contact(); !contact.empty()) {
     found.push_back({lost_majority, idle_contact_text(contact), {contact}});
   } else if (core->cluster_id() == 0) {
     if (const std::string problem = seeds_.problem(); !problem.empty()) {
@@ -392,6 +402,9 @@ admin::obstacle admin::missing_leader(duration now) const {
 
 std::string admin::missing_majority(duration now) const {
   const membership* const core = driver_.core();
+  if (const std::vector<std::string> seeds = driver_.awaited_seeds(); !seeds.empty()) {
+    return restart_wait_text(seeds);
+  }
   if (core != nullptr && !core->idle_contact().empty()) {
     return idle_contact_text(core->idle_contact());
   }
@@ -453,7 +466,8 @@ void admin::remove(const std::string& id) {
 void admin::form(std::vector<std::string> excluded) {
   require_raft("form");
   const membership* const core = driver_.core();
-  if (core == nullptr || core->cluster_id() != 0 || !core->is_founder()) {
+  if (core == nullptr || core->cluster_id() != 0 || !core->is_founder() ||
+      !driver_.awaited_seeds().empty()) {
     refuse("only a founder that has no cluster yet can form one");
   }
   const std::vector<std::string> missing = core->missing_founders();
@@ -475,6 +489,10 @@ void admin::form(std::vector<std::string> excluded) {
 
 void admin::take_over(duration now) {
   require_raft("take-over");
+  if (!driver_.awaited_seeds().empty()) {
+    driver_.resume_alone();
+    return;
+  }
   if (!driver_.can_take_over()) {
     refuse("only a member of a cluster without a leader can take it over");
   }

@@ -20,10 +20,10 @@ constexpr duration lease_grace = duration::seconds(5);
 constexpr duration type_grace = duration::seconds(5);
 
 // The reasons of `admin::obstacles`. Each one has a series from the start.
-constexpr std::array<std::string_view, 16> obstacle_reasons{
+constexpr std::array<std::string_view, 17> obstacle_reasons{
     "left",         "removed", "seed_nodes",    "missing_founders", "forming",       "no_leader",
     "joining",      "journal", "lost_majority", "missing_quorum",   "missing_hosts", "copies",
-    "lease_lapsed", "store",   "slow_store",    "disk_full"};
+    "lease_lapsed", "store",   "slow_store",    "disk_full",        "missing_seeds"};
 
 // The own vote is not enough: two voters of three survive no failure.
 bool lacks_voters(const membership& core) {
@@ -218,6 +218,8 @@ observe::node_report admin::report(duration now) const {
   if (is_member) {
     add_types(made, now);
     add_peers(made, now);
+    add_clocks(made, *core->state(), core->records());
+    copies_.add_files(made);
     cluster_report_.add_to(made, *core->state(), copies_.reports());
     add_projections(made, *core->state(), journals_);
   }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/membership/levels.hpp"
+#include "cluster/services/cluster_clock.hpp"
 
 namespace casty::cluster {
 
@@ -185,6 +186,22 @@ void add_level_limits(observe::node_report& report, const cluster_state& state,
                                     std::to_string(required) + ", and admits no node below it.";
     report.findings.push_back({"level_max", std::move(text), false});
   }
+}
+
+void add_clocks(observe::node_report& report, const cluster_state& state, const gossip& records) {
+  std::size_t wrong = 0;
+  for (const auto& [id, each] : state.members()) {
+    if (const std::string* const seconds = records.find(id, cluster_clock::error_key)) {
+      ++wrong;
+      const bool is_behind = seconds->starts_with('-');
+      report.findings.push_back({"wrong_clock", "The wall clock of " + each.node.address + " is " +
+                                                    seconds->substr(is_behind ? 1 : 0) +
+                                                    (is_behind ? " s behind" : " s ahead of") +
+                                                    " the other members. Check its time service."});
+    }
+  }
+  report.metrics.add({"cluster_wrong_clocks", "Members whose wall clocks differ by over 5 s."}, {},
+                     wrong);
 }
 
 void cluster_report::state_changed(const cluster_state& state) {

@@ -39,5 +39,7 @@ void add_projections(observe::node_report& report, const cluster_state& state,
 /// Adds a finding for each value of `level_max` among the members.
 void add_level_limits(observe::node_report& report, const cluster_state& state,
                       const gossip& records);
+/// Adds a finding for each member whose wall clock differs from the others, and their number.
+void add_clocks(observe::node_report& report, const cluster_state& state, const gossip& records);
 
 }  // namespace casty::cluster

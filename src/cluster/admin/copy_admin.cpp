@@ -305,6 +305,28 @@ std::vector<std::string> copy_admin::slow_stores(const std::string& type) const 
   return addresses;
 }
 
+void copy_admin::add_files(observe::node_report& report) const {
+  std::size_t count = 0;
+  for (const auto& [name, file] : copies_.file_reports()) {
+    if (file.damaged_copies != 0) {
+      report.findings.push_back(
+          {"damaged_copy", "This node has damaged copies of '" + name + "', which wait for their " +
+                               "repair: " + std::to_string(file.damaged_copies) +
+                               ". Check its disk."});
+    }
+    if (++count > detail::entity_type_labels_max) {
+      continue;
+    }
+    const metric_labels labels{{"entity_type", name}};
+    report.metrics.add({"replication_damaged_copies", "Copies that wait for their repair."}, labels,
+                       file.damaged_copies);
+    report.metrics.add({"replication_repaired_copies_total", "Damaged copies that were replaced."},
+                       labels, file.repaired_copies);
+    report.metrics.add({"replication_unchecked_seconds", "Time since the last check of the file."},
+                       labels, 60 * file.unchecked_minutes);
+  }
+}
+
 std::vector<observe::finding> copy_admin::notes() const {
   const cluster_state* const state = host_.state();
   std::vector<observe::finding> found;

@@ -53,6 +53,8 @@ class copy_admin {
   [[nodiscard]] std::vector<std::string> slow_stores(const std::string& type) const;
   /// Findings for an operator that are not a reason to wait.
   [[nodiscard]] std::vector<observe::finding> notes() const;
+  /// The damage and the checks of this node's files.
+  void add_files(observe::node_report& report) const;
   [[nodiscard]] std::string unreadiness() const { return copies_.unreadiness(); }
   /// False during an update from release 0.2.
   [[nodiscard]] bool can_replicate() const { return host_.all_can_read(open_store{}); }

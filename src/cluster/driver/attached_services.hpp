@@ -26,6 +26,8 @@ class attached_services final : public service_host {
     std::function<void(std::uint64_t token, const change& wanted)> request_change;
     std::function<void(const std::string& key, std::optional<std::string> value)> write_record;
     std::function<void(membership_event event)> request = {};
+    std::function<void(const std::string& text)> keep_debts = [](const std::string& /*text*/) {};
+    std::function<std::string()> kept_debts = [] { return std::string(); };
   };
 
   explicit attached_services(driver_calls driver) : driver_(std::move(driver)) {}
@@ -58,6 +60,8 @@ class attached_services final : public service_host {
   [[nodiscard]] std::vector<node_description> callers() const override {
     return self() == 0 ? std::vector<node_description>() : driver_.core()->callers();
   }
+  void keep_debts(const std::string& text) override { driver_.keep_debts(text); }
+  [[nodiscard]] std::string kept_debts() const override { return driver_.kept_debts(); }
 
  private:
   driver_calls driver_;

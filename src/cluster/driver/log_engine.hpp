@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "cluster/membership/membership.hpp"
@@ -36,6 +37,8 @@ struct log_message_header {
 struct opened_log {
   consensus::log_id id = 0;
   std::uint64_t cluster_id = 0;  // 0: the node forms a cluster with its founders, or joins one
+  /// The last term, if this node is the only voter, and another one has left shortly before.
+  std::optional<std::uint64_t> term_left_alone = {};
 };
 
 /// The driver of the membership.
@@ -96,6 +99,13 @@ class log_engine {
   virtual void set_timing(const cluster_timing& /*agreed*/) {}
   /// The next incarnation continues this log, if it is stored.
   virtual void keep_log() {}
+  /// Call it after each change of the status.
+  virtual void review_voters() {}
+  /// The next restarts do not count as `opened_log::term_left_alone`.
+  virtual void forget_other_voters() {}
+  /// See `service_host`.
+  virtual void keep_debts(const std::string& /*text*/) {}
+  [[nodiscard]] virtual std::string kept_debts() const { return {}; }
   /// Raft sends nothing in a term that is not on the disk yet.
   [[nodiscard]] virtual bool has_stored_term() const noexcept { return true; }
   /// See `membership_driver`.

@@ -53,13 +53,20 @@ formation_settings membership_driver::first_settings() const {
 }
 
 void membership_driver::begin(const opened_log& opened) {
+  if (may_wait_ && opened.term_left_alone &&
+      founders_.addresses.size() >= restart_wait::seeds_min) {
+    wait_.emplace(settings_.address, founders_.addresses, opened.cluster_id,
+                  *opened.term_left_alone);
+  }
+  may_wait_ = wait_.has_value();
   membership_settings settings{.self = describe_next(),
                                .seed_nodes = founders_.addresses,
                                .first = first_settings(),
                                .duties = settings_.duties,
                                .founders_min = founders_.founders_min,
                                .excluded_founders = excluded_founders_,
-                               .stored_cluster_id = opened.cluster_id,
+                               .stored_cluster_id = wait_ ? 0 : opened.cluster_id,
+                               .has_waiting_log = wait_.has_value(),
                                .failures = failures_,
                                .gossip = settings_.gossip,
                                .is_local = settings_.is_local,
@@ -73,7 +80,7 @@ void membership_driver::begin(const opened_log& opened) {
   wake_at_ = duration::max();
   log_status_ = {};
   core_.emplace(std::move(settings), host_.now());
-  if (opened.cluster_id != 0) {
+  if (opened.cluster_id != 0 && !wait_) {
     excluded_founders_.clear();
     engine_->resume();
   }
@@ -81,6 +88,21 @@ void membership_driver::begin(const opened_log& opened) {
   for (const auto& [key, value] : records_) {
     step(record_written{key, value});
   }
+}
+
+void membership_driver::end_wait(restart_wait::outcome result) {
+  if (result == restart_wait::outcome::joins) {
+    wait_.reset();
+  }
+  if (result != restart_wait::outcome::waits) {
+    may_wait_ = false;
+    end({end_reason::changed, duration()});
+  }
+}
+
+void membership_driver::resume_alone() {
+  engine_->forget_other_voters();
+  end_wait(restart_wait::outcome::resumes);
 }
 
 // The outputs of the core are carried out one after the other. Carrying them out may cause events,
@@ -166,6 +188,12 @@ void membership_driver::handle(membership_output& output) {
   }
   for (const missing_level& each : output.missing_levels) {
     host_.level_missing(each);
+  }
+  for (const clock_message& each : output.clock_messages) {
+    host_.clock_message_received(each);
+  }
+  if (!output.rivals.empty()) {
+    host_.split_found(output.rivals);
   }
   if (output.ended) {
     end(*output.ended);
@@ -256,6 +284,9 @@ void membership_driver::take_relayed(const std::string& from, std::uint64_t clus
 
 // The core and the log may be among the callers, so they are destroyed later.
 void membership_driver::end(const ending& reason) {
+  if (std::exchange(wait_, std::nullopt)) {
+    engine_->keep_log();
+  }
   has_ended_ = true;
   has_left_ = is_leaving_ || !reason.restart_after;
   timer_.reset();
@@ -365,7 +396,7 @@ void membership_driver::receive(const std::string& from, byte_view message) {
       throw error(errc::corrupt, "a message of " + received.from.address + " came from " + from);
     }
     notify_if_outdated(received.from);
-    step(std::move(received));
+    wait_ ? end_wait(wait_->receive(received)) : step(std::move(received));
     return;
   }
   if (kind == message_kind::outdated) {
@@ -383,7 +414,9 @@ void membership_driver::receive(const std::string& from, byte_view message) {
   const log_message_header header{.cluster_id = reader.read_number<std::uint64_t>(),
                                   .sender = reader.read_number<consensus::log_id>(),
                                   .receiver = reader.read_number<consensus::log_id>()};
-  engine_->receive(from, header, message.subspan(reader.position()));
+  if (!wait_) {
+    engine_->receive(from, header, message.subspan(reader.position()));
+  }
 }
 
 void membership_driver::connection_refused(const std::string& address) {
@@ -464,6 +497,7 @@ void membership_driver::note_log_status() {
   log_changed status = engine_->status();
   if (fields(status) != fields(log_status_)) {
     log_status_ = status;
+    engine_->review_voters();
     step(std::move(status));
   }
 }

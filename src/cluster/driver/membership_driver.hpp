@@ -15,6 +15,7 @@
 
 #include "cluster/driver/log_engine.hpp"
 #include "cluster/driver/membership_host.hpp"
+#include "cluster/driver/restart_wait.hpp"
 #include "cluster/driver/seed_names.hpp"
 #include "cluster/membership/membership.hpp"
 #include "consensus/log_store.hpp"
@@ -32,8 +33,8 @@ struct membership_driver_settings {
   leader_duties duties = {};
   formation_settings first = {};
   gossip_pace gossip = {};
-  bool is_local = false;  // see `formation`
-  consensus::log_store* store = nullptr;  // outlives the driver; null: the embedded Raft
+  bool is_local = false;                         // see `formation`
+  consensus::log_store* store = nullptr;         // outlives the driver; null: the embedded Raft
   std::optional<protocol_level> level_max = {};  // see `cluster_options`
 };
 
@@ -89,6 +90,16 @@ class membership_driver final : private log_engine_host {
   [[nodiscard]] bool take_over();
   [[nodiscard]] bool can_take_over() const noexcept;
 
+  /// The seeds that have not replied, while this node has a `restart_wait`. Otherwise empty.
+  [[nodiscard]] std::vector<std::string> awaited_seeds() const {
+    return wait_ ? wait_->missing() : std::vector<std::string>();
+  }
+  /// Ends that wait, also for later restarts.
+  void resume_alone();
+  /// See `service_host`.
+  void keep_debts(const std::string& text) { engine_->keep_debts(text); }
+  [[nodiscard]] std::string kept_debts() const { return engine_->kept_debts(); }
+
   [[nodiscard]] bool has_store() const noexcept { return settings_.store != nullptr; }
   /// The reason why the last request to the store has failed. Empty after a success.
   [[nodiscard]] std::string store_failure() const { return engine_->store_failure(); }
@@ -120,6 +131,7 @@ class membership_driver final : private log_engine_host {
   [[nodiscard]] formation_settings first_settings() const;
   void notify_if_outdated(const node_incarnation& sender);
   void continue_after(std::uint64_t incarnation);
+  void end_wait(restart_wait::outcome result);
   void step(membership_event event);
   void handle(membership_output& output);
   void update_log_members();
@@ -141,10 +153,12 @@ class membership_driver final : private log_engine_host {
   std::vector<std::string> excluded_founders_;  // until this node has a cluster
   std::uint64_t epoch_base_ = 0;                // if this process forms another cluster
   unsigned failures_ = 0;  // incarnations, one after the other, see `membership_settings`
+  std::optional<restart_wait> wait_;  // meanwhile, the core has no log and gets no messages
+  bool may_wait_ = true;              // no incarnation has got past that wait
   std::optional<membership> core_;
   std::deque<membership_output> outputs_;
   bool is_handling_ = false;
-  bool has_ended_ = false;  // this incarnation
+  bool has_ended_ = false;   // this incarnation
   bool has_joined_ = false;  // this incarnation; the events before are history
   bool is_leaving_ = false;
   bool is_joint_stop_due_ = false;

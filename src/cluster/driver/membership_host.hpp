@@ -56,6 +56,9 @@ class membership_host {
   virtual void level_missing(const missing_level& /*missing*/) {}
   /// Requests to the store fail for this reason. Empty: they succeed again.
   virtual void store_changed(const std::string& /*failure*/) {}
+  virtual void clock_message_received(const clock_message& /*message*/) {}
+  /// These nodes are a second cluster with the same id.
+  virtual void split_found(const std::vector<std::string>& /*rivals*/) {}
   virtual void ended(const ending& reason) = 0;
 
  protected:

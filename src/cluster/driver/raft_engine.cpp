@@ -14,6 +14,16 @@ namespace {
 // Peers can invent log ids.
 constexpr std::size_t addresses_max = 10'000;
 constexpr duration storage_retry_interval = duration::milliseconds(100);
+// A node that has been the only voter for this time runs alone by the choice of its operator.
+constexpr duration alone_time = duration::seconds(60);
+
+bool is_only_voter(const consensus::stored_log& stored) {
+  const consensus::log_ids* voters = &stored.state.saved.voters;
+  for (const consensus::entry& each : stored.state.entries) {
+    voters = each.kind == consensus::entry_kind::voters ? &each.voters : voters;
+  }
+  return *voters == consensus::log_ids{stored.identity.id};
+}
 
 consensus::raft_timing raft_timing_of(const cluster_timing& timing) {
   return {.election_timeout_min = timing.election_timeout,
@@ -40,6 +50,7 @@ void raft_engine::open(const node_description& /*self*/, const formation_setting
 // a take-over, another log continues it. Only `keep_log` keeps it.
 void raft_engine::open_again() {
   storage_.reset();  // after a failure, it would keep the next one from opening the file
+  stored_.reset();
   try {
     storage_ = host_.open_storage();
     if (succession_) {
@@ -58,7 +69,30 @@ void raft_engine::open_again() {
 void raft_engine::begin() {
   is_stopped_ = false;
   log_id_ = stored_ ? stored_->identity.id : std::max<std::uint64_t>(host_.random(), 1);
-  driver_.begin({.id = log_id_, .cluster_id = stored_ ? stored_->identity.cluster_id : 0});
+  note_ = stored_ && !stored_->note.empty()
+              ? log_note{stored_->note.front() == '1', stored_->note.substr(1)}
+              : log_note();
+  opened_log opened{.id = log_id_, .cluster_id = stored_ ? stored_->identity.cluster_id : 0};
+  if (note_.had_other_voters && is_only_voter(*stored_)) {
+    opened.term_left_alone = stored_->state.vote.term;
+  }
+  driver_.begin(opened);
+}
+
+void raft_engine::keep(const log_note& note) {
+  if (note != note_ && !is_stopped_ && (log_ != nullptr || stored_)) {
+    note_ = note;
+    storage_->keep_note((note_.had_other_voters ? '1' : '0') + note_.debts);
+  }
+}
+
+void raft_engine::review_voters() {
+  if (log_->core().log().voters().size() > 1) {
+    alone_timer_.reset();
+    keep({true, note_.debts});
+  } else if (note_.had_other_voters && alone_timer_ == nullptr && !is_stopped_) {
+    alone_timer_ = host_.after(alone_time, [this] { forget_other_voters(); });
+  }
 }
 
 void raft_engine::resume() {
@@ -95,6 +129,7 @@ void raft_engine::start_log(const consensus::stored_log& stored, bool is_candida
 
 void raft_engine::stop() {
   is_stopped_ = true;
+  alone_timer_.reset();
   timer_.reset();
 }
 

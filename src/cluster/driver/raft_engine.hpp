@@ -15,6 +15,14 @@
 
 namespace casty::cluster {
 
+/// The content of `raft_storage::keep_note`: the digit 0 or 1, and then the debts.
+struct log_note {
+  bool had_other_voters = false;  // now, or within the last minute
+  std::string debts = {};
+
+  friend bool operator==(const log_note&, const log_note&) = default;
+};
+
 /// @thread  The event loop.
 class raft_engine final : public log_engine, private consensus::raft_host {
  public:
@@ -31,7 +39,11 @@ class raft_engine final : public log_engine, private consensus::raft_host {
   void receive(const std::string& from, const log_message_header& header,
                byte_view message) override;
   void set_timing(const cluster_timing& agreed) override;
-  void keep_log() override { keeps_log_ = log_ != nullptr; }
+  void keep_log() override { keeps_log_ = log_ != nullptr || stored_.has_value(); }
+  void review_voters() override;
+  void forget_other_voters() override { keep({false, note_.debts}); }
+  void keep_debts(const std::string& text) override { keep({note_.had_other_voters, text}); }
+  [[nodiscard]] std::string kept_debts() const override { return note_.debts; }
   [[nodiscard]] bool has_stored_term() const noexcept override {
     return log_ == nullptr || log_->core().has_stored_term();
   }
@@ -53,6 +65,7 @@ class raft_engine final : public log_engine, private consensus::raft_host {
   void wake_at(duration deadline) override;
   void send(consensus::log_id to, consensus::message_lane lane, byte_view message) override;
 
+  void keep(const log_note& note);
   void open_again();
   void begin();
   void start_log(const consensus::stored_log& stored, bool is_candidate);
@@ -70,6 +83,8 @@ class raft_engine final : public log_engine, private consensus::raft_host {
   std::optional<consensus::stored_log> stored_;  // until `resume`
   consensus::log_id log_id_ = 0;                 // 0 before the first incarnation
   bool is_stopped_ = false;
+  log_note note_;
+  std::unique_ptr<net::operation> alone_timer_;
 
   consensus::raft_timing timing_;
   std::unique_ptr<consensus::raft_storage> storage_;

@@ -53,6 +53,7 @@ membership::membership(membership_settings settings, duration now)
     formation_.emplace(formation_message{.node = settings_.self,
                                          .seed_nodes = settings_.seed_nodes,
                                          .settings = settings_.first,
+                                         .has_stored_log = settings_.has_waiting_log,
                                          .excluded = settings_.excluded_founders},
                        settings_.founders_min, now, settings_.is_local);
   }
@@ -410,6 +411,11 @@ void membership::save_state() {
 }
 
 void membership::end(end_reason reason, std::optional<duration> restart_after, std::string detail) {
+  // The other members of the side that gives way may lose their leader first.
+  if ((reason == end_reason::removed || reason == end_reason::gave_up) &&
+      splits_.has_recent_rival(now_)) {
+    reason = end_reason::split;
+  }
   output_.ended = ending{reason, leaving_since_ ? std::nullopt : restart_after, std::move(detail)};
   has_ended_ = true;
   deadline_ = duration::max();

@@ -35,6 +35,7 @@
 #include "cluster/membership/open_commands.hpp"
 #include "cluster/membership/quorum_loss.hpp"
 #include "cluster/membership/roll_calls.hpp"
+#include "cluster/membership/split_watch.hpp"
 #include "cluster/state/cluster_state.hpp"
 #include "net/peer/handshake.hpp"
 
@@ -48,9 +49,10 @@ struct membership_settings {
   std::uint32_t founders_min = 0;  // see `formation`
   std::vector<std::string> excluded_founders = {};
   std::uint64_t stored_cluster_id = 0;  // of the log on disk, which the driver has started; 0: none
+  bool has_waiting_log = false;         // see `restart_wait`; no cluster forms meanwhile
   unsigned failures = 0;  // incarnations before this one that were removed, or had a corrupt log
   gossip_pace gossip = {};
-  bool is_local = false;  // see `formation`
+  bool is_local = false;   // see `formation`
   bool has_store = false;  // which keeps the agreed log, and alone decides about the cluster
   std::optional<protocol_level> level_max = {};  // see `cluster_options`
   // Tests replace these two, to act as a later release.
@@ -90,7 +92,7 @@ struct committed {
 struct term_started {
   std::uint64_t index;
   std::uint64_t term;
-  std::uint64_t leader;  // log id
+  std::uint64_t leader;        // log id
   byte_view description = {};  // see `cluster_state::start_term`
 };
 struct restored {
@@ -122,11 +124,17 @@ struct leave_delayed {
 struct removal_requested {
   member_id member;
 };
+/// From or to `cluster_clock`. It travels as a gossip record without a writer, which earlier
+/// releases ignore.
+struct clock_message {
+  std::string address;  // of the other node
+  std::string text;
+};
 using membership_event =
     std::variant<tick, membership_message, connection_refused, incarnation_met, log_contacted,
                  log_changed, committed, term_started, restored, proposal_failed, change_requested,
                  record_written, leave_requested, removal_requested, leave_delayed,
-                 roll_call_requested>;
+                 roll_call_requested, clock_message>;
 
 // Outputs.
 
@@ -153,6 +161,7 @@ enum class end_reason : std::uint8_t {
   corrupt,   // the agreed log contains bytes that this node cannot read, perhaps of a later version
   changed,   // an operator forms the cluster, or continues it, without other nodes
   replaced,  // the store has lost entries, or holds another cluster
+  split,     // another cluster with the same id goes on
 };
 struct ending {
   end_reason reason = {};
@@ -184,7 +193,9 @@ struct membership_output {
   // Gossip records of other members that have changed or ended.
   std::vector<std::pair<member_id, std::string>> records = {};
   std::vector<std::string> refused_records = {};  // of this node: the reasons
-  std::optional<ending> ended = {};               // nothing happens afterwards
+  std::vector<clock_message> clock_messages = {};
+  std::vector<std::string> rivals = {};  // the members of a second cluster with this id
+  std::optional<ending> ended = {};      // nothing happens afterwards
 };
 
 /// @thread  One at a time.
@@ -269,6 +280,7 @@ class membership {
   void handle(const removal_requested& event);
   void handle(const leave_delayed& event) { stays_until_ = now_ + event.span; }
   void handle(const roll_call_requested& event);
+  void handle(const clock_message& event);
   [[nodiscard]] cluster_state& agreed_state();
   void publish(std::vector<cluster_event> events);
   void update_members();
@@ -305,6 +317,8 @@ class membership {
   [[nodiscard]] applicant& applicant_of(const node_incarnation& node);
   [[nodiscard]] heartbeat make_heartbeat() const;
   [[nodiscard]] introduction introduce() const;
+  [[nodiscard]] introduction introduce_members() const;
+  void compare_members(const node_incarnation& from, const std::vector<node_incarnation>& others);
 
   // Among members, see membership_watching.cpp.
   void watch();
@@ -382,6 +396,7 @@ class membership {
   duration forget_at_ = {};
   std::vector<node_description> callers_;  // see `formation`
   roll_calls roll_calls_;
+  split_watch splits_;
   std::optional<duration> leaving_since_;
   duration stays_until_ = {};
   std::uint64_t handed_off_at_ = 0;  // log index: this leaving member owns no shards any more
@@ -392,7 +407,7 @@ class membership {
   // On the leader.
   std::optional<leader_decisions> decisions_;
   duration lead_at_ = {};
-  std::uint64_t decision_ = 0;  // the request that is open
+  std::uint64_t decision_ = 0;                       // the request that is open
   std::vector<std::uint64_t> duty_requests_;         // the open request of each duty; 0: none
   std::map<std::string, std::uint64_t> admissions_;  // open requests, by address
   std::map<std::string, applicant> applicants_;      // by address

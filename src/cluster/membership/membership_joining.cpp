@@ -19,6 +19,7 @@ constexpr duration quick_form_time = duration::milliseconds(200);
 constexpr duration founder_interval = duration::milliseconds(250);
 constexpr duration seek_interval = duration::milliseconds(10);  // see `seeks_founders`
 constexpr duration forget_interval = duration::seconds(60);
+constexpr const char* clock_key = "casty\nclock";
 constexpr std::size_t applicants_max = 1000;
 // The record with the level of a node may be lost, so the first refusals are not reported.
 constexpr unsigned reported_refusal = 3;
@@ -107,6 +108,33 @@ introduction membership::introduce() const {
           .founders = identities(state_->get().founders),
           .has_leader = has_leader(),
           .take_overs = state_->get().take_overs};
+}
+
+introduction membership::introduce_members() const {
+  introduction made{.cluster_id = cluster_id_, .has_leader = true};
+  for (const auto& [id, each] : state_->members()) {
+    made.founders.push_back(identity(each.node));
+  }
+  return made;
+}
+
+void membership::compare_members(const node_incarnation& from,
+                                 const std::vector<node_incarnation>& others) {
+  const auto is_member = [this](const node_incarnation& each) { return find(each) != nullptr; };
+  if (self_ == 0 || !has_leader() || others.empty() || std::ranges::any_of(others, is_member)) {
+    return;
+  }
+  const introduction own = introduce_members();
+  if (splits_.may_introduce(now_)) {
+    send(from.address, own, from.incarnation);
+  }
+  const split_watch::finding found = splits_.rival_heard(now_);
+  for (const node_incarnation& each : found.is_new ? others : std::vector<node_incarnation>()) {
+    output_.rivals.push_back(each.address);
+  }
+  if (found.is_settled && split_watch::gives_way(own.founders, others, state_->get().founders)) {
+    end(end_reason::split, duration());
+  }
 }
 
 // Of the members that have no connection to a founder, only voters seek it.
@@ -247,6 +275,10 @@ void membership::receive(const node_incarnation& from, const heartbeat& received
   if (watch_ && sender != nullptr && sender->id == received.sender) {
     watch_->heartbeat_received(now_, received.sender);
   }
+  if (sender == nullptr && self_ != 0 && has_leader() && !settings_.has_store &&
+      splits_.stranger_heard(now_)) {
+    send(from.address, introduce_members(), from.incarnation);
+  }
   // A member that lags must not take a new member for a removed one.
   if (state_->get().index >= received.sender && state_->find(received.sender) == nullptr) {
     send(from.address, removal_notice{cluster_id_}, from.incarnation);
@@ -261,7 +293,11 @@ void membership::receive(const node_incarnation& from, const newcomer& /*receive
 
 // Two clusters have met: one of them gives way, if the other has a leader.
 void membership::receive(const node_incarnation& from, const introduction& received) {
-  if (!state_ || received.cluster_id == cluster_id_ || settings_.has_store) {
+  if (!state_ || settings_.has_store) {
+    return;
+  }
+  if (received.cluster_id == cluster_id_) {
+    compare_members(from, received.founders);
     return;
   }
   const int order = compare_clusters(introduce(), received);
@@ -325,11 +361,18 @@ bool membership::exchange_level(const membership_message& event) {
   if (told == nullptr || told->writer != 0) {
     return false;
   }
+  if (const auto clock = told->records.find(clock_key); clock != told->records.end()) {
+    output_.clock_messages.push_back({event.from.address, clock->second.value.value_or("")});
+  }
   const auto record = told->records.find(level_key);
   if (acts() && record != told->records.end() && record->second.value) {
     applicant_of(event.from).level = level_in_record(&*record->second.value);
   }
   return true;
+}
+
+void membership::handle(const clock_message& event) {
+  send(event.address, gossip_records{.records = {{clock_key, {.value = event.text}}}});
 }
 
 bool membership::may_admit(const node_incarnation& node) {

@@ -9,6 +9,7 @@
 #include "cluster/state/described_member.hpp"
 #include "consensus/sqlite_storage.hpp"
 #include "net/transport/blocking_thread.hpp"
+#include "persistence/folders.hpp"
 #include "runtime/system/engine.hpp"
 
 namespace casty::cluster {
@@ -68,9 +69,16 @@ node_membership::node_membership(actor_system& system, remote::node& node,
       events_(system),
       services_({.core = [this] { return driver_.core(); },
                  .has_left = [this] { return driver_.has_left(); },
-                 .request_change = std::bind_front(&membership_driver::request_change, &driver_),
+                 .request_change =
+                     [this](std::uint64_t token, const change& wanted) {
+                       clock_.when_settled([=, this] { driver_.request_change(token, wanted); });
+                     },
                  .write_record = std::bind_front(&membership_driver::write_record, &driver_),
-                 .request = std::bind_front(&membership_driver::request, &driver_)}),
+                 .request = std::bind_front(&membership_driver::request, &driver_),
+                 .keep_debts = std::bind_front(&membership_driver::keep_debts, &driver_),
+                 .kept_debts = std::bind_front(&membership_driver::kept_debts, &driver_)}),
+      clock_(system.log(), *detail::services_of(system), transport, services_,
+             std::bind_front(&membership_driver::request, &driver_)),
       barriers_(system.log(), transport, services_),
       copies_(system.log(), transport, services_, std::move(zone), settings.store, started_after),
       losses_(system.log(), transport, services_, copies_, system.event_stream()),
@@ -98,6 +106,7 @@ bool node_membership::start() {
       [this](const std::string& key, const std::optional<std::string>& value) {
         transport_.post([this, key, value] { services_.write_record(key, value); });
       });
+  services_.attach(clock_);
   services_.attach(*receptionist_);
   services_.attach(copies_);
   services_.attach(losses_);
@@ -134,9 +143,7 @@ std::unique_ptr<consensus::raft_storage> node_membership::open_storage() {
   if (volume_ != nullptr) {
     return volume_->open([this] { log_written(); });
   }
-  std::error_code failed;
-  std::filesystem::create_directories(data_dir_, failed);
-  if (failed) {
+  if (const std::error_code failed = detail::create_durable_folder(data_dir_)) {
     throw error(errc::unavailable, "data_dir '" + data_dir_ + "': " + failed.message());
   }
   if (log_thread_ == nullptr) {
@@ -148,6 +155,32 @@ std::unique_ptr<consensus::raft_storage> node_membership::open_storage() {
         log.error("the stored cluster state is damaged and is deleted; check the disk",
                   {{"file", file}, {"reason", damage}});
       });
+}
+
+// The copy follows the last write of the log, and precedes the creation of the next one.
+void node_membership::keep_split_log() {
+  if (log_thread_ == nullptr) {
+    return;
+  }
+  const auto copy = [folder = std::filesystem::path(data_dir_)] {
+    for (const std::string suffix : {"", "-wal"}) {
+      std::error_code ignored;  // it only helps to find out what has happened
+      std::filesystem::copy_file(folder / ("cluster.db" + suffix), folder / ("split.db" + suffix),
+                                 std::filesystem::copy_options::overwrite_existing, ignored);
+    }
+  };
+  log_thread_->run(copy, [] {});
+}
+
+void node_membership::split_found(const std::vector<std::string>& rivals) {
+  std::string addresses;
+  for (const std::string& each : rivals) {
+    addresses += (addresses.empty() ? "" : ", ") + each;
+  }
+  system_.log().error(
+      "two clusters have the same id, because a data_dir was restored or cloned; locks and "
+      "singletons may have existed twice. The smaller cluster now joins the other one",
+      {{"other_members", addresses}});
 }
 
 void node_membership::log_written() {
@@ -170,8 +203,9 @@ std::vector<cluster_member> node_membership::members() const {
 }
 
 std::vector<std::string> node_membership::missing_founders() const {
-  return driver_.core() == nullptr ? std::vector<std::string>()
-                                   : driver_.core()->missing_founders();
+  return driver_.core() == nullptr || !driver_.awaited_seeds().empty()
+             ? std::vector<std::string>()
+             : driver_.core()->missing_founders();
 }
 
 void node_membership::set_members(std::vector<cluster_member> members) {
@@ -391,8 +425,9 @@ void node_membership::refs_ended(const std::string& address) {
 void node_membership::ended(const ending& reason) {
   const bool was_member = !members().empty();
   set_members({});
-  services_.member_ended(
-      {.has_given_up = reason.reason == end_reason::gave_up, .is_terminating = is_terminating_});
+  services_.member_ended({.has_given_up = reason.reason == end_reason::gave_up,
+                          .is_terminating = is_terminating_,
+                          .was_split = reason.reason == end_reason::split});
   admin_.membership_ended();
   std::string text;
   switch (reason.reason) {
@@ -414,8 +449,14 @@ void node_membership::ended(const ending& reason) {
     case end_reason::replaced:
       text = "the store has lost entries of the agreed log, or holds another cluster";
       break;
+    case end_reason::split:
+      text = "it was in a second cluster with the same id";
+      keep_split_log();
+      break;
   }
-  admin_.explain_ending(text);
+  if (was_member || reason.reason != end_reason::changed) {
+    admin_.explain_ending(text);
+  }
   if (was_member) {
     system_.log().warning("this node was removed from its cluster", {{"reason", text}});
     events_.publish_removal(text);

@@ -20,6 +20,7 @@
 #include "cluster/driver/membership_driver.hpp"
 #include "cluster/driver/seed_names.hpp"
 #include "cluster/node/member_events.hpp"
+#include "cluster/services/cluster_clock.hpp"
 #include "cluster/services/leave_watch.hpp"
 #include "cluster/services/loss_watch.hpp"
 #include "cluster/services/node_barriers.hpp"
@@ -117,6 +118,8 @@ class node_membership final : private membership_host, private remote::cluster_m
   void too_large(const char* content, std::size_t bytes, std::size_t bytes_max) override;
   void level_missing(const missing_level& missing) override;
   void store_changed(const std::string& failure) override;
+  void clock_message_received(const clock_message& message) override { clock_.receive(message); }
+  void split_found(const std::vector<std::string>& rivals) override;
   void ended(const ending& reason) override;
   // cluster_messages
   void received(const net::node_identity& from, byte_view message) override;
@@ -128,6 +131,7 @@ class node_membership final : private membership_host, private remote::cluster_m
   void check_timing(const cluster_timing& agreed);
   void check_single_seed(const cluster_state& state);
   void log_written();
+  void keep_split_log();
   void founder_met(const std::string& advertised);
   void run_maintenance();
   void look_up_seeds(std::size_t done);
@@ -155,6 +159,7 @@ class node_membership final : private membership_host, private remote::cluster_m
   std::unique_ptr<log_thread> log_thread_;
   member_events events_;
   attached_services services_;
+  cluster_clock clock_;
   std::optional<shared_services> receptionist_;  // from `start` on
   node_barriers barriers_;
   node_copies copies_;

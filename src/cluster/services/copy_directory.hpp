@@ -53,6 +53,7 @@ struct copy_view {
   std::vector<awaited_node> awaited = {};
   std::vector<std::string> members = {};  // their addresses
   std::vector<operator_order> orders = {};
+  std::uint32_t splits = 0;  // how often this node has given up a second cluster with the same id
   std::optional<outside_list> outside = outside_list();  // empty while it is read
 
   friend bool operator==(const copy_view&, const copy_view&) = default;
@@ -83,6 +84,10 @@ struct copy_report {
   std::string store_problem = {};         // why this node's store is closed
   std::vector<shard_report> shards = {};  // only those that wait, or have a copy that lags
   std::uint64_t copied = 0;  // grows while the transfer to a copy that catches up advances
+  // Of this node's store.
+  std::uint32_t damaged_copies = 0;
+  std::uint64_t repaired_copies = 0;
+  std::uint64_t unchecked_minutes = 0;
 
   friend bool operator==(const copy_report&, const copy_report&) = default;
 };

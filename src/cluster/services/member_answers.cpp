@@ -76,6 +76,8 @@ void member_answers::enter(const cluster_state& state) {
   known_member& own = members_[host_.self()];
   own.level = current_level;
   own.stores = own_stores_;
+  const std::string kept = host_.kept_debts();
+  own_.debts.merge(record_value<std::map<std::string, debt>>(&kept));
   if (host_.self() <= state.get().founders.size()) {
     for (const std::vector<node_description>& nodes : {state.get().founders, host_.callers()}) {
       for (const node_description& each : nodes) {
@@ -113,6 +115,7 @@ void member_answers::update() {
     }
   }
   settle(*state);
+  host_.keep_debts(own_.debts.empty() ? "" : record_text(own_.debts));
   publish_own();
 }
 

@@ -2,7 +2,8 @@
 /// Collects the answers of nodes to the question whether they have data of a replicated type.
 ///
 /// Each member owes an answer, and so does each node that was there when the cluster formed. A node
-/// that goes away without one leaves a *debt*, which members pass on to later ones.
+/// that goes away without one leaves a *debt*, which members pass on to later ones, and keep in
+/// `data_dir`.
 #pragma once
 
 #include <cstdint>

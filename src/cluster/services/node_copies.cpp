@@ -232,7 +232,8 @@ void node_copies::give(operator_order order) {
 
 void node_copies::report(const std::string& type, copy_report current) {
   transport_.post([this, type, current = std::move(current)] {
-    types_.at(type).copied = current.copied;
+    types_.at(type).reported = current;
+    types_.at(type).reported.shards = {};
     reports_.publish(type, current);
     obstacles_.erase(type);
     on_obstacle_();
@@ -297,7 +298,8 @@ void node_copies::record_changed(member_id writer, const std::string& key,
   }
 }
 
-void node_copies::member_ended(const member_ending& /*ending*/) {
+void node_copies::member_ended(const member_ending& ending) {
+  splits_ += ending.was_split ? 1U : 0U;
   answers_.member_ended();
   reports_.member_ended();
   levels_timer_.reset();
@@ -370,9 +372,19 @@ bool node_copies::is_poor_receiver(const std::string& type, member_id receiver) 
 std::uint64_t node_copies::copied() const noexcept {
   std::uint64_t sum = 0;
   for (const auto& [name, type] : types_) {
-    sum += type.copied;
+    sum += type.reported.copied;
   }
   return sum;
+}
+
+std::map<std::string, copy_report> node_copies::file_reports() const {
+  std::map<std::string, copy_report> found;
+  for (const auto& [name, type] : types_) {
+    if (type.is_host && type.is_durable) {
+      found[name] = type.reported;
+    }
+  }
+  return found;
 }
 
 node_copies::type_version node_copies::version_of(const std::string& type) const {
@@ -406,6 +418,7 @@ void node_copies::update_view(const std::string& name, open_type& type) {
   const cluster_state* const state = host_.state();
   copy_view view =
       state == nullptr ? copy_view() : head_of_view(*state, host_.self(), name, type.role);
+  view.splits = splits_;
   view.may_be_restored = state != nullptr && outside_ != nullptr;
   if (state != nullptr && type.is_host) {
     add_answers(view, name, type);

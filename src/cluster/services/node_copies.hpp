@@ -84,6 +84,8 @@ class node_copies final : public copy_directory, public cluster_service {
   [[nodiscard]] bool is_poor_receiver(const std::string& type, member_id receiver) const;
   /// The sum of `copy_report::copied`.
   [[nodiscard]] std::uint64_t copied() const noexcept;
+  /// The last reports of this node's stores in files, without their shards.
+  [[nodiscard]] std::map<std::string, copy_report> file_reports() const;
 
  private:
   // The indexes of the last changes of a type, in the shard table and in the copy table.
@@ -102,8 +104,8 @@ class node_copies final : public copy_directory, public cluster_service {
     bool is_durable = false;
     bool was_ready = false;
     duration opened_at = {};
-    std::uint64_t copied = 0;
-    member_id reader = 0;  // of `outside`: each incarnation reads it again
+    copy_report reported = {};  // without its shards
+    member_id reader = 0;       // of `outside`: each incarnation reads it again
     std::optional<outside_list> outside = {};
   };
   struct known_obstacle {
@@ -135,6 +137,7 @@ class node_copies final : public copy_directory, public cluster_service {
   std::map<std::string, known_obstacle> obstacles_;
   std::unique_ptr<net::operation> levels_timer_;
   bool has_awaited_levels_ = false;
+  std::uint32_t splits_ = 0;
 
   std::atomic<bool> has_refused_ = false;
   std::mutex mutex_;

@@ -84,6 +84,7 @@ struct store_record {
   host_list list = {};  // as stored
   std::vector<side_history> histories = {};
   bool is_refused = false;  // `spawn` has found the type's events in the file, without replicas
+  bool is_damaged = false;  // it stays closed, so it counts as a lost disk
 
   friend bool operator==(const store_record&, const store_record&) = default;
 };

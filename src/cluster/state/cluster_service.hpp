@@ -18,6 +18,7 @@ namespace casty::cluster {
 struct member_ending {
   bool has_given_up = false;    // its cluster can never have a leader again, or an older one exists
   bool is_terminating = false;  // the node ends, but its actors may still run
+  bool was_split = false;       // its cluster has given way to another one with the same id
 };
 
 /// A feature on each node. It outlives the incarnations of the node's member.
@@ -78,6 +79,10 @@ class service_host {
   virtual void delay_leaving(duration span) = 0;
   /// The nodes that called this founder while it formed the cluster.
   [[nodiscard]] virtual std::vector<node_description> callers() const = 0;
+  /// Stores the debts of `member_answers` with the agreed log, if that is in `data_dir`.
+  virtual void keep_debts(const std::string& /*text*/) {}
+  /// What this node has stored last in its present cluster.
+  [[nodiscard]] virtual std::string kept_debts() const { return {}; }
 
  protected:
   ~service_host() = default;

@@ -104,9 +104,10 @@ void client_claims::begin(std::uint64_t id, open_claim&& claim, std::string_view
   cut_wait(claim, now);
   // Only the shard knows whether a queue is empty, so a short wait does not end before its reply.
   // The same holds for a permit or a barrier without any time to wait.
-  const duration deadline = has_own_timeout(wanted.call) && wanted.wait > duration()
-                                ? claim.wait_until
-                                : std::max(claim.wait_until, now + claim.target->timeout);
+  const duration deadline =
+      has_own_timeout(wanted.call) && wanted.wait > duration()
+          ? claim.wait_until
+          : std::clamp(now + claim.target->timeout, claim.wait_until, claim.last_deadline());
   set_state(open_.emplace_hint(open_.end(), id, std::move(claim)), step::unsent, deadline);
 }
 
@@ -305,7 +306,8 @@ void client_claims::end_step(claim_ref claim, duration now,
   if (late.state == step::queued ||
       (late.state == step::sent && (has_own_timeout(call) || cut_by != errc{}))) {
     const duration limit = waits_for_permit(call) ? permit_decision_max : duration::max();
-    set_state(claim, step::closing, now + std::min(target.timeout, limit));
+    set_state(claim, step::closing,
+              std::min(now + std::min(target.timeout, limit), late.last_deadline()));
     send_end(late.target, {claim->first, end_reason::wait_over});
   } else if (call == data_call::arrive && late.state != step::unsent) {
     close(claim).reply.fail(errc::unavailable,

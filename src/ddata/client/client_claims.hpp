@@ -81,6 +81,9 @@ class client_claims {
     errc cut_by = {};                     // `set_leaving` has shortened the wait
     bool is_doubtful = false;             // it was sent before a loss of its shard
     std::string early_grant = {};         // a record that has arrived in the step `closing`
+
+    /// All steps together end here, except the removal of an element that has arrived.
+    [[nodiscard]] duration last_deadline() const noexcept { return wait_until + target->timeout; }
   };
   using claim_ref = std::map<std::uint64_t, open_claim>::iterator;
 

@@ -243,7 +243,7 @@ class data_shard {
   }
 
   [[nodiscard]] duration wall_time() const noexcept {
-    return detail::services_of(ctx_.system())->platform.clock->wall_time();
+    return detail::services_of(ctx_.system())->shared_wall_time();
   }
 
   // Only the wall clock connects two owners. The time of the shard never goes back, and is not 0.

@@ -138,9 +138,7 @@ void post_call(const actor_handle& entity, std::shared_ptr<const open_call> call
   post({{}, &operations}, seal_call(entity, commands, std::move(call)));
 }
 
-duration wall_time_of(cell* actor) noexcept {
-  return system_of(actor)->platform.clock->wall_time();
-}
+duration wall_time_of(cell* actor) noexcept { return system_of(actor)->shared_wall_time(); }
 
 std::unique_ptr<entity_waker> entity_waker::of(const entity_log& log, message_records& records,
                                                std::size_t commands) {

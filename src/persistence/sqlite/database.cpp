@@ -10,6 +10,7 @@
 
 #include <sqlite3.h>
 
+#include "persistence/sqlite/read_errors.hpp"
 #include "persistence/write_ahead_log.hpp"
 
 namespace casty::sqlite {
@@ -57,6 +58,18 @@ void statement::finalizer::operator()(sqlite3_stmt* prepared) const noexcept {
 
 database::database(std::string path, const char* vfs)
     : path_(std::move(path)), is_on_this_machine_(vfs == nullptr) {
+  open_for_writing(vfs);
+}
+
+void database::reopen() {
+  open_.reset();
+  lock_.reset();
+  log_pages_ = 0;
+  damage_.clear();
+  open_for_writing(nullptr);
+}
+
+void database::open_for_writing(const char* vfs) {
   if (vfs == nullptr) {
     create_private_file(path_);
   }
@@ -65,7 +78,7 @@ database::database(std::string path, const char* vfs)
   const int code = ::sqlite3_open_v2(
       path_.c_str(), &open,
       SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE,
-      vfs == nullptr ? "unix-none" : vfs);  // without SQLite's locks
+      vfs == nullptr ? read_checking_vfs() : vfs);  // without SQLite's locks
   open_.reset(open);
   if (code != SQLITE_OK) {
     fail(code);
@@ -99,7 +112,7 @@ database::database(std::string path, for_reading /*mode*/)
   const int code = ::sqlite3_open_v2(
       uri.c_str(), &open,
       SQLITE_OPEN_READONLY | SQLITE_OPEN_URI | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE,
-      "unix-none");
+      read_checking_vfs());
   open_.reset(open);
   if (code != SQLITE_OK) {
     fail(code);
@@ -125,17 +138,31 @@ void database::lock_file(const placed_file& opened) {
 
 void database::fail(int code) const {
   const bool is_final = code == SQLITE_IOERR_FSYNC || code == SQLITE_IOERR_DIR_FSYNC;
-  throw failure(meaning_of(code),
-                path_ + ": " +
-                    (open_ == nullptr ? ::sqlite3_errstr(code) : ::sqlite3_errmsg(open_.get())) +
-                    hint_for(code),
-                is_final);
+  const std::string problem =
+      std::string(open_ == nullptr ? ::sqlite3_errstr(code) : ::sqlite3_errmsg(open_.get())) +
+      hint_for(code);
+  if (meaning_of(code) == errc::corrupt) {
+    fail_damaged(problem);
+  }
+  throw failure(meaning_of(code), path_ + ": " + problem, is_final);
+}
+
+void database::fail_damaged(const std::string& problem) const {
+  damage_ = problem;
+  throw failure(errc::corrupt, path_ + ": " + problem, false);
+}
+
+std::string database::real_path() const {
+  return is_on_this_machine_ ? ::sqlite3_db_filename(open_.get(), "main") : "";
 }
 
 statement database::prepare(std::string_view sql) {
   sqlite3_stmt* prepared = nullptr;
   const int code = ::sqlite3_prepare_v3(open_.get(), sql.data(), static_cast<int>(sql.size()),
                                         SQLITE_PREPARE_PERSISTENT, &prepared, nullptr);
+  if (code == SQLITE_ERROR) {
+    fail_damaged(::sqlite3_errmsg(open_.get()));
+  }
   if (code != SQLITE_OK) {
     fail(code);
   }
@@ -168,7 +195,22 @@ std::int64_t database::last_row() const noexcept {
 std::int64_t database::changed_rows() const noexcept { return ::sqlite3_changes64(open_.get()); }
 
 bool database::in_transaction() const noexcept {
-  return ::sqlite3_get_autocommit(open_.get()) == 0;
+  return open_ != nullptr && ::sqlite3_get_autocommit(open_.get()) == 0;
+}
+
+bool database::has_table(std::string_view name) {
+  return prepare("SELECT 1 FROM sqlite_schema WHERE name = ?").bind(name).step();
+}
+
+void database::run_check(std::string_view pragma) {
+  const std::uint64_t earlier_failures = failed_reads();
+  const std::string found = text("PRAGMA " + std::string(pragma) + "(1)");
+  if (failed_reads() != earlier_failures) {
+    throw failure(errc::unavailable, path_ + ": disk I/O error", false);
+  }
+  if (found != "ok") {
+    fail_damaged(found);
+  }
 }
 
 // SQLite's own checkpoints, at the end of a commit, do not report errors.
@@ -183,6 +225,7 @@ void database::take_checkpoints() {
 }
 
 bool database::checkpoint() {
+  ++checkpoints_;
   int in_log = 0;
   int written = 0;
   const int code = ::sqlite3_wal_checkpoint_v2(open_.get(), "main", SQLITE_CHECKPOINT_PASSIVE,
@@ -198,6 +241,7 @@ bool database::checkpoint() {
 }
 
 void database::empty_log() {
+  ++checkpoints_;
   const int code = ::sqlite3_wal_checkpoint_v2(open_.get(), "main", SQLITE_CHECKPOINT_TRUNCATE,
                                                nullptr, nullptr);
   if (code != SQLITE_OK) {
@@ -312,6 +356,19 @@ std::string_view execution::text(int column) const noexcept {
 byte_view execution::bytes(int column) const noexcept {
   const auto* first = static_cast<const std::byte*>(::sqlite3_column_blob(prepared(), column));
   return {first, static_cast<std::size_t>(::sqlite3_column_bytes(prepared(), column))};
+}
+
+bool execution::is_null(int column) const noexcept {
+  return ::sqlite3_column_type(prepared(), column) == SQLITE_NULL;
+}
+
+void execution::pass_to(statement& target) const {
+  execution passed = target.bind();
+  for (int column = 0; column < ::sqlite3_column_count(prepared()); ++column) {
+    target.check(::sqlite3_bind_value(passed.prepared(), column + 1,
+                                      ::sqlite3_column_value(prepared(), column)));
+  }
+  passed.step();
 }
 
 // SQLite's `quote` ends a text at a null character.

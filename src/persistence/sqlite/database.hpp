@@ -8,6 +8,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "casty/core/error.hpp"
@@ -39,6 +40,11 @@ class database {
   database(const database&) = delete;
   database& operator=(const database&) = delete;
 
+  /// Closes the connection, and opens the file that is at its path now. No statement may exist.
+  /// Only for the default `vfs`.
+  void reopen();
+
+  /// @throws  `failure` with corrupt if the file lacks a table or column of the statement.
   [[nodiscard]] statement prepare(std::string_view sql);
   void execute(const char* sql);
   /// Returns the first column of the first row.
@@ -48,6 +54,11 @@ class database {
   /// By the last statement that has changed a table.
   [[nodiscard]] std::int64_t changed_rows() const noexcept;
   [[nodiscard]] bool in_transaction() const noexcept;
+  [[nodiscard]] bool has_table(std::string_view name);
+  /// Runs SQLite's `quick_check` or `integrity_check`.
+  ///
+  /// @throws  `failure` with corrupt, or with unavailable if a read has failed.
+  void run_check(std::string_view pragma);
   /// From now on, only `checkpoint` writes from the log to the file.
   void take_checkpoints();
   /// The number of pages in the log after the last commit.
@@ -57,6 +68,8 @@ class database {
   bool checkpoint();
   /// Writes the log to the file, and truncates the log.
   void empty_log();
+  /// The number of calls of these two functions, successful or not.
+  [[nodiscard]] std::uint64_t checkpoints() const noexcept { return checkpoints_; }
   /// Makes all commits durable, also without `synchronous = FULL`.
   void sync_log();
   /// See `is_write_ahead_log_damaged`. False with another `vfs` than the default.
@@ -72,7 +85,13 @@ class database {
   void check_files() const;
   [[nodiscard]] const std::string& path() const noexcept { return path_; }
   [[nodiscard]] sqlite3* handle() const noexcept { return open_.get(); }
+  /// Where the default `vfs` has found the file. Empty with another one, and in memory.
+  [[nodiscard]] std::string real_path() const;
   [[noreturn]] void fail(int code) const;
+  /// For damage that cannot be assigned to a part of the content.
+  [[noreturn]] void fail_damaged(const std::string& problem) const;
+  /// The last such damage since the last call, also from SQLite itself. Empty: none.
+  [[nodiscard]] std::string take_damage() noexcept { return std::exchange(damage_, {}); }
 
  private:
   struct closer {
@@ -88,12 +107,15 @@ class database {
   };
   // The inode is 0 if there is no file.
   [[nodiscard]] static placed_file file_at(const char* path);
+  void open_for_writing(const char* vfs);
   void lock_file(const placed_file& opened);
 
   std::string path_;
   bool is_on_this_machine_;
   std::vector<placed_file> files_;
   int log_pages_ = 0;
+  std::uint64_t checkpoints_ = 0;
+  mutable std::string damage_;
   std::optional<file_lock> lock_;  // outlives the connection, which writes when it closes
   std::unique_ptr<sqlite3, closer> open_;
 };
@@ -140,6 +162,9 @@ class execution {
   /// Valid until the next step.
   [[nodiscard]] std::string_view text(int column) const noexcept;
   [[nodiscard]] byte_view bytes(int column) const noexcept;
+  [[nodiscard]] bool is_null(int column) const noexcept;
+  /// Runs a statement, perhaps of another connection, with the columns of this row as its values.
+  void pass_to(statement& target) const;
   /// This column and all later ones, as a list in SQL.
   [[nodiscard]] std::string literals_from(int first) const;
 

@@ -2,6 +2,9 @@
 
 #include <sqlite3.h>
 
+#include "persistence/sqlite/file_check.hpp"
+#include "persistence/sqlite/stream_tables.hpp"
+
 namespace casty::sqlite {
 
 void file_backup::finisher::operator()(sqlite3_backup* backup) const noexcept {
@@ -18,6 +21,8 @@ file_backup::file_backup(database& source, const std::string& path)
     copy_->fail(::sqlite3_extended_errcode(copy_->handle()));
   }
 }
+
+file_backup::~file_backup() = default;
 
 // One sync at the end would stall the journal for as long as the disk needs for the whole file.
 bool file_backup::step(std::size_t bytes) {
@@ -41,7 +46,21 @@ database& file_backup::open_copy() {
   return *copy_;
 }
 
+bool file_backup::check_step() {
+  if (check_ == nullptr) {
+    if (stream_catalog::exists_in(*copy_)) {
+      tables_ = std::make_unique<stream_tables>(*copy_, stream_limits());
+    }
+    const auto verify_next = [this](std::int64_t& stream) {
+      return tables_ != nullptr && tables_->verify_next(stream);
+    };
+    check_ = std::make_unique<file_check>(*copy_, verify_next, true);
+  }
+  return !check_->advance();
+}
+
 void file_backup::publish() {
+  tables_.reset();
   copy_->empty_log();
   copy_.reset();
   temporary_.publish();

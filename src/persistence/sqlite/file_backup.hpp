@@ -14,6 +14,9 @@ struct sqlite3_backup;
 
 namespace casty::sqlite {
 
+class file_check;
+class stream_tables;
+
 /// The copy has a temporary name until it is complete and durable. SQLite adds the commits of the
 /// source to it, so it has the content of the source at the last step.
 ///
@@ -24,11 +27,17 @@ class file_backup {
  public:
   /// @throws  With bad_argument if `path` exists.
   file_backup(database& source, const std::string& path);
+  file_backup(const file_backup&) = delete;
+  file_backup& operator=(const file_backup&) = delete;
+  ~file_backup();
 
   /// Copies about so many bytes. Call it between transactions. True if the copy is complete.
   [[nodiscard]] bool step(std::size_t bytes);
-  /// The complete copy, for changes before `publish`.
+  [[nodiscard]] bool is_complete() const noexcept { return backup_ == nullptr; }
+  /// The complete copy, for changes before `check_step`.
   [[nodiscard]] database& open_copy();
+  /// Checks a part of the complete copy, like `file_check::advance`. True at the end.
+  [[nodiscard]] bool check_step();
   /// Gives the copy its name.
   void publish();
 
@@ -41,6 +50,8 @@ class file_backup {
   page_scrubber scrubber_;
   std::unique_ptr<database> copy_;
   std::unique_ptr<sqlite3_backup, finisher> backup_;
+  std::unique_ptr<stream_tables> tables_;  // of the copy
+  std::unique_ptr<file_check> check_;
 };
 
 }  // namespace casty::sqlite

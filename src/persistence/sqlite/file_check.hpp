@@ -4,39 +4,61 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "persistence/sqlite/database.hpp"
+#include "persistence/sqlite/stream_rows.hpp"
 
 namespace casty::sqlite {
 
-/// Reads each table and index once, and compares the checksums of streams. SQLite's `quick_check`
-/// cannot pause, so it would stop all writes or all checkpoints until its end.
+/// Reads each table and index once, compares them, and verifies the checksums of streams. SQLite's
+/// `integrity_check` cannot pause, so it would stop all writes or all checkpoints until its end.
 ///
 /// @thread  One at a time.
 class file_check {
  public:
   using clock = std::chrono::steady_clock;
+  /// Like `stream_tables::verify_next`.
+  using stream_verifier = std::function<bool(std::int64_t& stream)>;
 
-  explicit file_check(database& file) noexcept : file_(file) {}
+  /// @param reads_values  Also verifies the checksums of plain events and snapshots. In a journal
+  ///                      that is in use, such damage fails only the reads of its entity.
+  explicit file_check(database& file, stream_verifier verify_next = {}, bool reads_values = false)
+      : file_(file), verify_next_(std::move(verify_next)), reads_values_(reads_values) {}
 
-  void start_after(clock::duration delay) noexcept { deadline_ = clock::now() + delay; }
-  /// Of the next step. Nothing before the start, and after the end.
+  /// Begins a pass.
+  void start_after(clock::duration delay) noexcept;
+  /// Of the next step. Nothing before the start, and after the end of a pass.
   [[nodiscard]] std::optional<clock::time_point> deadline() const noexcept { return deadline_; }
   [[nodiscard]] bool is_due() const noexcept { return deadline_ && *deadline_ <= clock::now(); }
-  /// @returns  The error of a damaged row of a stream, which ends the check.
-  /// @throws   `failure` with corrupt for a damaged page.
-  [[nodiscard]] std::optional<error> step();
+  /// Reads about 128 KiB, or the index of one stream. It tries again after a failed read.
+  ///
+  /// @returns  The damage of a stream. The next step continues behind it.
+  /// @throws   `failure` with corrupt for other damage, which ends the pass.
+  [[nodiscard]] std::optional<stream_damage> step();
+  /// Like `step`, but it also throws `stream_damage`, and the failure of a read.
+  ///
+  /// @returns  False at the end of the pass.
+  [[nodiscard]] bool advance();
 
  private:
   // False at the end of the tree.
   [[nodiscard]] bool read_rows();
+  void check_value(const execution& row);
 
   database& file_;
+  stream_verifier verify_next_;
+  bool reads_values_;
   std::optional<clock::time_point> deadline_;
   std::size_t tree_ = 0;
-  std::string last_key_;  // as SQL; empty at the beginning of a tree
+  std::string last_key_;          // as SQL; empty at the beginning of a tree
+  std::int64_t last_stream_ = 0;  // that was verified
+  std::map<std::int64_t, std::uint64_t> type_checksums_;
 };
 
 }  // namespace casty::sqlite

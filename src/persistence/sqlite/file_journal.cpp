@@ -57,6 +57,9 @@ class file_journal::opened_store final : public streams::stream_store {
               reply_to<journal_status> done) override {
     source_->writer().put(std::move(done), back_up_store{type_, path, new_id});
   }
+  [[nodiscard]] streams::store_findings take_findings() override {
+    return source_->writer().store().findings().take(type_);
+  }
 
  private:
   void note(const streams::store_write& written) {

@@ -2,8 +2,10 @@
 
 #include <utility>
 
+#include "core/error_detail.hpp"
 #include "persistence/numbers.hpp"
 #include "persistence/page_budget.hpp"
+#include "persistence/sqlite/plain_tables.hpp"
 #include "persistence/streams/change_rules.hpp"
 
 namespace casty::sqlite {
@@ -12,9 +14,6 @@ namespace {
 
 using detail::stored_bound;
 
-// "cast", in the header of the file: marks a journal of casty.
-constexpr std::int64_t application_id = 0x63617374;
-constexpr std::int64_t layout_version = 1;
 // A checkpoint is made when the log has so many pages, as by default in SQLite.
 constexpr int log_pages_max = 1000;
 // The greatest number of entities whose last number is cached.
@@ -22,42 +21,9 @@ constexpr std::size_t remembered_max = 200'000;
 
 }  // namespace
 
-// Creates the tables. `position` is the order of all events. `last` keeps the number of the newest
-// event when events are deleted.
-void store::make_tables() {
-  file_.execute(R"sql(
-    BEGIN IMMEDIATE;
-    CREATE TABLE types(
-      id INTEGER PRIMARY KEY,
-      name TEXT NOT NULL,
-      version INTEGER NOT NULL,
-      description TEXT NOT NULL,
-      UNIQUE(name, version, description));
-    CREATE TABLE entities(
-      id INTEGER PRIMARY KEY,
-      name TEXT NOT NULL UNIQUE,
-      last INTEGER NOT NULL);
-    CREATE TABLE events(
-      position INTEGER PRIMARY KEY AUTOINCREMENT,
-      entity INTEGER NOT NULL REFERENCES entities(id),
-      sequence INTEGER NOT NULL,
-      type INTEGER NOT NULL REFERENCES types(id),
-      bytes BLOB NOT NULL,
-      UNIQUE(entity, sequence));
-    CREATE TABLE snapshots(
-      entity INTEGER NOT NULL REFERENCES entities(id),
-      sequence INTEGER NOT NULL,
-      type INTEGER NOT NULL REFERENCES types(id),
-      bytes BLOB NOT NULL,
-      PRIMARY KEY(entity, sequence)) WITHOUT ROWID;
-    PRAGMA application_id = 1667330932;
-    PRAGMA user_version = 1;
-    COMMIT;
-  )sql");
-}
-
 struct store::statements {
-  explicit statements(database& database)
+  // @param checksum  The column, or NULL while a full disk keeps the file from getting it.
+  statements(database& database, const std::string& checksum, const std::string& new_value)
       : begin(database.prepare("BEGIN")),
         commit(database.prepare("COMMIT")),
         roll_back(database.prepare("ROLLBACK")),
@@ -65,27 +31,28 @@ struct store::statements {
                                 "WHERE entity = id), 0)) FROM entities WHERE name = ?")),
         new_entity(database.prepare("INSERT INTO entities(name, last) VALUES(?, 0)")),
         keep_last(database.prepare("UPDATE entities SET last = ? WHERE id = ?")),
-        event(database.prepare(
-            "INSERT INTO events(entity, sequence, type, bytes) VALUES(?, ?, ?, ?)")),
-        events(database.prepare("SELECT sequence, type, bytes FROM events WHERE entity = ? "
+        event(database.prepare("INSERT INTO events" + new_value)),
+        events(database.prepare("SELECT sequence, type, bytes, " + checksum +
+                                " FROM events WHERE entity = ? "
                                 "AND sequence > ? ORDER BY sequence LIMIT ?")),
         type(database.prepare("SELECT name, version, description FROM types WHERE id = ?")),
         type_id(database.prepare(
             "SELECT id FROM types WHERE name = ? AND version = ? AND description = ?")),
         new_type(database.prepare("INSERT INTO types(name, version, description) VALUES(?, ?, ?)")),
-        snapshot(database.prepare("INSERT OR REPLACE INTO snapshots(entity, sequence, type, bytes) "
-                                  "VALUES(?, ?, ?, ?)")),
+        snapshot(database.prepare("INSERT OR REPLACE INTO snapshots" + new_value)),
         old_snapshots(
             database.prepare("DELETE FROM snapshots WHERE entity = ?1 AND sequence NOT IN "
                              "(SELECT sequence FROM snapshots WHERE entity = ?1 "
                              "ORDER BY sequence DESC LIMIT ?2)")),
-        newest_snapshot(database.prepare("SELECT sequence, type, bytes FROM snapshots "
+        newest_snapshot(database.prepare("SELECT sequence, type, bytes, " + checksum +
+                                         " FROM snapshots "
                                          "WHERE entity = ? ORDER BY sequence DESC LIMIT 1")),
         old_events(database.prepare("DELETE FROM events WHERE entity = ? AND sequence <= ?")),
         names(database.prepare("SELECT name FROM entities WHERE name > ? AND (last > 0 OR EXISTS "
                                "(SELECT 1 FROM events WHERE entity = id)) "
                                "AND substr(name, 1, 13) <> 'casty.claims/' ORDER BY name LIMIT ?")),
-        select_all(database.prepare("SELECT position, name, sequence, type, bytes FROM events "
+        select_all(database.prepare("SELECT sequence, type, bytes, " + checksum +
+                                    ", position, name FROM events "
                                     "JOIN entities ON entities.id = entity WHERE position > ? "
                                     "AND substr(name, 1, 13) <> 'casty.claims/' "
                                     "ORDER BY position LIMIT ?")) {}
@@ -115,41 +82,54 @@ void store::statements_deleter::operator()(statements* statement) const noexcept
 
 store::store(const std::string& path, const sqlite_options& options, const char* vfs,
              const stream_limits& limits)
-    : file_(path, vfs),
+    : limits_(limits),
+      file_(path, vfs),
       streams_(file_, limits),
-      check_(file_),
+      check_(file_, [this](std::int64_t& stream) { return streams_.verify_next(stream); }),
       purge_(file_, streams_, limits),
       checkpoint_at_(log_pages_max),
       waits_for_disk_(options.waits_for_disk) {
-  prepare_file(options, limits);
-  if (vfs == nullptr) {  // otherwise the paths are not of this machine
-    file_.remember_files();
+  try {
+    open_file();
+  } catch (const failure& failed) {
+    if (failed.code() != errc::corrupt) {
+      throw;
+    }
+    file_.keep_log_at_close();  // otherwise the next attempt may find an intact, older file
+    if (!limits_.replaces_damaged_file || !may_replace(file_)) {
+      throw;
+    }
+    damage_ = detail::detail_of(failed);
   }
-  sql_.reset(new statements(file_));
-  streams_.open();
+  if (awaits_replacement()) {
+    replace_damaged_file();
+  }
   contents_ = contents_of(file_);
 }
 
+void store::open_file() {
+  prepare_file();
+  if (!file_.real_path().empty()) {
+    file_.remember_files();
+  }
+  has_checksums_ = add_checksum_columns(file_);
+  sql_.reset(new statements(file_, has_checksums_ ? "checksum" : "NULL",
+                            has_checksums_
+                                ? "(entity, sequence, type, bytes, checksum) VALUES(?, ?, ?, ?, ?)"
+                                : "(entity, sequence, type, bytes) VALUES(?, ?, ?, ?)"));
+  predecessor_ = predecessor_of(file_);
+  streams_.open();
+}
+
 // Checks that the file belongs to casty, before anything is written.
-void store::prepare_file(const sqlite_options& options, const stream_limits& limits) {
+void store::prepare_file() {
   file_.execute("PRAGMA locking_mode = EXCLUSIVE");
-  const bool is_empty = file_.number("SELECT count(*) FROM sqlite_schema") == 0;
-  const std::int64_t owner = file_.number("PRAGMA application_id");
-  if (owner != application_id && !(is_empty && owner == 0)) {
-    throw failure(errc::corrupt, file_.path() + ": it is not a journal of casty", true);
-  }
-  if (const std::int64_t version = file_.number("PRAGMA user_version"); version > layout_version) {
-    throw failure(errc::unavailable,
-                  file_.path() + ": it was written by a newer version of casty (layout " +
-                      std::to_string(version) + ")",
-                  true);
-  }
-  streams_.check_log();
+  const bool is_new = !check_journal_file(file_);
   scrubber_.attach(file_, file_);
-  if (is_empty) {
+  if (is_new) {
     file_.execute("PRAGMA auto_vacuum = INCREMENTAL");
   } else {
-    purge_.start_within(limits.quiet_time);  // the last process may have ended before its purge
+    purge_.start_within(limits_.quiet_time);  // the last process may have ended before its purge
   }
   // So many changed pages stay in memory until the commit. A query on a full disk depends on that.
   file_.execute("PRAGMA cache_spill = 4000");
@@ -159,23 +139,69 @@ void store::prepare_file(const sqlite_options& options, const stream_limits& lim
         file_.path() + ": write-ahead logging is not possible (journal_mode is " + mode + ")",
         true);
   }
-  file_.execute(options.waits_for_disk ? "PRAGMA synchronous = FULL"
-                                       : "PRAGMA synchronous = NORMAL");
-  if (owner != application_id) {
-    make_tables();
+  file_.execute(waits_for_disk_ ? "PRAGMA synchronous = FULL" : "PRAGMA synchronous = NORMAL");
+  if (is_new) {
+    create_plain_tables(file_);
   } else if (file_.number("PRAGMA page_count") * file_.number("PRAGMA page_size") >
-             limits.checked_at_once_bytes) {
+             limits_.checked_at_once_bytes) {
     file_.execute("PRAGMA cell_size_check = ON");  // operations may reach a page before the check
     // The first pages of these tables are at the beginning of the file.
     file_.execute(
         "SELECT min(id) FROM types; SELECT min(id) FROM entities; SELECT min(position) FROM "
         "events");
-    check_.start_after(limits.check_delay);
-  } else if (const std::string found = file_.text("PRAGMA quick_check(1)"); found != "ok") {
-    throw failure(errc::corrupt, file_.path() + ": " + found, true);
+  } else {
+    file_.run_check("integrity_check");
   }
+  check_.start_after(is_new ? limits_.check_interval : limits_.check_delay);
   file_.take_checkpoints();
   file_.execute("BEGIN IMMEDIATE; COMMIT");  // takes the lock, and keeps it
+}
+
+bool store::awaits_replacement() noexcept {
+  if (const std::string found = file_.take_damage();
+      !found.empty() && damage_.empty() && limits_.replaces_damaged_file && may_replace(file_)) {
+    damage_ = file_.path() + ": " + found;
+    streams_.findings().add_damage({});
+  }
+  return !damage_.empty();
+}
+
+void store::replace_damaged_file() {
+  if (!may_replace(file_)) {  // it has got plain data since
+    throw failure(errc::corrupt, damage_, true);
+  }
+  const replacement done = replace_file(file_, damage_, limits_);
+  streams_.close({errc::corrupt, std::exchange(damage_, {})});
+  streams_.note_replacement(done);
+  sql_.reset();
+  mark_.reset();
+  try {
+    file_.reopen();
+    if (progress_ != nullptr) {
+      file_.report_to(*progress_);
+    }
+    open_file();
+  } catch (const error& failed) {
+    throw failure(failed.code(), detail::detail_of(failed), true);
+  }
+}
+
+void store::require_plain_data() const {
+  if (predecessor_.may_have_plain_data) {
+    throw failure(errc::corrupt,
+                  file_.path() + ": it has replaced the damaged file " + predecessor_.kept_file +
+                      ", which may have had events without replicas; restore a backup, or run: "
+                      "casty journal accept-loss",
+                  false);
+  }
+}
+
+void store::prepare(const describe_store& /*request*/) {
+  if (awaits_replacement()) {
+    replace_damaged_file();
+  }
+  has_writes_ = true;
+  streams_.create_tables();
 }
 
 void store::begin_step() noexcept {
@@ -184,9 +210,25 @@ void store::begin_step() noexcept {
   }
 }
 
+// See `is_write_ahead_log_damaged` for the empty log. A write may still fit into the log of a full
+// disk.
 void store::prepare_write() {
   has_writes_ = true;
+  const std::uint64_t earlier_checkpoints = file_.checkpoints();
   streams_.prepare_log();
+  if (mark_ || !waits_for_disk_ || file_.real_path().empty()) {
+    return;
+  }
+  try {
+    if (file_.checkpoints() == earlier_checkpoints) {
+      file_.empty_log();
+    }
+    mark_.emplace(file_);
+  } catch (const failure& failed) {
+    if (failed.code() != errc::full) {
+      throw;
+    }
+  }
 }
 
 void store::begin() {
@@ -198,7 +240,13 @@ void store::begin() {
 void store::commit() {
   try {
     streams_.before_commit();
+    if (mark_) {
+      mark_->before_commit();
+    }
     sql_->commit.bind().step();
+    if (mark_) {
+      mark_->after_commit();
+    }
   } catch (const failure& failed) {
     if (has_writes_ || failed.code() != errc::full) {
       throw;
@@ -219,15 +267,18 @@ void store::commit() {
 // A backup continues only while no deleted data is due. The file shrinks when nothing else is due.
 void store::work_in_background() {
   begin_step();
+  if (!damage_.empty()) {
+    return streams_.fail_backups({errc::corrupt, damage_});
+  }
   if (streams_.has_backups()) {
     if (!purge_.is_due() && !streams_.has_erased_rows()) {
-      return streams_.continue_backup(!purge_.has_failed());
+      if (!streams_.continue_backup(!purge_.has_failed())) {
+        check_.start_after({});
+      }
+      return;
     }
   } else if (check_.is_due() && !purge_.delays_end()) {
-    if (const std::optional<error> damage = check_.step()) {
-      streams_.set_damaged(*damage);
-    }
-    return;
+    return continue_check();
   }
   try {
     remove_deleted_data();
@@ -240,6 +291,23 @@ void store::work_in_background() {
     return;
   }
   after_commit();
+}
+
+void store::continue_check() {
+  try {
+    if (const std::optional<stream_damage> damage = check_.step()) {
+      streams_.note_damage(*damage);
+    }
+  } catch (const failure& failed) {
+    if (failed.code() == errc::corrupt && !awaits_replacement()) {
+      throw;
+    }
+    return;
+  }
+  if (!check_.deadline()) {
+    streams_.findings().check_ended();
+    check_.start_after(limits_.check_interval);
+  }
 }
 
 void store::remove_deleted_data() {
@@ -267,7 +335,7 @@ void store::after_commit() {
   try {
     is_done = file_.checkpoint();
   } catch (const failure& failed) {
-    if (failed.is_final() || failed.code() == errc::corrupt) {
+    if (failed.is_final() || (failed.code() == errc::corrupt && !awaits_replacement())) {
       throw;
     }
   }
@@ -280,12 +348,16 @@ bool store::roll_back() noexcept {
   entities_.clear();
   ids_.clear();
   types_.clear();
+  if (sql_ == nullptr) {  // the replacement of the file has failed
+    return true;
+  }
   if (file_.in_transaction()) {
     try {
       sql_->roll_back.bind().step();
     } catch (const error&) {  // SQLite has rolled back already
     }
   }
+  (void)awaits_replacement();
   return true;
 }
 
@@ -312,7 +384,7 @@ store::known_entity& store::find_or_make(std::string_view name) {
   return entities_.emplace(name, known_entity{file_.last_row(), 0}).first->second;
 }
 
-std::int64_t store::id_of(const stored_type& type) {
+const store::known_type& store::find_or_make(const stored_type& type) {
   const wire::type_label& label = type.label();
   if (const auto known = ids_.find(&label); known != ids_.end()) {
     return known->second;
@@ -324,11 +396,10 @@ std::int64_t store::id_of(const stored_type& type) {
     sql_->new_type.bind(label.name, std::int64_t{label.version}, label.description).step();
     id = file_.last_row();
   }
-  ids_.emplace(&label, id);
-  return id;
+  return ids_.emplace(&label, known_type{type, id, checksum_of_type(label)}).first->second;
 }
 
-const stored_type& store::type_at(std::int64_t id) {
+const store::known_type& store::type_at(std::int64_t id) {
   if (const auto known = types_.find(id); known != types_.end()) {
     return known->second;
   }
@@ -338,15 +409,31 @@ const stored_type& store::type_at(std::int64_t id) {
                   file_.path() + ": an event has the unknown type " + std::to_string(id), false);
   }
   const stored_type found({row.text(0), static_cast<std::uint32_t>(row.number(1)), row.text(2)});
-  return types_.emplace(id, found).first->second;
+  return types_.emplace(id, known_type{found, id, checksum_of_type(found.label())}).first->second;
 }
 
-stored_value store::value_in(const execution& row, const stored_type& type, int column) {
-  const byte_view bytes = row.bytes(column);
-  return {type, std::vector<std::byte>(bytes.begin(), bytes.end())};
+void store::insert(statement& to, std::string_view entity, std::int64_t id, std::uint64_t sequence,
+                   const stored_value& value) {
+  const known_type& type = find_or_make(value.type);
+  const auto number = static_cast<std::int64_t>(sequence);
+  const byte_view bytes(value.bytes);
+  if (has_checksums_) {
+    to.bind(id, number, type.id, bytes, value_key{entity, sequence, type.checksum}.checksum(bytes))
+        .step();
+  } else {
+    to.bind(id, number, type.id, bytes).step();
+  }
+}
+
+stored_value store::value_in(const execution& row, std::string_view entity) {
+  const known_type& type = type_at(row.number(1));
+  const value_key key{entity, static_cast<std::uint64_t>(row.number(0)), type.checksum};
+  const byte_view bytes = key.checked_bytes(file_, row, 2);
+  return {type.type, std::vector<std::byte>(bytes.begin(), bytes.end())};
 }
 
 journal_status store::run(const detail::append_request& request) {
+  require_plain_data();
   const auto& [entity, previous, events, writer] = request;
   known_entity& known = find_or_make(entity);
   if (previous != known.last) {
@@ -354,16 +441,14 @@ journal_status store::run(const detail::append_request& request) {
   }
   std::uint64_t sequence = previous;
   for (const stored_value& each : events) {
-    sql_->event
-        .bind(known.id, static_cast<std::int64_t>(++sequence), id_of(each.type),
-              byte_view(each.bytes))
-        .step();
+    insert(sql_->event, entity, known.id, ++sequence, each);
   }
   known.last = sequence;
   return {};
 }
 
 event_page store::run(const detail::load_request& request) {
+  require_plain_data();
   const auto& [entity, previous, count_max] = request;
   event_page page;
   const known_entity* known = find(entity);
@@ -371,11 +456,7 @@ event_page store::run(const detail::load_request& request) {
     return page;
   }
   page.last = known->last;
-  struct row_of_event {
-    std::int64_t type;
-    std::vector<std::byte> bytes;
-  };
-  std::vector<row_of_event> rows;
+  std::vector<stored_value> rows;
   execution row = sql_->events.bind(known->id, stored_bound(previous), stored_bound(count_max));
   detail::page_budget budget;
   while (row.step() && budget.takes(row.bytes(2).size())) {
@@ -386,29 +467,24 @@ event_page store::run(const detail::load_request& request) {
                                         std::to_string(page.first + rows.size()) + " is missing"};
       return page;
     }
-    const byte_view bytes = row.bytes(2);
-    rows.push_back({row.number(1), std::vector<std::byte>(bytes.begin(), bytes.end())});
+    rows.push_back(value_in(row, entity));
   }
-  page.events.reserve(rows.size());
-  for (row_of_event& each : rows) {
-    page.events.push_back({type_at(each.type), std::move(each.bytes)});
-  }
+  page.events = std::move(rows);
   return page;
 }
 
 journal_status store::run(const detail::save_request& request) {
+  require_plain_data();
   const auto& [entity, snapshot, keep] = request;
   const std::int64_t id = find_or_make(entity).id;
-  sql_->snapshot
-      .bind(id, static_cast<std::int64_t>(snapshot.sequence), id_of(snapshot.state.type),
-            byte_view(snapshot.state.bytes))
-      .step();
+  insert(sql_->snapshot, entity, id, snapshot.sequence, snapshot.state);
   sql_->old_snapshots.bind(id, std::int64_t{keep}).step();
   has_deleted_ = true;  // the new snapshot may also replace one with the same number
   return {};
 }
 
 snapshot_result store::run(const detail::find_request& request) {
+  require_plain_data();
   snapshot_result reply;
   const known_entity* entity = find(request.entity);
   if (entity == nullptr) {
@@ -417,12 +493,13 @@ snapshot_result store::run(const detail::find_request& request) {
   execution row = sql_->newest_snapshot.bind(entity->id);
   if (row.step()) {
     const auto sequence = static_cast<std::uint64_t>(row.number(0));
-    reply.newest = stored_snapshot{sequence, value_in(row, type_at(row.number(1)), 2)};
+    reply.newest = stored_snapshot{sequence, value_in(row, request.entity)};
   }
   return reply;
 }
 
 journal_status store::run(const detail::delete_request& request) {
+  require_plain_data();
   if (request.may_skip) {
     known_entity& skipping = find_or_make(request.entity);
     skipping.last = std::max(skipping.last, request.sequence);
@@ -445,19 +522,20 @@ journal_status store::run(const detail::delete_request& request) {
 }
 
 event_stream_page store::run(const detail::read_request& request) {
+  require_plain_data();
   event_stream_page page;
   execution row =
       sql_->select_all.bind(stored_bound(request.previous), stored_bound(request.count_max));
   detail::page_budget budget;
-  while (row.step() && budget.takes(row.bytes(4).size())) {
-    const stored_type& type = type_at(row.number(3));
-    page.events.push_back({static_cast<std::uint64_t>(row.number(0)), std::string(row.text(1)),
-                           static_cast<std::uint64_t>(row.number(2)), value_in(row, type, 4)});
+  while (row.step() && budget.takes(row.bytes(2).size())) {
+    page.events.push_back({static_cast<std::uint64_t>(row.number(4)), std::string(row.text(5)),
+                           static_cast<std::uint64_t>(row.number(0)), value_in(row, row.text(5))});
   }
   return page;
 }
 
 entity_page store::run(const detail::list_request& request) {
+  require_plain_data();
   entity_page page;
   execution row =
       sql_->names.bind(std::string_view(request.previous), stored_bound(request.count_max));

@@ -17,6 +17,7 @@
 #include "persistence/sqlite/file_check.hpp"
 #include "persistence/sqlite/file_contents.hpp"
 #include "persistence/sqlite/file_purge.hpp"
+#include "persistence/sqlite/log_mark.hpp"
 #include "persistence/sqlite/page_scrubber.hpp"
 #include "persistence/sqlite/stream_file.hpp"
 
@@ -63,10 +64,7 @@ class store {
     prepare_write();
     has_list_ = has_list_ || request.write.list.has_value();
   }
-  void prepare(const describe_store& /*request*/) {
-    has_writes_ = true;
-    streams_.create_tables();
-  }
+  void prepare(const describe_store& request);
   void reply(const back_up_store& request, journal_status status, reply_to<journal_status> done);
   /// When the file was opened.
   /// @thread  Any.
@@ -75,15 +73,22 @@ class store {
   [[nodiscard]] std::uint32_t num_shards_of(std::string_view type) const {
     return streams_.num_shards_of(type);
   }
+  /// @thread  Any.
+  [[nodiscard]] file_findings& findings() const noexcept { return streams_.findings(); }
 
   /// Backups, purges, the deletion of erased streams, and the check. Only backups, and the purge
   /// of this process's deletions, delay the end.
   [[nodiscard]] bool has_background_work(bool is_ending) const noexcept {
-    return streams_.has_backups() || purge_.delays_end() ||
-           (!is_ending && (streams_.has_erased_rows() || check_.is_due() || purge_.is_due() ||
-                           purge_.is_shrink_due()));
+    return streams_.has_backups() ||
+           (damage_.empty() &&
+            (purge_.delays_end() ||
+             (!is_ending && (streams_.has_erased_rows() || check_.is_due() || purge_.is_due() ||
+                             purge_.is_shrink_due()))));
   }
   [[nodiscard]] std::optional<file_check::clock::time_point> background_deadline() const noexcept {
+    if (!damage_.empty()) {
+      return std::nullopt;
+    }
     const auto check_at = check_.deadline();
     const auto purge_at = purge_.deadline();
     return check_at && (!purge_at || check_at < purge_at) ? check_at : purge_at;
@@ -115,17 +120,30 @@ class store {
     std::uint64_t last;  // the number of its last event
   };
 
-  void prepare_file(const sqlite_options& options, const stream_limits& limits);
+  struct known_type {
+    stored_type type;
+    std::int64_t id;
+    std::uint64_t checksum;
+  };
+
+  void open_file();
+  void prepare_file();
+  /// Call it after a failure. True if the file is damaged, and the next `describe` replaces it.
+  bool awaits_replacement() noexcept;
+  void replace_damaged_file();
+  void continue_check();
+  void require_plain_data() const;
   void begin_step() noexcept;
   void prepare_write();
   void remove_deleted_data();
-  void make_tables();
   [[nodiscard]] known_entity* find(std::string_view name);
   [[nodiscard]] known_entity& find_or_make(std::string_view name);
-  [[nodiscard]] std::int64_t id_of(const stored_type& type);
-  [[nodiscard]] const stored_type& type_at(std::int64_t id);
-  [[nodiscard]] static stored_value value_in(const execution& row, const stored_type& type,
-                                             int column);
+  [[nodiscard]] const known_type& find_or_make(const stored_type& type);
+  [[nodiscard]] const known_type& type_at(std::int64_t id);
+  void insert(statement& to, std::string_view entity, std::int64_t id, std::uint64_t sequence,
+              const stored_value& value);
+  /// The row begins with the sequence number, the type, the bytes and the checksum.
+  [[nodiscard]] stored_value value_in(const execution& row, std::string_view entity);
 
   struct name_hash {
     using is_transparent = void;
@@ -135,7 +153,9 @@ class store {
   };
 
   page_scrubber scrubber_;  // outlives the connection, which writes when it closes
+  stream_limits limits_;
   database file_;
+  std::optional<log_mark> mark_;  // from the first write to an empty log, with `waits_for_disk`
   stream_file streams_;
   file_check check_;
   file_purge purge_;
@@ -143,6 +163,9 @@ class store {
   detail::thread_progress* progress_ = nullptr;
   int checkpoint_at_;  // pages in the log
   bool waits_for_disk_;
+  bool has_checksums_ = false;
+  std::string damage_;  // for which the file is to be replaced
+  predecessor predecessor_;
   bool has_list_ = false;  // the transaction writes a store list
   bool has_writes_ = false;   // the transaction has other operations than queries
   bool has_deleted_ = false;  // the transaction may delete plain events or snapshots
@@ -152,8 +175,8 @@ class store {
   };
   std::unique_ptr<statements, statements_deleter> sql_;
   std::unordered_map<std::string, known_entity, name_hash, std::equal_to<>> entities_;
-  std::unordered_map<const wire::type_label*, std::int64_t> ids_;
-  std::unordered_map<std::int64_t, stored_type> types_;
+  std::unordered_map<const wire::type_label*, known_type> ids_;
+  std::unordered_map<std::int64_t, known_type> types_;
 };
 
 }  // namespace casty::sqlite

@@ -31,6 +31,7 @@ class stream_catalog {
   std::int64_t add(const catalog_row& row);
   void replace(std::int64_t id, const catalog_row& row);
   void remove(std::int64_t id);
+  [[nodiscard]] bool has(std::int64_t id) const noexcept { return checksums_.contains(id); }
 
   [[nodiscard]] const head_row& head() const noexcept { return head_; }
   void set_inbox_rows(std::int64_t first, std::int64_t next) noexcept;

@@ -1,6 +1,7 @@
 #include "persistence/sqlite/stream_chunks.hpp"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "persistence/numbers.hpp"
@@ -23,11 +24,12 @@ std::size_t stored_size(const std::vector<record_chunk::entry>& entries) noexcep
   return bytes;
 }
 
-const record_chunk::entry& entry_at(const record_chunk& chunk, std::uint64_t index) {
+const record_chunk::entry& entry_at(std::int64_t stream, const record_chunk& chunk,
+                                    std::uint64_t index) {
   const auto found =
       std::ranges::lower_bound(chunk.entries, index, {}, &record_chunk::entry::index);
   if (found == chunk.entries.end() || found->index != index) {
-    throw_damaged(stream_table::chunks, "lost a record");
+    throw stream_damage(stream_table::chunks, stream, "lost a record");
   }
   return *found;
 }
@@ -50,7 +52,7 @@ stream_chunks::stream_chunks(database& file, streams::record_encoder& encoder,
 }
 
 void stream_chunks::append(std::int64_t stream, std::uint64_t previous, std::uint64_t end,
-                           std::span<const streams::record_ptr> records) {
+                           std::span<const streams::record_ptr> records, bool may_read) {
   if (end == previous) {
     return;
   }
@@ -61,8 +63,9 @@ void stream_chunks::append(std::int64_t stream, std::uint64_t previous, std::uin
     offsets.push_back(encoded.size());
   }
   // A full chunk is cheaper to leave alone.
-  record_chunk tail =
-      previous == 0 ? record_chunk() : take_if_small(stream, previous, chunk_bytes_ / 2);
+  record_chunk tail = previous == 0 || !may_read
+                          ? record_chunk()
+                          : take_if_small(stream, previous, chunk_bytes_ / 2);
   std::uint64_t first = tail.last == 0 ? previous : tail.previous;
   std::size_t bytes = stored_size(tail.entries);
   for (std::size_t at = 0; at < records.size(); ++at) {
@@ -78,6 +81,40 @@ void stream_chunks::append(std::int64_t stream, std::uint64_t previous, std::uin
     bytes += stored_size(next);
   }
   write(stream, first, end, tail.entries);
+}
+
+// A gap looks like compaction. Other copies derive the epochs from their records, so these return.
+void stream_chunks::copy_readable(std::int64_t from, std::int64_t to,
+                                  const streams::copy_state& state) {
+  std::uint64_t copied = 0;
+  const auto fill_gap = [&](std::uint64_t end) {
+    streams::record_list epochs;
+    for (const streams::stream_position& each : state.epochs) {
+      if (copied < each.index && each.index <= end) {
+        epochs.push_back(std::make_shared<const streams::stream_record>(
+            streams::stream_record{streams::record_kind::epoch, each.index, each.epoch}));
+      }
+    }
+    append(to, copied, end, epochs);
+  };
+  std::vector<std::uint64_t> ends;
+  for (execution row = sizes_.bind(from, std::int64_t{0}); row.step();) {
+    ends.push_back(static_cast<std::uint64_t>(row.number(1)));
+  }
+  for (const std::uint64_t last : ends) {
+    record_chunk chunk;
+    try {
+      chunk = chunk_at(from, last);
+    } catch (const stream_damage&) {
+      continue;
+    }
+    if (chunk.previous >= copied && chunk.last <= state.end) {
+      fill_gap(chunk.previous);
+      write(to, chunk.previous, chunk.last, chunk.entries);
+      copied = chunk.last;
+    }
+  }
+  fill_gap(state.end);
 }
 
 void stream_chunks::truncate(std::int64_t stream, std::uint64_t end) {
@@ -98,7 +135,7 @@ void stream_chunks::remove(std::int64_t stream, std::vector<std::uint64_t>& inde
       return std::ranges::binary_search(removed, each.index);
     });
     if (count != removed.size()) {
-      throw_damaged(stream_table::chunks, "lost a record");
+      throw stream_damage(stream_table::chunks, stream, "lost a record");
     }
     write_merged(stream, chunk);
     next += static_cast<std::ptrdiff_t>(count);
@@ -110,13 +147,13 @@ void stream_chunks::remove(std::int64_t stream, std::vector<std::uint64_t>& inde
 void stream_chunks::remove_events(std::int64_t stream, std::uint64_t index,
                                   std::uint64_t sequence) {
   record_chunk chunk = chunk_at(stream, index);
-  streams::stream_record record = *decode(entry_at(chunk, index));
+  streams::stream_record record = *decode(entry_at(stream, chunk, index));
   if (sequence <= record.number) {
     return;
   }
   const std::uint64_t count = sequence - std::exchange(record.number, sequence);
   if (count >= record.values.size()) {
-    throw_damaged(stream_table::chunks, "an outdated row");
+    throw stream_damage(stream_table::chunks, stream, "an outdated row");
   }
   record.values.erase(record.values.begin(),
                       record.values.begin() + static_cast<std::ptrdiff_t>(count));
@@ -174,10 +211,10 @@ void stream_chunks::scan(std::int64_t stream, std::uint64_t previous, std::uint6
 
 streams::record_ptr stream_chunks::record_at(std::int64_t stream, std::uint64_t index) {
   if (const record_chunk* const cached = cache_.find(stream, index)) {
-    return decode(entry_at(*cached, index));
+    return decode(entry_at(stream, *cached, index));
   }
   record_chunk chunk = chunk_at(stream, index);
-  streams::record_ptr record = decode(entry_at(chunk, index));
+  streams::record_ptr record = decode(entry_at(stream, chunk, index));
   if (chunk.entries.size() > 1) {  // a large record would only displace chunks that are shared
     chunk.entries.shrink_to_fit();
     cache_.add(stream, std::move(chunk));
@@ -195,7 +232,7 @@ record_chunk stream_chunks::chunk_at(std::int64_t stream, std::uint64_t index) {
       return chunk;
     }
   }
-  throw_damaged(stream_table::chunks, "lost a row");
+  throw stream_damage(stream_table::chunks, stream, "lost a row");
 }
 
 record_chunk stream_chunks::take_if_small(std::int64_t stream, std::uint64_t index,

@@ -26,8 +26,12 @@ class stream_chunks {
                 const stream_limits& limits);
 
   /// Extends a stream from `previous` to `end`.
+  ///
+  /// @param may_read  False for a damaged stream.
   void append(std::int64_t stream, std::uint64_t previous, std::uint64_t end,
-              std::span<const streams::record_ptr> records);
+              std::span<const streams::record_ptr> records, bool may_read = true);
+  /// Fills a new stream with the intact chunks of a damaged one, which has this state.
+  void copy_readable(std::int64_t from, std::int64_t to, const streams::copy_state& state);
   /// Shortens a stream to `end`.
   void truncate(std::int64_t stream, std::uint64_t end);
   /// Removes records, and clears `indexes`.

@@ -14,6 +14,8 @@ namespace {
 
 // Limits the memory for the deletion of a long history.
 constexpr std::size_t replaced_records_max = 16'384;
+// The first repetitions are enough for the log.
+constexpr std::size_t repeats_max = 16;
 
 }  // namespace
 
@@ -25,6 +27,8 @@ stream_entities::stream_entities(database& file, stream_chunks& chunks, std::siz
                             "WHERE stream = ? AND name <= ? ORDER BY name DESC")),
       following_(file.prepare("SELECT content, checksum, name FROM stream_entities "
                               "WHERE stream = ? AND name > ? ORDER BY name")),
+      all_rows_(
+          file.prepare("SELECT content, checksum, name FROM stream_entities WHERE stream = ?")),
       put_(file.prepare("INSERT OR REPLACE INTO stream_entities VALUES(?, ?, ?, ?)")),
       find_run_(file.prepare("SELECT content, checksum, last FROM stream_runs "
                              "WHERE stream = ? AND name = ? AND last > ? ORDER BY last")),
@@ -40,7 +44,8 @@ stream_entities::stream_entities(database& file, stream_chunks& chunks, std::siz
 
 void stream_entities::begin_stream(std::int64_t stream) { write({stream, "", {}}); }
 
-void stream_entities::add(std::int64_t stream, std::span<const record_head> records) {
+std::uint64_t stream_entities::add(std::int64_t stream, std::span<const record_head> records) {
+  sum_change_ = 0;
   // The records of each entity form a list, in the order of the stream.
   std::map<std::string_view, std::size_t> firsts;
   std::vector<std::size_t> next(records.size());
@@ -64,11 +69,15 @@ void stream_entities::add(std::int64_t stream, std::span<const record_head> reco
     write(entity);
   }
   chunks_.remove(stream, replaced_);
+  return sum_change_;
 }
 
 void stream_entities::add_events(named_row& entity, const record_head& events) {
   if (events.number <= entity.row.last) {
-    return;  // a primary never repeats numbers, and runs depend on their order
+    if (repeats_.size() < repeats_max) {
+      repeats_.push_back({entity.stream, entity.name, events.number});
+    }
+    return;  // runs depend on the order of the numbers
   }
   entity.row.last = events.number;
   event_run& run = entity.row.newest;
@@ -178,7 +187,7 @@ entity_page stream_entities::names(std::int64_t stream, std::string_view previou
   execution row = following_.bind(stream, bytes_of_name(previous));
   while (!next.empty() && page.entities.size() < count_max) {
     if (!row.step() || name_of_bytes(row.bytes(2)) != next) {
-      throw_damaged(stream_table::entities, "lost a row");
+      throw stream_damage(stream_table::entities, stream, "lost a row");
     }
     entity_row entity =
         decode_entity(checked_content({stream_table::entities, stream, 0, next}, row));
@@ -211,11 +220,12 @@ stream_entities::named_row stream_entities::find_nearest(std::int64_t stream,
     named_row found{stream, std::string(name_of_bytes(row.bytes(2))), {}};
     found.row =
         decode_entity(checked_content({stream_table::entities, stream, 0, found.name}, row));
+    found.checksum = static_cast<std::uint64_t>(row.number(1));
     if (found.name <= name && (found.row.next.empty() || name < found.row.next)) {
       return found;
     }
   }
-  throw_damaged(stream_table::entities, "lost a row");
+  throw stream_damage(stream_table::entities, stream, "lost a row");
 }
 
 stream_entities::named_row stream_entities::find(std::int64_t stream, std::string_view name) {
@@ -239,9 +249,18 @@ void stream_entities::write(const named_row& entity) {
   buffer_.clear();
   encode(buffer_, entity.row);
   const row_key key{stream_table::entities, entity.stream, 0, entity.name};
-  put_.bind(entity.stream, bytes_of_name(entity.name), row_checksum(key, buffer_.view()),
-            buffer_.view())
-      .step();
+  const std::int64_t checksum = row_checksum(key, buffer_.view());
+  put_.bind(entity.stream, bytes_of_name(entity.name), checksum, buffer_.view()).step();
+  sum_change_ += static_cast<std::uint64_t>(checksum) - entity.checksum;
+}
+
+std::uint64_t stream_entities::sum_of(std::int64_t stream) {
+  std::uint64_t sum = 0;
+  for (execution row = all_rows_.bind(stream); row.step();) {
+    (void)checked_content({stream_table::entities, stream, 0, name_of_bytes(row.bytes(2))}, row);
+    sum += static_cast<std::uint64_t>(row.number(1));
+  }
+  return sum;
 }
 
 void stream_entities::scan_places(const named_row& entity, std::uint64_t previous,
@@ -272,7 +291,7 @@ event_run stream_entities::run_after(const named_row& entity, std::uint64_t prev
       return run;
     }
   }
-  throw_damaged(stream_table::runs, "lost a row");
+  throw stream_damage(stream_table::runs, entity.stream, "lost a row");
 }
 
 streams::record_ptr stream_entities::record_of(const named_row& entity, const record_place& place,
@@ -280,7 +299,7 @@ streams::record_ptr stream_entities::record_of(const named_row& entity, const re
   streams::record_ptr record = chunks_.record_at(entity.stream, place.index);
   const record_head head = record_head::of(*record);
   if (head.kind != kind || head.entity != entity.name || head.number != place.sequence) {
-    throw_damaged(stream_table::chunks, "an outdated row");
+    throw stream_damage(stream_table::chunks, entity.stream, "an outdated row");
   }
   return record;
 }

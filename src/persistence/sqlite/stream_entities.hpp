@@ -8,6 +8,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "persistence/sqlite/stream_chunks.hpp"
@@ -24,12 +25,24 @@ namespace casty::sqlite {
 /// @thread  One at a time.
 class stream_entities {
  public:
+  /// A record with events whose numbers the entity already had. It stays in its chunk, unindexed.
+  struct repeat {
+    std::int64_t stream;
+    std::string entity;
+    std::uint64_t sequence;
+  };
+
   stream_entities(database& file, stream_chunks& chunks, std::size_t places_per_run);
 
   void begin_stream(std::int64_t stream);
   /// Makes the next records of a stream visible, and removes the records that they replace. They
   /// are in its chunks.
-  void add(std::int64_t stream, std::span<const record_head> records);
+  ///
+  /// @returns  The change of `sum_of`.
+  std::uint64_t add(std::int64_t stream, std::span<const record_head> records);
+  /// Reads all rows of entities, and adds their checksums.
+  [[nodiscard]] std::uint64_t sum_of(std::int64_t stream);
+  [[nodiscard]] std::vector<repeat> take_repeats() noexcept { return std::exchange(repeats_, {}); }
   /// Deletes about so many bytes of an erased stream. False if it had no rows.
   bool delete_some(std::int64_t stream, std::size_t bytes);
 
@@ -48,6 +61,7 @@ class stream_entities {
     std::int64_t stream;
     std::string name;
     entity_row row;
+    std::uint64_t checksum = 0;  // as stored
   };
 
   // The entity, or else the one before it.
@@ -71,9 +85,12 @@ class stream_entities {
   stream_chunks& chunks_;
   std::size_t places_per_run_;
   std::vector<std::uint64_t> replaced_;  // indexes of records that `add` has yet to remove
+  std::uint64_t sum_change_ = 0;
+  std::vector<repeat> repeats_;
   wire::byte_buffer buffer_;
   statement nearest_;
   statement following_;
+  statement all_rows_;
   statement put_;
   statement find_run_;
   statement put_run_;

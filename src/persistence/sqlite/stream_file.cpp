@@ -66,35 +66,64 @@ auto stream_file::naming_file(const Work& work) {
     return work();
   } catch (const failure&) {
     throw;
+  } catch (const stream_damage& damage) {
+    note_damage(damage);
+    throw failure(errc::corrupt, file_.path() + ": " + without_code(damage), false);
   } catch (const error& damage) {
     throw failure(damage.code(), file_.path() + ": " + without_code(damage), false);
   }
 }
 
-// Other files are not checked: without `waits_for_disk`, and after earlier releases, a crash may
-// leave a log that looks damaged.
-void stream_file::check_log() {
-  has_tables_ = stream_catalog::exists_in(file_);
-  if (has_tables_ && file_.is_log_damaged()) {
-    file_.keep_log_at_close();  // otherwise the next attempt would find an intact, older file
-    throw failure(errc::corrupt,
-                  file_.path() +
-                      ": its write-ahead log is damaged; move the file and its log away, and the "
-                      "node gets new copies from the other nodes",
-                  true);
-  }
-}
-
 void stream_file::open() {
+  has_tables_ = stream_catalog::exists_in(file_);
+  is_log_checkable_ = false;
   if (!has_tables_) {
     return;
   }
   create_tables();
   try {
-    (void)tables();
+    has_lost_stores_ = tables()->stores().empty() && !predecessor_of(file_).kept_file.empty();
   } catch (const error&) {
     return;  // the next operation tries again, and reports the error
   }
+}
+
+void stream_file::close(const journal_status& status) {
+  fail_backups(status);
+  tables_.reset();
+}
+
+// The check finds the other damaged streams again.
+void stream_file::note_replacement(const replacement& done) {
+  damaged_.clear();
+  for (const std::int64_t stream : done.damaged_streams) {
+    damaged_[stream] = done.damage;
+  }
+  replaced_ = done;
+  described_.clear();
+  findings_.add_damage({});
+}
+
+void stream_file::require_description(const std::string& type) const {
+  if (replaced_ && !described_.contains(type)) {
+    throw error(errc::corrupt, replaced_->damage);
+  }
+}
+
+// A history, or an erased copy, has nothing to repair.
+void stream_file::note_damage(const stream_damage& damage) {
+  if (stream_tables::open_copy* const copy = tables()->find_stream(damage.stream())) {
+    copy->is_damaged = true;
+    if (damaged_.emplace(damage.stream(), without_code(damage)).second) {
+      findings_.add_damage(tables_->type_of(*copy));
+    }
+  } else if (!tables_->has_stream(damage.stream())) {
+    file_.fail_damaged(without_code(damage));
+  }
+}
+
+bool stream_file::verify_next(std::int64_t& stream) {
+  return tables() != nullptr && tables_->verify_next(stream);
 }
 
 // See `is_write_ahead_log_damaged` for the empty log.
@@ -111,6 +140,9 @@ void stream_file::create_tables() {
     has_tables_ = true;
   }
   try {
+    if (tables_ == nullptr) {
+      index_sums::create_in(file_);
+    }
     prepare_log();
   } catch (const failure& failed) {
     if (failed.code() != errc::full) {  // queries need no space
@@ -120,13 +152,22 @@ void stream_file::create_tables() {
 }
 
 stream_tables* stream_file::tables() {
-  if (damage_) {
-    throw error(*damage_);
+  if (!has_tables_ || tables_ != nullptr) {
+    return tables_.get();
   }
-  if (has_tables_ && tables_ == nullptr) {
+  try {
     tables_ = std::make_unique<stream_tables>(file_, limits_);
-    publish_num_shards();
+  } catch (const failure&) {
+    throw;
+  } catch (const error& damage) {
+    file_.fail_damaged(without_code(damage));
   }
+  for (const auto& [stream, reason] : damaged_) {
+    if (stream_tables::open_copy* const copy = tables_->find_stream(stream)) {
+      copy->is_damaged = true;
+    }
+  }
+  publish_num_shards();
   return tables_.get();
 }
 
@@ -150,7 +191,10 @@ streams::store_description stream_file::run(const describe_store& request) {
       return {.status = streams::store_without_id()};
     }
     if (found == nullptr) {
-      found = &tables_->add_store({request.type, request.new_id, request.num_shards});
+      // A list with an absent store keeps the type from beginning empty.
+      const streams::store_list list =
+          has_lost_stores_ ? streams::store_list{1, {request.new_id ^ 2U}} : streams::store_list();
+      found = &tables_->add_store({request.type, request.new_id, request.num_shards, list});
       has_new_store_ = true;
     }
     if (found->stored.num_shards != request.num_shards) {
@@ -163,6 +207,14 @@ streams::store_description stream_file::run(const describe_store& request) {
     description.list = found->stored.list;
     for (const auto& [shard, copy] : found->copies) {
       description.copies[shard] = copy->stored.state;
+      if (copy->is_damaged) {
+        description.damaged[shard] = file_.path() + ": " + damaged_.at(copy->stream);
+      }
+    }
+    findings_.described(request.type);
+    if (replaced_ && described_.insert(request.type).second) {
+      description.file_damage = replaced_->damage;
+      description.kept_file = replaced_->kept_file;
     }
     for (const auto& [key, history] : found->histories) {
       description.histories[key.first][key.second] = history.stored.state;
@@ -173,6 +225,7 @@ streams::store_description stream_file::run(const describe_store& request) {
 
 journal_status stream_file::run(const write_store& request) {
   return naming_file([&] {
+    require_description(request.type);
     auto* const found = tables() == nullptr ? nullptr : tables_->find_store(request.type);
     return found == nullptr ? streams::store_without_id() : tables_->write(*found, request.write);
   });
@@ -182,8 +235,12 @@ template <class Reply, class Request, class Query>
 Reply stream_file::query_copy(const copy_request<Request>& request, Reply empty,
                               const Query& query) {
   return naming_file([&] {
+    require_description(request.type);
     auto* const copy =
         tables() == nullptr ? nullptr : tables_->find_copy(request.type, request.shard);
+    if (copy != nullptr && copy->is_damaged) {
+      throw error(errc::corrupt, damaged_.at(copy->stream));
+    }
     return copy == nullptr ? std::move(empty) : query(*copy, request.request);
   });
 }
@@ -267,6 +324,12 @@ void stream_file::after_commit() {
     if (std::exchange(has_new_store_, false)) {
       publish_num_shards();
     }
+    for (stream_entities::repeat& each : tables_->take_repeats()) {
+      if (const stream_tables::open_copy* const copy = tables_->find_stream(each.stream)) {
+        findings_.add_repeat(tables_->type_of(*copy),
+                             {copy->stored.shard, std::move(each.entity), each.sequence});
+      }
+    }
   }
 }
 
@@ -283,29 +346,39 @@ void stream_file::queue_backup(const back_up_store& request, reply_to<journal_st
   backups_.push_back({request, std::move(done)});
 }
 
-void stream_file::continue_backup(bool is_purged) {
+bool stream_file::continue_backup(bool is_purged) {
   journal_status status;
   try {
     if (backup_ == nullptr) {
       backup_ = std::make_unique<file_backup>(file_, backups_.front().request.path);
     }
-    if (!backup_->step(limits_.step_bytes)) {
-      return;
+    if (!backup_->is_complete()) {
+      if (backup_->step(limits_.step_bytes)) {
+        database& copy = backup_->open_copy();
+        if (!is_purged || tables_ == nullptr) {  // without the tables, erased rows are not deleted
+          purge_backup(copy, limits_);
+        }
+        replace_store_ids(copy, backups_.front().request);
+      }
+      return true;
     }
-    database& copy = backup_->open_copy();
-    if (!is_purged || tables_ == nullptr) {  // without the tables, erased rows are not deleted
-      purge_backup(copy, limits_);
+    if (!backup_->check_step()) {
+      return true;
     }
-    replace_store_ids(copy, backups_.front().request);
     backup_->publish();
   } catch (const error& failed) {
-    status = {failed.code(), failed.what()};
+    status = {failed.code(),
+              failed.code() == errc::corrupt
+                  ? file_.path() + " is damaged, so it has no backup: " + without_code(failed)
+                  : failed.what()};
   } catch (const std::exception& failed) {
     status = {errc::unavailable, failed.what()};
   }
   backup_.reset();
+  const bool is_damaged = status.failure == errc::corrupt;
   backups_.front().done.tell(std::move(status));
   backups_.pop_front();
+  return !is_damaged;
 }
 
 void stream_file::fail_backups(const journal_status& status) {

@@ -10,17 +10,21 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "persistence/sqlite/database.hpp"
+#include "persistence/sqlite/file_findings.hpp"
+#include "persistence/sqlite/file_replacement.hpp"
 #include "persistence/sqlite/stream_limits.hpp"
 #include "persistence/streams/stream_store.hpp"
 
 namespace casty::sqlite {
 
 class file_backup;
+class stream_damage;
 class stream_tables;
 
 struct describe_store {
@@ -51,7 +55,7 @@ struct copy_request {
 
 /// A part of `sqlite::store`, with the same rules. It creates its tables at the first `describe`.
 ///
-/// @thread  One at a time, except for `num_shards_of`.
+/// @thread  One at a time, except where noted.
 class stream_file {
  public:
   stream_file(database& file, const stream_limits& limits);
@@ -59,17 +63,24 @@ class stream_file {
   stream_file& operator=(const stream_file&) = delete;
   ~stream_file();
 
-  /// Call it before anything is written to the file.
-  ///
-  /// @throws  `failure` with corrupt if the file has streams, and its write-ahead log is damaged.
-  void check_log();
   /// Call it when the file is ready. The operations report damage in the tables of streams.
   void open();
+  /// Releases the statements, before the connection closes.
+  void close(const journal_status& status);
+  /// Call it before `open`. Each store must be described again.
+  void note_replacement(const replacement& done);
   /// 0 if the file has no store of this type.
+  /// @thread  Any.
   [[nodiscard]] std::uint32_t num_shards_of(std::string_view type) const;
 
-  /// All later operations fail with this error.
-  void set_damaged(const error& damage) { damage_ = damage; }
+  /// The queries of that copy fail until it is set aside.
+  ///
+  /// @throws  `failure` with corrupt if the file has no such stream.
+  void note_damage(const stream_damage& damage);
+  /// As in `stream_tables`.
+  bool verify_next(std::int64_t& stream);
+  /// @thread  Any.
+  [[nodiscard]] file_findings& findings() const noexcept { return findings_; }
 
   /// Call it before each transaction with writes. It fails while a full disk keeps the log of an
   /// earlier process.
@@ -98,7 +109,8 @@ class stream_file {
   /// Call it between transactions.
   ///
   /// @param is_purged  False if the purge of the file has failed. Then the copy is purged instead.
-  void continue_backup(bool is_purged);
+  /// @returns          False if the backup has failed, because its check has found damage.
+  bool continue_backup(bool is_purged);
   void fail_backups(const journal_status& status);
 
   [[nodiscard]] bool has_erased_rows() const noexcept;
@@ -125,6 +137,7 @@ class stream_file {
   template <class Reply, class Request, class Query>
   [[nodiscard]] Reply query_copy(const copy_request<Request>& request, Reply empty,
                                  const Query& query);
+  void require_description(const std::string& type) const;
   void publish_num_shards();
 
   database& file_;
@@ -134,7 +147,11 @@ class stream_file {
   bool has_new_store_ = false;
   bool deletes_erased_rows_ = true;
   bool is_deleting_ = false;
-  std::optional<error> damage_;
+  bool has_lost_stores_ = false;                 // with the catalog of its predecessor
+  std::map<std::int64_t, std::string> damaged_;  // the reasons, by stream
+  std::optional<replacement> replaced_;
+  std::set<std::string> described_;  // types, since that replacement
+  mutable file_findings findings_;
   std::unique_ptr<stream_tables> tables_;
   std::deque<queued_backup> backups_;
   std::unique_ptr<file_backup> backup_;  // of the first of `backups_`

@@ -22,10 +22,12 @@ struct stream_limits {
   std::size_t places_per_run = 32;
   /// A backup copies, and the removal of an erased stream deletes, so much between two commits.
   std::size_t step_bytes = std::size_t{1} << 20U;
-  /// A file up to this size is checked when it is opened, and a larger one in the background.
+  /// A file up to this size is also checked when it is opened, not only in the background.
   std::int64_t checked_at_once_bytes = std::int64_t{4} << 20U;
   /// The check in the background leaves the disk to the start of the program for this time.
   std::chrono::milliseconds check_delay = std::chrono::seconds(1);
+  /// From the end of one pass of that check to the next one.
+  std::chrono::milliseconds check_interval = std::chrono::hours(24);
   /// The memory for the parsed chunks from which entities have loaded.
   std::size_t cache_bytes = std::size_t{16} << 20U;
   /// Events in chunks are due for the index at this weight for each of their entities,
@@ -42,6 +44,8 @@ struct stream_limits {
   std::int64_t rebuilt_bytes_max = std::int64_t{16} << 20U;
   /// Tests turn it off, so that a closed file is like the file of a killed process.
   bool purges_at_end = true;
+  /// See file_replacement.hpp. A program that only inspects a file turns it off.
+  bool replaces_damaged_file = true;
 };
 
 }  // namespace casty::sqlite

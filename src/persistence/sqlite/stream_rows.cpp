@@ -160,6 +160,12 @@ Row take_whole(byte_view content, Row (*take)(wire::byte_reader&)) {
   return row;
 }
 
+std::string damage_text(stream_table table, std::string_view problem) {
+  constexpr std::array names = {"", "catalog", "inbox", "chunks", "entities", "runs"};
+  return std::string("the table stream_") + names.at(static_cast<std::size_t>(table)) + " has " +
+         std::string(problem);
+}
+
 }  // namespace
 
 std::int64_t row_checksum(const row_key& key, byte_view content) noexcept {
@@ -175,18 +181,21 @@ std::int64_t row_checksum(const row_key& key, byte_view content) noexcept {
 
 byte_view checked_content(const row_key& key, const execution& row) {
   const byte_view content = row.bytes(0);
-  if (row.number(1) != row_checksum(key, content)) {
-    throw_damaged(key.table, "a row with a wrong checksum");
+  if (row.number(1) == row_checksum(key, content)) {
+    return content;
   }
-  return content;
+  if (key.table >= stream_table::chunks) {
+    throw stream_damage(key.table, key.id, "a row with a wrong checksum");
+  }
+  throw_damaged(key.table, "a row with a wrong checksum");
 }
 
 void throw_damaged(stream_table table, std::string_view problem) {
-  constexpr std::array names = {"", "catalog", "inbox", "chunks", "entities", "runs"};
-  throw error(errc::corrupt, std::string("the table stream_") +
-                                 names.at(static_cast<std::size_t>(table)) + " has " +
-                                 std::string(problem));
+  throw error(errc::corrupt, damage_text(table, problem));
 }
+
+stream_damage::stream_damage(stream_table table, std::int64_t stream, std::string_view problem)
+    : error(errc::corrupt, damage_text(table, problem)), stream_(stream) {}
 
 void encode(wire::byte_buffer& to, const head_row& head) {
   to.append_varint(head.format);

@@ -40,9 +40,20 @@ struct row_key {
 [[nodiscard]] std::int64_t row_checksum(const row_key& key, byte_view content) noexcept;
 /// Returns column 0, if column 1 is its checksum.
 ///
-/// @throws  `casty::error` with corrupt.
+/// @throws  `casty::error` with corrupt; for a row of one stream, `stream_damage`.
 [[nodiscard]] byte_view checked_content(const row_key& key, const execution& row);
+/// For the catalog and the inbox, which all streams share.
 [[noreturn]] void throw_damaged(stream_table table, std::string_view problem);
+
+/// Damage that concerns one stream only.
+class stream_damage : public error {
+ public:
+  stream_damage(stream_table table, std::int64_t stream, std::string_view problem);
+  [[nodiscard]] std::int64_t stream() const noexcept { return stream_; }
+
+ private:
+  std::int64_t stream_;
+};
 
 inline constexpr std::uint64_t stream_format = 1;
 

@@ -48,7 +48,8 @@ stream_tables::stream_tables(database& file, const stream_limits& limits)
       catalog_(file),
       inbox_(file, catalog_),
       chunks_(file, encoder_, decoder_, limits),
-      entities_(file, chunks_, limits.places_per_run) {
+      entities_(file, chunks_, limits.places_per_run),
+      sums_(file) {
   for (auto& [id, row] : catalog_.read()) {
     restore(id, std::move(row));
   }
@@ -130,6 +131,11 @@ stream_tables::open_store* stream_tables::find_store(std::string_view type) {
 open_copy* stream_tables::find_copy(std::string_view type, std::uint32_t shard) {
   const open_store* const store = find_store(type);
   return store == nullptr || !store->copies.contains(shard) ? nullptr : store->copies.at(shard);
+}
+
+open_copy* stream_tables::find_stream(std::int64_t stream) {
+  const auto found = copies_.find(stream);
+  return found == copies_.end() ? nullptr : &found->second;
 }
 
 stream_tables::open_store& stream_tables::add_store(const store_row& store) {
@@ -226,9 +232,23 @@ void stream_tables::set_aside(open_store& store, const streams::stream_change& c
 void stream_tables::take_back(open_store& store, const streams::stream_change& change) {
   erase_copy(store, change.shard);
   const side_history& history = store.histories.at({change.shard, change.history});
-  catalog_.replace(history.stream, history.stored);
-  add_copy(store, history.stream, history.stored);
+  if (streams::is_damaged_copy(change.history)) {
+    salvage(store, change.shard, history);
+  } else {
+    catalog_.replace(history.stream, history.stored);
+    add_copy(store, history.stream, history.stored);
+  }
   store.histories.erase({change.shard, change.history});
+}
+
+// The readable records get a new stream, and so a new index.
+void stream_tables::salvage(open_store& store, std::uint32_t shard, const side_history& damaged) {
+  const copy_row row{store.id, shard, damaged.stored.state};
+  open_copy& copy = add_copy(store, catalog_.add(row), row);
+  entities_.begin_stream(copy.stream);
+  chunks_.copy_readable(damaged.stream, copy.stream, row.state);
+  move(copy, indexing::now);
+  erase_stream(damaged.stream);
 }
 
 void stream_tables::change_records(open_copy& copy, const streams::stream_change& change) {
@@ -291,6 +311,9 @@ stream_chunks& stream_tables::chunks_of(open_copy& copy) {
 }
 
 stream_entities& stream_tables::entities_of(open_copy& copy) {
+  if (!copy.is_verified) {
+    verify(copy);
+  }
   if (copy.stored.indexed < streams::visible_end(copy.stored.state)) {
     move(copy, indexing::now);
   }
@@ -305,7 +328,41 @@ stream_entities& stream_tables::entities_of(open_copy& copy, std::string_view en
   const bool is_missing =
       std::ranges::any_of(std::span(copy.inbox).first(visible), is_of_entity) ||
       (copy.stored.indexed < visible_chunks_end(copy) && copy.lag.may_have(entity));
+  if (!copy.is_verified) {
+    verify(copy);
+  }
   return is_missing ? entities_of(copy) : entities_;
+}
+
+std::uint64_t stream_tables::index_sum_of(open_copy& copy) {
+  if (!copy.index_sum) {
+    copy.index_sum = sums_.find(copy.stream, copy.stored.indexed);
+  }
+  if (!copy.index_sum) {
+    copy.index_sum = entities_.sum_of(copy.stream);
+  }
+  return *copy.index_sum;
+}
+
+void stream_tables::verify(open_copy& copy) {
+  if (index_sum_of(copy) != entities_.sum_of(copy.stream)) {
+    throw stream_damage(stream_table::entities, copy.stream, "a missing or outdated row");
+  }
+  copy.is_verified = true;
+}
+
+bool stream_tables::verify_next(std::int64_t& stream) {
+  open_copy* next = nullptr;
+  for (auto& [each, copy] : copies_) {
+    if (each > stream && !copy.is_damaged && (next == nullptr || each < next->stream)) {
+      next = &copy;
+    }
+  }
+  if (next != nullptr) {
+    stream = next->stream;
+    verify(*next);
+  }
+  return next != nullptr;
 }
 
 bool stream_tables::has_entity(open_copy& copy, std::string_view entity) {
@@ -340,11 +397,12 @@ void stream_tables::purge(std::int64_t stream) {
 
 void stream_tables::move(open_copy& copy, indexing mode) {
   has_changes_ = true;
-  chunks_.append(copy.stream, copy.chunks_end, copy.stored.state.end, copy.inbox);
+  chunks_.append(copy.stream, copy.chunks_end, copy.stored.state.end, copy.inbox, !copy.is_damaged);
   copy.lag.add(copy.inbox);
   // Under an even load, all streams become due together. They take turns.
-  if (mode == indexing::now || copy.lag.is_urgent(limits_) ||
-      (copy.lag.is_due(limits_) && late_weight_ < limits_.stream_weight)) {
+  const bool is_due = mode == indexing::now || copy.lag.is_urgent(limits_) ||
+                      (copy.lag.is_due(limits_) && late_weight_ < limits_.stream_weight);
+  if (is_due && !copy.is_damaged) {
     index_visible(copy);
   }
   copy.stored.next_inbox_row = inbox_.next_row();
@@ -361,6 +419,7 @@ void stream_tables::index_visible(open_copy& copy) {
   std::vector<record_head> batch;
   std::deque<record_chunk> chunks;  // the batch refers to their bytes
   std::size_t batch_weight = 0;
+  std::uint64_t sum = index_sum_of(copy);
   const std::uint64_t end = visible_chunks_end(copy);
   for (std::uint64_t previous = copy.stored.indexed; previous < end;) {
     const record_chunk& chunk = chunks.emplace_back(chunks_.chunk_at(copy.stream, previous + 1));
@@ -376,7 +435,7 @@ void stream_tables::index_visible(open_copy& copy) {
     previous = chunk.last;
     // One confirmation may cover any number of records.
     if (batch_weight >= limits_.inbox_weight) {
-      entities_.add(copy.stream, batch);
+      sum += entities_.add(copy.stream, batch);
       batch.clear();
       chunks.clear();
       batch_weight = 0;
@@ -387,7 +446,8 @@ void stream_tables::index_visible(open_copy& copy) {
   for (const streams::record_ptr& record : std::span(copy.inbox).first(visible)) {
     batch.push_back(record_head::of(*record));
   }
-  entities_.add(copy.stream, batch);
+  copy.index_sum = sum += entities_.add(copy.stream, batch);
+  sums_.put(copy.stream, copy.stored.indexed, sum);
   if (end == copy.chunks_end) {
     copy.lag = {};
     copy.lag.add(std::span(copy.inbox).subspan(visible));
@@ -485,6 +545,7 @@ void stream_tables::delete_erased_rows() {
     const std::size_t bytes = limits_.step_bytes / streams_max + 1;
     if (!chunks_.delete_some(stream, bytes) && !entities_.delete_some(stream, bytes)) {
       catalog_.remove(stream);
+      sums_.remove(stream);
       erased_.pop_back();
     }
   }

@@ -8,6 +8,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -15,6 +16,7 @@
 #include <vector>
 
 #include "persistence/sqlite/index_lag.hpp"
+#include "persistence/sqlite/index_sums.hpp"
 #include "persistence/sqlite/stream_catalog.hpp"
 #include "persistence/sqlite/stream_chunks.hpp"
 #include "persistence/sqlite/stream_entities.hpp"
@@ -33,8 +35,11 @@ class stream_tables {
     std::int64_t stream = 0;
     copy_row stored = {};  // but its `state` includes the inbox
     std::uint64_t chunks_end = 0;
-    index_lag lag = {};               // covers the chunks behind `stored.indexed`
-    std::uint64_t deletions_end = 0;  // no later record is a deletion or a snapshot
+    index_lag lag = {};                           // covers the chunks behind `stored.indexed`
+    std::uint64_t deletions_end = 0;              // no later record is a deletion or a snapshot
+    std::optional<std::uint64_t> index_sum = {};  // see `index_sums`; empty until it is needed
+    bool is_verified = false;                     // the rows of its entities had this sum
+    bool is_damaged = false;                      // its rows are not read, and it is not indexed
 
     streams::record_list inbox = {};  // the records behind `chunks_end`
     std::size_t inbox_weight = 0;
@@ -68,6 +73,12 @@ class stream_tables {
   /// Null if there is none.
   [[nodiscard]] open_store* find_store(std::string_view type);
   [[nodiscard]] open_copy* find_copy(std::string_view type, std::uint32_t shard);
+  [[nodiscard]] open_copy* find_stream(std::int64_t stream);
+  /// Also of histories, and of erased copies.
+  [[nodiscard]] bool has_stream(std::int64_t stream) const noexcept { return catalog_.has(stream); }
+  [[nodiscard]] const std::string& type_of(const open_copy& copy) {
+    return store_at(copy.stored.store).stored.type;
+  }
   open_store& add_store(const store_row& store);
   [[nodiscard]] journal_status write(open_store& store, const streams::store_write& write);
 
@@ -79,6 +90,15 @@ class stream_tables {
   [[nodiscard]] stream_entities& entities_of(open_copy& copy);
   /// Has all visible records of this entity.
   [[nodiscard]] stream_entities& entities_of(open_copy& copy, std::string_view entity);
+
+  /// Verifies the index of the next copy behind `stream`, and sets `stream` to it.
+  ///
+  /// @returns  False if there is none.
+  /// @throws   `stream_damage`.
+  bool verify_next(std::int64_t& stream);
+  [[nodiscard]] std::vector<stream_entities::repeat> take_repeats() noexcept {
+    return entities_.take_repeats();
+  }
 
   /// True if the copy has or had events of this entity.
   [[nodiscard]] bool has_entity(open_copy& copy, std::string_view entity);
@@ -118,12 +138,15 @@ class stream_tables {
   void erase_stream(std::int64_t stream);
   void set_aside(open_store& store, const streams::stream_change& change);
   void take_back(open_store& store, const streams::stream_change& change);
+  void salvage(open_store& store, std::uint32_t shard, const side_history& damaged);
   void change_records(open_copy& copy, const streams::stream_change& change);
   void truncate(open_copy& copy, const streams::stream_change& change);
   void mark_written(open_copy& copy, std::int64_t row);
 
   void move(open_copy& copy, indexing mode);
   void index_visible(open_copy& copy);
+  [[nodiscard]] std::uint64_t index_sum_of(open_copy& copy);
+  void verify(open_copy& copy);
   [[nodiscard]] std::size_t move_large_changes();
   void move_oldest(std::size_t new_weight);
   // The copy that has the oldest entry in the inbox, or null. Deletes the rows before that entry.
@@ -137,6 +160,7 @@ class stream_tables {
   stream_inbox inbox_;
   stream_chunks chunks_;
   stream_entities entities_;
+  index_sums sums_;
   std::map<std::string, open_store, std::less<>> stores_;  // by type
   std::unordered_map<std::int64_t, open_copy> copies_;     // by stream
   std::vector<std::int64_t> erased_;                       // streams

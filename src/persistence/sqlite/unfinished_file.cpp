@@ -11,6 +11,7 @@
 #include <filesystem>
 #include <system_error>
 
+#include "persistence/folders.hpp"
 #include "persistence/streams/change_rules.hpp"
 
 namespace casty::sqlite {
@@ -50,18 +51,6 @@ void rename_to_unused(const std::string& from, const std::string& to) {
   }
 }
 
-// Returns 0, or the error.
-int sync_folder_of(const std::string& path) {
-  const int folder =
-      ::open(std::filesystem::path(path).parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (folder < 0) {
-    return errno;
-  }
-  const int code = ::fsync(folder) == 0 ? 0 : errno;
-  ::close(folder);
-  return code;
-}
-
 }  // namespace
 
 unfinished_file::unfinished_file(const std::string& final_path)
@@ -88,7 +77,7 @@ void unfinished_file::sync() const {
 void unfinished_file::publish() const {
   sync();
   rename_to_unused(path_, final_path_);
-  if (const int code = sync_folder_of(final_path_); code != 0) {
+  if (const int code = detail::sync_folder_of(final_path_); code != 0) {
     ::unlink(final_path_.c_str());
     fail_backup(final_path_, code);
   }

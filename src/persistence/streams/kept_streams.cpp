@@ -48,6 +48,9 @@ store_description kept_streams::describe(store_id new_id, std::uint32_t num_shar
   for (const auto& [key, kept] : histories_) {
     description.histories[key.first][key.second] = kept.state();
   }
+  for (const std::uint32_t shard : damaged_) {
+    description.damaged[shard] = "the simulation has damaged it";
+  }
   return description;
 }
 
@@ -87,6 +90,7 @@ void kept_streams::apply(const stream_change& change) {
       [[fallthrough]];
     case change_kind::erase:
       copies_.erase(change.shard);
+      damaged_.erase(change.shard);
       break;
     case change_kind::take_back:
       copies_[change.shard] = std::move(histories_.at(history));

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <utility>
@@ -25,6 +26,7 @@ class kept_streams {
   [[nodiscard]] const std::string& type() const noexcept { return type_; }
   /// 0 before the first `describe`.
   [[nodiscard]] store_id id() const noexcept { return id_; }
+  [[nodiscard]] std::uint32_t num_shards() const noexcept { return num_shards_; }
   [[nodiscard]] const store_list& list() const noexcept { return list_; }
   /// By shard. Empty copies may be missing.
   [[nodiscard]] const std::unordered_map<std::uint32_t, stream_copy>& copies() const noexcept {
@@ -42,6 +44,9 @@ class kept_streams {
   [[nodiscard]] journal_status write(const store_write& write);
   /// For the store in a backup.
   void replace_id(store_id new_id) noexcept { id_ = new_id; }
+  /// For simulations. The copy counts as damaged until it is set aside or erased.
+  void damage(std::uint32_t shard) { damaged_.insert(shard); }
+  [[nodiscard]] const std::set<std::uint32_t>& damaged() const noexcept { return damaged_; }
 
  private:
   void apply(const stream_change& change);
@@ -52,6 +57,7 @@ class kept_streams {
   store_list list_;
   std::unordered_map<std::uint32_t, stream_copy> copies_;
   history_table histories_;
+  std::set<std::uint32_t> damaged_;
 };
 
 }  // namespace casty::streams

@@ -92,6 +92,13 @@ struct copy_state {
 /// The former copies of one shard that a store has set aside, by their numbers.
 using side_histories = std::map<std::uint64_t, copy_state>;
 
+/// A copy that was set aside for its damage has a number from here on, which no epoch reaches.
+/// Stored data contains these numbers.
+inline constexpr std::uint64_t first_damaged_copy = std::uint64_t{1} << 52U;
+[[nodiscard]] constexpr bool is_damaged_copy(std::uint64_t history) noexcept {
+  return history >= first_damaged_copy;
+}
+
 /// The stores that may have records of a type. A new cluster waits for them.
 struct store_list {
   std::uint64_t version = 0;          // grows, also from one cluster to the next

@@ -51,6 +51,27 @@ struct store_description {
   store_list list = {};
   std::map<std::uint32_t, copy_state> copies = {};         // by shard; empty copies may be missing
   std::map<std::uint32_t, side_histories> histories = {};  // by shard
+  /// The copies that cannot be read until they are set aside or erased, with the reasons.
+  std::map<std::uint32_t, std::string> damaged = {};
+  /// If a new file has replaced a damaged one since the last description: the damage, and the new
+  /// path of the old file.
+  std::string file_damage = {};
+  std::string kept_file = {};
+};
+
+/// What a store has found beside its operations.
+struct store_findings {
+  /// A primary has stored an event number again, so its copy was wrong.
+  struct repeated_event {
+    std::uint32_t shard = 0;
+    std::string entity = {};
+    std::uint64_t sequence = 0;
+  };
+
+  bool has_damage = false;  // the next `describe` deals with it
+  std::vector<repeated_event> repeats = {};
+  /// Since the last complete check of its file, or else since the opening.
+  std::uint64_t unchecked_seconds = 0;
 };
 
 struct stream_page {
@@ -89,6 +110,7 @@ class stream_store {
   /// Makes all changes, or none. Fails with conflict if an append does not begin at the end of its
   /// copy, or if a truncation would remove a visible record. So does `set_aside` for a history that
   /// the shard has, and `take_back` for a history that it lacks; `discard` then does nothing.
+  /// For a damaged copy, `take_back` keeps only the records that can be read.
   /// A write with a list syncs the file, also if it changes nothing.
   virtual void write(store_write changes, reply_to<journal_status> done) = 0;
   /// Returns the records with an index above `previous`, visible or not, as long as their
@@ -113,6 +135,9 @@ class stream_store {
   /// meanwhile, so its reply is not in their order. Fails with bad_argument for a store in memory,
   /// and if `path` exists.
   virtual void backup(const std::string& path, store_id new_id, reply_to<journal_status> done) = 0;
+
+  /// Returns damage and repetitions once. Does not wait for the disk.
+  [[nodiscard]] virtual store_findings take_findings() { return {}; }
 };
 
 enum class store_medium : std::uint8_t {

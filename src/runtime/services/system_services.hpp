@@ -40,6 +40,18 @@ struct system_services {
   system_services& operator=(const system_services&) = delete;
 
   [[nodiscard]] duration now() const noexcept { return platform.clock->now(); }
+  /// The time since 1970 for deadlines that several nodes share. It is that of the wall clock,
+  /// unless that differs by more than 2 s from the time on which the members agree.
+  [[nodiscard]] duration shared_wall_time() const noexcept {
+    const duration own = platform.clock->wall_time();
+    const duration offset = duration::nanoseconds(wall_offset_ns.load(std::memory_order_relaxed));
+    if (offset == duration::max()) {
+      return own;
+    }
+    const duration agreed = now() + offset;
+    constexpr duration limit = duration::seconds(2);
+    return own - agreed > limit || agreed - own > limit ? agreed : own;
+  }
 
   /// The inbox of the worker that keeps the timers of the system and the timeouts of futures. Its
   /// thread starts when it is first needed. If there is no thread left, the first worker keeps
@@ -69,6 +81,8 @@ struct system_services {
   effect_sink* effects = nullptr;         // sinks of the actors under test
   std::atomic<node_link*> node{nullptr};  // null for a system without a cluster
   std::atomic<std::uint64_t> next_number{1};
+  // From `now` to the wall time of the cluster: see `cluster_clock`. The maximum: there is none.
+  std::atomic<std::int64_t> wall_offset_ns{duration::max().count()};
   std::atomic<bool> is_terminating{false};
   std::atomic<bool> has_run_hooks{false};  // the first phase of the termination has ended
   std::atomic<bool> terminated{false};  // no actor can be spawned any more

@@ -46,8 +46,7 @@ shard_wakes::shard_wakes(const type_storage& type, const detail::shard_token& to
     : type_(&type),
       token_(&token),
       shard_actor_(shard_actor),
-      owned_since_(
-          detail::whole_ms(detail::services_of(type.node())->platform.clock->wall_time())) {}
+      owned_since_(detail::whole_ms(detail::services_of(type.node())->shared_wall_time())) {}
 
 void shard_wakes::check_journal(const journal& own) const {
   if (!type_->shards().has_events_of(own)) {

@@ -178,7 +178,7 @@ class wake_list {
   [[nodiscard]] const storage_layout& layout() const noexcept { return type_->storage->layout(); }
   [[nodiscard]] const shard_access& access() const noexcept { return access_of(*token_); }
   [[nodiscard]] bool is_stream() const noexcept { return layout().has_streams(); }
-  [[nodiscard]] duration wall_time() const noexcept { return system_->platform.clock->wall_time(); }
+  [[nodiscard]] duration wall_time() const noexcept { return system_->shared_wall_time(); }
   [[nodiscard]] wall_ms now() const noexcept { return detail::whole_ms(wall_time()); }
   void log(detail::log_limit& limit, log_level level, std::string_view text,
            logger::fields fields) const {

@@ -19,6 +19,27 @@ using namespace std::chrono_literals;
 using namespace support;
 using casty::errc;
 
+// Each of its two round trips would fit into the timeout.
+TEST_CASE("ddata/client/client: all steps of a reserve share one deadline") {
+  with_data([](data_cluster& nodes) {
+    for (const unsigned other : {1U, 2U}) {
+      nodes.c.inject({.kind = casty::simulation::fault_kind::delay,
+                      .nodes = {other, 0},
+                      .amount = casty::duration(400ms).count()});
+    }
+    unsigned timeouts = 0;
+
+    for (const char* const name : {"a", "b", "c", "d", "e", "f"}) {
+      const casty::duration began = nodes.c.now();
+      const auto ended = nodes[0].queue<int>(name, {.timeout = 500ms}).reserve(100ms).wait();
+
+      CHECK(nodes.c.now() - began < 650ms);
+      timeouts += ended.error() == errc::timeout ? 1U : 0U;
+    }
+    CHECK(timeouts != 0);
+  });
+}
+
 TEST_CASE("ddata/client/client: a node that terminates completes its open operations") {
   with_data([](data_cluster& nodes) {
     const auto queue = nodes[1].queue<int>("q");

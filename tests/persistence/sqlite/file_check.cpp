@@ -54,11 +54,15 @@ struct file_to_check : stream_files {
   [[nodiscard]] casty::journal await_damage() {
     casty::journal opened = journal({.checked_at_once_bytes = 0, .check_delay = {}});
     const stream_client client(system, opened);
+    (void)client.describe();
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
     casty::journal_status status;
     for (std::uint64_t end = 0; !status.failed() && std::chrono::steady_clock::now() < deadline;
          ++end) {
       status = end < 100 ? client.write(events_after(2, end)) : client.describe().status;
+      if (client.store().take_findings().has_damage) {
+        status = client.entities(1).status;
+      }
     }
     CHECK(status.failure == errc::corrupt);
     CHECK(status.detail.starts_with("casty: corrupt: " + path));
@@ -72,7 +76,7 @@ TEST_CASE_FIXTURE(file_to_check, "persistence/sqlite/file_check: an intact file 
 
 TEST_CASE_FIXTURE(file_to_check, "persistence/sqlite/file_check: each table and index is read") {
   const std::string image = folder::text_of(path);
-  const std::string trees = "sqlite_schema WHERE name NOT IN ('stream_catalog', 'stream_inbox')";
+  const std::string trees = "sqlite_schema";
   for (std::int64_t at = 0; at < rows(trees); ++at) {
     CAPTURE(at);
     damage_page(number("SELECT rootpage FROM " + trees + " LIMIT 1 OFFSET " + std::to_string(at)));
@@ -83,7 +87,8 @@ TEST_CASE_FIXTURE(file_to_check, "persistence/sqlite/file_check: each table and 
   }
 }
 
-TEST_CASE_FIXTURE(file_to_check, "persistence/sqlite/file_check: a damaged row fails only stores") {
+TEST_CASE_FIXTURE(file_to_check,
+                  "persistence/sqlite/file_check: a damaged row fails only its copy") {
   execute("UPDATE stream_chunks SET checksum = 1 WHERE last = 8000");
 
   casty::testkit::blocking_journal plain(await_damage());

@@ -20,6 +20,8 @@ using casty::errc;
 using casty::testkit::faulty_disk;
 using namespace support;
 
+constexpr casty::sqlite::stream_limits only_reports{.replaces_damaged_file = false};
+
 // The states between which the failed write of a run leaves a store.
 struct interrupted_run {
   store_model acknowledged;
@@ -256,7 +258,7 @@ struct filled_file : stream_files {
     CAPTURE(sql);
     files.put(path, image);
     execute(sql);
-    const std::string found = whole_content(open());
+    const std::string found = whole_content(open(only_reports));
     REQUIRE(found.ends_with("corrupt"));
     CHECK(intact.starts_with(found.substr(0, found.size() - 7)));
   }
@@ -293,7 +295,7 @@ TEST_CASE_FIXTURE(filled_file,
 TEST_CASE_FIXTURE(filled_file, "persistence/sqlite/stream_file: an error names file and table") {
   execute("UPDATE stream_catalog SET checksum = 1");
 
-  CHECK(open().describe().status.detail ==
+  CHECK(open(only_reports).describe().status.detail ==
         "casty: corrupt: " + path + ": the table stream_catalog has a row with a wrong checksum");
 }
 
@@ -334,7 +336,8 @@ TEST_CASE_FIXTURE(stream_files,
     files.put(crashed + "-wal", frames);
   };
   const auto stored_end = [&] {
-    return stream_client(system, casty::sqlite_journal(crashed)).describe().copies[0].end;
+    const casty::journal opened = casty::sqlite::open_journal(crashed, {}, nullptr, only_reports);
+    return stream_client(system, opened).describe().copies[0].end;
   };
   crash_with(log);
   CHECK(stored_end() == 3);
@@ -358,7 +361,6 @@ TEST_CASE_FIXTURE(stream_files,
   (void)described();
   sqlite::database file(path, nullptr);
   sqlite::stream_file opened(file, {});
-  opened.check_log();
   opened.open();
   const sqlite::copy_request<casty::detail::load_request> load{"accounts", 0, {"alice", 0, 10}};
   for (const std::uint64_t count : {2U, 3U}) {

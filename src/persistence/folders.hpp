@@ -1,0 +1,44 @@
+/// @file
+/// Makes the entries of folders durable. Without a sync, a loss of power may take a new name back.
+#pragma once
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <system_error>
+#include <vector>
+
+namespace casty::detail {
+
+/// Syncs the folder that contains this absolute path. Returns 0, or the error number.
+[[nodiscard]] inline int sync_folder_of(const std::filesystem::path& path) noexcept {
+  const int folder = ::open(path.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (folder < 0) {
+    return errno;
+  }
+  const int code = ::fsync(folder) == 0 ? 0 : errno;
+  ::close(folder);
+  return code;
+}
+
+/// Creates a folder and its missing parents.
+[[nodiscard]] inline std::error_code create_durable_folder(const std::filesystem::path& path) {
+  std::error_code failed;
+  std::vector<std::filesystem::path> missing;
+  for (auto each = std::filesystem::absolute(path, failed);
+       !failed && !std::filesystem::exists(each, failed); each = each.parent_path()) {
+    missing.push_back(each);
+  }
+  std::filesystem::create_directories(path, failed);
+  for (const std::filesystem::path& each : missing) {
+    // A parent that only lets this user pass cannot be synced.
+    if (const int code = failed ? 0 : sync_folder_of(each); code != 0 && code != EACCES) {
+      failed.assign(code, std::generic_category());
+    }
+  }
+  return failed;
+}
+
+}  // namespace casty::detail
