@@ -60,16 +60,16 @@ std::vector<cluster::side_history> review_histories(stream_context& context,
   for (local_copy* const copy : copies) {
     for (const auto& [number, state] : streams::side_histories(copy->histories())) {
       const bool is_damaged = streams::is_damaged_copy(number);
-      if (is_damaged && !(copy->is_verified() && is_complete(copy->state()))) {
+      const bool is_discarded = is_ordered(context, operator_order::verb::discard, number);
+      if (is_damaged && !is_discarded && !(copy->is_verified() && is_complete(copy->state()))) {
         ++context.damaged_copies;
-      } else if (is_damaged && copy->is_repaired_by(state, copy->state())) {
+      } else if (is_discarded || !is_other_history(state, copy->state())) {
         copy->discard(number);
-        ++context.repaired_copies;
-        context.log.info("a copy of a shard is repaired",
-                         {{"type", context.type}, {"shard", copy->shard()}});
-      } else if (is_ordered(context, operator_order::verb::discard, number) ||
-                 (!is_damaged && !is_other_history(state, copy->state()))) {
-        copy->discard(number);
+        if (is_damaged && !is_discarded) {
+          ++context.repaired_copies;
+          context.log.info("a copy of a shard is repaired",
+                           {{"type", context.type}, {"shard", copy->shard()}});
+        }
       } else {
         cluster::set_shard_bit(kept[number].shards, copy->shard());
         kept[number].records += state.end - state.epochs.size();

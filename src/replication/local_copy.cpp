@@ -5,6 +5,8 @@
 #include <utility>
 #include <variant>
 
+#include "persistence/streams/change_rules.hpp"
+
 namespace casty::replication {
 
 using streams::change_kind;
@@ -47,20 +49,18 @@ void local_copy::set_aside_damaged() {
   store({}, 0);
 }
 
-// After a recovery, the running copy may have gaps where the damaged one has records.
-bool local_copy::is_repaired_by(const copy_state& damaged, const copy_state& complete) const {
-  return context_->view->shards[shard_].copies.lost_at == 0 && !is_other_history(damaged, complete);
-}
-
 bool local_copy::salvage() {
   const cluster::copy_row& row = context_->view->shards[shard_].copies;
-  if (!has_damaged_copy() || state_.end != 0 || !row.in_sync.empty() || row.lost_at == 0) {
+  if (!has_damaged_copy() || !row.in_sync.empty() || row.lost_at == 0) {
     return false;
   }
-  take_back(std::max_element(histories_.lower_bound(streams::first_damaged_copy), histories_.end(),
-                             [](const auto& left, const auto& right) {
-                               return last_position(left.second) < last_position(right.second);
-                             }));
+  const auto newest = std::ranges::max_element(
+      histories_.lower_bound(streams::first_damaged_copy), histories_.end(), {},
+      [](const auto& each) { return last_position(each.second); });
+  if (state_.end != 0 && (is_complete(state_) || state_.end >= newest->second.end)) {
+    return false;
+  }
+  take_back(newest);
   return true;
 }
 
@@ -94,7 +94,7 @@ void local_copy::receive(member_id owner, note&& received) {
     begin(owner, begun->primary);
   } else if (const auto* const erased = std::get_if<erase_copy>(&received.body)) {
     give_way(erased->primary);
-    if (has_damaged_copy() && is_repaired_by(histories_.rbegin()->second, erased->primary)) {
+    if (has_damaged_copy() && !is_other_history(histories_.rbegin()->second, erased->primary)) {
       discard(histories_.rbegin()->first);
     }
   }
@@ -173,7 +173,8 @@ void local_copy::follow_choice() {
 
 void local_copy::take_back(streams::side_histories::iterator chosen) {
   give_way(chosen->second);
-  state_ = std::move(chosen->second);
+  has_gaps_ = streams::is_damaged_copy(chosen->first);
+  state_ = has_gaps_ ? streams::salvaged(std::move(chosen->second)) : std::move(chosen->second);
   stored_confirmed_ = state_.confirmed;
   context_->out.write.changes.push_back(
       {.kind = change_kind::take_back, .shard = shard_, .history = chosen->first});
@@ -207,6 +208,7 @@ streams::record_ptr local_copy::begin_epoch(std::uint64_t epoch) {
   if (!is_complete(state_)) {  // the loss of the other records was accepted
     state_.confirmed = last_position(state_);
   }
+  has_gaps_ = false;
   promise_ = epoch;
   is_in_step_ = false;
   is_verified_ = true;

@@ -39,9 +39,9 @@ class local_copy {
   [[nodiscard]] bool has_damaged_copy() const noexcept {
     return !histories_.empty() && streams::is_damaged_copy(histories_.rbegin()->first);
   }
-  /// Whether a complete copy with this state makes a damaged one superfluous.
-  [[nodiscard]] bool is_repaired_by(const copy_state& damaged, const copy_state& complete) const;
-  /// After a recovery, an empty copy takes what can be read of the damaged one. False otherwise.
+  /// The copy was taken from a damaged one, and has not begun an epoch since.
+  [[nodiscard]] bool has_gaps() const noexcept { return has_gaps_; }
+  /// After a recovery, a shorter copy takes what can be read of the damaged one. False otherwise.
   [[nodiscard]] bool salvage();
 
   /// False for a note of a former owner.
@@ -89,6 +89,7 @@ class local_copy {
   copy_state state_;
   stream_position stored_confirmed_;  // after the changes in the outbox
   bool is_verified_ = false;
+  bool has_gaps_ = false;
   streams::side_histories histories_;
   std::optional<history_request> choice_;
 

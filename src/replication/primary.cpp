@@ -21,7 +21,7 @@ constexpr duration first_set_timeout = duration::seconds(1);
 stream_tail first_records(const stream_context& context, local_copy& own, shard_epoch stream) {
   const cluster::copy_row& row = context.view->shards[stream.shard].copies;
   const bool has_records = !is_blank(own.state());
-  const bool is_partial = !is_complete(own.state());
+  const bool is_partial = !is_complete(own.state()) || own.has_gaps();
   stream_tail tail(own.begin_epoch(stream.epoch));
   const auto add_mark = [&](std::string_view name) {
     streams::stream_record mark{streams::record_kind::snapshot, tail.end() + 1, stream.epoch, 1,

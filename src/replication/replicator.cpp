@@ -175,7 +175,7 @@ void replicator::view_changed(std::shared_ptr<const cluster::copy_view> view) {
     if (is_other_member) {
       each.end_ownership();
     }
-    if (is_other_cluster || was_split) {
+    if (is_other_cluster || is_other_member) {  // it may come from a second cluster with this id
       each.copy().forget_promise();
     }
     if (was_split) {

@@ -13,7 +13,8 @@ constexpr duration reopen_delay = duration::seconds(10);
 void store_troubles::failed(const journal_status& status) {
   const bool is_damaged = status.failure == errc::corrupt;
   const bool is_new = std::exchange(problem_, status.detail) != status.detail;
-  if (is_damaged && context_->store == 0) {
+  const bool refuses_description = is_damaged && context_->store == 0;
+  if (std::exchange(has_refused_description_, refuses_description) && refuses_description) {
     reopen_at_ = 0;
     context_->log.error(
         "the store of a replicated type is damaged, and stays closed; keep its file. When the "
@@ -35,6 +36,7 @@ void store_troubles::failed(const journal_status& status) {
 }
 
 void store_troubles::opened(const streams::store_description& description) {
+  has_refused_description_ = false;
   const bool shows_damage = !description.damaged.empty() || !description.file_damage.empty();
   has_missed_damage_ = std::exchange(expects_damage_, false) && !shows_damage;
   if (const std::string problem = std::exchange(problem_, {}); !problem.empty() && !shows_damage) {

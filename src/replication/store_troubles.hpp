@@ -11,7 +11,7 @@ namespace casty::replication {
 
 /// Each failure closes the store. Its next description names the damaged copies, or a new file, so
 /// after damage it follows at once. If that description shows nothing, the next one waits as after
-/// any other failure. A store whose description fails for damage stays closed.
+/// any other failure. A store whose description fails twice for damage stays closed.
 class store_troubles {
  public:
   explicit store_troubles(stream_context& context) noexcept : context_(&context) {}
@@ -31,6 +31,7 @@ class store_troubles {
   std::uint64_t reopen_at_ = 0;  // a tick; 0: never
   bool expects_damage_ = false;  // in the next description
   bool has_missed_damage_ = false;
+  bool has_refused_description_ = false;
 };
 
 }  // namespace casty::replication

@@ -143,18 +143,18 @@ std::string dump(const std::string& path) {
       "SELECT printf('INSERT INTO entities VALUES(%d, %Q, %d);\n', "
       "id, name, last) AS line FROM entities ORDER BY id");
   add_lines(
-      "SELECT printf('INSERT INTO events VALUES(%d, %d, %d, %d, %s);\n', "
-      "position, entity, sequence, type, quote(bytes)) AS line FROM events ORDER BY position");
+      "SELECT printf('INSERT INTO events VALUES(%d, %d, %d, %d, %s, %d);\n', position, entity, "
+      "sequence, type, quote(bytes), checksum) AS line FROM events ORDER BY position");
   add_lines(
-      "SELECT printf('INSERT INTO snapshots VALUES(%d, %d, %d, %s);\n', "
-      "entity, sequence, type, quote(bytes)) AS line FROM snapshots ORDER BY entity, sequence");
+      "SELECT printf('INSERT INTO snapshots VALUES(%d, %d, %d, %s, %d);\n', entity, sequence, "
+      "type, quote(bytes), checksum) AS line FROM snapshots ORDER BY entity, sequence");
   add_lines(
       "SELECT printf('UPDATE sqlite_sequence SET seq = %d WHERE name = %Q;\n', "
       "seq, name) AS line FROM sqlite_sequence");
   return sql;
 }
 
-constexpr const char* golden_journal = "persistence/golden/journal.sql";
+constexpr const char* golden_journal = "persistence/golden/journal_with_checksums.sql";
 
 TEST_CASE("persistence/sqlite_journal: a new journal matches the golden file") {
   const support::folder folder;
@@ -173,10 +173,11 @@ TEST_CASE("persistence/sqlite_journal: a new journal matches the golden file") {
 TEST_CASE("persistence/sqlite_journal: the journal of the golden file is read and extended") {
   const support::folder folder;
   const std::string path = folder.file("journal.sqlite");
+  std::string golden = golden_journal;
+  SUBCASE("with checksums") {}
+  SUBCASE("without") { golden = "persistence/golden/journal.sql"; }
   casty::sqlite::database(path, nullptr)
-      .execute(
-          support::folder::text_of(support::source_path("tests/" + std::string(golden_journal)))
-              .c_str());
+      .execute(support::folder::text_of(support::source_path("tests/" + golden)).c_str());
 
   {
     bank accounts(path);

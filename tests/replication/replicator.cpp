@@ -214,7 +214,7 @@ TEST_CASE("replication/replicator: an idle node finds the damage of its file, an
     lists.wait(5);
     REQUIRE_FALSE(lists.shows(0, "a bad page"));
 
-    lists.wait(45);  // another failure would close it for only 10 s
+    lists.wait(58);  // a description has shown no damage, so the second failure closes it for 10 s
 
     CHECK(lists.shows(0, "a bad page"));
     CHECK(view_of(node)->stores.front().member == 0);

@@ -23,6 +23,23 @@ TEST_CASE("simulation/backlogs: a request that only waits is not repeated") {
   (void)run_patient_requests(1);
 }
 
+TEST_CASE("simulation/backlogs: a leave waits for a handler that blocks the only worker") {
+  service s;
+  s.kept_in = storage::database;
+  s.workers = 1;
+  s.caller = std::nullopt;
+  (void)s.run(1, [&](cluster& c) {
+    const unsigned owner = s.owner_of("0");
+    s.desk("0").tell(Told{s.numbered({.work_ms = 17'000, .occupies = true, .persists = true})});
+    (void)s.offer({10, duration::seconds(20), {.work_ms = 1}});
+    c.run_for(duration::milliseconds(200));
+
+    c[owner].stop();  // the run fails if the entity starts elsewhere meanwhile
+
+    CHECK(s.read("0").size() == 1);
+  });
+}
+
 TEST_CASE("simulation/backlogs: commands that throw fail alone") {
   (void)run_throwing_commands(1);
   (void)run_throwing_commands(2);

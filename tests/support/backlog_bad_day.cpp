@@ -147,7 +147,9 @@ class bad_day : dice {
       c_->reset(number, s_->members);
     } else {
       may_lose_ = true;  // a leave has a limit
+      s_->leave_began_at = c_->now();
       drawn == 4 ? node.stop() : node.kill();
+      s_->leave_began_at.reset();
       c_->run_for(duration::milliseconds(below(12'000)));
       start_all();
     }

@@ -96,8 +96,10 @@ class desk_handlers {
   void record(const Job& job) const {
     const duration now = all_->cluster_->now();
     service::handler_run& last = all_->last_runs_[id_];
-    all_->has_overlap_ |=
-        now < last.until && last.node != node_->number() && is_alive(last.node, last.start);
+    const bool is_leave_overdue =
+        all_->leave_began_at && now >= *all_->leave_began_at + duration::seconds(20);
+    all_->has_overlap_ |= now < last.until && last.node != node_->number() &&
+                          is_alive(last.node, last.start) && !is_leave_overdue;
     last = {node_->number(), start_, now + duration::milliseconds(job.work_ms)};
     ++all_->runs[job.id];
     if (job.sender != 0) {

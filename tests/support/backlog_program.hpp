@@ -99,6 +99,8 @@ struct observations {
   unsigned deaths = 0;
   std::int64_t handlers_max = 0;  ///< that have awaited at the same time on one node
   bool has_bugs = true;           ///< the test clears it, as a repair
+  /// Of the leave that is in progress. After 20 s, a blocked handler no longer keeps its shard.
+  std::optional<duration> leave_began_at;
 
  protected:
   struct handler_run {

@@ -106,6 +106,8 @@ inline simulation::report run_damage_of_all_copies(std::uint64_t seed) {
     (void)admin_request(run.c, 0, "recover " + type_name);
     run.expect_service(30s);
     run.c.check("only that shard is lost", run.seen.lost_shards == std::set<std::uint32_t>{0});
+    run.c.run_for(5s);
+    run.c.check("the other damaged copies are kept", shows(run.c, 0, "4503599627370496"));
     run.expect_observed(std::vector(run.seen.observed));  // all its records could be read
   });
 }

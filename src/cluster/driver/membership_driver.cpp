@@ -53,8 +53,10 @@ formation_settings membership_driver::first_settings() const {
 }
 
 void membership_driver::begin(const opened_log& opened) {
+  // Until the names of the seeds are resolved, the list is empty. Then the node begins again.
   if (may_wait_ && opened.term_left_alone &&
-      founders_.addresses.size() >= restart_wait::seeds_min) {
+      (founders_.addresses.size() >= restart_wait::seeds_min ||
+       founders_.founders_min == UINT32_MAX)) {
     wait_.emplace(settings_.address, founders_.addresses, opened.cluster_id,
                   *opened.term_left_alone);
   }

@@ -41,6 +41,19 @@ bool owns_last_copy(const cluster_state& state, const std::string& name, member_
   return false;
 }
 
+// A handler may block the worker of that shard, which then cannot ask for more time.
+bool owns_movable_shard(const cluster_state& state, member_id self) {
+  const auto stays = [&](member_id id) {
+    const member* const host = state.find(id);
+    return host != nullptr && host->status == member_status::up && host->is_reachable;
+  };
+  return std::ranges::any_of(state.get().shards, [&](const auto& each) {
+    const shard_type& type = each.second;
+    return type.definition.pinned_to.empty() && std::ranges::any_of(type.hosts, stays) &&
+           std::ranges::count(type.rows, self, &shard_row::owner) != 0;
+  });
+}
+
 }  // namespace
 
 // The mark of a drain tells later members that a store in memory is gone, and not cut off.
@@ -147,7 +160,8 @@ void leave_watch::review() {
     limit = std::max({limit, *since_ + copies_timeout,
                       last_copy_of_.empty() ? now : advanced_at_ + progress_timeout});
   }
-  if (shards_.awaits_backlog()) {
+  if (shards_.awaits_backlog() ||
+      (host_.state() != nullptr && owns_movable_shard(*host_.state(), host_.self()))) {
     limit = std::max(limit, *since_ + copies_timeout);
   }
   if (limit > now) {

@@ -299,7 +299,7 @@ void node_copies::record_changed(member_id writer, const std::string& key,
 }
 
 void node_copies::member_ended(const member_ending& ending) {
-  splits_ += ending.was_split ? 1U : 0U;
+  splits_ += ending.was_split || ending.has_given_up ? 1U : 0U;
   answers_.member_ended();
   reports_.member_ended();
   levels_timer_.reset();

@@ -56,7 +56,14 @@ bool file_backup::check_step() {
     };
     check_ = std::make_unique<file_check>(*copy_, verify_next, true);
   }
-  return !check_->advance();
+  try {
+    return !check_->advance();
+  } catch (const stream_damage& damage) {
+    if (tables_->find_stream(damage.stream()) != nullptr) {
+      throw;
+    }
+    return false;  // it is set aside already
+  }
 }
 
 void file_backup::publish() {

@@ -145,7 +145,7 @@ std::vector<std::int64_t> carry_streams(database& damaged, database& made,
   std::optional<stream_catalog> catalog;
   std::vector<std::pair<std::int64_t, catalog_row>> rows;
   if (!is_intact([&] { rows = catalog.emplace(made).read(); })) {
-    made.execute("ROLLBACK TO catalog");
+    made.execute("ROLLBACK TO catalog; UPDATE predecessor SET has_lost_catalog = 1");
     return {};
   }
   (void)copier.copy_table("stream_inbox", "(?, ?, ?)");
@@ -215,6 +215,11 @@ bool may_replace(database& damaged) noexcept {
 replacement replace_file(database& damaged, const std::string& damage,
                          const stream_limits& limits) {
   replacement done{damage, unused_kept_path(damaged, damage)};
+  std::error_code unknown;
+  if (const std::uintmax_t bytes = filesystem::file_size(damaged.real_path(), unknown);
+      !unknown && filesystem::space(damaged.real_path(), unknown).available < bytes) {
+    throw failure(errc::full, damage + "; the disk lacks the space for a second file", false);
+  }
   bool has_whole_log = false;
   (void)is_intact([&] { has_whole_log = problem_of_log(damaged).empty(); });
   bool may_have_plain_data = true;
@@ -230,8 +235,10 @@ replacement replace_file(database& damaged, const std::string& damage,
     create_plain_tables(made);
     stream_catalog::create_in(made);
     index_sums::create_in(made);
-    made.execute("BEGIN; CREATE TABLE predecessor(kept_file TEXT, may_have_plain_data INTEGER)");
-    made.prepare("INSERT INTO predecessor VALUES(?, ?)")
+    made.execute(
+        "BEGIN; CREATE TABLE predecessor(kept_file TEXT, may_have_plain_data INTEGER, "
+        "has_lost_catalog INTEGER)");
+    made.prepare("INSERT INTO predecessor VALUES(?, ?, 0)")
         .bind(std::string_view(done.kept_file), std::int64_t{may_have_plain_data ? 1 : 0})
         .step();
     done.damaged_streams = carry_streams(damaged, made, limits, has_whole_log);
@@ -247,8 +254,11 @@ predecessor predecessor_of(database& file) {
   if (!file.has_table("predecessor")) {
     return {};
   }
-  return {file.text("SELECT kept_file FROM predecessor"),
-          file.number("SELECT may_have_plain_data FROM predecessor") != 0};
+  const std::string kept_file = file.text("SELECT kept_file FROM predecessor");
+  std::error_code ignored;
+  return {kept_file, file.number("SELECT may_have_plain_data FROM predecessor") != 0,
+          file.number("SELECT has_lost_catalog FROM predecessor") != 0 &&
+              filesystem::exists(kept_file, ignored)};
 }
 
 bool accept_loss(const std::string& path) {

@@ -34,6 +34,7 @@ struct replacement {
 struct predecessor {
   std::string kept_file;  // empty: there was none
   bool may_have_plain_data = false;
+  bool may_have_other_stores = false;  // its catalog is lost, and an operator has not deleted it
 };
 [[nodiscard]] predecessor predecessor_of(database& file);
 

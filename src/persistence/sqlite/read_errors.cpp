@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <array>
 #include <chrono>
 #include <cstddef>
 #include <new>
@@ -43,14 +44,16 @@ watched_file* watch_of(sqlite3_file* file) noexcept {
 
 // A page in the kernel's cache would prove nothing about the disk.
 bool reads_first_page(const char* path) noexcept {
-  constexpr off_t page_bytes = 4096;
+  constexpr std::size_t page_bytes = 4096;
   const int descriptor = path == nullptr ? -1 : ::open(path, O_RDONLY | O_CLOEXEC);
   if (descriptor < 0) {
     return false;
   }
-  (void)::posix_fadvise(descriptor, 0, page_bytes, POSIX_FADV_DONTNEED);
-  char first = 0;
-  const bool is_read = ::pread(descriptor, &first, 1, 0) == 1;
+  if (::fcntl(descriptor, F_SETFL, O_DIRECT) != 0) {
+    (void)::posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED);
+  }
+  alignas(page_bytes) std::array<char, page_bytes> page = {};
+  const bool is_read = ::pread(descriptor, page.data(), page.size(), 0) > 0;
   ::close(descriptor);
   return is_read;
 }
@@ -66,7 +69,7 @@ int read_watched(sqlite3_file* file, void* to, int count, sqlite3_int64 offset) 
   if (code == SQLITE_IOERR_READ || !reads_first_page(watch.path)) {
     watch.failures = 0;
   } else if (now >= watch.counts_from) {
-    ++watch.failures;
+    watch.failures = offset == watch.failed_offset ? watch.failures + 1 : 1;
     watch.failed_offset = offset;
     watch.counts_from = now + read_failure_distance.load();
   }

@@ -12,8 +12,8 @@
 namespace casty::sqlite {
 
 /// The name of the interface, which is "unix-none" with another `xRead`. A failed read is an I/O
-/// error. It counts as damage only at the third failure, if the failures are 5 s apart, and if the
-/// disk could read the beginning of the file each time.
+/// error. It counts as damage only at the third failure of a page, if the failures are 5 s apart,
+/// and if the disk could read the beginning of the file each time.
 [[nodiscard]] const char* read_checking_vfs();
 
 /// Those 5 s. Tests shorten them.

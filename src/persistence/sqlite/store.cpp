@@ -99,7 +99,8 @@ store::store(const std::string& path, const sqlite_options& options, const char*
     if (!limits_.replaces_damaged_file || !may_replace(file_)) {
       throw;
     }
-    damage_ = detail::detail_of(failed);
+    const std::string_view text = detail::detail_of(failed);
+    damage_ = text.substr(0, text.find("; ", path.size()));  // its remedies do not apply
   }
   if (awaits_replacement()) {
     replace_damaged_file();

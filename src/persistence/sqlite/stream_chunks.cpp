@@ -86,6 +86,7 @@ void stream_chunks::append(std::int64_t stream, std::uint64_t previous, std::uin
 // A gap looks like compaction. Other copies derive the epochs from their records, so these return.
 void stream_chunks::copy_readable(std::int64_t from, std::int64_t to,
                                   const streams::copy_state& state) {
+  const std::uint64_t first_epoch = state.epochs.empty() ? 0 : state.epochs.front().index;
   std::uint64_t copied = 0;
   const auto fill_gap = [&](std::uint64_t end) {
     streams::record_list epochs;
@@ -108,7 +109,11 @@ void stream_chunks::copy_readable(std::int64_t from, std::int64_t to,
     } catch (const stream_damage&) {
       continue;
     }
-    if (chunk.previous >= copied && chunk.last <= state.end) {
+    if (chunk.previous < first_epoch) {  // its record gets the number in `state`
+      std::erase_if(chunk.entries, [&](const auto& each) { return each.index <= first_epoch; });
+      chunk.previous = first_epoch;
+    }
+    if (copied <= chunk.previous && chunk.previous < chunk.last && chunk.last <= state.end) {
       fill_gap(chunk.previous);
       write(to, chunk.previous, chunk.last, chunk.entries);
       copied = chunk.last;

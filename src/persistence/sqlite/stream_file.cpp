@@ -82,7 +82,7 @@ void stream_file::open() {
   }
   create_tables();
   try {
-    has_lost_stores_ = tables()->stores().empty() && !predecessor_of(file_).kept_file.empty();
+    (void)tables();
   } catch (const error&) {
     return;  // the next operation tries again, and reports the error
   }
@@ -192,8 +192,9 @@ streams::store_description stream_file::run(const describe_store& request) {
     }
     if (found == nullptr) {
       // A list with an absent store keeps the type from beginning empty.
-      const streams::store_list list =
-          has_lost_stores_ ? streams::store_list{1, {request.new_id ^ 2U}} : streams::store_list();
+      const streams::store_list list = predecessor_of(file_).may_have_other_stores
+                                           ? streams::store_list{1, {request.new_id ^ 2U}}
+                                           : streams::store_list();
       found = &tables_->add_store({request.type, request.new_id, request.num_shards, list});
       has_new_store_ = true;
     }
@@ -215,6 +216,7 @@ streams::store_description stream_file::run(const describe_store& request) {
     if (replaced_ && described_.insert(request.type).second) {
       description.file_damage = replaced_->damage;
       description.kept_file = replaced_->kept_file;
+      newly_described_.push_back(request.type);
     }
     for (const auto& [key, history] : found->histories) {
       description.histories[key.first][key.second] = history.stored.state;
@@ -318,6 +320,7 @@ void stream_file::before_commit() {
 }
 
 void stream_file::after_commit() {
+  newly_described_.clear();
   is_deleting_ = false;
   if (tables_ != nullptr) {
     tables_->after_commit();
@@ -334,6 +337,9 @@ void stream_file::after_commit() {
 }
 
 void stream_file::roll_back() noexcept {
+  for (const std::string& each : std::exchange(newly_described_, {})) {
+    described_.erase(each);
+  }
   if (std::exchange(is_deleting_, false)) {
     deletes_erased_rows_ = false;
   }

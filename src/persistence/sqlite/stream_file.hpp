@@ -147,10 +147,10 @@ class stream_file {
   bool has_new_store_ = false;
   bool deletes_erased_rows_ = true;
   bool is_deleting_ = false;
-  bool has_lost_stores_ = false;                 // with the catalog of its predecessor
   std::map<std::int64_t, std::string> damaged_;  // the reasons, by stream
   std::optional<replacement> replaced_;
-  std::set<std::string> described_;  // types, since that replacement
+  std::set<std::string> described_;           // types, since that replacement
+  std::vector<std::string> newly_described_;  // in this transaction
   mutable file_findings findings_;
   std::unique_ptr<stream_tables> tables_;
   std::deque<queued_backup> backups_;

@@ -243,7 +243,7 @@ void stream_tables::take_back(open_store& store, const streams::stream_change& c
 
 // The readable records get a new stream, and so a new index.
 void stream_tables::salvage(open_store& store, std::uint32_t shard, const side_history& damaged) {
-  const copy_row row{store.id, shard, damaged.stored.state};
+  const copy_row row{store.id, shard, streams::salvaged(damaged.stored.state)};
   open_copy& copy = add_copy(store, catalog_.add(row), row);
   entities_.begin_stream(copy.stream);
   chunks_.copy_readable(damaged.stream, copy.stream, row.state);

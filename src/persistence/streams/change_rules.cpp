@@ -153,6 +153,14 @@ void apply_to_state(copy_state& state, const stream_change& change) {
   state.confirmed = change.confirmed;
 }
 
+copy_state salvaged(copy_state damaged) noexcept {
+  if (!damaged.epochs.empty() && damaged.epochs.front().epoch > 1) {
+    damaged.confirmed.epoch -= damaged.confirmed.epoch == damaged.epochs.front().epoch ? 1U : 0U;
+    --damaged.epochs.front().epoch;
+  }
+  return damaged;
+}
+
 store_id id_in_backup(store_id new_id, std::string_view type) noexcept {
   return std::max<store_id>(new_id ^ wire::fingerprint_of_text(type), 1);
 }

@@ -20,6 +20,9 @@ using state_finder = std::function<const copy_state*(std::uint32_t shard, std::u
 
 /// Makes an append, truncation or erasure that `check_changes` has accepted.
 void apply_to_state(copy_state& state, const stream_change& change);
+/// The state of a damaged copy after `take_back`. It may lack records, so it must not pass for the
+/// stream of an intact copy that returns later. Another first epoch makes it a different history.
+[[nodiscard]] copy_state salvaged(copy_state damaged) noexcept;
 
 /// The records up to this index are visible.
 [[nodiscard]] inline std::uint64_t visible_end(const copy_state& state) noexcept {

@@ -5,6 +5,24 @@
 
 namespace casty::streams {
 
+namespace {
+
+// Simulated damage leaves all records readable.
+stream_copy salvage(const stream_copy& damaged) {
+  const copy_state state = salvaged(damaged.state());
+  record_list records = damaged.read(0, SIZE_MAX).records;
+  if (!records.empty() && records.front()->kind == record_kind::epoch) {
+    const stream_position first = state.epochs.front();
+    records.front() = std::make_shared<const stream_record>(
+        stream_record{record_kind::epoch, first.index, first.epoch});
+  }
+  stream_copy made;
+  made.apply({.end = state.end, .records = std::move(records), .confirmed = state.confirmed});
+  return made;
+}
+
+}  // namespace
+
 const stream_copy& kept_streams::copy(std::uint32_t shard) const noexcept {
   static const stream_copy empty;
   const auto found = copies_.find(shard);
@@ -93,7 +111,8 @@ void kept_streams::apply(const stream_change& change) {
       damaged_.erase(change.shard);
       break;
     case change_kind::take_back:
-      copies_[change.shard] = std::move(histories_.at(history));
+      copies_[change.shard] = is_damaged_copy(change.history) ? salvage(histories_.at(history))
+                                                              : std::move(histories_.at(history));
       [[fallthrough]];
     case change_kind::discard:
       histories_.erase(history);

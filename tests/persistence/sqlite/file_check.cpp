@@ -54,15 +54,11 @@ struct file_to_check : stream_files {
   [[nodiscard]] casty::journal await_damage() {
     casty::journal opened = journal({.checked_at_once_bytes = 0, .check_delay = {}});
     const stream_client client(system, opened);
-    (void)client.describe();
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
     casty::journal_status status;
     for (std::uint64_t end = 0; !status.failed() && std::chrono::steady_clock::now() < deadline;
          ++end) {
-      status = end < 100 ? client.write(events_after(2, end)) : client.describe().status;
-      if (client.store().take_findings().has_damage) {
-        status = client.entities(1).status;
-      }
+      status = end < 100 ? client.write(events_after(2, end)) : client.entities(1).status;
     }
     CHECK(status.failure == errc::corrupt);
     CHECK(status.detail.starts_with("casty: corrupt: " + path));

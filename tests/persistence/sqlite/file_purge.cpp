@@ -229,7 +229,7 @@ TEST_CASE_FIXTURE(purged_file,
 TEST_CASE_FIXTURE(purged_file, "persistence/sqlite/file_purge: no work follows a purge") {
   write_secret(described());
   delete_secret(described());
-  casty::sqlite::store opened(path, {}, nullptr, {.quiet_time = 0ms});
+  casty::sqlite::store opened(path, {}, nullptr, {.check_delay = 2h, .quiet_time = 0ms});
 
   for (unsigned steps = 0; opened.has_background_work(false); ++steps) {
     REQUIRE(steps < 10);
@@ -242,7 +242,7 @@ TEST_CASE_FIXTURE(purged_file, "persistence/sqlite/file_purge: no work follows a
   opened.commit();
 
   CHECK(!has_secret(path));
-  CHECK(!opened.background_deadline().has_value());
+  CHECK(opened.background_deadline() > std::chrono::steady_clock::now() + 1h);  // of the check
 }
 
 TEST_CASE_FIXTURE(purged_file, "persistence/sqlite/file_purge: purges change no reply") {

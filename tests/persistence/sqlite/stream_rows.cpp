@@ -97,9 +97,10 @@ TEST_CASE_FIXTURE(stream_files,
   const auto plain_part = [this] {
     return casty::sqlite::database(path, nullptr)
         .text(
-            "SELECT group_concat(sql) || (SELECT count(*) FROM events) || "
+            "SELECT replace(group_concat(sql), ' checksum INTEGER,', '') || "
+            "(SELECT count(*) FROM events) || "
             "(SELECT * FROM pragma_user_version) || (SELECT * FROM pragma_application_id) "
-            "FROM sqlite_schema WHERE tbl_name NOT GLOB 'stream_*'");
+            "FROM sqlite_schema WHERE tbl_name NOT GLOB 'stream_*' AND tbl_name <> 'index_sums'");
   };
   const std::string original = plain_part();
   (void)open().read(0);
