@@ -13,6 +13,7 @@ bench_programs = [
   'micro/ask_inside.cpp',
   'micro/asks_in_flight.cpp',
   'micro/chatty_groups.cpp',
+  'micro/check_file.cpp',
   'micro/encode.cpp',
   'micro/fan_in.cpp',
   'micro/idle_system.cpp',

@@ -37,7 +37,7 @@ void local_copy::set_aside_damaged() {
     state_.confirmed = {};
     cut(change_kind::erase, 0);
   } else {
-    confirmed = confirmed.index == 0 ? state_.epochs.front() : confirmed;
+    confirmed = confirmed.index == 0 && !state_.epochs.empty() ? state_.epochs.front() : confirmed;
     const std::uint64_t number =
         has_damaged_copy() ? histories_.rbegin()->first + 1 : streams::first_damaged_copy;
     histories_[number] = std::exchange(state_, {});

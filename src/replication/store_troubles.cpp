@@ -53,7 +53,7 @@ void store_troubles::opened(const streams::store_description& description) {
   }
   for (const auto& [shard, reason] : description.damaged) {
     context_->log.error(
-        "a copy of a shard is damaged; it is set aside, and an intact copy replaces it. Check the "
+        "a copy of a shard is damaged; it is set aside until an intact copy replaces it. Check the "
         "disk",
         {{"type", context_->type}, {"shard", shard}, {"reason", reason}});
   }

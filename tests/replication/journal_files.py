@@ -9,7 +9,9 @@ usage: journal_files.py CASTY NODE [TEST...]
 import contextlib
 import itertools
 import json
+import os
 import pathlib
+import random
 import re
 import shutil
 import sqlite3
@@ -258,6 +260,26 @@ class Files(CliTest):
                 cluster.kill(node)
 
         cluster.check_file_of(node)
+
+    def test_a_flipped_bit_needs_no_operator(self):
+        cluster = Cluster(self)
+        node = cluster.nodes[2]
+        cluster.kill(node)
+        saved = cluster.save_file(node)
+        intact = saved.read_bytes()
+        places = [at for at, byte in enumerate(intact) if byte]
+        drawn = random.Random(1)
+
+        for at in drawn.sample(places, int(os.environ.get("CASTY_BITS", 3))):
+            saved.write_bytes(intact[:at] + bytes([intact[at] ^ 1 << drawn.randrange(8)])
+                              + intact[at + 1:])
+            cluster.replace_file(node, saved)
+            cluster.start(node)
+            time.sleep(1.5)  # the check of the file begins after 1 s
+            cluster.settle()
+            cluster.kill(node)
+
+        cluster.check()
 
     def test_the_file_of_another_cluster_neither_gives_nor_loses_events(self):
         other = Cluster(self)

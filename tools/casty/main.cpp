@@ -453,7 +453,7 @@ int execute(const arguments& asked) {
       tool::check_archive(asked);
       return tool::show_journal(asked);
     case tool::command::journal_accept_loss:
-      confirm(asked, "The journal " + asked.path + " goes on without the events that it has lost.");
+      confirm(asked, "If " + asked.path + " has lost its log, it goes on without those commits.");
       return tool::accept_loss(asked);
     case tool::command::status:
       return tool::show_status(asked);

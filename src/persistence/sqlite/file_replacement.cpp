@@ -4,12 +4,15 @@
 #include <array>
 #include <filesystem>
 #include <fstream>
+#include <memory>
 #include <optional>
+#include <set>
 #include <system_error>
 #include <variant>
 
 #include "persistence/checksum.hpp"
 #include "persistence/folders.hpp"
+#include "persistence/sqlite/inbox_repair.hpp"
 #include "persistence/sqlite/plain_tables.hpp"
 #include "persistence/sqlite/stream_tables.hpp"
 #include "persistence/sqlite/unfinished_file.hpp"
@@ -131,41 +134,39 @@ class stream_copier {
   database& to_;
 };
 
-// Without the inbox, or the end of the log, the copies are older than the cluster believes. With
-// new ids, they are outside of all in-sync sets.
-std::vector<std::int64_t> carry_streams(database& damaged, database& made,
-                                        const stream_limits& limits, bool has_whole_log) {
+// Without the end of the log, the copies are older than the cluster believes. With new ids, they
+// are outside of all in-sync sets. Returns the streams that may lack rows.
+std::set<std::int64_t> carry_streams(database& damaged, database& made, const stream_limits& limits,
+                                     bool has_whole_log) {
   stream_copier copier(damaged, made);
-  const auto clear = [&](const char* table) {
-    made.execute((std::string("DELETE FROM ") + table).c_str());
-  };
-  made.execute("SAVEPOINT catalog");
-  clear("stream_catalog");
+  made.execute("SAVEPOINT catalog; DELETE FROM stream_catalog");
   (void)copier.copy_table("stream_catalog", "(?, ?, ?)");
-  std::optional<stream_catalog> catalog;
+  std::unique_ptr<stream_catalog> catalog;
   std::vector<std::pair<std::int64_t, catalog_row>> rows;
-  if (!is_intact([&] { rows = catalog.emplace(made).read(); })) {
+  const auto read_catalog = [&] {
+    catalog = std::make_unique<stream_catalog>(made);
+    rows = catalog->read();
+  };
+  if (!is_intact(read_catalog)) {
     made.execute("ROLLBACK TO catalog; UPDATE predecessor SET has_lost_catalog = 1");
     return {};
   }
   (void)copier.copy_table("stream_inbox", "(?, ?, ?)");
   (void)copier.copy_table("index_sums", "(?, ?, ?)");
-  const bool has_inbox = is_intact([&] { const stream_tables tables(made, limits); });
-  if (!has_inbox) {
-    clear("stream_inbox");
-    catalog->set_inbox_rows(catalog->head().next_inbox_row, catalog->head().next_inbox_row);
+  std::set<std::int64_t> damaged_streams;
+  if (!is_intact([&] { const stream_tables tables(made, limits); })) {
+    damaged_streams = repair_inbox(damaged, made, catalog->head(), rows);
   }
-  std::vector<std::int64_t> damaged_streams;
   for (auto& [id, row] : rows) {
     if (auto* const store = std::get_if<store_row>(&row)) {
-      if (!has_inbox || !has_whole_log) {  // the temporary name is random
+      if (!has_whole_log) {  // the temporary name is random
         store->id = detail::checksum(bytes_of_name(made.path()), store->id) | 1U;
         catalog->replace(id, row);
       }
     } else if ((std::holds_alternative<copy_row>(row) ||
                 std::holds_alternative<history_row>(row)) &&
                !copier.copy_stream(id)) {
-      damaged_streams.push_back(id);
+      damaged_streams.insert(id);
     }
   }
   catalog->write_head();
@@ -241,7 +242,10 @@ replacement replace_file(database& damaged, const std::string& damage,
     made.prepare("INSERT INTO predecessor VALUES(?, ?, 0)")
         .bind(std::string_view(done.kept_file), std::int64_t{may_have_plain_data ? 1 : 0})
         .step();
-    done.damaged_streams = carry_streams(damaged, made, limits, has_whole_log);
+    made.execute("CREATE TABLE damaged_streams(stream INTEGER PRIMARY KEY)");
+    for (const std::int64_t each : carry_streams(damaged, made, limits, has_whole_log)) {
+      made.prepare("INSERT INTO damaged_streams VALUES(?)").bind(each).step();
+    }
     made.execute("COMMIT");
   }
   temporary.sync();
@@ -259,6 +263,17 @@ predecessor predecessor_of(database& file) {
   return {kept_file, file.number("SELECT may_have_plain_data FROM predecessor") != 0,
           file.number("SELECT has_lost_catalog FROM predecessor") != 0 &&
               filesystem::exists(kept_file, ignored)};
+}
+
+std::vector<std::int64_t> incomplete_streams(database& file) {
+  std::vector<std::int64_t> found;
+  if (file.has_table("damaged_streams")) {
+    statement query = file.prepare("SELECT stream FROM damaged_streams");
+    for (execution row = query.bind(); row.step();) {
+      found.push_back(row.number(0));
+    }
+  }
+  return found;
 }
 
 bool accept_loss(const std::string& path) {

@@ -20,7 +20,6 @@ namespace casty::sqlite {
 struct replacement {
   std::string damage;
   std::string kept_file;
-  std::vector<std::int64_t> damaged_streams = {};  // the new file lacks some of their rows
 };
 
 /// Puts a new file at the path. Reopen the connection afterwards. The stores keep their ids only if
@@ -37,6 +36,8 @@ struct predecessor {
   bool may_have_other_stores = false;  // its catalog is lost, and an operator has not deleted it
 };
 [[nodiscard]] predecessor predecessor_of(database& file);
+/// The streams that may have lost rows on their way from the predecessor. They count as damaged.
+[[nodiscard]] std::vector<std::int64_t> incomplete_streams(database& file);
 
 /// Lets a closed journal be used again, without the commits of a damaged or missing write-ahead
 /// log, and without the plain data of its predecessor. A damaged log stays as `PATH-wal.damaged`.

@@ -50,7 +50,7 @@ std::string problem_of_log(database& file) {
          (is_damaged ? "damaged, so the newest commits are lost; restore a backup"
                      : "missing or empty, so the newest commits are lost; put the -wal file back, "
                        "restore a backup") +
-         ", or run: casty journal accept-loss";
+         ", or run: casty journal accept-loss --file PATH";
 }
 
 // `position` is the order of all events. `last` keeps the number of the newest event when events

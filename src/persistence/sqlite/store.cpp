@@ -192,7 +192,7 @@ void store::require_plain_data() const {
     throw failure(errc::corrupt,
                   file_.path() + ": it has replaced the damaged file " + predecessor_.kept_file +
                       ", which may have had events without replicas; restore a backup, or run: "
-                      "casty journal accept-loss",
+                      "casty journal accept-loss --file PATH",
                   false);
   }
 }

@@ -81,6 +81,9 @@ void stream_file::open() {
     return;
   }
   create_tables();
+  for (const std::int64_t stream : incomplete_streams(file_)) {
+    damaged_[stream] = "the damaged file that it has replaced may have had further records";
+  }
   try {
     (void)tables();
   } catch (const error&) {
@@ -96,9 +99,6 @@ void stream_file::close(const journal_status& status) {
 // The check finds the other damaged streams again.
 void stream_file::note_replacement(const replacement& done) {
   damaged_.clear();
-  for (const std::int64_t stream : done.damaged_streams) {
-    damaged_[stream] = done.damage;
-  }
   replaced_ = done;
   described_.clear();
   findings_.add_damage({});
@@ -106,7 +106,7 @@ void stream_file::note_replacement(const replacement& done) {
 
 void stream_file::require_description(const std::string& type) const {
   if (replaced_ && !described_.contains(type)) {
-    throw error(errc::corrupt, replaced_->damage);
+    throw failure(errc::corrupt, replaced_->damage, false);
   }
 }
 

@@ -96,7 +96,7 @@ using side_histories = std::map<std::uint64_t, copy_state>;
 /// Stored data contains these numbers.
 inline constexpr std::uint64_t first_damaged_copy = std::uint64_t{1} << 52U;
 [[nodiscard]] constexpr bool is_damaged_copy(std::uint64_t history) noexcept {
-  return history >= first_damaged_copy;
+  return history >= first_damaged_copy && history < 2 * first_damaged_copy;
 }
 
 /// The stores that may have records of a type. A new cluster waits for them.

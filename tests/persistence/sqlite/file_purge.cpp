@@ -230,11 +230,14 @@ TEST_CASE_FIXTURE(purged_file, "persistence/sqlite/file_purge: no work follows a
   write_secret(described());
   delete_secret(described());
   casty::sqlite::store opened(path, {}, nullptr, {.check_delay = 2h, .quiet_time = 0ms});
+  const auto purge_at = opened.background_deadline();
 
   for (unsigned steps = 0; opened.has_background_work(false); ++steps) {
     REQUIRE(steps < 10);
     opened.work_in_background();
   }
+  const auto check_at = opened.background_deadline();
+  CHECK(check_at > purge_at.value() + 1h);
   const casty::sqlite::write_store write{"accounts", {{events_after(0, 3)}}};
   opened.prepare(write);
   opened.begin();
@@ -242,7 +245,7 @@ TEST_CASE_FIXTURE(purged_file, "persistence/sqlite/file_purge: no work follows a
   opened.commit();
 
   CHECK(!has_secret(path));
-  CHECK(opened.background_deadline() > std::chrono::steady_clock::now() + 1h);  // of the check
+  CHECK(opened.background_deadline() == check_at);
 }
 
 TEST_CASE_FIXTURE(purged_file, "persistence/sqlite/file_purge: purges change no reply") {

@@ -146,16 +146,43 @@ TEST_CASE_FIXTURE(two_copies, "persistence/sqlite/file_replacement: intact strea
   CHECK_FALSE(blocking_journal(opened).entities("", 1).status.failed());
 }
 
-TEST_CASE_FIXTURE(two_copies, "persistence/sqlite/file_replacement: older copies get a new id") {
-  REQUIRE(!described(tiny_limits).write(events_in_turn(0, 40, 1, 40)).failed());
-  execute("UPDATE stream_inbox SET checksum = 1");
+TEST_CASE_FIXTURE(damaged_files, "persistence/sqlite/file_replacement: the inbox loses one row") {
+  {
+    const stream_client client = described(tiny_limits);
+    for (std::uint64_t previous = 0; previous < 3; ++previous) {
+      for (std::uint32_t shard = 0; shard < 2; ++shard) {
+        REQUIRE(!client.write(events_in_turn(shard, previous, 1)).failed());
+      }
+    }
+  }
+  execute("UPDATE stream_inbox SET checksum = 1 WHERE id = 3");
+  (void)journal(tiny_limits);  // the process ends before it sets the copy aside
   const stream_client client = open();
 
-  streams::store_description description = client.describe();
+  const streams::store_description description = client.describe();
+
+  CHECK(description.id == 7);
+  CHECK(description.damaged.size() == 1);
+  CHECK(client.entities(1).entities.size() == 3);
+  for (const auto kind : {streams::change_kind::set_aside, streams::change_kind::take_back}) {
+    REQUIRE(!client.write({.kind = kind, .history = streams::first_damaged_copy}).failed());
+  }
+  CHECK(client.entities(0).entities == std::vector<std::string>{"0", "2"});
+}
+
+TEST_CASE_FIXTURE(two_copies, "persistence/sqlite/file_replacement: older copies get a new id") {
+  const std::string running = path;
+  const stream_client writer(system, casty::sqlite_journal(running));
+  REQUIRE(!writer.describe().status.failed());
+  REQUIRE(!writer.write(events_in_turn(0, 40, 1, 40)).failed());
+  path = files.file("without its log");
+  files.put(path, folder::text_of(running));
+
+  streams::store_description description = open().describe();
 
   CHECK(description.id != 7);
   CHECK(description.copies[0].end == 40);
-  CHECK(client.load(0, "39").events.size() == 1);
+  CHECK(description.file_damage.ends_with("so the newest commits are lost"));
 }
 
 TEST_CASE_FIXTURE(two_copies, "persistence/sqlite/file_replacement: lost data is not empty data") {
@@ -167,7 +194,7 @@ TEST_CASE_FIXTURE(two_copies, "persistence/sqlite/file_replacement: lost data is
 
     CHECK(description.copies.empty());
     CHECK(description.list.stores.size() == 1);  // so the type waits for another store
-    CHECK(blocking_journal(opened).load("alice", 0).status.detail.ends_with("accept-loss"));
+    CHECK(blocking_journal(opened).load("alice", 0).status.detail.ends_with("--file PATH"));
   }
   CHECK(casty::sqlite::accept_loss(path));
   CHECK_FALSE(blocking_journal(journal()).load("alice", 0).status.failed());

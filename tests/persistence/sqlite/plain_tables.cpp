@@ -58,7 +58,7 @@ TEST_CASE_FIXTURE(damaged_files, "persistence/sqlite/plain_tables: a lost log mu
     flip(path + "-wal", std::filesystem::file_size(path + "-wal") - (4 * (4096 + 24)) - 100);
     kept_events = 1;
   }
-  CHECK(refusal().ends_with("casty journal accept-loss"));
+  CHECK(refusal().ends_with("casty journal accept-loss --file PATH"));
   CHECK(refusal().starts_with("casty: corrupt: " + path));
 
   CHECK(casty::sqlite::accept_loss(path));
