@@ -162,6 +162,31 @@ groups:
         annotations:
           summary: "A replica of {{ $labels.entity_type }} does not catch up."
 
+      # A repair can end between two scrapes, so the counter has an alert of its own.
+      - alert: CastyCopyWasRepaired
+        expr: >-
+          rate(casty_replication_repaired_copies_total[5m]) > 0
+        for: 0m
+        labels: {severity: warning}
+        annotations:
+          summary: "A damaged copy of {{ $labels.entity_type }} was replaced. Check the disk of {{ $labels.instance }}."
+
+      - alert: CastyCopyIsDamaged
+        expr: >-
+          casty_replication_damaged_copies > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "A damaged copy of {{ $labels.entity_type }} is not repaired. See casty cluster members."
+
+      - alert: CastyClockIsWrong
+        expr: >-
+          max by (cluster, namespace, job) (casty_cluster_wrong_clocks) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The wall clock of a member differs from the others. casty cluster members names it."
+
       - alert: CastyRemindersLate
         expr: >-
           casty_entities_late > 0
