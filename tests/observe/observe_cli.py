@@ -231,6 +231,9 @@ class Journals(ObserverTest):
             database.execute("DELETE FROM events WHERE position = 2")
             database.execute("UPDATE events SET bytes = x'0201' WHERE position = 6")
         report = self.casty("journal", "check", *closed, status=1)
+        self.assertIn("3 of 'b%&+' has a wrong checksum", report)
+        self.change(program.journal, "UPDATE events SET checksum = NULL")
+        report = self.casty("journal", "check", *closed, status=1)
         self.assertRegex(report, r"<script>.*\nb%&\+: event 3: .*\n.*damaged entities: 2\n")
         with contextlib.closing(sqlite3.connect(program.journal)) as database, database:
             database.execute("DELETE FROM events WHERE position = 1")
@@ -250,6 +253,7 @@ class Journals(ObserverTest):
         program.kill()
         file = program.journal
         self.change(file, "DELETE FROM events WHERE position = 1")
+        self.change(file, "UPDATE events SET checksum = NULL")  # it covers the name
         for name, status in (("casty.data/bank/d/3", 0), ("casty.status/bank/a:0", 0),
                              ("casty.wake/bank/a:0", 0), ("a:3/casty.wake/a:3", 0),
                              ("d:12/casty.data/d/12", 0), ("a/casty.data/d", 1), ("a:1/b", 1)):

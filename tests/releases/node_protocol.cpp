@@ -15,6 +15,7 @@
 #include "cluster/clients/client_messages.hpp"
 #include "cluster/membership/levels.hpp"
 #include "cluster/membership/membership_messages.hpp"
+#include "cluster/services/store_record_text.hpp"
 #include "consensus/raft_codec.hpp"
 #include "protocol_samples.hpp"
 #include "replication/notes.hpp"
@@ -281,6 +282,19 @@ TEST_CASE("releases/node_protocol: each sample of version 6 is encoded to its fr
     const std::size_t size = name.starts_with("record/") ? bytes.size() : std::string::npos;
     check_bytes(name, bytes_of(actual[name].substr(0, size)), bytes);
   }
+}
+
+TEST_CASE("releases/node_protocol: the record of a damaged store begins with that of version 6") {
+  const std::string intact = frozen("record/store", version_6).at("record/store");
+  cluster::store_record record = cluster::store_record_value(&intact);
+  REQUIRE(record.store == 301);
+  CHECK_FALSE(record.is_damaged);
+
+  record.is_damaged = true;
+  const std::string damaged = cluster::store_record_text(record);
+
+  CHECK(damaged.starts_with(intact));
+  CHECK((cluster::store_record_value(&damaged) == record));
 }
 
 TEST_CASE("releases/node_protocol: the additions of version 6 are decoded and encoded again") {

@@ -11,6 +11,7 @@
 #include "cluster/services/member_answers.hpp"
 #include "cluster/services/node_journals.hpp"
 #include "cluster/services/record_text.hpp"
+#include "cluster/services/store_record_text.hpp"
 #include "cluster/state/cluster_state.hpp"
 #include "persistence/messages/wake_host.hpp"
 #include "protocol_samples.hpp"
@@ -119,7 +120,7 @@ void add_gossip_records(samples& made) {
                                                      .index = 30,
                                                      .expires = true}}});
   const listed_host host{.address = "b:2", .stores = {301}, .status = host_status::left, .step = 4};
-  made["record/store"] = record_text(store_record{
+  made["record/store"] = store_record_text(store_record{
       .is_durable = true,
       .store = 301,
       .is_blank = false,

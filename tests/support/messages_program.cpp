@@ -4,6 +4,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "runtime/services/system_services.hpp"
 #include "simulation/run_state.hpp"
 
 namespace support::messages {
@@ -112,7 +113,7 @@ struct account_rules {
 
   [[nodiscard]] Step set(context& ctx, Step step) const {
     const duration delay = duration::milliseconds(step.amount);
-    const duration time = node->inside().process().runs.time().wall_time() + delay;
+    const duration time = casty::detail::services_of(node->system())->shared_wall_time() + delay;
     step.due = (time.count() + 999'999) / 1'000'000;
     step.number = ++seen->last_number;
     const Step message{action::fire, step.name, 0, step.number};

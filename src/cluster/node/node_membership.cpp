@@ -241,7 +241,9 @@ void node_membership::run_maintenance() {
       system_.log().warning("no cluster can form without this founder", {{"address", each}});
     }
   }
-  if (const std::string problem = admin_.missing_majority(this->now()); !problem.empty()) {
+  // At the first call, the seeds have had no time to reply.
+  if (const std::string problem = admin_.missing_majority(this->now());
+      !problem.empty() && maintenance_timer_ != nullptr) {
     system_.log().warning("this node waits for the majority of its cluster", {{"reason", problem}});
   }
   if (const std::string failure = driver_.store_failure(); !failure.empty()) {

@@ -7,6 +7,7 @@
 
 #include "cluster/membership/levels.hpp"
 #include "cluster/services/record_text.hpp"
+#include "cluster/services/store_record_text.hpp"
 
 namespace casty::cluster {
 
@@ -42,7 +43,7 @@ void member_answers::publish(const std::string& type, const store_record& own) {
   if (has_entered_) {
     members_[host_.self()].stores[type] = own_stores_[type];
   }
-  host_.write_record(std::string(store_key_prefix) + type, record_text(own));
+  host_.write_record(std::string(store_key_prefix) + type, store_record_text(own));
 }
 
 void member_answers::give(operator_order order) {
@@ -173,7 +174,7 @@ bool member_answers::record_changed(member_id writer, const std::string& key,
   known_member& known = members_[writer];
   if (is_of_store) {
     known.stores[key.substr(store_key_prefix.size())] =
-        std::make_shared<const store_record>(record_value<store_record>(value));
+        std::make_shared<const store_record>(store_record_value(value));
   } else if (key == level_key) {
     known.level = level_in_record(value);
   } else {

@@ -77,9 +77,13 @@ TEST_CASE("sharding/wake/wake_list: an interval fires once after all nodes were 
   });
 }
 
+// Until then, the members keep the time on which they agreed before their clocks jumped.
+constexpr auto time_to_agree = 2s;
+
 TEST_CASE("sharding/wake/wake_list: an interval continues after the clocks have jumped back") {
   with_each_bank({.clocks_jump = true}, [](bank& all) {
     all.set_clocks(365 * 24h);
+    all.c.run_for(time_to_agree);
     all.perform(first, {{action::every, "key", 30'000}, {action::once, "other", 30'000}});
 
     all.set_clocks({});
@@ -93,6 +97,7 @@ TEST_CASE("sharding/wake/wake_list: an interval continues after a jump during it
   with_each_bank({.clocks_jump = true}, [](bank& all) {
     all.seen.script = [&](context& /*ctx*/) { all.set_clocks({}); };
     all.set_clocks(365 * 24h);
+    all.c.run_for(time_to_agree);
 
     all.perform(first, {{action::every, "key", 1000}, {action::script}});
 
@@ -107,6 +112,7 @@ TEST_CASE("sharding/wake/wake_list: intervals of 15 MiB continue after a jump ba
       ctx.reminders().every(std::to_string(large.number), large, 30s);
     };
     all.set_clocks(24h);
+    all.c.run_for(time_to_agree);
     for (int each = 0; each < 5; ++each) {
       all.perform(first, {{action::script}});
     }

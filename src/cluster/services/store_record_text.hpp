@@ -1,0 +1,46 @@
+/// @file
+/// Encodes a `store_record` so that members of release 0.4 can read it.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cluster/services/record_text.hpp"
+#include "cluster/services/store_record.hpp"
+
+namespace casty::cluster {
+
+/// The fields that release 0.4 knows. It refuses a record with further fields, but ignores bytes
+/// behind the record. So `is_damaged` is such a byte.
+struct common_store_fields {
+  bool is_durable = false;
+  store_id store = 0;
+  bool is_blank = false;
+  bool has_failed = false;
+  bool is_slow = false;
+  host_list list = {};
+  std::vector<side_history> histories = {};
+  bool is_refused = false;
+};
+
+inline constexpr char damaged_store_byte = 1;
+
+[[nodiscard]] inline std::string store_record_text(const store_record& record) {
+  std::string text = record_text(
+      common_store_fields{record.is_durable, record.store, record.is_blank, record.has_failed,
+                          record.is_slow, record.list, record.histories, record.is_refused});
+  if (record.is_damaged) {
+    text += damaged_store_byte;
+  }
+  return text;
+}
+
+/// Returns the default value for a missing or invalid record.
+[[nodiscard]] inline store_record store_record_value(const std::string* text) {
+  auto record = record_value<store_record>(text);
+  record.is_damaged =
+      text != nullptr && text->starts_with(store_record_text(record) + damaged_store_byte);
+  return record;
+}
+
+}  // namespace casty::cluster
