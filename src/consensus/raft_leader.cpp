@@ -55,6 +55,8 @@ void raft_core::update_peers() {
   }
   ids.erase(settings_.self);
   std::erase_if(peers_, [&](const auto& each) { return !ids.contains(each.first); });
+  // A node that returns with a restored disk numbers its requests as it did before.
+  std::erase_if(forwarded_, [&](const auto& each) { return !ids.contains(each.first); });
   for (const log_id id : ids) {
     peers_.try_emplace(id, peer{.next = log_.last_index() + 1,
                                 .sent_at = never,

@@ -34,6 +34,26 @@ TEST_CASE("replication/replicator: lifetimes follow the two right clocks") {
   support::explore(run_wrong_clock);
 }
 
+TEST_CASE("replication/replicator: a node with an older count of its starts becomes a member") {
+  drawn_machines drawn(1);
+  drawn.options.node.data_dir = "data";
+
+  (void)run_drawn(drawn, [](checked_run& run) {
+    begin_service(run);
+    const simulation::disk_image snapshot = run.c[2].save_disk();
+    for (int starts = 0; starts < 3; ++starts) {
+      run.c[2].kill();
+      run.c.run_for(10s);
+      if (starts == 2) {
+        run.c[2].restore_disk(snapshot);
+      }
+      run.c[2].start();
+      run.expect_all_copies();
+    }
+    run.expect_history();
+  });
+}
+
 TEST_CASE("replication/replicator: take-over ends the wait for seeds, also for later starts") {
   with_spawned_lists(3, {.seed_nodes = support::three_founders(1).node.seed_nodes, .data_dir = "d"},
                      [](spawned_lists& lists) {

@@ -6,6 +6,8 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -36,8 +38,9 @@ std::vector<std::vector<found_item>> items_of(const message_records& records) {
         {{"reminder:" + key, each.message.name, state, records.fires_at(each), each.interval},
          &each});
   }
-  std::ranges::stable_sort(reminders, {}, [](const found_item& each) {
-    return std::pair(each.shown.state == "waiting", each.shown.time);
+  std::ranges::sort(reminders, {}, [](const found_item& each) {
+    return std::tuple(each.shown.state == "waiting", each.shown.time,
+                      std::string_view(each.shown.name));
   });
   std::vector<found_item> deliveries;
   std::set<std::string> receivers;
