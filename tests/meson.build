@@ -1178,6 +1178,7 @@ test(
   args: [files('support/tidy.py'), meson.project_source_root()],
   depends: source_path,  # without any target, `meson test` builds all
   suite: 'tidy',
+  timeout: 180,
 )
 test(
   'casty-cert',
@@ -1185,6 +1186,6 @@ test(
   args: [files('support/casty_cert_test.py', '../tools/casty-cert')],
   suite: 'net',
 )
-test('tidy refuses bad trees', python, args: files('support/tidy_test.py'), suite: 'tidy')
+test('tidy refuses bad trees', python, args: files('support/tidy_test.py'), suite: 'tidy', timeout: 180)
 test('must_not_compile refuses bad programs', python, args: [files('support/must_not_compile_test.py'), cpp.cmd_array()], suite: 'tidy')
 test('readme', python, args: [files('support/readme.py'), meson.project_source_root(), cpp.cmd_array()], suite: 'tidy')

@@ -259,7 +259,8 @@ class Journals(ObserverTest):
                              ("d:12/casty.data/d/12", 0), ("a/casty.data/d", 1), ("a:1/b", 1)):
             self.change(file, "UPDATE entities SET name = ?", (name,))
             self.casty("journal", "check", "--file", file, status=status)
-        self.change(file, "INSERT INTO snapshots SELECT entity, sequence, type, bytes, checksum FROM events")
+        self.change(file, "INSERT INTO snapshots "
+                          "SELECT entity, sequence, type, bytes, checksum FROM events")
         self.casty("journal", "check", "--file", file)
         self.change(file, "UPDATE entities SET last = 3")
         self.change(file, "DELETE FROM events")

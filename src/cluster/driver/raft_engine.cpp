@@ -73,7 +73,7 @@ void raft_engine::begin() {
               ? log_note{stored_->note.front() == '1', stored_->note.substr(1)}
               : log_note();
   opened_log opened{.id = log_id_, .cluster_id = stored_ ? stored_->identity.cluster_id : 0};
-  if (note_.had_other_voters && is_only_voter(*stored_)) {
+  if (stored_ && note_.had_other_voters && is_only_voter(*stored_)) {
     opened.term_left_alone = stored_->state.vote.term;
   }
   driver_.begin(opened);

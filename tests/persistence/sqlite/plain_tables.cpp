@@ -55,7 +55,7 @@ TEST_CASE_FIXTURE(damaged_files, "persistence/sqlite/plain_tables: a lost log mu
   SUBCASE("it is missing") { REQUIRE(notices_missing_log()); }
   SUBCASE("a bit of its second commit has changed") {
     crash_after_plain_events();
-    flip(path + "-wal", std::filesystem::file_size(path + "-wal") - (4 * (4096 + 24)) - 100);
+    flip(path + "-wal", std::filesystem::file_size(path + "-wal") - (4UL * (4096 + 24)) - 100);
     kept_events = 1;
   }
   CHECK(refusal().ends_with("casty journal accept-loss --file PATH"));
