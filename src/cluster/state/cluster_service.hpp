@@ -81,7 +81,7 @@ class service_host {
   [[nodiscard]] virtual std::vector<node_description> callers() const = 0;
   /// Stores the debts of `member_answers` with the agreed log, if that is in `data_dir`.
   virtual void keep_debts(const std::string& /*text*/) {}
-  /// What this node has stored last in its present cluster.
+  /// The debts that this node has stored last in its present cluster.
   [[nodiscard]] virtual std::string kept_debts() const { return {}; }
 
  protected:

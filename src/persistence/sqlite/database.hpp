@@ -85,7 +85,7 @@ class database {
   void check_files() const;
   [[nodiscard]] const std::string& path() const noexcept { return path_; }
   [[nodiscard]] sqlite3* handle() const noexcept { return open_.get(); }
-  /// Where the default `vfs` has found the file. Empty with another one, and in memory.
+  /// The path of the file, as the default `vfs` resolves it. Empty with another one, and in memory.
   [[nodiscard]] std::string real_path() const;
   [[noreturn]] void fail(int code) const;
   /// For damage that cannot be assigned to a part of the content.

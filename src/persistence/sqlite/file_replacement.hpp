@@ -29,7 +29,7 @@ struct replacement {
 [[nodiscard]] replacement replace_file(database& damaged, const std::string& damage,
                                        const stream_limits& limits);
 
-/// What a file knows about the damaged one that it has replaced.
+/// The damaged file that a journal has replaced, as the new file records it.
 struct predecessor {
   std::string kept_file;  // empty: there was none
   bool may_have_plain_data = false;

@@ -30,7 +30,7 @@ void create_plain_tables(database& file);
 
 [[nodiscard]] std::uint64_t checksum_of_type(const wire::type_label& label) noexcept;
 
-/// What the checksum of an event or snapshot covers, beside its bytes.
+/// The identity of an event or snapshot. Its checksum covers these fields and its bytes.
 struct value_key {
   std::string_view entity;
   std::uint64_t sequence;

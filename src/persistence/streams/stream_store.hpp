@@ -59,7 +59,7 @@ struct store_description {
   std::string kept_file = {};
 };
 
-/// What a store has found beside its operations.
+/// Problems that a store reports apart from the results of its operations.
 struct store_findings {
   /// A primary has stored an event number again, so its copy was wrong.
   struct repeated_event {
