@@ -49,6 +49,16 @@ request_attempt::~request_attempt() {
   detail::release_holder(ask_);
 }
 
+bool request_attempt::give_up() noexcept {
+  if (ask_->phase != detail::ask_phase::piped) {
+    return false;
+  }
+  ask_->has_timeout = true;
+  detail::set_timeout(ask_, last_attempt_timeout);  // its receiver does not skip it
+  detail::end_by_timeout(*detail::worker::current(), ask_);
+  return true;
+}
+
 void request_attempt::follow(const detail::ask_state* caller) noexcept {
   if (ask_ == nullptr || caller == nullptr || detail::load(ask_->timer.due) != INT64_MAX) {
     return;

@@ -20,6 +20,8 @@ class request_attempt {
   ~request_attempt();
 
   [[nodiscard]] bool is(const detail::ask_state* ask) const noexcept { return ask == ask_; }
+  /// Keeps a later reply from reaching the caller. False if the reply has arrived already.
+  [[nodiscard]] bool give_up() noexcept;
   /// Passes on that the caller is late.
   void follow(const detail::ask_state* caller) noexcept;
 

@@ -125,11 +125,10 @@ void shard_requests::refused(std::uint64_t number, errc failure, std::uint64_t e
   }
 }
 
-// Of an earlier attempt, only a reply counts.
 void shard_requests::ended(std::uint64_t number, errc failure, const detail::ask_state* attempt,
                            std::uint64_t epoch) {
   const auto found = open_.find(number);
-  if (found == open_.end() || (failure != errc{} && !found->second.attempt.is(attempt))) {
+  if (found == open_.end() || !found->second.attempt.is(attempt)) {
     return;
   }
   if (failure == detail::number_refused || failure == detail::number_never_valid) {
@@ -183,7 +182,13 @@ void shard_requests::tick(std::uint64_t epoch) {
     if (--each.ticks_to_wait != 0) {
       continue;
     }
-    if (!each.attempt.is(nullptr)) {  // it may still be applied
+    // The open attempt may still be applied. But its reply must not count: it may be a refusal
+    // without events, and the next attempt may be applied.
+    if (!each.attempt.is(nullptr)) {
+      if (!each.attempt.give_up()) {
+        each.ticks_to_wait = 1;
+        continue;
+      }
       ++each.failures;
       ++each.silences;
     }

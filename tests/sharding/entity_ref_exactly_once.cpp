@@ -243,6 +243,34 @@ TEST_CASE("sharding/entity_ref: a slow request has a reply before its deadline")
   });
 }
 
+TEST_CASE("sharding/entity_ref: a late refusal does not count if its repetition is applied") {
+  using effect = casty::effect<Deposited>;
+  const auto scenario = [](simulation::cluster& c, State& state) {
+    bool is_first = true;
+    const auto decide = [&](casty::actor_context<Deposit>& ctx, Deposit m) -> casty::task<effect> {
+      const bool refuses = std::exchange(is_first, false);
+      auto sleeping = ctx.sleep(duration::seconds(refuses ? 70 : 0));
+      co_await sleeping;
+      m.reply_to.tell(refuses ? 0 : m.cents);
+      co_return refuses ? effect(behaviors::same) : behaviors::persisted(Deposited{m.cents});
+    };
+    const auto entity = [&](const std::string& id) {
+      return behaviors::event_sourced(casty::event_sourcing{
+          .entity_id = id,
+          .journal = state.journal,
+          .initial_state = std::int64_t{0},
+          .on_event = casty::on_event<Deposited>([](Deposited e) { return e.cents; }),
+          .on_command = casty::on_command<Deposit>(decide)});
+    };
+    const auto slow = c[0].system().spawn(behaviors::sharded(entity, {.num_shards = 1}), "slow");
+
+    CHECK(c[0].system().ask<Deposit>(slow["a"].exactly_once(duration::seconds(100)), 5).get() == 5);
+    c[0].kill();
+  };
+  support::on_formed_clusters<State>(
+      3, [](simulation::node& /*node*/, State& /*state*/) {}, scenario);
+}
+
 TEST_CASE("sharding/entity_ref: a stashed request is applied once") {
   support::on_formed_clusters<Desks>(3, open_desks, [](simulation::cluster& c, Desks& desks) {
     const auto entity = desks.refs.at(0)["a"];
