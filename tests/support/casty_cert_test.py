@@ -133,6 +133,15 @@ def two_authorities(folder):
             yield f"beside another authority of the same name, {each} is refused"
 
 
+def short_authority(folder):
+    """Yields the problems of certificates that outlast their authority."""
+    run(folder, "ca", "short", "--days", "10")
+    for days, warns in (("5", False), ("20", True)):
+        status, output = run(folder, "client", "short", "c" + days, "--days", days)
+        if status != 0 or ("expires before the new certificate" in output) != warns:
+            yield f"a certificate of {days} days gives status {status} and\n{output}"
+
+
 def main():
     wrong = []
     with tempfile.TemporaryDirectory() as name:
@@ -152,8 +161,9 @@ def main():
         wrong += forced(folder)
         wrong += revoked(folder)
         wrong += two_authorities(folder)
+        wrong += short_authority(folder)
     print("\n".join(wrong))
-    cases = len(BAD) + 6
+    cases = len(BAD) + 7
     print(f"{cases - min(len(wrong), cases)} passed, {len(wrong)} failed")
     sys.exit(bool(wrong))
 

@@ -288,26 +288,39 @@ std::int64_t tls_context::wall_clock_seconds() const {
   return hooks_.wall_clock_seconds ? hooks_.wall_clock_seconds() : std::time(nullptr);
 }
 
+// The chain ends at the authority that has signed this node. Other ones in `ca` may be old.
 void tls_context::check_expiry() {
   constexpr std::int64_t day = 86'400;
   constexpr std::int64_t warn_before = 30 * day;
   const std::int64_t now = wall_clock_seconds();
   const time_ptr today(ASN1_TIME_set(nullptr, now));
-  int days = 0;
-  int seconds = 0;
+  const verification_ptr chain(X509_STORE_CTX_new());
+  STACK_OF(X509)* intermediates = nullptr;
+  SSL_CTX_get0_chain_certs(read_.get(), &intermediates);
   if (!hooks_.warn || now - warned_at_ < day || today == nullptr ||
-      ASN1_TIME_diff(&days, &seconds, today.get(),
-                     X509_get0_notAfter(SSL_CTX_get0_certificate(read_.get()))) != 1) {
+      chain == nullptr ||
+      X509_STORE_CTX_init(chain.get(), SSL_CTX_get_cert_store(read_.get()),
+                          SSL_CTX_get0_certificate(read_.get()), intermediates) != 1) {
     return;
   }
-  const std::int64_t left = days * day + seconds;
-  if (left >= warn_before) {
-    return;
+  X509_STORE_CTX_set_time(chain.get(), 0, now);
+  (void)X509_verify_cert(chain.get());  // it builds the chain before it checks the dates
+  ERR_clear_error();
+  STACK_OF(X509)* const certificates = X509_STORE_CTX_get0_chain(chain.get());
+  for (int at = 0; at < sk_X509_num(certificates); ++at) {
+    int days = 0;
+    int seconds = 0;
+    if (ASN1_TIME_diff(&days, &seconds, today.get(),
+                       X509_get0_notAfter(sk_X509_value(certificates, at))) != 1) {
+      continue;
+    }
+    if (const std::int64_t left = days * day + seconds; left < warn_before) {
+      warned_at_ = now;
+      hooks_.warn((at == 0 ? "" : "the authority of ") + files_.certificate_file +
+                  (left > 0 ? " expires in " + std::to_string(days) + " days"
+                            : ": the certificate has expired, and other nodes refuse it"));
+    }
   }
-  warned_at_ = now;
-  hooks_.warn(files_.certificate_file +
-              (left > 0 ? " expires in " + std::to_string(days) + " days"
-                        : ": the certificate has expired, and other nodes refuse it"));
 }
 
 std::optional<std::string> tls_context::objection_to(const SSL& session) {

@@ -175,6 +175,27 @@ TEST_CASE(
   CHECK(warnings.back().ends_with("a.pem: the certificate has expired, and other nodes refuse it"));
 }
 
+TEST_CASE("net/transport/tls_context: the end of its authority causes warnings, but no other one") {
+  const replaceable_files files;
+  files.make_ca("short", "--days 10");
+  files.make_node("short", "a", "--host a");
+  files.put("ca", support::folder::text_of(files.file("short/ca.pem")) +
+                      support::folder::text_of(files.file("ours/ca.pem")));
+  world simulation(1);
+  fabric network(simulation);
+  tls_options healthy = files.of("ours", "b");
+  healthy.ca_file = files.file("ca");
+
+  const warned_node a(network, "a", files.of("short", "a"));
+  const warned_node b(network, "b", healthy);
+  simulation.run_for(duration::seconds(60));
+
+  REQUIRE(a.warnings.size() == 1);
+  CHECK(a.warnings[0].starts_with("the authority of "));
+  CHECK(a.warnings[0].find("a.pem expires in") != std::string::npos);
+  CHECK(b.warnings.empty());
+}
+
 TEST_CASE("net/transport/tls_context: files that could not be opened are read later") {
   connected_nodes nodes;
   nodes.files.revoke("ours", "b");
