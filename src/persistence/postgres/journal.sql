@@ -66,6 +66,24 @@ CREATE TABLE IF NOT EXISTS casty.snapshots(
 CREATE TABLE IF NOT EXISTS casty.writers(
   name bytea PRIMARY KEY,
   epoch bigint NOT NULL);
+-- ANALYZE would keep samples of the values, where no erasure reaches them. Setting the type removes
+-- the samples that exist, and does not rewrite the table.
+DO $$
+  DECLARE
+    sampled regclass;
+  BEGIN
+    FOR sampled IN SELECT attrelid FROM pg_attribute
+                     WHERE attrelid IN ('casty.events'::regclass, 'casty.snapshots'::regclass)
+                       AND attname = 'bytes' AND attstattarget IS DISTINCT FROM 0 LOOP
+      EXECUTE format('ALTER TABLE %s ALTER bytes SET STATISTICS 0', sampled);
+      BEGIN
+        EXECUTE format('ALTER TABLE %s ALTER bytes TYPE bytea', sampled);
+      EXCEPTION WHEN feature_not_supported THEN
+        RAISE WARNING 'a view uses %, so pg_stats keeps its samples of the column bytes', sampled;
+      END;
+    END LOOP;
+  END
+$$;
 
 -- Takes the lock of appends in the mode of the layout, and returns the layout.
 CREATE OR REPLACE FUNCTION casty.lock_appends() RETURNS bigint AS $$

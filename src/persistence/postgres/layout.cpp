@@ -49,6 +49,22 @@ layout create_tables(connection& server, layout found) {
   return find_layout(server);
 }
 
+// Only the owner can change the tables. Another start tries again if they are locked.
+void end_sampling(connection& server) {
+  const char* const is_due =
+      "SELECT EXISTS (SELECT FROM pg_attribute JOIN pg_class ON pg_class.oid = attrelid WHERE "
+      "attrelid = 'casty.events'::regclass AND attname = 'bytes' AND attstattarget IS DISTINCT "
+      "FROM 0 AND pg_has_role(relowner, 'USAGE') AND NOT pg_is_in_recovery())";
+  if (!server.ask(is_due).truth(0, 0)) {
+    return;
+  }
+  try {
+    server.execute(journal_sql, work_length::lengthy);
+  } catch (const refusal&) {
+    return;
+  }
+}
+
 // The lock waits for the appends that follow the former layout.
 void switch_layout(connection& server, layout wanted) {
   const std::string update =

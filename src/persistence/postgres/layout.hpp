@@ -34,6 +34,8 @@ inline constexpr std::string_view script_remedy =
 /// Runs journal.sql, and returns the layout after that. The errors of this function and the next
 /// one state what an administrator can do instead.
 [[nodiscard]] layout create_tables(connection& server, layout found);
+/// Keeps `ANALYZE` from copying events into the statistics of tables that an earlier release made.
+void end_sampling(connection& server);
 /// Changes between the layouts 2 and 3.
 void switch_layout(connection& server, layout wanted);
 

@@ -58,6 +58,8 @@ session::session(std::string conninfo, const postgres_options& options)
   connect();
   if (layout_ == layout::none) {
     inspect_layout(create_tables(*server_, layout_));
+  } else if (layout_ != layout::without_writers) {
+    end_sampling(*server_);
   }
   const bool is_shared = layout_ == layout::shared_appends;
   if (options.concurrent_appends.value_or(is_shared) != is_shared) {

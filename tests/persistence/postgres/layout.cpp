@@ -75,6 +75,24 @@ TEST_CASE("persistence/postgres/layout: the script adds functions for the users 
   CHECK(journal_at(db.of_teller).persist("new", 1, entry(2)).detail == "");
 }
 
+TEST_CASE("persistence/postgres/layout: the statistics have no events, also those of 94109b0") {
+  const std::string samples = "SELECT count(*) FROM pg_stats WHERE attname = 'bytes'";
+  for (const bool is_older : {false, true}) {
+    database db;
+    if (is_older) {
+      run_file(db.conninfo, dump_of_layout_2);
+      db.admin.run("ANALYZE");
+      REQUIRE(db.admin.run(samples) == "2");
+    }
+
+    CHECK(journal_at(db.conninfo).persist("new", 0, entry(1)).detail == "");
+
+    CHECK(db.admin.run(samples) == "0");
+    db.admin.run("ANALYZE");
+    CHECK(db.admin.run(samples) == "0");
+  }
+}
+
 TEST_CASE("persistence/postgres/layout: a running journal continues without the newer functions") {
   for (const char* const change : {"DROP FUNCTION casty.lock_appends",
                                    "REVOKE EXECUTE ON FUNCTION casty.lock_appends FROM PUBLIC"}) {
