@@ -36,7 +36,11 @@ spec:
       labels: {app: ledger}
     spec:
       terminationGracePeriodSeconds: 40  # the phases of the termination take at most 37 s
-      securityContext: {runAsNonRoot: true, runAsUser: 10001, fsGroup: 10001}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        fsGroup: 10001
+        seccompProfile: {type: RuntimeDefault}
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -47,6 +51,9 @@ spec:
         - name: ledger
           image: ledger:1.0.0
           imagePullPolicy: IfNotPresent
+          securityContext:  # for the Pod Security level "restricted"
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
           command:
             - sh
             - -ec

@@ -1,6 +1,9 @@
 #include "ledger/cluster/ledger_entities.hpp"
 
 #include <string>
+#include <utility>
+
+#include "ledger/journal/events.hpp"
 
 namespace ledger {
 
@@ -23,15 +26,18 @@ ledger_entities spawn_entities(casty::clustered_actor_system& node, const entity
   const auto make_log = [journal = parts.journal] { return input_log(journal); };
 
   casty::sharding_options options;
+  auto log = casty::behaviors::singleton(make_log);
   if (parts.replication) {
     options = {.journal = parts.journal, .replication = *parts.replication};
+    log = casty::behaviors::singleton(make_log, parts.journal, *parts.replication);
+  } else if (parts.is_in_database) {  // an export needs the journal, and an import the prefixes
+    options = {.journal = parts.journal, .name_prefix = std::string(account_prefix)};
+    log.journal = parts.journal;
+    log.name_prefix = input_entity;
   }
   ledger_entities spawned{
       .accounts = node.spawn(casty::behaviors::sharded(make_account, options), "accounts"),
-      .log = node.spawn(parts.replication ? casty::behaviors::singleton(make_log, parts.journal,
-                                                                        *parts.replication)
-                                          : casty::behaviors::singleton(make_log),
-                        "input")};
+      .log = node.spawn(std::move(log), "input")};
   if (parts.replication) {
     for (std::uint32_t shard = 0; shard < spawned.accounts.num_shards(); ++shard) {
       spawned.shards.push_back(spawned.accounts.events_of(shard));

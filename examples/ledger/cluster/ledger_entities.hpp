@@ -22,6 +22,7 @@ struct entity_parts {
   casty::journal journal;
   /// Empty if all nodes reach the same journal.
   std::optional<casty::replication_options> replication = {};
+  bool is_in_database = false;
   std::atomic<std::uint64_t>* decided = nullptr;  ///< see `account_parts`
   /// Called on several threads, when an account starts on this node.
   std::function<void()> on_start = [] {};

@@ -140,6 +140,8 @@ class ledger_node {
         printer.tell(FirstAccountStarted{});
       }
     };
+    parts.is_in_database =
+        options_.run.journal && options_.run.journal->kind == journal_kind::postgres;
     if (options_.run.journal && options_.run.journal->kind == journal_kind::sqlite) {
       parts.replication = replication_for(settings_);
     }
