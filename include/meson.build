@@ -69,6 +69,7 @@ public_headers = [
   'casty/persistence/detail/stored_message.hpp',
   'casty/persistence/postgres_journal.hpp',
   'casty/persistence/projection.hpp',
+  'casty/persistence/projection_function.hpp',
   'casty/persistence/sqlite_journal.hpp',
   'casty/runtime/ask.hpp',
   'casty/runtime/detail/explained_reply.hpp',

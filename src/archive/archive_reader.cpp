@@ -40,11 +40,16 @@ archive_reader::archive_reader(const std::string& path)
   }
   if (is_archive) {
     read_manifest();
-  } else if (const std::string found = file_.text("PRAGMA integrity_check(1)"); found != "ok") {
-    fail("it is damaged: " + found);
   } else {
+    check_pages();
     for (sqlite::file_check check(file_, {}, true); check.advance();) {
     }
+  }
+}
+
+void archive_reader::check_pages() {
+  if (const std::string found = file_.text("PRAGMA integrity_check(1)"); found != "ok") {
+    fail("it is damaged: " + found);
   }
 }
 

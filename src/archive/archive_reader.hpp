@@ -51,6 +51,10 @@ class archive_reader {
   ///
   /// @throws  With corrupt.
   [[nodiscard]] bool continue_check();
+  /// Checks the structure of the file, and so its indexes.
+  ///
+  /// @throws  With corrupt.
+  void check_pages();
   /// Of all that has been checked.
   [[nodiscard]] const archive_digests& digests() const noexcept { return digests_; }
   /// The entities with a value that is too large for a stream.

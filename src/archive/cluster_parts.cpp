@@ -13,6 +13,8 @@ using streams::stream_record;
 
 constexpr std::uint64_t kept_statuses = 32;
 constexpr std::uint64_t listed_names_max = 1024;
+// A type keeps its hosts in a failover. It has none only while all of them restart.
+constexpr duration hosts_timeout = duration::seconds(10);
 
 void add_missing(std::vector<std::string>& to, const std::vector<std::string>& from) {
   for (const std::string& each : from) {
@@ -38,6 +40,7 @@ void take_status(cluster_parts::known_part& known, const part_values& reply) {
 task<void> cluster_parts::describe(std::function<bool(const std::string&)> is_wanted) {
   auto surveying = client_->survey();
   co_await surveying;
+  const duration began = client_->now();
   for (detail::retry_schedule retries = client_->new_retries();;) {
     part_reply failed;
     std::vector<part_call> calls;
@@ -50,6 +53,9 @@ task<void> cluster_parts::describe(std::function<bool(const std::string&)> is_wa
       }
       if (placed.hosts.empty()) {
         failed = unavailable_part("no member runs '" + type + "'; start one, or use --skip");
+        if (client_->now() - began >= hosts_timeout) {
+          throw error(errc::unavailable, failed.detail);
+        }
       }
     }
     if (client_->services().sessions.view()->self == 0) {

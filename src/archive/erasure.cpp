@@ -104,6 +104,8 @@ class eraser {
     if (detail::is_lasting(failure) && failure != errc::unknown_type) {
       throw error(failure, failure == errc::not_event_sourced
                                ? "only an event-sourced entity can be erased"
+                           : failure == errc::bad_argument
+                               ? "the members have clients_may_erase = false; erase on a member"
                            : failure == errc::start_failed
                                ? "the entity cannot start; see the log of its owner"
                                : "the owner cannot read the request; see its log");
@@ -201,6 +203,30 @@ task<behavior<erasure_order>> erase_and_stop(detail::cell* self, erasure_order o
   co_return behaviors::stopped;
 }
 
+// A host of release 0.4 refuses the call with unknown_type, and its subscriptions stay.
+task<behavior<cluster::subscribers_order>> unsubscribe_and_stop(detail::cell* self,
+                                                                cluster::subscribers_order order) {
+  journal_status status;
+  try {
+    part_client client(self);
+    auto surveying = client.survey();
+    co_await surveying;
+    order.ids.insert(order.ids.begin(), order.type);
+    auto asking = client.try_all(client.data_calls(part_operation::end_subscriptions, order.ids),
+                                 erasure_attempt_timeout);
+    const std::vector<part_reply> replies = co_await asking;
+    for (const part_reply& each : replies) {
+      if (errc{each.failure} == errc::unavailable) {
+        status = {errc::unavailable, each.detail};
+      }
+    }
+  } catch (const error& failed) {
+    status = {failed.code(), std::string(detail::detail_of(failed))};
+  }
+  order.done(status);
+  co_return behaviors::stopped;
+}
+
 future<bool> erase_on(detail::system_services* node, std::string type, const std::string& id,
                       duration timeout) {
   constexpr std::size_t shown_bytes_max = 64;  // the text must have space for the reason
@@ -224,6 +250,20 @@ void cluster::start_erasure(detail::system_services* node, erasure_order order) 
   const detail::actor_handle actor =
       detail::spawn_own(node, behaviors::receive<erasure_order>(handler));
   detail::ref_access::make<erasure_order>(actor).tell(std::move(order));
+}
+
+void cluster::end_subscriptions(detail::system_services* node, subscribers_order order) {
+  const auto handler = [](actor_context<subscribers_order>& ctx, subscribers_order&& received) {
+    return archive::unsubscribe_and_stop(detail::ref_access::get(ctx.self()).actor,
+                                         std::move(received));
+  };
+  try {
+    const detail::actor_handle actor =
+        detail::spawn_own(node, behaviors::receive<subscribers_order>(handler));
+    detail::ref_access::make<subscribers_order>(actor).tell(std::move(order));
+  } catch (const error&) {
+    return;  // the node terminates
+  }
 }
 
 // The ref may outlive its node, and another system may use the cell of its shard actor by then.

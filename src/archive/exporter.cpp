@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <exception>
+#include <filesystem>
 #include <memory>
 #include <optional>
+#include <system_error>
 
 namespace casty::archive {
 
@@ -30,6 +32,30 @@ bool exporter::is_skipped(const std::string& type) const {
   return std::ranges::find(options_.skip, type) != options_.skip.end();
 }
 
+void exporter::note_omission(std::string note) {
+  summary_.notes.insert(summary_.notes.begin() + summary_.omissions++, std::move(note));
+}
+
+// Closed shards take no request, and a final export has dropped their history.
+task<void> exporter::drop_data_history() {
+  auto reading = parts_.change_statuses(
+      [this](std::size_t /*part*/, part_status& status) { refuse_other_export(*client_, status); });
+  co_await reading;
+  std::vector<part_call> calls = client_->data_calls(part_operation::drop_history, {});
+  std::erase_if(calls, [this](const part_call& call) {
+    return is_skipped(call.type) || std::ranges::any_of(parts_.parts(), [&](const auto& each) {
+             return each.layout->type == call.type && each.status.is_closed;
+           });
+  });
+  auto asking = client_->try_all(std::move(calls));
+  const std::vector<part_reply> replies = co_await asking;
+  for (const part_reply& each : replies) {
+    if (errc{each.failure} == errc::unavailable) {
+      summary_.notes.push_back("The archive may have values that were removed from " + each.detail);
+    }
+  }
+}
+
 void exporter::check_types() {
   std::set<std::string> problems;
   bool has_plain_events = false;
@@ -49,13 +75,12 @@ void exporter::check_types() {
     }
     has_plain_events = has_plain_events || each.has_plain_events;
     if (each.has_stray_descendants) {
-      summary_.notes.push_back("Descendants of '" + type +
-                               "' have another journal than their type. " +
-                               "Their events may be missing in the archive.");
+      note_omission("Descendants of '" + type + "' have another journal than their type. " +
+                    "Their events may be missing in the archive.");
     }
     if (!each.damage.empty()) {
-      summary_.notes.push_back("A file of '" + type + "' is damaged, so the export cannot tell " +
-                               "whether it has further types: " + each.damage);
+      note_omission("A file of '" + type + "' is damaged, so the export cannot tell " +
+                    "whether it has further types: " + each.damage);
     }
     manifest_.system = each.layout.system;
     manifest_.types.push_back(each.layout);
@@ -73,7 +98,7 @@ void exporter::check_types() {
     }
   }
   if (has_plain_events) {
-    summary_.notes.emplace_back(
+    note_omission(
         "Files of the nodes also have events of local actors, which are not in the archive.");
   }
 }
@@ -88,7 +113,7 @@ void exporter::begin_in(std::size_t part, part_status& status) {
   }
 }
 
-task<archive_summary> exporter::run(std::string path) {
+task<archive_summary> exporter::run(std::string path, std::function<bool()> is_cancelled) {
   archive_writer archive(path);
   options_.on_progress({"preparing the shards"});
   const auto is_wanted = [this](const std::string& type) { return !is_skipped(type); };
@@ -99,6 +124,8 @@ task<archive_summary> exporter::run(std::string path) {
   auto updating = parts_.describe(is_wanted);  // the owners have read their status now
   co_await updating;
   check_types();
+  auto dropping = drop_data_history();
+  co_await dropping;
   self_ = client_->services().journals.self();
   auto beginning = parts_.change_statuses(std::bind_front(&exporter::begin_in, this));
   co_await beginning;
@@ -126,6 +153,11 @@ task<archive_summary> exporter::run(std::string path) {
   }
   manifest_.epoch = std::max(manifest_.epoch, client_->services().journals.self().newest_epoch);
   archive.publish(manifest_);
+  if (is_cancelled()) {  // the shards have opened while the disk hung
+    std::error_code ignored_failure;
+    std::filesystem::remove(path, ignored_failure);
+    throw error(errc::conflict, "casty cluster resume has ended the export");
+  }
   closed_parts_.clear();
   summary_.entities = archive.digests().entities.count;
   summary_.events = archive.digests().events.count;
@@ -271,8 +303,8 @@ task<void> exporter::finish_move() {
       writer = is_journal_mark(event.entity) ? writer : event.entity;
     });
     if (writer) {
-      summary_.notes.push_back("The archive lacks later events, for example of '" + *writer +
-                               "'. Stop actors outside of shards before a final export.");
+      note_omission("The archive lacks later events, for example of '" + *writer +
+                    "'. Stop actors outside of shards before a final export.");
     }
   }
 }

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <set>
 #include <string>
 #include <utility>
@@ -20,13 +21,15 @@ class exporter {
   exporter(part_client& client, export_options options)
       : client_(&client), options_(std::move(options)), parts_(client), id_(client.random_id()) {}
 
-  [[nodiscard]] task<archive_summary> run(std::string path);
+  [[nodiscard]] task<archive_summary> run(std::string path, std::function<bool()> is_cancelled);
   /// Ends the limits of the export. If a final one has failed, its shards open again. Call it after
   /// `run` in any case, until it succeeds.
   [[nodiscard]] task<void> clean_up();
 
  private:
   [[nodiscard]] bool is_skipped(const std::string& type) const;
+  void note_omission(std::string note);
+  [[nodiscard]] task<void> drop_data_history();
   void check_types();
   void begin_in(std::size_t part, part_status& status);
   /// Also reads the last status of each part.

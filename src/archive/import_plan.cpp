@@ -5,6 +5,7 @@
 #include <iterator>
 #include <optional>
 
+#include "persistence/messages/message_format.hpp"
 #include "sharding/list_dealer.hpp"
 #include "sharding/storage/journal_claims.hpp"
 
@@ -31,6 +32,15 @@ std::set<std::string> remembered_in(archive_reader& file, const entity_row& list
   for_each_event(file, list, snapshot ? snapshot->sequence : 0,
                  [&](const stored_value& event) { sharding::replay_list(ids, event); });
   return ids;
+}
+
+// The events before an erasure are no gap.
+bool has_gap(archive_reader& file, const entity_row& entity) {
+  if (entity.range.deleted == 0) {
+    return false;
+  }
+  const event_page page = file.load(entity, 0);
+  return page.events.empty() || !detail::is_erased_event(page.events.front());
 }
 
 std::string text_of(const import_source& source) {
@@ -140,10 +150,17 @@ void import_plan::take_copied(const import_source& source, const entity_row& row
       characters += each;
     }
   }
+  const bool is_first_gap = !gapped_.contains(route.type->type) && has_gap(*source.file, row);
+  if (is_first_gap) {
+    gapped_.insert(route.type->type);
+  }
   for (const import_source::stored_part& each : source.parts) {
     if (route.is_untyped && each.target != nullptr && !each.target->is_data &&
         !each.target->name_prefix) {
       filled_.insert(each.target->type);
+      if (is_first_gap) {
+        gapped_.insert(each.target->type);
+      }
     }
   }
 }
@@ -158,7 +175,8 @@ void import_plan::convert(cluster::data_objects& objects) {
         throw error(errc::bad_argument,
                     "run the import on a node that has opened the data '" + type + "'");
       }
-      data = object->convert(gathered.shards);
+      data =
+          object->convert(gathered.shards, std::bind_front(&import_routes::new_address, routes_));
       epoch_ = std::max(epoch_, data.epoch);
     }
     std::map<std::uint32_t, std::vector<stored_value>> lists;

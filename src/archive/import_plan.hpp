@@ -31,6 +31,8 @@ class import_plan {
 
   /// The types for which the files have data, also if it is empty.
   [[nodiscard]] bool fills(const storage_layout& type) const { return filled_.contains(type.type); }
+  /// See `part_status::lacks_events`.
+  [[nodiscard]] bool lacks_events(const std::string& type) const { return gapped_.contains(type); }
   /// With the indexes of their parts.
   [[nodiscard]] std::vector<std::pair<std::size_t, cluster::converted_data::entity>>
   take_converted() {
@@ -70,6 +72,7 @@ class import_plan {
   std::uint64_t routed_ = 0;
 
   std::set<std::string> filled_;
+  std::set<std::string> gapped_;
   std::set<std::string> notes_;
   std::map<std::string, std::string> id_characters_;
   std::map<std::string, gathered_type> gathered_;

@@ -1,6 +1,7 @@
 #include "archive/import_routes.hpp"
 
 #include <algorithm>
+#include <tuple>
 
 #include "persistence/messages/message_format.hpp"
 #include "persistence/streams/content_rules.hpp"
@@ -88,15 +89,18 @@ std::string import_routes::new_name(std::string_view former) const {
   return found == options_->renamed.end() ? std::string(former) : found->second;
 }
 
+std::pair<std::string, std::string> import_routes::new_address(std::string_view type,
+                                                               std::string_view id) const {
+  const std::string renamed = new_name(type);
+  const auto found = target_->types().find(renamed);
+  const bool is_singleton = found != target_->types().end() && found->second.layout.is_singleton;
+  return {renamed, is_singleton && id == type ? renamed : std::string(id)};
+}
+
 stored_value import_routes::with_new_names(stored_value event) const {
   if (auto record = options_->renamed.empty() ? std::nullopt : detail::messages_in(event)) {
     for (detail::stored_delivery& each : record->deliveries) {
-      const std::string former = std::exchange(each.type, new_name(each.type));
-      const auto found = target_->types().find(each.type);
-      if (found != target_->types().end() && found->second.layout.is_singleton &&
-          each.id == former) {
-        each.id = each.type;
-      }
+      std::tie(each.type, each.id) = new_address(each.type, each.id);
     }
     return detail::messages_event(*record);
   }

@@ -69,6 +69,9 @@ class import_routes {
   [[nodiscard]] std::set<std::string> unknown_names() const;
   [[nodiscard]] bool is_skipped(std::string_view type) const;
   [[nodiscard]] std::string new_name(std::string_view former) const;
+  /// The new type and id of an entity. The id of a singleton is its name.
+  [[nodiscard]] std::pair<std::string, std::string> new_address(std::string_view type,
+                                                                std::string_view id) const;
   /// Gives the receivers of the deliveries in an event their new types.
   [[nodiscard]] stored_value with_new_names(stored_value event) const;
   /// Checks an entity that has open deliveries.

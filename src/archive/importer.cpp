@@ -9,6 +9,7 @@ namespace {
 
 // The cluster of a backup has continued, and has used further epochs.
 constexpr std::uint64_t epoch_margin = std::uint64_t{1} << 16U;
+constexpr duration copies_timeout = duration::seconds(10);  // nodes may still be starting
 
 }  // namespace
 
@@ -24,6 +25,8 @@ task<archive_summary> importer::run(std::vector<std::string> paths) {
   if (parts_.parts().empty()) {
     throw error(errc::bad_argument, "the cluster has no type with a journal or replicas");
   }
+  auto awaiting = await_copies();
+  co_await awaiting;
   auto finding = find_journals();
   std::vector<std::size_t> journals = co_await finding;
   routes_ = std::make_unique<import_routes>(parts_, std::move(journals), options_);
@@ -39,6 +42,7 @@ task<archive_summary> importer::run(std::vector<std::string> paths) {
   plan_->convert(client_->services().data);
   id_ = choose_id();
   summary_.notes.assign(plan_->notes().begin(), plan_->notes().end());
+  note_projections();
 
   // No part opens before all are verified.
   bool is_verified = false;
@@ -77,6 +81,57 @@ task<void> importer::check_files(std::vector<std::string> paths) {
       options_.on_progress({"checking " + path, file.digests().events.count, total});
       auto yielding = client_->pause({});
       co_await yielding;
+    }
+  }
+}
+
+// The wait for the files of an earlier cluster does not end by itself. Other waits may.
+task<void> importer::await_copies() {
+  std::vector<part_call> probes;
+  for (const part_ref& each : parts_.parts()) {
+    probes.push_back(each.call(part_operation::list, {1}));
+  }
+  const auto has_failed = [](const part_reply& each) { return each.failure != 0; };
+  for (const duration deadline = client_->now() + copies_timeout; client_->now() < deadline;) {
+    auto probing = client_->try_all(probes, copies_timeout);
+    const std::vector<part_reply> replies = co_await probing;
+    if (std::ranges::none_of(replies, has_failed)) {
+      co_return;
+    }
+    auto pausing = client_->pause(duration::milliseconds(200));
+    co_await pausing;
+    auto surveying = client_->survey();
+    co_await surveying;
+  }
+  for (const auto& [type, placed] : client_->places()) {
+    if (!placed.loss.empty() && parts_.types().contains(type)) {
+      throw error(errc::conflict,
+                  "shards of '" + type +
+                      "' wait for earlier copies; before an import, empty each data_dir, or delete "
+                      "the log store's lists with its log; see docs/backups.md: " +
+                      placed.loss);
+    }
+  }
+}
+
+void importer::note_projections() {
+  for (const auto& [type, each] : parts_.types()) {
+    const std::vector<std::string> finished = finished_projections(type);
+    for (const std::string& name : each.projections) {
+      if (!plan_->lacks_events(type)) {
+        break;
+      }
+      std::string note = "The projection '" + name;
+      note += "' of '" + type;
+      if (std::ranges::count(finished, name) == 0) {
+        note += "' begins again, and lacks the deleted events. It gets events_missed for them.";
+      } else {
+        note += "' keeps its results, because events are deleted.";
+        note += routes_->former_parts(each.layout) == each.layout.parts
+                    ? ""
+                    : " Its entities are in other parts now.";
+      }
+      summary_.notes.push_back(std::move(note));
     }
   }
 }
@@ -213,6 +268,7 @@ task<void> importer::copy() {
       status.id_characters = plan_->id_characters(layout.type);
       status.former_parts = routes_->former_parts(layout);
       status.continued = finished_projections(layout.type);
+      status.lacks_events = plan_->lacks_events(layout.type);
     }
   });
   co_await noting;

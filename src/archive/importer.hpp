@@ -27,6 +27,8 @@ class importer {
 
  private:
   [[nodiscard]] task<void> check_files(std::vector<std::string> paths);
+  [[nodiscard]] task<void> await_copies();
+  void note_projections();
   /// See the constructor of `import_routes`.
   [[nodiscard]] task<std::vector<std::size_t>> find_journals();
   void check_types() const;

@@ -70,11 +70,24 @@ std::string part_client::host_of(const part_call& call) const {
   if (!call.host.empty() || found == places_.end()) {
     return call.host;
   }
-  const auto& [hosts, owners] = found->second;
+  const std::vector<std::string>& hosts = found->second.hosts;
+  const std::vector<std::string>& owners = found->second.owners;
   if (call.is_shared && std::ranges::find(hosts, node_->address()) != hosts.end()) {
     return node_->address();
   }
   return call.part < owners.size() ? owners[call.part] : "";
+}
+
+std::vector<part_call> part_client::data_calls(part_operation operation,
+                                               const std::vector<std::string>& names) const {
+  std::vector<part_call> calls;
+  for (const auto& [type, placed] : places_) {
+    if (sharding::is_data_protocol(placed.protocol) && !placed.hosts.empty()) {
+      calls.push_back(
+          {.type = type, .is_shared = true, .operation = operation, .values = {.names = names}});
+    }
+  }
+  return calls;
 }
 
 task<void> part_client::look_up(std::set<server_key> wanted, duration timeout) {

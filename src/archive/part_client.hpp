@@ -63,6 +63,10 @@ class part_client {
   /// Empty if the part has no host now.
   [[nodiscard]] std::string host_of(const part_call& call) const;
 
+  /// One call for each object of distributed data that has a host.
+  [[nodiscard]] std::vector<part_call> data_calls(part_operation operation,
+                                                  const std::vector<std::string>& names) const;
+
   /// Sends all calls at once, and returns their replies or failures.
   [[nodiscard]] task<std::vector<part_reply>> try_all(std::vector<part_call> calls,
                                                       duration timeout = duration::seconds(30));

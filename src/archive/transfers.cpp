@@ -1,5 +1,5 @@
 // The actor of an export or an import. It has a dedicated thread, because it blocks on its file.
-#include <atomic>
+#include <cstdint>
 #include <exception>
 #include <string>
 #include <string_view>
@@ -9,6 +9,7 @@
 #include "archive/explained_future.hpp"
 #include "archive/exporter.hpp"
 #include "archive/importer.hpp"
+#include "archive/retirement.hpp"
 #include "cluster/services/transfers.hpp"
 #include "core/error_detail.hpp"
 #include "persistence/current_failure.hpp"
@@ -24,6 +25,7 @@ using cluster::transfer_order;
 struct run_transfer {
   transfer_order order;
   cluster::transfer_callback done;
+  std::uint64_t number;  // see `node_transfers`
 };
 
 // An export limits the shards as long as this node is a member. So the attempts continue until each
@@ -70,16 +72,29 @@ task<behavior<run_transfer>> run(actor_context<run_transfer> ctx, run_transfer r
   transfer_order& order = request.order;
   part_client client(detail::ref_access::get(ctx.self()).actor);
   const bool is_final = order.exporting.is_final;
+  cluster::node_transfers& transfers = client.services().transfers;
+  order.exporting.on_progress = [&,
+                                 hook = order.exporting.on_progress](const archive_progress& at) {
+    transfers.note_export(request.number, client.now());
+    hook(at);
+  };
   exporter exporting(client, std::move(order.exporting));
   archive_summary summary;
   journal_status status;
   try {
     if (order.action == export_archive) {
-      auto running = exporting.run(order.paths.at(0));
+      transfers.note_export(request.number, client.now());
+      auto running =
+          exporting.run(order.paths.at(0), [&] { return transfers.is_replaced(request.number); });
       summary = co_await running;
     } else if (order.action == import_archive) {
       auto running = import_files(&client, order);
       summary = co_await running;
+    } else if (order.action == retire) {
+      auto running = retire_projection(client, order.type, order.projection);
+      co_await running;
+      ctx.log().warning("an operator has retired a projection",
+                        {{"type", order.type}, {"projection", order.projection}});
     } else {
       auto running = resume_shards(client);
       co_await running;
@@ -88,6 +103,7 @@ task<behavior<run_transfer>> run(actor_context<run_transfer> ctx, run_transfer r
     status = detail::current_failure();
   }
   const char* const command = order.action == resume           ? "resume"
+                              : order.action == retire         ? "retire"
                               : order.action == export_archive ? "export"
                                                                : "import";
   if (status.failed()) {
@@ -101,7 +117,7 @@ task<behavior<run_transfer>> run(actor_context<run_transfer> ctx, run_transfer r
   if (!is_clean && status.failed() && is_final) {
     status.detail += "; shards may stay closed until casty cluster resume";
   }
-  client.services().transfers.is_running = false;
+  transfers.end(request.number);
   request.done(status, std::move(summary));
   client.set_timeout(part_timeout);
   while (!is_clean && !client.services().sessions.view()->has_left) {
@@ -137,8 +153,10 @@ void cluster::start_transfer(clustered_actor_system& node, transfer_order order,
                              transfer_callback done) {
   using archive::run_transfer;
   detail::cluster_services_of(node).require_member("an export or import");
-  std::atomic<bool>& is_running = detail::cluster_services_of(node).transfers.is_running;
-  if (is_running.exchange(true)) {
+  node_transfers& transfers = detail::cluster_services_of(node).transfers;
+  const std::uint64_t number = transfers.begin(detail::services_of(node)->now(),
+                                               order.action == transfer_order::verb::resume);
+  if (number == 0) {
     done({errc::conflict, "an export or an import is running on this node"}, {});
     return;
   }
@@ -156,12 +174,12 @@ void cluster::start_transfer(clustered_actor_system& node, transfer_order order,
     actor = detail::spawn_top(detail::services_of(node), behaviors::receive<run_transfer>(handler),
                               {}, {.mailbox = {}, .dispatcher = dispatcher::blocking});
   } catch (...) {
-    is_running = false;
+    transfers.end(number);
     done(detail::current_failure(), {});
     return;
   }
   detail::ref_access::make<run_transfer>(actor).tell(
-      run_transfer{std::move(order), std::move(done)});
+      run_transfer{std::move(order), std::move(done), number});
 }
 
 future<archive_summary> clustered_actor_system::export_archive(const std::string& path,

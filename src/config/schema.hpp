@@ -169,6 +169,7 @@ void visit_keys(auto& v, maybe_const<cluster_settings> auto& settings) {
   v.value("client_secret_file", settings.client_secret_file, limits{});
   v.value("previous_client_secret_file", settings.previous_client_secret_file, limits{});
   v.value("clients_max", settings.clients_max, limits{0, 1000});
+  v.value("clients_may_erase", settings.clients_may_erase, limits{});
   v.value("insecure", settings.insecure, limits{});
   v.value("unreachable_timeout_seconds", settings.unreachable_timeout_seconds, some_span);
   v.value("address_map", settings.address_map, limits{});

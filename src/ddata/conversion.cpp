@@ -46,7 +46,8 @@ class checkpoint_splitter {
     }
   }
 
-  [[nodiscard]] cluster::converted_data split(const std::string& entity_prefix) && {
+  [[nodiscard]] cluster::converted_data split(const std::string& entity_prefix,
+                                              const cluster::entity_renamer& rename) && {
     for (new_shard& each : targets_) {
       if (first_wall_) {
         append(each.open,
@@ -64,10 +65,7 @@ class checkpoint_splitter {
       if (has_keys) {
         copy_map(pieces, home);
       } else if (kind_in(id) == data_kind::topic) {
-        targets_[home].add(pieces.front().head);
-        for (record_reader entities(pieces.front().content); !entities.is_at_end();) {
-          targets_[home].add(entities.next());
-        }
+        copy_topic(pieces.front(), targets_[home], rename);
       } else {
         copy_counter_or_queue(pieces.front(), targets_[home]);
       }
@@ -151,6 +149,18 @@ class checkpoint_splitter {
                      (time_in(deadline) - source.time.elapsed));
   }
 
+  static void copy_topic(const piece& from, new_shard& to, const cluster::entity_renamer& rename) {
+    to.add(from.head);
+    for (record_reader reader(from.content); !reader.is_at_end();) {
+      record entity = reader.next();
+      const entity_address renamed =
+          rename ? rename(entity.key, entity.value) : entity_address(entity.key, entity.value);
+      entity.key = renamed.first;
+      entity.value = renamed.second;
+      to.add(entity);
+    }
+  }
+
   // Elements get new positions, because positions must be unique in a shard.
   void copy_counter_or_queue(const piece& from, new_shard& to) {
     record head = from.head;
@@ -218,11 +228,12 @@ class checkpoint_splitter {
 }  // namespace
 
 cluster::converted_data convert_shards(const std::vector<cluster::archived_shard>& shards,
-                                       const std::string& entity_prefix, std::uint32_t num_shards) {
+                                       const std::string& entity_prefix, std::uint32_t num_shards,
+                                       const cluster::entity_renamer& rename) {
   std::vector<std::string> checkpoints(shards.size());
   std::ranges::transform(shards, checkpoints.begin(), checkpoint_without_claims);
   std::ranges::sort(checkpoints);
-  return checkpoint_splitter(checkpoints, num_shards).split(entity_prefix);
+  return checkpoint_splitter(checkpoints, num_shards).split(entity_prefix, rename);
 }
 
 }  // namespace casty::ddata

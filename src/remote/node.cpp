@@ -42,6 +42,7 @@ node::node(actor_system& system, net::transport& transport, const node_settings&
       unreachable_timeout_(settings.unreachable_timeout),
       limits_(settings.limits),
       requests_max_(settings.requests_max),
+      clients_may_erase_(settings.clients_may_erase),
       watcher_(detail::ref_access::make<WatcherMessages>(detail::spawn_own(
           detail::services_of(system),
           watcher([this](const any_ref& gone) { actor_ended(detail::actor_handle(gone)); })))),

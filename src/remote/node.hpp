@@ -73,6 +73,7 @@ struct node_settings {
   duration unreachable_timeout = duration::seconds(10);
   peer_limits limits = {};
   std::uint32_t requests_max = 0;  ///< see `client_options`; 0: no limit
+  bool clients_may_erase = true;   ///< see `cluster_options`
 };
 
 /// Returns `count` if the protocol has no message with this fingerprint.
@@ -428,6 +429,7 @@ class node final : public detail::remote_node,
   duration unreachable_timeout_;
   peer_limits limits_;
   std::uint32_t requests_max_;
+  bool clients_may_erase_;
   actor_ref<WatcherMessages> watcher_;
   detail::actor_handle dead_ref_;
 

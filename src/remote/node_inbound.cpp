@@ -20,6 +20,11 @@ namespace {
 
 constexpr std::size_t logged_reason_bytes_max = 1U << 10;
 
+// An erasure is the only `shard_call` that a client sends. See `detail::shard_control`.
+bool is_shard_call(const wire::protocol_descriptor& descriptor, unsigned position) noexcept {
+  return is_of_shard_actor(descriptor) && position == 2;
+}
+
 byte_view rest_of(byte_view bytes, const wire::byte_reader& reader) {
   return bytes.subspan(reader.position());
 }
@@ -185,6 +190,14 @@ void node::on_tell(const net::node_identity& from, byte_view bytes, byte_view as
     return refuse_asks(from, asks, errc::dead_target);
   }
   const unsigned at = position_in(*descriptor, fingerprint);
+  if (!clients_may_erase_ && net::is_client_address(from.address)) [[unlikely]] {
+    const planned_message* const planned =
+        at == descriptor->count ? find_plan(fingerprint, *descriptor) : nullptr;
+    if (is_shard_call(*descriptor, planned == nullptr ? at : planned->position)) {
+      log_invalid("a client may not erase entities", from.address, "clients_may_erase is false");
+      return refuse_asks(from, asks, errc::bad_argument);
+    }
+  }
   inbound_.set_receiver(number);
   if (at != descriptor->count) [[likely]] {
     descriptor->messages[at].deliver(to, at, rest_of(bytes, reader), inbound_, nullptr);

@@ -465,6 +465,7 @@ void shard_entities::passivate_idle() {
   for (auto& each : entities_) {
     if (each.second.is_running() &&
         (each.second.used_in == unused || each.second.used_in < used_since)) {
+      host_.report_idle(each.first);
       stop(each);
     }
   }

@@ -107,14 +107,11 @@ void casty::detail::start_projection(const shard_actors& shards, std::string_vie
   if (!storage->add_projection(std::string(name))) {
     throw error(errc::bad_name, subject + " exists already on this node");
   }
-  const bool is_first = storage->projections().add(
-      {std::string(name), factory,
-       threads == dispatcher::blocking
-           ? std::make_shared<thread_pool>(sharding::projection_threads_max)
-           : nullptr});
-  if (is_first) {
-    sharding::spawn_projection_reporter(storage->node(), storage);
-  }
+  storage->projections().add({std::string(name), factory,
+                              threads == dispatcher::blocking
+                                  ? std::make_shared<thread_pool>(sharding::projection_threads_max)
+                                  : nullptr});
+  sharding::start_projection_reporter(storage);
   for (std::uint32_t part = 0; part < layout.parts; ++part) {
     sharding::tell((*shards)[part], sharding::runner_event([](sharding::shard_runner& runner) {
                      runner.start_projections();

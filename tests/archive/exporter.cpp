@@ -149,6 +149,40 @@ TEST_CASE("archive/exporter: a type whose events an export cannot reach must be 
   });
 }
 
+TEST_CASE("archive/exporter: a type that no member runs any more is named after 10 s") {
+  const auto add_type = [](casty::simulation::node& node, const casty::journal& journal) {
+    if (node.starts() == 1) {
+      (void)node.system().spawn(behaviors::singleton([journal] { return account("old", journal); }),
+                                "old");
+    }
+  };
+  with_bank({.seed = 2, .add_actors = add_type}, [](const bank& source) {
+    const support::folder files;
+    source.restart();
+    source.c.run_for(20s);
+    const casty::duration began = source.c.now();
+
+    CHECK(has(failure_of(source.node().export_archive(files.file("a"))), "no member runs 'old'"));
+
+    CHECK(source.c.now() - began < 15s);
+    CHECK(failure_of(source.node().export_archive(files.file("a"), {.skip = {"old"}})) == "");
+  });
+}
+
+TEST_CASE("archive/exporter: the summary counts the notes about data that the archive lacks") {
+  const auto add_actor = [](casty::simulation::node& node, const casty::journal& journal) {
+    node.system().spawn(account("local1", journal)).tell(Book{1, casty::ignored});
+  };
+  with_bank({.add_actors = add_actor}, [](const bank& source) {
+    const support::folder files;
+
+    const casty::archive_summary summary = source.node().export_archive(files.file("a")).get();
+
+    REQUIRE(summary.omissions == 1);
+    CHECK(has(summary.notes.at(0), "events of local actors"));
+  });
+}
+
 TEST_CASE("archive/exporter: deletions wait for the end of the export, or of its node") {
   for (const bool is_killed : {false, true}) {
     with_bank({}, [&](const bank& source) {

@@ -8,6 +8,7 @@
 
 #include <doctest/doctest.h>
 
+#include "casty/config/load.hpp"
 #include "support/clients_program.hpp"
 #include "support/data_cluster.hpp"
 
@@ -249,6 +250,35 @@ TEST_CASE("cluster/client: the functions of members throw through node_of") {
     node.started();
     run.expect_service();
   });
+}
+
+TEST_CASE("cluster/client: an erasure names its client in the log, unless a key forbids it") {
+  for (const bool may_erase : {true, false}) {
+    std::string origins;
+    run_settings chosen;
+    chosen.options.node.clients_may_erase =
+        casty::cluster_options_of(
+            casty::parse_config(may_erase ? "" : "cluster.clients_may_erase = false"))
+            .clients_may_erase;
+    chosen.options.node.log = casty::log_level::info;
+    chosen.options.node.log_to = [&](const casty::log_line& line) {
+      origins += line.text == "an entity is erased" ? std::rbegin(line.fields)->value.text() : "";
+    };
+    const auto scenario = [&](client_run& run) {
+      casty::cluster_client& client = run.c[3].client();
+      (void)client.ask<Book>(run[3].wallets["a"], 1U, 1).get();
+
+      const std::string failure = support::failure_of(run[3].wallets["a"].erase());
+
+      CHECK(support::has(failure, "clients_may_erase = false") != may_erase);
+      CHECK(client.ask<Audit>(run[3].wallets["a"]).get().empty() == may_erase);
+      CHECK(origins == (may_erase ? run.c[3].system().address() : ""));
+      origins.clear();
+      CHECK(run[1].wallets["a"].erase().get());
+      CHECK((may_erase || origins == run.c[1].address()));
+    };
+    with_clients(scenario, chosen);
+  }
 }
 
 TEST_CASE("cluster/client: erasure, lifetimes, queues, barriers and lists work as on a member") {

@@ -41,6 +41,7 @@ constexpr Broken broken[] = {
      "unknown key 'seeds' in [cluster]; known keys: host, port, advertise, "
      "secret, previous_secret, client_secret, previous_client_secret, secret_file, "
      "previous_secret_file, client_secret_file, previous_client_secret_file, clients_max, "
+     "clients_may_erase, "
      "insecure, unreachable_timeout_seconds, address_map, seed_nodes, "
      "roles, version, level_max, "
      "required_quorum, start_timeout_seconds, waits_for_started, started_after_seconds, "

@@ -311,7 +311,7 @@ Reply reply_of(simulation::node& node, const std::function<void(casty::reply_to<
 void import_object(simulation::node& node) {
   const casty::journal store = node.shared_journal("db");
   const auto& services = casty::detail::cluster_services_of(node.system());
-  const auto old_entities = services.data.find("old")->convert({}).entities;
+  const auto old_entities = services.data.find("old")->convert({}, {}).entities;
   std::vector<archived_shard> logs(8);
   for (std::uint32_t at = 0; at < logs.size(); ++at) {
     logs[at] = [&, at](std::uint64_t previous) {
@@ -319,7 +319,7 @@ void import_object(simulation::node& node) {
           node, [&](const auto& done) { store->load(old_entities[at].name, previous, 3, done); });
     };
   }
-  for (auto& each : services.data.find("new")->convert(logs).entities) {
+  for (auto& each : services.data.find("new")->convert(logs, {}).entities) {
     each.events.insert(each.events.begin(), each.previous, casty::stored_value::of(0));
     const auto store_events = [&](const auto& done) {
       store->persist(each.name, 0, each.events, done);

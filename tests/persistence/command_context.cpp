@@ -496,3 +496,39 @@ TEST_CASE("persistence/command_context: a schema lock takes a request as a store
     CHECK(each.verdict == wire::compatibility::same);
   }
 }
+
+TEST_CASE("persistence/command_context: a repeating reminder without snapshots warns once") {
+  const auto warnings_with = [](const casty::snapshot_policy& snapshots) {
+    running_alarm alarm({.snapshots = snapshots});
+    alarm.on_ring = [](context& /*ctx*/, const std::string& /*text*/) { return rang(""); };
+    REQUIRE(alarm.every("tick", 1s) == casty::errc{});
+    alarm.system.advance(10'000s);
+    alarm.respawn();
+    const bool has_warned = alarm.has_logged("a repeating reminder lengthens each recovery");
+    alarm.log.clear();
+    alarm.respawn();
+    return static_cast<int>(has_warned) + static_cast<int>(!alarm.log.empty());
+  };
+
+  CHECK(warnings_with({}) == 1);
+  CHECK(warnings_with({.events = 100}) == 0);
+}
+
+TEST_CASE("persistence/command_context: an erasure is logged with its origin") {
+  std::string origins;
+  alarm_hooks hooks;
+  casty::testkit::test_system system(
+      1, {.log = casty::log_level::info, .log_to = [&](const casty::log_line& line) {
+            origins +=
+                line.text == "an entity is erased" ? std::rbegin(line.fields)->value.text() : "";
+          }});
+  const auto alarm = system.spawn(alarm_in(casty::in_memory_journal(), hooks));
+
+  (void)system.ask<Run>(alarm, [](context& ctx) {
+    ctx.erase();
+    return alarm_effect(behaviors::same);
+  });
+  system.run();
+
+  CHECK(origins == "its handler");
+}

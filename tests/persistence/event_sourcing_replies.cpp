@@ -50,7 +50,12 @@ struct ForwardAndThrow {
   casty::actor_ref<Delay> to;
   casty::reply_to<int> reply_to;
 };
-struct Books : casty::protocol<Book, BookLater, BookOwn, Throw, ForwardAndThrow> {};
+struct Forward {
+  casty::actor_ref<Delay> to;
+  std::int64_t amount;  // 0 is not booked
+  casty::reply_to<int> reply_to;
+};
+struct Books : casty::protocol<Book, BookLater, BookOwn, Throw, ForwardAndThrow, Forward> {};
 
 behavior<Books> books(casty::journal journal) {
   return behaviors::event_sourced(casty::event_sourcing{
@@ -96,6 +101,13 @@ behavior<Books> books(casty::journal journal) {
           [](ForwardAndThrow m) -> casty::effect<Booked> {
             m.to.tell(Delay{std::move(m.reply_to)});
             throw std::runtime_error("as asked");
+          },
+          [](Forward m) -> casty::effect<Booked> {
+            m.to.tell(Delay{std::move(m.reply_to)});
+            if (m.amount == 0) {
+              return behaviors::same;
+            }
+            return behaviors::persisted(Booked{m.amount});
           }),
   });
 }
@@ -239,6 +251,69 @@ TEST_CASE("persistence/event_sourcing: a reply to the actor's own ask does not w
   fixture.entity.tell(BookOwn{delays, buyer});
   fixture.check_all_accounted_for();
   CHECK(fixture.seen == std::vector<int>{5});
+}
+
+TEST_CASE("persistence/event_sourcing: a reply that another actor gives waits for the events") {
+  world fixture;
+  const auto helper = fixture.system.spawn(delay(4));
+  fixture.journal->hold();
+  auto reading = fixture.system.ask<Forward>(fixture.entity, helper, 0);
+  auto booking = fixture.system.ask<Forward>(fixture.entity, helper, 5);
+  fixture.system.run();
+  CHECK(reading.is_ready_within(casty::duration::milliseconds(1)));
+  CHECK_FALSE(booking.is_ready_within(casty::duration::seconds(1)));
+
+  fixture.journal->go_on();
+
+  CHECK(booking.get() == 4);
+  fixture.check_all_accounted_for();
+}
+
+TEST_CASE("persistence/event_sourcing: a reply that another actor gives fails with the command") {
+  world fixture;
+  const auto helper = fixture.system.spawn(delay(4));
+  fixture.journal->fail_with({errc::full, "no room"});
+
+  CHECK(fixture.system.ask<Forward>(fixture.entity, helper, 5).wait().error() ==
+        errc::persist_failed);
+  CHECK_FALSE(fixture.system.ask<ForwardAndThrow>(fixture.entity, helper).wait());
+  CHECK(fixture.system.ask<Forward>(fixture.entity, helper, 5).get() == 4);
+  fixture.check_all_accounted_for();
+}
+
+TEST_CASE("persistence/event_sourcing: a held reply outlives its caller, and its entity") {
+  world fixture;
+  const auto helper = fixture.system.spawn(delay(4));
+  fixture.journal->hold();
+  auto late =
+      fixture.system.ask<Forward>(fixture.entity, helper, 5).within(casty::duration::seconds(1));
+  fixture.system.advance(casty::duration::seconds(2));
+  CHECK(late.wait().error() == errc::timeout);
+  fixture.journal->go_on_with_one();
+  auto stopped = fixture.system.ask<Forward>(fixture.entity, helper, 5);
+  fixture.system.run();
+
+  fixture.system.stop(fixture.entity);
+
+  CHECK_FALSE(stopped.wait());
+  fixture.journal->go_on();
+  fixture.check_all_accounted_for();
+}
+
+TEST_CASE("persistence/event_sourcing: replies from other threads arrive once, after the commit") {
+  casty::actor_system system({.name = "threads", .workers = 2});
+  const auto entity = system.spawn(books(casty::in_memory_journal()));
+  const auto helper = system.spawn(delay(4), {}, {.dispatcher = casty::dispatcher::blocking});
+  std::vector<casty::future<int>> replies;
+
+  for (int each = 0; each < 5000; ++each) {
+    auto asked = system.ask<Forward>(entity, helper, each % 2).within(casty::duration::seconds(60));
+    if (each % 3 != 0) {  // the other callers have gone
+      replies.push_back(std::move(asked));
+    }
+  }
+
+  CHECK(std::ranges::all_of(replies, [](casty::future<int>& each) { return each.get() == 4; }));
 }
 
 // The callback of each reply sends the next request, within the turn of the entity.

@@ -125,6 +125,17 @@ TEST_CASE("persistence/event_sourcing: events after the oldest kept snapshot are
   CHECK(find(journal).sum.value() == 18);
 }
 
+TEST_CASE("persistence/event_sourcing: snapshots of earlier starts count for the deletion") {
+  const casty::journal journal = casty::in_memory_journal();
+
+  for (int start = 0; start < 5; ++start) {
+    add(journal, {.events = 2, .keep = 3, .deletes_events = true}, {{1, 2}});
+  }
+
+  CHECK(left_in(journal) == std::vector<std::uint64_t>{7, 8, 9, 10});
+  CHECK(find(journal).sum.value() == 10);
+}
+
 TEST_CASE(
     "persistence/event_sourcing: recovery fails if events were deleted and their snapshot is "
     "missing") {

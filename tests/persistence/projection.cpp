@@ -161,8 +161,77 @@ TEST_CASE("persistence/projection: after a failure it continues at the stored po
     store(*inner, "a", 3, {broken});
     system.spawn(behaviors::supervise(totals(inner, state), again));
     system.advance(duration::seconds(6));
-    CHECK(state.position == 0);
+    CHECK(state.position == 3);
   }
+}
+
+TEST_CASE("persistence/projection: after a failure, the next page ends before the failed event") {
+  const auto journal = casty::in_memory_journal();
+  store(*journal, "a", 0, std::vector(10, casty::stored_value::of(Deposited{1})));
+  store(*journal, "a", 10, {casty::stored_value::of(Deposited{7})});
+  Totals state;
+  state.poison = 7;
+  casty::testkit::test_system system(1, {.log = casty::log_level::off});
+
+  system.spawn(behaviors::supervise(totals(journal, state), casty::one_for_one_strategy{}));
+  system.run();
+
+  CHECK(state.position == 10);
+}
+
+TEST_CASE("persistence/projection: a page that on_page refuses is halved, down to 16 events") {
+  const auto journal = casty::in_memory_journal();
+  store(*journal, "a", 0, std::vector(100, casty::stored_value::of(Deposited{1})));
+  std::vector<std::uint64_t> pages;
+  casty::testkit::test_system system(1, {.log = casty::log_level::off});
+  auto refusing = behaviors::project(casty::projection{
+      .journal = journal,
+      .offset = [] { return std::uint64_t{0}; },
+      .on_event = casty::on_positioned_event<Deposited>([](Deposited /*event*/) {}),
+      .on_page = [&](std::uint64_t position) {
+        pages.push_back(position);
+        throw std::runtime_error("too large");
+      }});
+
+  system.spawn(behaviors::supervise(refusing, casty::one_for_one_strategy{.max_restarts = 4}));
+  system.run();
+
+  CHECK(pages == std::vector<std::uint64_t>{100, 50, 25, 16, 16});
+}
+
+struct Save {
+  std::string what;
+  casty::reply_to<bool> reply_to;
+};
+
+casty::task<void> save(casty::actor_system* system, casty::actor_ref<Save> table,
+                       std::string what) {
+  auto asking = system->ask<Save>(table, std::move(what));
+  (void)co_await asking;
+}
+
+TEST_CASE("persistence/projection: a handler and on_page may be coroutines") {
+  const auto journal = casty::in_memory_journal();
+  store(*journal, "a", 0, std::vector(2, casty::stored_value::of(Deposited{1})));
+  std::vector<std::string> saved;
+  casty::testkit::test_system system(1);
+  const auto table = system.spawn(behaviors::receive<Save>([&](const Save& m) {
+    saved.push_back(m.what);
+    m.reply_to.tell(true);
+    return behaviors::same;
+  }));
+
+  system.spawn(behaviors::project(casty::projection{
+      .journal = journal,
+      .offset = [] { return std::uint64_t{0}; },
+      .on_event = casty::on_positioned_event<Deposited>(
+          [&](const casty::event_position& place, const Deposited& /*event*/) {
+            return save(&system, table, place.entity + std::to_string(place.sequence));
+          }),
+      .on_page = [&](std::uint64_t /*position*/) { return save(&system, table, "page"); }}));
+  system.run();
+
+  CHECK(saved == std::vector<std::string>{"a1", "a2", "page"});
 }
 
 TEST_CASE("persistence/projection: without a strategy it waits for an unavailable journal") {

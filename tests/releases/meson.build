@@ -106,6 +106,22 @@ test(
   priority: 1,  # it mostly waits
   timeout: 600,
 )
+foreach engine : has_stores ? ['Raft', 'Postgres', 'Etcd'] : []
+  test(
+    'backup_procedures ' + engine,
+    python,
+    args: [
+      files('backup_procedures.py'),
+      casty_tool,
+      moving_node,
+      fs.parent(postgres_tools.full_path()),
+      engine,
+    ],
+    suite: 'processes',
+    priority: 1,  # it mostly waits
+    timeout: 600,
+  )
+endforeach
 if has_postgres_server
   test(
     'storage_moves',

@@ -13,6 +13,8 @@
 //   started           prints the remembered entities that have started in this process
 //   tell ID NOTE      deposits 1 cent, and does not wait
 //   terminate         terminates the node, but not its process
+//   copy PATH         backs up the SQLite journal
+//   local ID          deposits 1 cent in an account that is not sharded
 //   NAME VERB [NOTE]  uses distributed data: see data_commands.hpp, and `use_data`
 #include <cstdint>
 #include <exception>
@@ -30,6 +32,7 @@
 #include "casty/cluster.hpp"
 #include "casty/config/load.hpp"
 #include "casty/persistence/postgres_journal.hpp"
+#include "casty/persistence/sqlite_journal.hpp"
 #include "data_commands.hpp"
 
 #if __has_include("casty/cluster/archive.hpp")
@@ -122,6 +125,16 @@ class program {
     if (command == "started") {
       const std::lock_guard lock(mutex_);
       return started_;
+    }
+#ifdef CASTY_HAS_ARCHIVES
+    if (command == "copy") {
+      casty::back_up_sqlite_journal(options_.journal.value(), id);
+      return "done";
+    }
+#endif
+    if (command == "local") {
+      const auto account = node_.spawn(bank::account(id, options_.journal.value()));
+      return std::to_string(node_.ask<bank::Deposit>(account, 1, note).get());
     }
     if (command == "terminate") {
       return node_.terminate() ? "done" : "late";

@@ -38,7 +38,10 @@ class Service:
     ports = itertools.count(25520)
     types = 2  # of entities
 
-    def __init__(self, test, storage, nodes=1, shards=4, data=(), awaits_import=False, name="bank"):
+    def __init__(
+        self, test, storage, nodes=1, shards=4, data=(), awaits_import=False, name="bank", log=None
+    ):
+        """`log` has the keys of [cluster.log]. Without it, the nodes have seeds and a data_dir."""
         self.test = test
         self.data = data
         process = os.getpid()
@@ -47,6 +50,7 @@ class Service:
         self.folders = [test.folder / each for each in self.addresses]
         self.files = [each / "bank.db" for each in self.folders]
         self.processes = {}
+        self.wrapper = []  # a command that starts each node
         self.arguments = ["casty.toml", storage if "=" in storage else "bank.db", str(shards)]
         self.arguments += [f"pinned={each}" for each in self.addresses if storage == "pinned"]
         self.arguments += [f"data={each}" for each in data]
@@ -56,10 +60,12 @@ class Service:
                 "system.workers": 1,
                 "cluster.host": host,
                 "cluster.port": int(address.split(":")[1]),
-                "cluster.seed_nodes": self.addresses[:1] if storage == "pinned" else self.addresses,
-                "cluster.data_dir": "data_dir",
                 **({"cluster.awaits_import": True} if awaits_import else {}),
+                **{f"cluster.log.{key}": value for key, value in (log or {}).items()},
             }
+            if not log:
+                keys["cluster.seed_nodes"] = self.addresses[: 1 if storage == "pinned" else nodes]
+                keys["cluster.data_dir"] = "data_dir"
             folder.mkdir()
             lines = [f"{key} = {json.dumps(value)}\n" for key, value in keys.items()]
             (folder / "casty.toml").write_text("".join(lines))
@@ -67,9 +73,9 @@ class Service:
     def start_node(self, node, program=None):
         with open(self.folders[node] / "log", "a") as log:
             self.processes[node] = subprocess.Popen(
-                [program or self.test.program, *self.arguments], cwd=self.folders[node], text=True,
-                env=self.test.environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                stderr=log,
+                [*self.wrapper, program or self.test.program, *self.arguments],
+                cwd=self.folders[node], text=True, env=self.test.environment,
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log,
             )
         self.test.addCleanup(end, self.processes[node])
 

@@ -9,11 +9,12 @@ import json
 import os
 import shutil
 import sqlite3
+import subprocess
 import sys
 import unittest
 import urllib.parse
 
-from moving_service import Model, Service, ServiceTest, wait_until
+from moving_service import TIMEOUT, Model, Service, ServiceTest, wait_until
 
 
 class Transfers(ServiceTest):
@@ -54,11 +55,11 @@ class Transfers(ServiceTest):
             "export", "export a b", "export a --skip", "export a --skip --final", "import",
             "import a --final", "import a --rename b", "import a --rename =b",
             "import a --rename b=",
-            "import a --rename b=c --rename b=d", "resume a",
+            "import a --rename b=c --rename b=d", "resume a", "retire accounts",
         ):
             self.casty("cluster", *line.split(), status=2)
         self.casty("cluster", "import", "a", "--skip-names", "", status=2)
-        for each in ("export", "import", "resume", "status"):
+        for each in ("export", "import", "resume", "retire", "status"):
             self.assertIn(
                 f"usage: casty cluster {each}", self.casty("cluster", each, "--help").stdout
             )
@@ -181,6 +182,118 @@ class Transfers(ServiceTest):
 
         target.casty("cluster", "import", "archive")
         model.check(target)
+
+    def piped(self, service, *words, **streams):
+        command = [self.tool, "cluster", *words, "--node", service.addresses[0]]
+        environment = {**self.environment, "TMPDIR": str(self.folder)}
+        return subprocess.run(command, env=environment, check=True, timeout=TIMEOUT, **streams)
+
+    def test_an_archive_passes_through_the_standard_output_and_input(self):
+        model = Model(self)
+        source = Service(self, "pinned").start()
+        model.write(source, "first")
+
+        done = self.piped(source, "export", "-", capture_output=True)
+        source.kill()
+        target = Service(self, "replicated", awaits_import=True).start()
+        self.piped(target, "import", "-", input=done.stdout, capture_output=True)
+
+        self.assertIn(b"exported entities: ", done.stderr)
+        self.assertEqual(list(self.folder.glob("casty-transfer*")), [])
+        model.check(target)
+
+    def test_a_node_with_a_private_folder_gives_its_files_to_the_caller(self):
+        # systemd does that to the temporary folders of a service.
+        (self.folder / "private").mkdir()
+        mount = f'mount -t tmpfs own {self.folder}/private; exec "$@"'
+        wrapper = ["unshare", "--mount", "sh", "-ec", mount, "sh"]
+        if subprocess.run([*wrapper, "true"], capture_output=True).returncode != 0:
+            self.skipTest("this user cannot mount")
+        model = Model(self)
+        source = Service(self, "replicated")
+        target = Service(self, "replicated", awaits_import=True)
+        source.wrapper = target.wrapper = wrapper
+        model.write(source.start(), "first")
+
+        source.casty("cluster", "export", "private/archive")
+        source.casty("cluster", "backup", "accounts", "private/file")
+        self.assert_refused(source, "exists", "export", "private/archive")
+        source.kill()
+
+        self.casty("journal", "check", "--file", "private/file")
+        target.start().casty("cluster", "import", "private/archive")
+        model.check(target)
+
+    def with_odd_disk(self, *rules):
+        """System calls of the node fail or wait."""
+        if not shutil.which("strace") or subprocess.run(["strace", "-o/dev/null", "true"]).returncode:
+            self.skipTest("strace does not run here")
+        service = Service(self, "replicated")
+        calls = ",".join(each.split(":")[0] for each in rules)
+        service.wrapper = ["strace", "-Df", "--seccomp-bpf", "-o/dev/null", "--trace=" + calls]
+        service.wrapper += ["--inject=" + each for each in rules]
+        return service.start()
+
+    def test_an_export_needs_no_hard_links(self):
+        service = self.with_odd_disk("renameat2:error=EINVAL", "link,linkat:error=EPERM")
+
+        service.casty("cluster", "export", "archive")
+
+        self.casty("journal", "check", "--file", "archive")
+
+    def test_resume_ends_a_final_export_whose_disk_hangs(self):
+        service = self.with_odd_disk("renameat2:delay_enter=45s")
+        service.ask("deposit 0 first")
+        self.begin("cluster", "export", "archive", "--final")
+        wait_until("a hint", lambda: "disk may hang" in service.casty("cluster", "status").stdout)
+
+        service.casty("cluster", "resume")
+
+        self.assertEqual(service.ask("deposit 0 second"), ["2"])
+        log = service.folders[0] / "log"
+        wait_until("the export fails", lambda: "has ended the export" in log.read_text())
+        self.assertEqual(list(self.folder.glob("archive*")), [])
+
+    def test_an_export_that_lacks_data_fails_unless_that_is_allowed(self):
+        service = Service(self, "replicated").start()
+        service.ask("local outside")
+
+        failed = service.casty("cluster", "export", "a", status=1)
+        allowed = service.json("export", "b", "--allow-omissions")
+
+        self.assertIn("NOTE Files of the nodes also have events of local actors", failed.stdout)
+        self.assertIn("--allow-omissions", failed.stderr)
+        self.assertEqual(allowed["omissions"], 1)
+        self.casty("journal", "check", "--file", "a")
+
+    def test_a_node_refuses_an_archive_as_its_journal_and_leaves_it_unchanged(self):
+        self.exported()
+        service = Service(self, "replicated")
+        content = (self.folder / "archive").read_bytes()
+        service.files[0].write_bytes(content)
+
+        service.start_node(0)
+
+        self.assertEqual(service.processes[0].wait(TIMEOUT), 1)
+        self.assertIn("it is an archive, not a journal", (service.folders[0] / "log").read_text())
+        self.assertTrue(service.files[0].read_bytes() == content)
+
+    def test_the_check_of_an_archive_needs_no_temporary_folder(self):
+        self.exported()
+        (self.folder / "line").write_text("\n")
+
+        refused = self.casty("journal", "check", "--file", "line", status=1)
+        self.environment["TMPDIR"] = str(self.folder / "missing")
+
+        self.assertIn("not a journal of casty", refused.stderr)
+        self.assertIn("checksums match", self.casty("journal", "check", "--file", "archive").stdout)
+
+    def test_retire_asks_first_and_refuses_an_unknown_projection(self):
+        service = Service(self, "replicated").start()
+
+        self.assertIn("--yes", service.casty("cluster", "retire", "accounts", "a", status=2).stderr)
+        self.assert_refused(service, "has no projection 'a&b'", "retire", "accounts", "a&b", "--yes")
+        self.assert_refused(service, "no type 'orders'", "retire", "orders", "a", "--yes")
 
     def test_a_repeated_command_follows_the_interrupted_one(self):
         service, interrupted = self.waiting_export()

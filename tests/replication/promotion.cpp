@@ -74,6 +74,23 @@ TEST_CASE("replication/promotion: a late file replaces a history that has no eve
   });
 }
 
+TEST_CASE("replication/promotion: a type that begins empty by the timer names waits_for_started") {
+  int warnings = 0;
+  casty::cluster_options options = founders_with("started_after_seconds = 20");
+  options.log = casty::log_level::warning;
+  options.log_to = [&](const casty::log_line& line) {
+    warnings += line.text.ends_with("set waits_for_started") ? 1 : 0;
+  };
+  with_spawned_lists(3, options, [&](spawned_lists& lists) {
+    restart_with_late_file(lists);
+    warnings = 0;
+
+    lists.wait(20);
+
+    CHECK(warnings != 0);
+  });
+}
+
 void fork_list(spawned_lists& lists) {
   restart_with_late_file(lists);
   lists.wait(60);

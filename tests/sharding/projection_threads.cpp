@@ -120,6 +120,7 @@ TEST_CASE("sharding/projection: a metric counts the parts whose owner lacks the 
 
     CHECK(holds_soon([&] { return missing() == 0 && table.size() == ids.size(); }));
     CHECK(casty::metrics_of(*nodes[0]).find("casty_projection_lag_seconds") != nullptr);
+    CHECK(casty::metrics_of(*nodes[0]).find("casty_projection_hold_seconds") != nullptr);
     CHECK(all_ids(accounts[1]) == ids);
     nodes.clear();
     CHECK_THROWS_AS((void)accounts[0].ids(), casty::error);

@@ -37,13 +37,19 @@ void await_stored_work(world& run, simulation::cluster& c) {
   run.expect(run.open_calls == 0, "each call ends");
 }
 
-// With `deletes_events`, a projection may miss events, and also the erasure of an entity.
+// Behind a gap, the rows are the last events.
 void check_projection(world& run, const std::string& id, const facts& events) {
+  projected_type& table = run.table[id[0]];
   facts rows;
-  for (auto& [key, part] : run.table) {
-    rows.insert(rows.end(), part.rows[id].begin(), part.rows[id].end());
+  for (const projected_row& each : table.rows[id]) {
+    rows.push_back(each.fact);
   }
-  run.expect(run.deletes_events || rows == events, "a projection has all events once", id);
+  const bool has_gap = table.gaps.contains(id);
+  const auto first = events.end() - std::min(std::ssize(rows), std::ssize(events));
+  run.expect(rows == (has_gap ? facts(first, events.end()) : events),
+             "a projection has all events once", id);
+  run.expect(!has_gap || run.may_lack_events, "a projection has no gap that casty can avoid", id);
+  run.result.counts["gaps of projections"] += has_gap ? 1 : 0;
 }
 
 entity_events read_entities(world& run, simulation::cluster& c) {

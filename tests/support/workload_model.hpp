@@ -155,9 +155,15 @@ struct node_refs {
         "jobs", {.reserve_for = duration::seconds(20), .attempts_max = 3});
   }
 };
-struct projected_part {
-  std::uint64_t offset = 0;
-  std::map<std::string, facts> rows;
+struct projected_row {
+  std::uint32_t part;
+  Fact fact;
+};
+/// After an import, an entity may have rows of several parts.
+struct projected_type {
+  std::map<std::uint32_t, std::uint64_t> offsets;  // by part
+  std::map<std::string, std::vector<projected_row>> rows;
+  std::set<std::string> gaps;  // ids
 };
 /// An actor that follows the topic, or the watched key.
 struct listener {
@@ -212,12 +218,12 @@ struct world {
   planted_bug bug = planted_bug::none;
   unsigned cluster = 0;  // 1: the second one
   plan options;
-  duration clock_error;         // of all nodes; the second cluster continues the time
-  bool moves_clocks = false;    // of single nodes
-  bool ends_entities = false;   // handlers may stop, restart or passivate
-  bool deletes_events = false;  // in any cluster
-  bool is_slow = false;         // coroutines may take longer than casty's timeouts
-  bool is_flaky = false;        // handlers may throw
+  duration clock_error;          // of all nodes; the second cluster continues the time
+  bool moves_clocks = false;     // of single nodes
+  bool ends_entities = false;    // handlers may stop, restart or passivate
+  bool may_lack_events = false;  // an older archive was restored
+  bool is_slow = false;          // coroutines may take longer than casty's timeouts
+  bool is_flaky = false;         // handlers may throw
   bool fails_next_event = false;
 
   std::map<unsigned, node_refs> nodes;
@@ -225,7 +231,7 @@ struct world {
   std::int64_t last_id = 0;
   calls commands, erasures, publications, puts, jobs, acks, entries;
   std::set<std::int64_t> worked_jobs;
-  std::map<std::pair<char, std::uint32_t>, projected_part> table;
+  std::map<char, projected_type> table;
   std::map<std::pair<kind, std::int64_t>, int> committed;  // calls of `after_commit`
   std::deque<listener> listeners;
   std::deque<listener> watchers;

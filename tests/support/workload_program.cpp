@@ -207,26 +207,32 @@ casty::behavior<Entity> entity(world& run, const std::string& name, const casty:
       .commands_per_write = run.options.commands_per_write});
 }
 
-struct Projected : casty::protocol<Fact, casty::entity_erased> {};
+struct Projected : casty::protocol<Fact, casty::entity_erased, casty::events_missed> {};
 
 // Exactly once: a page is one transaction, which checks the offset.
-auto projection_into(world& run, projected_part& part) {
+auto projection_into(world& run, projected_type& table, std::uint32_t part) {
   struct transaction {
     std::uint64_t offset = 0;
     std::vector<std::pair<std::string, std::optional<Fact>>> changes = {};  // none: erased
   };
-  const auto open = std::make_shared<transaction>(transaction{part.offset});
-  const auto commit = [&run, &part, open](std::uint64_t position) {
-    if (part.offset != open->offset || (run.is_flaky && run.chance(2))) {
+  const auto open = std::make_shared<transaction>(transaction{table.offsets[part]});
+  const auto commit = [&run, &table, part, open](std::uint64_t position) {
+    if (table.offsets[part] != open->offset || (run.is_flaky && run.chance(2))) {
       throw std::runtime_error("the transaction fails");
     }
     for (const auto& [id, fact] : std::exchange(open->changes, {})) {
-      fact ? part.rows[id].push_back(*fact) : part.rows[id].clear();
+      fact ? table.rows[id].push_back({part, *fact}) : table.rows[id].clear();
     }
-    part.offset = open->offset = position;
+    table.offsets[part] = open->offset = position;
+  };
+  const auto reset = [&table, part, open] {
+    for (auto& each : table.rows) {
+      std::erase_if(each.second, [part](const projected_row& row) { return row.part == part; });
+    }
+    table.offsets[part] = open->offset = 0;
   };
   return casty::shard_projection{
-      .offset = [&part, open] { return open->offset = part.offset; },
+      .offset = [&table, part, open] { return open->offset = table.offsets[part]; },
       .on_event = casty::on_positioned_event<Projected>(
           [&run, open](const casty::event_position& place, const Fact& e) {
             if (!strikes(run, planted_bug::skipped_projection)) {
@@ -235,13 +241,12 @@ auto projection_into(world& run, projected_part& part) {
           },
           [open](const casty::event_position& place, casty::entity_erased /*e*/) {
             open->changes.emplace_back(place.entity.substr(2), std::nullopt);
+          },
+          [&table](const casty::event_position& place, casty::events_missed /*e*/) {
+            table.gaps.insert(place.entity.substr(2));
           }),
       .on_page = commit,
-      .on_reset =
-          [&part, open] {
-            part = {};
-            open->offset = 0;
-          }};
+      .on_reset = reset};
 }
 
 casty::sharding_options options_of(const plan& chosen, const casty::journal& journal) {
@@ -335,7 +340,7 @@ void start_member(world& run, simulation::node& node) {
         behaviors::sharded([=](const std::string& id) { return make(prefix + id); }, options),
         type);
     entities.project("rows", [&run, letter](std::uint32_t part) {
-      return projection_into(run, run.table[{letter, part}]);
+      return projection_into(run, run.table[letter], part);
     });
     own.types.insert_or_assign(letter, entities);
   }

@@ -80,7 +80,7 @@ class cluster_run {
     }
     if (backup_began_ != 0 && run_->chance(60)) {
       ++run_->result.counts["restored backups"];
-      restores_ = true;
+      restores_ = run_->may_lack_events = true;
       return true;
     }
     std::filesystem::remove(archive_);
@@ -375,7 +375,6 @@ class cluster_run {
 // Returns true if another cluster follows.
 bool run_cluster(world& run, std::uint64_t seed, const std::string& archive) {
   run.options = draw_plan(run);
-  run.deletes_events = run.deletes_events || run.options.snapshots.deletes_events;
   run.result.description += text_of(run.options);
   std::optional<cluster_run> life;
   bool continues = false;

@@ -50,17 +50,28 @@ std::string archive_text(const casty::archive::manifest& content, bool is_json) 
 
 }  // namespace
 
-void check_archive(const arguments& asked) {
+// The counts include the description of the archive, as those of a journal would.
+bool check_archive(const arguments& asked) {
   if (asked.path.empty() || !is_archive(asked.path)) {
-    return;
+    return false;
   }
   try {
     casty::archive::archive_reader archive(asked.path);
     while (archive.continue_check()) {
     }
-    if (const casty::archive::manifest* const content = archive.content()) {
-      print(archive_text(*content, asked.is_json) + '\n');
+    if (archive.content() == nullptr) {
+      return false;
     }
+    archive.check_pages();
+    const std::string entities = std::to_string(archive.digests().entities.count + 1);
+    const std::string events = std::to_string(archive.digests().events.count + 3);
+    print(archive_text(*archive.content(), asked.is_json) + '\n' +
+          (asked.is_json
+               ? casty::observe::json_object(
+                     {{"entities", entities}, {"events", events}, {"damaged", "0"}})
+               : "entities: " + entities + ", events: " + events + ", damaged entities: 0") +
+          '\n');
+    return true;
   } catch (const casty::error& failed) {
     throw std::runtime_error(printable_line(casty::detail::detail_of(failed)));
   }

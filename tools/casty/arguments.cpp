@@ -20,6 +20,13 @@ CLI::Option* add_text(CLI::App& command, const std::string& name, auto& value) {
   });
 }
 
+// "-" stands for the standard input or output.
+CLI::Option* add_path(CLI::App& command, auto& value) {
+  return command.add_option("PATH", value)->required()->check([](const std::string& text) {
+    return text.empty() || (text.starts_with('-') && text != "-") ? "a value is missing" : "";
+  });
+}
+
 class parser {
  public:
   parser() {
@@ -168,15 +175,19 @@ class parser {
   // An option takes one value each time, so that a path can follow it.
   void add_transfers(CLI::App& group) {
     CLI::App& exporting = add_change(group, "export", command::export_archive);
-    add_text(exporting, "PATH", result_.path)->required();
+    add_path(exporting, result_.path);
+    exporting.add_flag("--allow-omissions", result_.allows_omissions);
     exporting.add_flag("--final", result_.is_final);
     add_text(exporting, "--skip", result_.skipped)->allow_extra_args(false);
     CLI::App& importing = add_change(group, "import", command::import_archive);
-    add_text(importing, "PATH", result_.paths)->required();
+    add_path(importing, result_.paths);
     add_text(importing, "--skip", result_.skipped)->allow_extra_args(false);
     add_text(importing, "--skip-names", result_.skipped_names)->allow_extra_args(false);
     add_text(importing, "--rename", result_.renamed)->allow_extra_args(false);
     add_change(group, "resume", command::resume);
+    CLI::App& retire = add_change(group, "retire", command::retire);
+    add_text(retire, "TYPE", result_.type)->required();
+    add_text(retire, "PROJECTION", result_.projection)->required();
     add_command(group, "status", command::status);
   }
 

@@ -34,6 +34,7 @@ enum class command {
   export_archive,
   import_archive,
   resume,
+  retire,
   top,
   tree,
   entity,
@@ -57,6 +58,7 @@ struct arguments {
   std::string id = {};                     // of `entity` and `events`
   std::string retried = {};                // --retry
   std::string dropped = {};                // --drop
+  std::string projection = {};             // of `retire`
   std::string journal = {};
   std::vector<std::string> paths = {};  // of `import`
   std::vector<std::string> skipped = {};
@@ -65,6 +67,7 @@ struct arguments {
   unsigned depth = 3;
   unsigned count = 20;  // of `tail`
   bool is_final = false;
+  bool allows_omissions = false;
   bool erases = false;
   bool lists_work = false;
   bool is_once = false;

@@ -152,7 +152,8 @@ user of the node.
   backup TYPE PATH  the node writes its copies of a replicated type to a file
   export PATH       the node writes the data of the whole cluster to an archive
   import PATH...    a cluster without data takes an archive, or journal files
-  resume            the shards open again after export --final
+  resume            the shards open again after export --final, or one that hangs
+  retire TYPE NAME  a projection stops holding back the deletion of events
 
   --node HOST:PORT  the node to ask, if several of this user run on this machine
   --json            print JSON
@@ -362,23 +363,28 @@ any, and the progress of the export or import on this node, or its last result.
 example:
   casty cluster status
 )"},
-    help_text{
-        "cluster export",
-        R"(usage: casty cluster export PATH [--final] [--skip TYPE]... [--node HOST:PORT] [--json]
+    help_text{"cluster export",
+              R"(usage: casty cluster export PATH [--final] [--skip TYPE]... [--allow-omissions]
+                            [--node HOST:PORT] [--json]
 
 The node writes the entities and the distributed data of the whole cluster to a new file, as
 of one moment. Writes pause for that moment. The archive gets its name when it is complete.
 `casty journal check --file PATH` verifies it, and `casty cluster import` restores it.
 
-  --final      For a move: the shards close first, so the archive has each acknowledged
-               write. They stay closed until `casty cluster resume`, also after a restart.
-  --skip TYPE  Leaves out a type. A type without a journal and replicas needs this.
+The PATH - is the standard output. For it, and for a folder that the node cannot use, the archive
+passes through the node's TMPDIR, /var/tmp or /tmp, which needs the space.
+
+  --final            For a move: the shards close first, so the archive has each acknowledged
+                     write. They stay closed until `casty cluster resume`, also after a restart.
+  --skip TYPE        Leaves out a type. A type without a journal and replicas needs this.
+  --allow-omissions  Exits with 0 although a NOTE names data that the archive may lack.
 
 The progress goes to the standard error. If the command is interrupted, the node continues,
 and the same command follows the running export. Exits with 1 if the export fails.
 
-example:
+examples:
   casty cluster export /backups/bank.archive
+  kubectl exec ledger-0 -- casty cluster export - >bank.archive
 )"},
     help_text{"cluster import",
               R"(usage: casty cluster import PATH... [--skip TYPE]... [--skip-names PREFIX]...
@@ -387,7 +393,7 @@ example:
 Copies an archive, or closed SQLite journals without replicated data, into the cluster. Start
 all nodes with empty journals, and with awaits_import = true in [cluster]. Their storage and
 num_shards may differ from the source. The node checks the files before it writes, and opens
-the shards when it has compared the result.
+the shards when it has compared the result. The PATH - is the standard input.
 
   --skip TYPE          Leaves out a type of the archive, or opens a type that it lacks.
   --skip-names PREFIX  Leaves out the entities whose entity_id begins with this text.
@@ -403,12 +409,25 @@ example:
     help_text{"cluster resume",
               R"(usage: casty cluster resume [--node HOST:PORT] [--json]
 
-Opens the shards that `casty cluster export --final` has closed, and so cancels a move.
+Opens the shards that `casty cluster export --final` has closed, and so cancels a move. On the
+node of an export that has made no progress for 30 s, it also ends that export.
 
 Make sure that no other cluster serves the archive: both would accept writes.
 
 example:
   casty cluster resume
+)"},
+    help_text{"cluster retire",
+              R"(usage: casty cluster retire TYPE PROJECTION [--yes] [--node HOST:PORT] [--json]
+
+Entities delete events only after the projections of their type have handled them. This command
+ends that wait for a projection that is removed from the program, or that keeps failing.
+
+If the projection runs again and reaches the last event, it gets events_missed for each entity
+with deleted events. From then on, deletions wait for it again.
+
+example:
+  casty cluster retire accounts statements
 )"},
 };
 

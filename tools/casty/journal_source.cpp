@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <memory>
 #include <stdexcept>
+#include <string_view>
 #include <system_error>
 
 #include <fcntl.h>
@@ -21,6 +22,8 @@ namespace tool {
 namespace {
 
 namespace filesystem = std::filesystem;
+
+constexpr char sqlite_header[] = "SQLite format 3";
 
 [[noreturn]] void fail_journal(const std::string& path) {
   throw std::runtime_error(path + ": " + std::generic_category().message(errno));
@@ -59,10 +62,19 @@ void copy_closed_file(const std::string& path, const std::string& copy) {
   if (::fcntl(::fileno(file.get()), F_OFD_SETLK, &whole) != 0) {
     throw std::runtime_error(path + " is open in a program; leave out --file to ask that program");
   }
+  // SQLite would take a file of one byte for an empty database.
+  std::string header(sizeof(sqlite_header), '\0');
+  header.resize(std::fread(header.data(), 1, header.size(), file.get()));
+  if (header != std::string_view(sqlite_header, sizeof(sqlite_header))) {
+    throw std::runtime_error(path + " is not a journal of casty, or its beginning is damaged");
+  }
   for (const char* const suffix : {"", "-wal"}) {
     if (const std::string part = filesystem::canonical(path).string() + suffix;
         filesystem::exists(part)) {
-      filesystem::copy_file(part, copy + suffix);
+      if (std::error_code failed; !filesystem::copy_file(part, copy + suffix, failed)) {
+        throw std::runtime_error(part + " cannot be copied to the temporary folder (" +
+                                 failed.message() + "); name one with enough space in TMPDIR");
+      }
       filesystem::permissions(copy + suffix, filesystem::perms::owner_all);
     }
   }
@@ -97,7 +109,7 @@ class closed_journal {
     copy_closed_file(path_, copy_);
     try {
       return casty::sqlite::open_journal(copy_, {.waits_for_disk = false}, nullptr,
-                                         {.replaces_damaged_file = false});
+                                         {.replaces_damaged_file = false, .opens_archive = true});
     } catch (const casty::error& failed) {
       const std::string text = failed.what();
       throw std::runtime_error(with_path(text.substr(text.find(' ') + 1), copy_, path_));

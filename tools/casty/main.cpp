@@ -24,6 +24,7 @@
 #include "inspect.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "node_client.hpp"
+#include "node_files.hpp"
 #include "observe/local_server.hpp"
 #include "observe/query.hpp"
 #include "output.hpp"
@@ -329,7 +330,9 @@ int backup(const arguments& asked, const tool::node_client& node) {
   if (std::filesystem::exists(std::filesystem::symlink_status(path))) {
     throw std::runtime_error(path + " exists already; choose the path of a new file");
   }
-  const std::string request = "backup " + escaped(asked.type) + ' ' + escaped(path);
+  tool::node_files files(node);
+  const std::string written = files.output_for(path);
+  const std::string request = "backup " + escaped(asked.type) + ' ' + escaped(written);
   if (!fits(request)) {
     throw tool::usage_error("the path is too long");
   }
@@ -345,7 +348,10 @@ int backup(const arguments& asked, const tool::node_client& node) {
       throw std::runtime_error("the backup has failed: " + failure);
     }
     if (last->at("has_ended").as_bool()) {
-      print((asked.is_json ? json::serialize(*last) : path) + "\n");
+      files.fetch(written, path);
+      json::object result = *last;
+      result["path"] = path;
+      print((asked.is_json ? json::serialize(result) : path) + "\n");
       return exit_done;
     }
     std::this_thread::sleep_for(poll_interval);
@@ -450,13 +456,16 @@ int execute(const arguments& asked) {
     case tool::command::journal_tail:
       return tool::show_journal(asked);
     case tool::command::journal_check:
-      tool::check_archive(asked);
-      return tool::show_journal(asked);
+      return tool::check_archive(asked) ? exit_done : tool::show_journal(asked);
     case tool::command::journal_accept_loss:
       confirm(asked, "If " + asked.path + " has lost its log, it goes on without those commits.");
       return tool::accept_loss(asked);
     case tool::command::status:
       return tool::show_status(asked);
+    case tool::command::retire:
+      confirm(asked, "Entities of '" + asked.type + "' delete events that the projection '" +
+                         asked.projection + "' has not handled. It gets events_missed for them.");
+      return tool::run_transfer(asked);
     case tool::command::export_archive:
     case tool::command::import_archive:
     case tool::command::resume:

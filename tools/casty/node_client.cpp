@@ -51,26 +51,32 @@ class socket_handle {
                            (is_late ? "the node does not reply" : std::strerror(errno)));
 }
 
-// Returns nothing if the process of the socket has ended. The socket is deleted then.
-std::optional<std::string> ask(const std::string& path, const std::string& request) {
+// False if the process of the socket has ended. The socket is deleted then.
+bool connect(const socket_handle& socket, const std::string& path) {
   sockaddr_un address = {};
   address.sun_family = AF_UNIX;
   if (path.size() >= sizeof(address.sun_path)) {
-    return std::nullopt;
+    return false;
   }
   path.copy(address.sun_path, path.size());
-  const socket_handle socket;
   ::setsockopt(socket.get(), SOL_SOCKET, SO_RCVTIMEO, &reply_timeout, sizeof(reply_timeout));
   ::setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &reply_timeout, sizeof(reply_timeout));
-  if (::connect(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof(address)) != 0) {
-    if (errno == ECONNREFUSED) {
-      casty::observe::remove_unused_socket(path);
-      return std::nullopt;
-    }
-    if (errno == ENOENT) {
-      return std::nullopt;
-    }
+  if (::connect(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof(address)) == 0) {
+    return true;
+  }
+  if (errno == ECONNREFUSED) {
+    casty::observe::remove_unused_socket(path);
+  } else if (errno != ENOENT) {
     fail(path);
+  }
+  return false;
+}
+
+// Returns nothing if the process of the socket has ended.
+std::optional<std::string> ask(const std::string& path, const std::string& request) {
+  const socket_handle socket;
+  if (!connect(socket, path)) {
+    return std::nullopt;
   }
   const std::string line = "casty 1 " + request + "\n";
   if (::send(socket.get(), line.data(), line.size(), MSG_NOSIGNAL) !=
@@ -245,6 +251,16 @@ node_client node_client::of_program(const std::string& name) {
 }
 
 json::object node_client::get(const std::string& target) const { return send("get " + target); }
+
+pid_t node_client::process() const {
+  const socket_handle socket;
+  ucred peer = {};
+  socklen_t size = sizeof(peer);
+  return connect(socket, path_) &&
+                 ::getsockopt(socket.get(), SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0
+             ? peer.pid
+             : 0;
+}
 
 json::object node_client::send(const std::string& request) const {
   if (request.size() + sizeof("casty 1 ") > casty::observe::local_server::request_bytes_max) {

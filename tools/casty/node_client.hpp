@@ -5,6 +5,8 @@
 
 #include <string>
 
+#include <sys/types.h>
+
 #include <boost/json/object.hpp>
 
 namespace tool {
@@ -32,6 +34,8 @@ class node_client {
   [[nodiscard]] boost::json::object status() const { return send("status"); }
   /// Requests a view of `observe/station.hpp`.
   [[nodiscard]] boost::json::object get(const std::string& target) const;
+  /// 0 if this process cannot see the process of the node.
+  [[nodiscard]] pid_t process() const;
 
  private:
   node_client() = default;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cmath>
+#include <csignal>
 #include <cstddef>
 #include <filesystem>
 #include <iostream>
@@ -15,6 +16,7 @@
 
 #include "json.hpp"
 #include "node_client.hpp"
+#include "node_files.hpp"
 #include "observe/query.hpp"
 #include "output.hpp"
 #include "report.hpp"
@@ -36,16 +38,22 @@ std::string numbered_parameters(const std::string& name, const std::vector<std::
   return text;
 }
 
-// See `transfer_admin::begin`. The node has another working directory.
-std::string order_of(const arguments& asked) {
+// The node has another working directory.
+std::string absolute_path(const std::string& path) {
+  return path == "-" ? path : std::filesystem::absolute(path).string();
+}
+
+// See `transfer_admin::begin`.
+std::string order_of(const arguments& asked, const std::vector<std::string>& paths) {
+  using casty::observe::percent_encoded;
   if (asked.asked == command::resume) {
     return "resume";
   }
-  const bool is_export = asked.asked == command::export_archive;
-  std::vector<std::string> paths = is_export ? std::vector{asked.path} : asked.paths;
-  for (std::string& each : paths) {
-    each = std::filesystem::absolute(each).string();
+  if (asked.asked == command::retire) {
+    return "retire?type=" + percent_encoded(asked.type) +
+           "&projection=" + percent_encoded(asked.projection);
   }
+  const bool is_export = asked.asked == command::export_archive;
   std::vector<std::string> from;
   std::vector<std::string> to;
   for (const std::string& each : asked.renamed) {
@@ -86,6 +94,9 @@ std::string summary_text(const json::value& transfer) {
   const std::string name = text_at(transfer, "command");
   if (name == "resume") {
     return "No export keeps the shards closed any more.\n";
+  }
+  if (name == "retire") {
+    return "The projection holds no deletion back, until it has reached the last event again.\n";
   }
   std::string text = name + "ed entities: " + json::serialize(transfer.at("entities")) +
                      ", events: " + json::serialize(transfer.at("events")) +
@@ -155,22 +166,46 @@ std::string transfer_status_text(const json::object& status) {
 }  // namespace
 
 int run_transfer(const arguments& asked) {
-  const std::string order = order_of(asked);
+  (void)order_of(asked, {});  // finds wrong options before it looks for a node
   const node_client node(asked.node, true);
-  const json::object begun = node.send("transfer " + order);
+  node_files files(node);
+  std::vector<std::string> paths;
+  if (asked.asked == command::export_archive) {
+    (void)std::signal(SIGPIPE, SIG_IGN);  // so that a reader that ends leaves no copy behind
+    paths.push_back(files.output_for(absolute_path(asked.path)));
+  }
+  for (const std::string& each : asked.paths) {
+    paths.push_back(files.input_for(absolute_path(each)));
+  }
+  const json::object begun = node.send("transfer " + order_of(asked, paths));
   if (begun.at("was_running").as_bool()) {
     std::cerr << "The node runs this command already. Waiting for its result.\n";
   }
-  const json::value ended = follow_transfer(asked, node, begun.at("transfer"));
+  json::value ended = follow_transfer(asked, node, begun.at("transfer"));
   if (!ended.at("failure").is_null()) {
     const std::string failure = text_at(ended, "failure");
     const bool has_ended_node = failure == "the node terminates";
     throw std::runtime_error(text_at(ended, "command") + " has failed: " + failure +
                              (has_ended_node ? ". " + advice_after_loss(asked) : ""));
   }
-  print(asked.is_json ? json::serialize(ended) + '\n' : summary_text(ended));
   if (asked.is_final) {
     std::cerr << "The shards stay closed. To cancel the move, run casty cluster resume.\n";
+  }
+  if (asked.asked == command::export_archive) {
+    files.fetch(paths.front(), absolute_path(asked.path));
+    ended.at("paths") = json::array{absolute_path(asked.path)};
+  }
+  const std::string result = asked.is_json ? json::serialize(ended) + '\n' : summary_text(ended);
+  if (asked.path == "-") {
+    std::cerr << result;
+  } else {
+    print(result);
+  }
+  const json::value* const omissions = ended.as_object().if_contains("omissions");
+  if (omissions != nullptr && *omissions != 0 && !asked.allows_omissions) {
+    throw std::runtime_error(
+        "the archive is written, but it may lack data; see its notes, or accept that with "
+        "--allow-omissions");
   }
   return exit_done;
 }

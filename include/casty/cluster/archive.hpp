@@ -46,6 +46,9 @@ struct archive_summary {
   std::uint64_t snapshots = 0;
   duration pause = {};                  ///< the longest time for which an export has held writes
   std::vector<std::string> notes = {};  ///< for people: data that was left out, and similar facts
+  /// The first notes of an export, so many of them, name data that the archive lacks or may lack.
+  /// A backup job should fail unless it is 0.
+  std::uint32_t omissions = 0;
 };
 
 /// The result of `clustered_actor_system::resume_after_export`.

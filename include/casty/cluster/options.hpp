@@ -118,6 +118,8 @@ struct cluster_options {
   /// option, the first use of a later feature fails with `unavailable`. Set it on all nodes. It
   /// does not lower a level that the cluster already requires. Empty: a first use raises the level.
   std::optional<std::uint32_t> level_max = {};
+  /// With false, this node refuses `entity_ref::erase` of a `cluster_client`. Set it on all nodes.
+  bool clients_may_erase = true;
 };
 #pragma GCC diagnostic pop
 

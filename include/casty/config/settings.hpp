@@ -208,6 +208,7 @@ struct cluster_settings {
   std::optional<std::string> previous_client_secret_file = {};
 
   std::optional<std::uint32_t> level_max = {};  ///< see `cluster_options`
+  bool clients_may_erase = true;                ///< likewise
 
   friend bool operator==(const cluster_settings&, const cluster_settings&);
 };

@@ -3,9 +3,13 @@
 #pragma once
 
 #include <algorithm>
+#include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 
@@ -14,6 +18,7 @@
 #include "casty/persistence/event_names.hpp"
 #include "casty/persistence/event_sourcing.hpp"
 #include "casty/persistence/journal.hpp"
+#include "casty/persistence/projection_function.hpp"  // IWYU pragma: export
 #include "casty/runtime/context.hpp"
 
 namespace casty {
@@ -23,6 +28,15 @@ struct event_position {
   std::uint64_t position = 0;  ///< in the whole journal
   std::string entity;
   std::uint64_t sequence = 0;  ///< in the events of the entity
+};
+
+/// Reports a gap to a projection of `sharded_ref::project` whose protocol lists it. The events of
+/// the entity up to the `sequence` of its position were deleted, and the projection may lack them.
+struct events_missed {};
+
+template <>
+struct schema<events_missed> {
+  static constexpr std::string_view name = "casty.events_missed";
 };
 
 // diagnostic
@@ -40,14 +54,16 @@ template <>
 struct rules<positioned_event_tag> {
   using state = event_position;
   template <class Result, class Protocol>
-  static constexpr bool allow = std::is_void_v<Result>;
+  static constexpr bool allow = std::is_void_v<Result> || std::is_same_v<Result, task<void>>;
 };
 
 }  // namespace detail
 
 /// The handlers of a projection, one for each event of the protocol:
 ///
-///     ([const event_position&,] Event | const Event&) -> void
+///     ([const event_position&,] Event | const Event&) -> void | task<void>
+///
+/// The next event waits for the end of a coroutine, and its arguments last until then.
 template <class EventProtocol, class... Handlers>
 [[nodiscard]] detail::handlers_of<EventProtocol, Handlers...> on_positioned_event(
     Handlers... handlers) {
@@ -67,7 +83,7 @@ struct projection {
   std::function<std::uint64_t()> offset;
   OnEvent on_event;
   /// Stores the position up to which all events have been handled; best together with the results.
-  std::function<void(std::uint64_t position)> on_page = {};
+  projection_function<void(std::uint64_t position)> on_page = {};
   /// Delay before the next read, after all events have been handled.
   duration every = duration::seconds(1);
   /// Skips the fields that a later program has added to an event. Otherwise such an event fails the
@@ -91,10 +107,27 @@ class projection_retries {
   bool is_waiting_ = false;
 };
 
+/// The number of events for the next page. After a failure, a page with `on_page` is repeated as a
+/// whole. So the next one ends before the failed event, and the pages grow again with each success.
+class page_size {
+ public:
+  [[nodiscard]] std::size_t count() const noexcept { return count_; }
+  void shrink_to(std::size_t count) noexcept { count_ = std::max<std::size_t>(count, 1); }
+  /// After a failure of `on_page`, which may have been too much for one transaction.
+  void halve(std::size_t count) noexcept { count_ = std::max(count / 2, few); }
+  void grow() noexcept { count_ = std::min(2 * count(), events_a_page); }
+
+ private:
+  static constexpr std::size_t few = 16;
+
+  std::atomic<std::size_t> count_ = events_a_page;  // the copies of a behavior share it
+};
+
 /// Logs one warning for a journal that has replicated events, which its `read` omits.
 void warn_of_hidden_events(const journal& source, cell* actor);
 
-// Passes a stored event to its handler. Ignores events that are not in the protocol.
+// Passes a stored event to its handler. Ignores events that are not in the protocol. The task has a
+// frame only if the handler is a coroutine.
 template <class OnEvent, class Events = messages_of<typename OnEvent::protocol>>
 struct event_dispatch;
 template <class OnEvent, class... Events>
@@ -102,42 +135,66 @@ struct event_dispatch<OnEvent, meta::type_list<Events...>> {
   const OnEvent& handlers;
   bool ignores_new_fields;
 
-  void operator()(const positioned_event& placed) const {
-    if ((take_as<Events>(placed, placed.event) || ...)) {
-      return;
+  [[nodiscard]] task<void> operator()(const positioned_event& placed) const {
+    task<void> started = task_access::without_frame<void>();
+    if ((take_as<Events>(placed, placed.event, started) || ...)) {
+      return started;
     }
     if (const auto renamed = detail::respell_event(placed.event, spelled_events<Events...>,
                                                    unknown_events::skipped)) {
-      (void)(take_as<Events>(placed, *renamed) || ...);
+      (void)(take_as<Events>(placed, *renamed, started) || ...);
     }
+    return started;
   }
   template <class Event>
-  [[nodiscard]] bool take_as(const positioned_event& placed, const stored_value& stored) const {
+  [[nodiscard]] bool take_as(const positioned_event& placed, const stored_value& stored,
+                             task<void>& started) const {
     if (!detail::is_stored_as<Event>(stored)) {
       return false;
     }
     bool has_skipped = false;
-    const Event event = detail::decode_event<Event>(stored, placed.entity, placed.sequence,
-                                                    ignores_new_fields ? &has_skipped : nullptr);
+    Event event = detail::decode_event<Event>(stored, placed.entity, placed.sequence,
+                                              ignores_new_fields ? &has_skipped : nullptr);
     using events = typename OnEvent::protocol;
     using plan = served_by<events, positioned_event_tag, typename OnEvent::types>;
     using handler = typename plan::template handler<Event>;
+    using form = typename described<events, positioned_event_tag, handler>::shape;
     const handler& function =
         detail::handler_at<plan::template position<Event>>(handlers.handler_pack);
-    if constexpr (described<events, positioned_event_tag, handler>::shape::takes_state) {
-      function(event_position{placed.position, placed.entity, placed.sequence}, event);
+    if constexpr (is_task<typename form::result>) {
+      started = await_handler<form::takes_state>(
+          &function, event_position{placed.position, placed.entity, placed.sequence},
+          std::move(event));
+    } else if constexpr (form::takes_state) {
+      function(event_position{placed.position, placed.entity, placed.sequence},
+               std::as_const(event));
     } else {
-      function(event);
+      function(std::as_const(event));
     }
     return true;
+  }
+  template <bool TakesPosition, class Handler, class Event>
+  static task<void> await_handler(const Handler* function, event_position place, Event event) {
+    if constexpr (TakesPosition) {
+      auto handling = (*function)(std::as_const(place), std::as_const(event));
+      co_await handling;
+    } else {
+      auto handling = (*function)(std::as_const(event));
+      co_await handling;
+    }
   }
 };
 
 template <class OnEvent>
 class projector {
  public:
-  projector(const projection<OnEvent>& parts, cell* self)
-      : parts_(&parts), self_(self), position_(parts.offset()), stored_(position_) {}
+  /// @param size  Outlasts the restarts of the actor.
+  projector(const projection<OnEvent>& parts, cell* self, std::shared_ptr<page_size> size)
+      : parts_(&parts),
+        self_(self),
+        position_(parts.offset()),
+        stored_(position_),
+        size_(std::move(size)) {}
 
   void check_journal() const { detail::warn_of_hidden_events(parts_->journal, self_); }
 
@@ -145,17 +202,19 @@ class projector {
     try {
       auto pending_reply =
           detail::ask_journal<event_stream_page>(self_, [this](reply_to<event_stream_page> done) {
-            parts_->journal->read(position_, events_a_page, std::move(done));
+            parts_->journal->read(position_, size_->count(), std::move(done));
           });
       result<event_stream_page> reply = co_await pending_reply;
       if (retries_.waits_for_journal(reply, self_)) {
         ctx.timers().once("more", projection_step{}, retries_.next_delay(parts_->every));
         co_return outcome::same;
       }
-      const bool is_all =
-          take_page(settled_reply(std::move(reply), {"", position_, "reading events"}));
+      const event_stream_page page =
+          settled_reply(std::move(reply), {"", position_, "reading events"});
+      auto taking = take_page(page);
+      co_await taking;
       retries_.reset();
-      if (is_all) {
+      if (page.events.empty()) {
         ctx.timers().once("more", projection_step{}, parts_->every);
       } else {
         ctx.self().tell(projection_step{});
@@ -169,23 +228,34 @@ class projector {
   }
 
  private:
-  // Returns true if there were no more events.
-  [[nodiscard]] bool take_page(const event_stream_page& page) {
-    for (const positioned_event& each : page.events) {
-      event_dispatch<OnEvent>{parts_->on_event, parts_->ignores_new_fields}(each);
-      position_ = each.position;
-    }
-    if (position_ != stored_ && parts_->on_page) {
-      parts_->on_page(position_);
+  [[nodiscard]] task<void> take_page(const event_stream_page& page) {
+    std::size_t handled = 0;
+    try {
+      for (const positioned_event& each : page.events) {
+        auto handling = event_dispatch<OnEvent>{parts_->on_event, parts_->ignores_new_fields}(each);
+        if (task_access::has_frame(handling)) {
+          co_await handling;
+        }
+        position_ = each.position;
+        ++handled;
+      }
+      if (position_ != stored_ && parts_->on_page) {
+        auto storing = parts_->on_page.run(position_);
+        co_await storing;
+      }
+    } catch (...) {
+      handled == page.events.size() ? size_->halve(handled) : size_->shrink_to(handled);
+      throw;
     }
     stored_ = position_;
-    return page.events.empty();
+    size_->grow();
   }
 
   const projection<OnEvent>* parts_;
   cell* self_;
   std::uint64_t position_;
   std::uint64_t stored_;  // by `on_page`, unless it has thrown
+  std::shared_ptr<page_size> size_;
   projection_retries retries_;
 };
 
@@ -200,12 +270,13 @@ namespace behaviors {
 ///   logs one warning, and reads again after a delay that grows from `every` to 5 s.
 /// - An event that cannot be read, or a handler that throws, fails the actor.
 /// - A restart continues from the stored position. Each event is therefore handled at least once;
-///   exactly once if position and results are stored together.
+///   exactly once if position and results are stored together. The next page ends before the event
+///   that has failed.
 /// - With `directive::resume`, the actor retries the failed event after a delay that grows from
 ///   `every` to one minute.
 /// - The journal omits the events of replicated types, and the actor logs one warning about that.
-/// - Events that were deleted before the projection has read them are skipped silently. Delete only
-///   events that all projections have handled.
+/// - casty does not know its offset, so a deletion of events does not wait for it. For entities
+///   with `deletes_events`, use `sharded_ref::project`.
 template <class OnEvent>
 [[nodiscard]] behavior<projection_step> project(projection<OnEvent> parts) {
   using events = typename OnEvent::protocol;
@@ -219,11 +290,12 @@ template <class OnEvent>
   } else if constexpr (detail::all_fit<events, detail::positioned_event_tag,
                                        typename OnEvent::types>) {
     return behaviors::setup<projection_step>(
-        [parts = std::move(parts)](actor_context<projection_step>& ctx) {
+        [parts = std::move(parts),
+         size = std::make_shared<detail::page_size>()](actor_context<projection_step>& ctx) {
           detail::cell* self = detail::ref_access::get(ctx.self()).actor;
           ctx.self().tell(projection_step{});
           return behaviors::with_state<projection_step>(
-              detail::projector<OnEvent>(parts, self),
+              detail::projector<OnEvent>(parts, self, size),
               [](actor_context<projection_step>& context, detail::projector<OnEvent>& projector,
                  projection_step) {
                 projector.check_journal();

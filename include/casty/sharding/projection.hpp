@@ -5,7 +5,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <string_view>
 #include <type_traits>
 #include <utility>
@@ -15,21 +14,22 @@
 
 namespace casty {
 
-/// The functions of a projection for one part of a type. They run one at a time. After an
-/// exception, the node makes the projection again, and repeats the events since the last page.
+/// The functions of a projection for one part of a type. They run one at a time, and each one
+/// may be a coroutine. After an exception, the node makes the projection again. It repeats the
+/// failed event, and with `on_page` also the events since the last page.
 template <class OnEvent>
 struct shard_projection {
   /// Returns the position that `on_page` has stored together with the results. Then each event
   /// counts exactly once. Empty: casty stores the position, and events arrive at least once.
-  std::function<std::uint64_t()> offset = {};
+  projection_function<std::uint64_t()> offset = {};
   /// The result of `on_positioned_event`.
   OnEvent on_event;
   /// Called when all events up to the position have been handled. Their results must be durable
   /// when it returns.
-  std::function<void(std::uint64_t position)> on_page = {};
+  projection_function<void(std::uint64_t position)> on_page = {};
   /// Deletes the results of this part, and sets its `offset` to 0. Called before the projection
   /// begins at the first event: when it is new, and after an import or a loss of events.
-  std::function<void()> on_reset = {};
+  projection_function<void()> on_reset = {};
   /// The longest delay of events that other nodes write to a shared journal.
   duration every = duration::seconds(1);
   bool ignores_new_fields = false;  ///< see `projection`
@@ -37,7 +37,9 @@ struct shard_projection {
 
 namespace detail {
 
-using untyped_projection = shard_projection<shared_function<void(const positioned_event&)>>;
+/// See `event_dispatch`.
+using untyped_handlers = shared_function<task<void>(const positioned_event&)>;
+using untyped_projection = shard_projection<untyped_handlers>;
 using projection_factory = shared_function<untyped_projection(std::uint32_t part)>;
 
 /// See `sharded_ref::project`.
@@ -52,11 +54,10 @@ template <class OnEvent>
                 has_clear_names<messages_of<events>> &&
                 all_fit<events, positioned_event_tag, typename OnEvent::types>) {
     return {std::move(typed.offset),
-            shared_function<void(const positioned_event&)>(
-                [handlers = std::move(typed.on_event),
-                 ignores = typed.ignores_new_fields](const positioned_event& placed) {
-                  event_dispatch<OnEvent>{handlers, ignores}(placed);
-                }),
+            untyped_handlers([handlers = std::move(typed.on_event),
+                              ignores = typed.ignores_new_fields](const positioned_event& placed) {
+              return event_dispatch<OnEvent>{handlers, ignores}(placed);
+            }),
             std::move(typed.on_page), std::move(typed.on_reset), typed.every};
   } else {
     (void)&behaviors::project<OnEvent>;  // reports the mistake

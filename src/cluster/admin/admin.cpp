@@ -169,6 +169,11 @@ std::string admin::status(duration now) const {
     add_level_limits(noted, *core->state(), core->records());
     add_clocks(noted, *core->state(), core->records());
   }
+  if (transfers_.has_stalled()) {
+    notes.emplace_back(
+        "The export of this node makes no progress; its disk may hang. To end it, run: casty "
+        "cluster resume");
+  }
   for (const observe::finding& each : noted.findings) {
     notes.push_back(each.text);
   }

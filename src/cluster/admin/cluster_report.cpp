@@ -142,6 +142,25 @@ void add_projection(observe::node_report& report, const std::string& type, const
                      labels, missing);
 }
 
+void add_holds(observe::node_report& report, const std::string& type,
+               const std::set<std::string>& running, deletion_holds holds) {
+  for (const std::string& name : running) {
+    holds.try_emplace(name);
+  }
+  for (const auto& [name, seconds] : holds) {
+    report.metrics.add(
+        {"projection_hold_seconds", "Time for which deletions of events wait for a projection."},
+        {{"entity_type", type}, {"projection", name}}, seconds);
+    if (seconds >= reported_hold_seconds) {
+      std::string text = "The projection '" + name + "' of '";
+      text += type + "' has held back the deletion of events for " + std::to_string(seconds);
+      text += running.contains(name) ? " s. Repair it" : " s, and no member runs it. Start it";
+      text += ", or run: casty cluster retire " + type + ' ';
+      report.findings.push_back({"held_deletion", text + name});
+    }
+  }
+}
+
 }  // namespace
 
 void add_projections(observe::node_report& report, const cluster_state& state,
@@ -166,6 +185,7 @@ void add_projections(observe::node_report& report, const cluster_state& state,
     for (const std::string& name : names) {
       add_projection(report, type, name, owners);
     }
+    add_holds(report, type, names, journals.holds_of(type));
   }
 }
 

@@ -9,6 +9,7 @@
 #include "cluster/admin/refusal.hpp"
 #include "observe/json_text.hpp"
 #include "observe/query.hpp"
+#include "runtime/services/system_services.hpp"
 
 namespace casty::cluster {
 
@@ -36,6 +37,10 @@ transfer_order transfer_order_in(const observe::query& asked) {
     for (std::size_t at = 0; at < former.size(); ++at) {
       order.importing.renamed[former[at]] = asked.text("to" + std::to_string(at));
     }
+  } else if (asked.path() == "retire") {
+    order.action = transfer_order::verb::retire;
+    order.type = asked.text("type");
+    order.projection = asked.text("projection");
   } else if (asked.path() != "resume") {
     refuse("unknown transfer '" + asked.path() + "' with " + std::to_string(order.paths.size()) +
            " paths");
@@ -65,8 +70,13 @@ std::string transfer_admin::json_of(admin_jobs<transfer>::job& job) {
          {"events", std::to_string(summary.events)},
          {"snapshots", std::to_string(summary.snapshots)},
          {"pause_seconds", observe::json_number(static_cast<double>(summary.pause.count()) / 1e9)},
-         {"notes", observe::json_strings(summary.notes)}});
+         {"notes", observe::json_strings(summary.notes)},
+         {"omissions", std::to_string(summary.omissions)}});
   });
+}
+
+bool transfer_admin::has_stalled() const {
+  return shared_.has_stalled_export(detail::services_of(node_)->now());
 }
 
 bool transfer_admin::runs(const std::string& order) const {
@@ -79,7 +89,7 @@ bool transfer_admin::runs(const std::string& order) const {
 void transfer_admin::begin(duration now, const std::string& order) {
   const observe::query asked(order);
   transfer_order parsed = transfer_order_in(asked);
-  if (is_busy()) {
+  if (is_busy() && !(parsed.action == transfer_order::verb::resume && has_stalled())) {
     refuse("another export or import is running on this node; see casty cluster status");
   }
   const auto begun = transfers_.begin(transfers_.new_id(now), {order, asked.path(), parsed.paths});

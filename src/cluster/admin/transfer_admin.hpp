@@ -1,5 +1,5 @@
 /// @file
-/// Carries out `casty cluster export`, `import` and `resume`, and keeps their progress.
+/// Carries out `casty cluster export`, `import`, `resume` and `retire`, and keeps their progress.
 #pragma once
 
 #include <optional>
@@ -30,7 +30,9 @@ class transfer_admin {
   /// `null` if there was none.
   [[nodiscard]] std::string describe_last() const;
   /// Also true for a transfer that the program of the node has begun.
-  [[nodiscard]] bool is_busy() const noexcept { return shared_.is_running; }
+  [[nodiscard]] bool is_busy() const { return shared_.is_running(); }
+  /// `resume` may end the running export.
+  [[nodiscard]] bool has_stalled() const;
 
  private:
   struct transfer {

@@ -226,6 +226,7 @@ cluster_options options_with_client_secret(const shared_configuration& from) {
   made.client_secret =
       configured_secret("client_secret", section.client_secret, section.client_secret_file);
   made.clients_max = section.clients_max;
+  made.clients_may_erase = section.clients_may_erase;
   made.level_max = section.level_max;
   return made;
 }

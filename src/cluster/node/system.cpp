@@ -188,7 +188,8 @@ struct clustered_actor_system::parts {
                               options.client_secret,
                               options.previous_client_secret},
               .endpoint = endpoint_options_for(platform->descriptors_max()),
-              .unreachable_timeout = unreachable_timeout_in(options)}) {
+              .unreachable_timeout = unreachable_timeout_in(options),
+              .clients_may_erase = options.clients_may_erase}) {
     node.facade = ::new (facade) clustered_actor_system(detail::services_of(system), this);
     node.listen(platform->listens_at());
     membership.emplace(

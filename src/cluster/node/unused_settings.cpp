@@ -55,6 +55,7 @@ void warn_of_ignored_keys(const logger& log, const cluster_options& options) {
   check("previous_client_secret", file.previous_client_secret || file.previous_client_secret_file,
         &code::previous_client_secret);
   check("clients_max", file.clients_max != unset.clients_max, &code::clients_max);
+  check("clients_may_erase", !file.clients_may_erase, &code::clients_may_erase);
   check("roles", !file.roles.empty(), &code::roles);
   check("version", file.version.has_value(), &code::version);
   check("level_max", file.level_max.has_value(), &code::level_max);

@@ -201,6 +201,12 @@ std::vector<shard_report> copy_reports::shards_of(const std::string& type) const
   return reports;
 }
 
+std::string copy_reports::loss_of(const std::string& type) const {
+  const std::vector<shard_report> shards = shards_of(type);
+  const auto found = std::ranges::find_if(shards, &shard_report::needs_recover);
+  return found == shards.end() ? std::string() : found->waits_for;
+}
+
 std::map<std::string, std::string> copy_reports::store_problems(const std::string& type) const {
   std::map<std::string, std::string> problems;
   for (const auto& [id, each] : host_.state()->members()) {

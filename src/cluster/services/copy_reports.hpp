@@ -33,6 +33,8 @@ class copy_reports {
   /// The reports of the current owners, in the order of the shards. Shards whose in-sync stores are
   /// all absent wait, too.
   [[nodiscard]] std::vector<shard_report> shards_of(const std::string& type) const;
+  /// The reason of the first of these shards that needs `recover`; empty if there is none.
+  [[nodiscard]] std::string loss_of(const std::string& type) const;
   /// The reasons why members have closed their stores, by address.
   [[nodiscard]] std::map<std::string, std::string> store_problems(const std::string& type) const;
   /// Names shards whose in-sync stores are all absent, their addresses, and the remedy. Empty if

@@ -8,6 +8,8 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "casty/persistence/journal.hpp"
@@ -37,6 +39,18 @@ struct converted_data {
   std::uint64_t epoch = 0;  // no archived ticket has a greater one
 };
 
+/// A change of all shards of an object.
+struct data_order {
+  /// Each shard replaces its events by a checkpoint, which lacks the values that were removed.
+  bool drops_history = false;
+  /// Otherwise: a type, and the ids of its entities whose subscriptions end.
+  std::vector<std::string> names = {};
+};
+
+/// The new name of a type of entities, and the id of one of them.
+using entity_renamer =
+    std::function<std::pair<std::string, std::string>(std::string_view type, std::string_view id)>;
+
 /// The library casty-ddata implements it.
 ///
 /// @thread  Any.
@@ -45,10 +59,13 @@ class data_object {
   virtual ~data_object() = default;
   /// Calls `done` with the structures in JSON, from any thread. A node that terminates may drop it.
   virtual void describe(std::function<void(std::string)> done) = 0;
+  /// Calls `done` like `describe`. Shards on a node of release 0.4 stay as they are.
+  virtual void order(data_order given, std::function<void(const journal_status&)> done) = 0;
   /// For an import. Equal shards give an equal result.
   ///
   /// @throws  `casty::error` with corrupt or unknown_type.
-  [[nodiscard]] virtual converted_data convert(const std::vector<archived_shard>& shards) const = 0;
+  [[nodiscard]] virtual converted_data convert(const std::vector<archived_shard>& shards,
+                                               const entity_renamer& rename) const = 0;
   virtual void begin_phase(data_phase next) = 0;
   [[nodiscard]] virtual bool has_ended_phase() const = 0;
 };

@@ -12,6 +12,8 @@ namespace {
 
 constexpr std::string_view journal_key_prefix = "journal\n";  // the type follows
 constexpr std::string_view projections_key_prefix = "projections\n";
+constexpr std::string_view holds_key_prefix = "holds\n";
+constexpr std::string_view pinned_key_prefix = "pinned\n";
 constexpr const char* given_up_key = "casty\ngiven up";
 constexpr std::size_t given_up_max = 16;
 // A member counts as an earlier release if its level has not arrived after this time.
@@ -73,6 +75,16 @@ bool node_journals::record_changed(member_id writer, const std::string& key,
     if (value != nullptr) {
       records.emplace(writer, record_value<projection_record>(value));
     }
+  } else if (key.starts_with(holds_key_prefix)) {
+    auto& records = types_[key.substr(holds_key_prefix.size())].holds;
+    records.erase(writer);
+    if (value != nullptr) {
+      records.emplace(writer, record_value<deletion_holds>(value));
+    }
+  } else if (key.starts_with(pinned_key_prefix)) {
+    lock.unlock();
+    add_pinned_files(key.substr(pinned_key_prefix.size()),
+                     record_value<std::set<std::string>>(value));
   } else if (!key.starts_with(journal_key_prefix)) {
     return false;
   } else if (const std::string type = key.substr(journal_key_prefix.size()); value == nullptr) {
@@ -90,13 +102,20 @@ void node_journals::member_ended(const member_ending& ending) {
   if (ending.has_given_up && self_.cluster_id != 0) {
     cluster_given_up(self_.cluster_id);
   }
+  for (const auto& [name, type] : types_) {
+    if (!type.pinned_files.empty()) {
+      host_.write_record(std::string(pinned_key_prefix) + name, std::nullopt);
+    }
+  }
   const std::lock_guard lock(mutex_);
   self_ = {};
   lacks_levels_since_.reset();
   addresses_.clear();
   std::erase_if(given_up_, [](const auto& each) { return each.first != 0; });
   for (auto& [name, type] : types_) {
-    type = {.own = std::move(type.own), .own_projections = std::move(type.own_projections)};
+    type = {.own = std::move(type.own),
+            .own_projections = std::move(type.own_projections),
+            .holds = {{0, std::move(type.holds[0])}}};
   }
 }
 
@@ -255,6 +274,52 @@ std::map<member_id, projection_record> node_journals::projections_of(
     records[self_.member] = found->second.own_projections;
   }
   return records;
+}
+
+void node_journals::publish_holds(const std::string& type, deletion_holds holds) {
+  transport_.post([this, type, holds = std::move(holds)] {
+    host_.write_record(std::string(holds_key_prefix) + type,
+                       holds.empty() ? std::nullopt : std::optional(record_text(holds)));
+    const std::lock_guard lock(mutex_);
+    types_[type].holds[0] = holds;
+  });
+}
+
+deletion_holds node_journals::holds_of(const std::string& type) const {
+  const std::lock_guard lock(mutex_);
+  deletion_holds longest;
+  if (const auto found = types_.find(type); found != types_.end()) {
+    for (const auto& [member, holds] : found->second.holds) {
+      for (const auto& [name, seconds] : holds) {
+        longest[name] = std::max(longest[name], seconds);
+      }
+    }
+  }
+  return longest;
+}
+
+void node_journals::publish_pinned_file(const std::string& type, const std::string& address) {
+  transport_.post([this, type, address] { add_pinned_files(type, {address}); });
+}
+
+// The write is posted, because the gossip may be in the middle of a change.
+void node_journals::add_pinned_files(const std::string& type, std::set<std::string> addresses) {
+  const std::lock_guard lock(mutex_);
+  std::set<std::string>& known = types_[type].pinned_files;
+  const std::size_t former = known.size();
+  known.merge(addresses);
+  if (known.size() != former) {
+    transport_.post([this, type] {
+      host_.write_record(std::string(pinned_key_prefix) + type,
+                         record_text(types_.at(type).pinned_files));
+    });
+  }
+}
+
+bool node_journals::has_pinned_file(const std::string& type, const std::string& address) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = types_.find(type);
+  return found != types_.end() && found->second.pinned_files.contains(address);
 }
 
 }  // namespace casty::cluster

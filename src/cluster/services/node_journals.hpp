@@ -50,6 +50,11 @@ struct projection_record {
   friend bool operator==(const projection_record&, const projection_record&) = default;
 };
 
+/// The seconds for which deletions of one member have waited, by the name of the projection.
+using deletion_holds = std::map<std::string, std::int64_t>;
+/// A longer hold is a finding.
+inline constexpr std::int64_t reported_hold_seconds = 60;
+
 /// The id of a journal, as logs and the program `casty` print it.
 [[nodiscard]] std::string journal_id_text(std::uint64_t id);
 
@@ -107,6 +112,13 @@ class node_journals {
   void publish_projections(const std::string& type, projection_record record);
   [[nodiscard]] std::map<member_id, projection_record> projections_of(
       const std::string& type) const;
+  void publish_holds(const std::string& type, deletion_holds holds);
+  /// The longest ones among all members.
+  [[nodiscard]] deletion_holds holds_of(const std::string& type) const;
+  /// The node at this address has used its file for pinned shards. All members repeat that, so it
+  /// is known as long as one of them runs.
+  void publish_pinned_file(const std::string& type, const std::string& address);
+  [[nodiscard]] bool has_pinned_file(const std::string& type, const std::string& address) const;
 
  private:
   struct known_type {
@@ -117,11 +129,14 @@ class node_journals {
     std::set<member_id> mismatches = {};  // that were reported
     projection_record own_projections = {};
     std::map<member_id, projection_record> projections = {};  // of the others
+    std::map<member_id, deletion_holds> holds = {};           // 0: of this node
+    std::set<std::string> pinned_files = {};
   };
 
   void update_levels();
   /// This node has left its cluster for another one, so the claims of that cluster do not count.
   void cluster_given_up(std::uint64_t cluster_id);
+  void add_pinned_files(const std::string& type, std::set<std::string> addresses);
   void report_mismatches(const std::string& type);
   /// The records of this cluster, the own one first. The caller holds the lock.
   [[nodiscard]] std::vector<std::pair<member_id, const journal_record*>> records_of(

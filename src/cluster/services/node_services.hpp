@@ -2,20 +2,14 @@
 /// The services of a member that the layers above the cluster use.
 #pragma once
 
-#include <atomic>
-
 #include "cluster/services/data_objects.hpp"
 #include "cluster/services/node_journals.hpp"
 #include "cluster/services/node_sessions.hpp"
 #include "cluster/services/node_shards.hpp"
+#include "cluster/services/node_transfers.hpp"
 #include "cluster/services/remote_types.hpp"
 
 namespace casty::cluster {
-
-struct node_transfers {
-  bool awaits_import = false;            // see `cluster_options`; set before any type is spawned
-  std::atomic<bool> is_running = false;  // an export or an import, on this node
-};
 
 /// The result of `detail::cluster_services_of`. It lasts as long as its node.
 struct node_services {

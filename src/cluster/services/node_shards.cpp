@@ -150,6 +150,8 @@ void node_shards::survey(std::function<void(placed_types)> done) {
     if (const cluster_state* const state = host_.state()) {
       for (const auto& [name, type] : state->get().shards) {
         placed_type& placed = types[name];
+        placed.protocol = type.definition.protocol;
+        placed.loss = copies_.reports().loss_of(name);
         for (const member_id each : type.hosts) {
           placed.hosts.push_back(state->find(each)->node.address);
         }

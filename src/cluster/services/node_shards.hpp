@@ -35,6 +35,8 @@ inline constexpr const char* awaits_import_key = "casty\nawaits_import";
 struct placed_type {
   std::vector<std::string> hosts = {};
   std::vector<std::string> owners = {};  // by shard; empty: none
+  std::string protocol = {};
+  std::string loss = {};  // the reason why shards wait for absent copies, or for `recover`
 };
 using placed_types = std::map<std::string, placed_type>;
 

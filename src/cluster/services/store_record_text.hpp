@@ -23,6 +23,10 @@ struct common_store_fields {
   bool is_refused = false;
 };
 
+/// It would encode all fields. Call `store_record_text`.
+template <>
+std::string record_text(const store_record& value) = delete;
+
 inline constexpr char damaged_store_byte = 1;
 
 [[nodiscard]] inline std::string store_record_text(const store_record& record) {

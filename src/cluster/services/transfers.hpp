@@ -15,12 +15,15 @@
 namespace casty::cluster {
 
 struct transfer_order {
-  enum class verb : std::uint8_t { export_archive, import_archive, resume };
+  enum class verb : std::uint8_t { export_archive, import_archive, resume, retire };
 
   verb action = verb::resume;
   std::vector<std::string> paths = {};
   export_options exporting = {};
   import_options importing = {};
+  // For `retire`.
+  std::string type = {};
+  std::string projection = {};
 };
 
 using transfer_callback =

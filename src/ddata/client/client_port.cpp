@@ -118,10 +118,10 @@ void client_port::request_survey(survey_request request) {
   }
 }
 
-cluster::converted_data client_port::convert(
-    const std::vector<cluster::archived_shard>& shards) const {
+cluster::converted_data client_port::convert(const std::vector<cluster::archived_shard>& shards,
+                                             const cluster::entity_renamer& rename) const {
   cluster::converted_data converted =
-      convert_shards(shards, settings_.entity_prefix, settings_.num_shards);
+      convert_shards(shards, settings_.entity_prefix, settings_.num_shards, rename);
   if (settings_.layout) {
     converted.entities.push_back({.name = settings_.entity_prefix, .events = {*settings_.layout}});
   }

@@ -43,10 +43,12 @@ struct client_wakeup {};
 
 class listing;
 
-/// Work for the surveyor. One of the members is set.
+/// Work for the surveyor. One of the first three members is set.
 struct survey_request {
   std::function<void(std::string)> described = {};
   std::shared_ptr<listing> page = {};
+  std::function<void(const journal_status&)> ordered = {};
+  cluster::data_order order = {};
 };
 
 struct port_settings {
@@ -98,8 +100,12 @@ class client_port final : public cluster::data_object, public detail::metric_sou
   void submit(submission& added);
   void request_survey(survey_request request);
   void describe(survey_handler done) override { request_survey({std::move(done)}); }
+  void order(cluster::data_order given, std::function<void(const journal_status&)> done) override {
+    request_survey({.ordered = std::move(done), .order = std::move(given)});
+  }
   [[nodiscard]] cluster::converted_data convert(
-      const std::vector<cluster::archived_shard>& shards) const override;
+      const std::vector<cluster::archived_shard>& shards,
+      const cluster::entity_renamer& rename) const override;
   void begin_phase(cluster::data_phase next) override;
   [[nodiscard]] bool has_ended_phase() const override {
     return ended_phase_.load() >= phase_.load();

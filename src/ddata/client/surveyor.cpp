@@ -24,6 +24,7 @@ constexpr duration list_ask_timeout = duration::seconds(3);
 constexpr duration list_retry_delay = duration::milliseconds(100);
 constexpr duration survey_timeout = duration::seconds(5);
 constexpr duration start_interval = duration::seconds(5);
+constexpr duration checkpoint_timeout = duration::seconds(25);
 
 using reply_handler = std::function<void(const result<data_replies>&)>;
 
@@ -44,6 +45,10 @@ class surveyor {
   }
 
   void receive(const survey_request& request) {
+    if (request.ordered) {
+      pass_on(request);
+      return;
+    }
     if (request.page == nullptr) {
       begin_survey(request.described);
       return;
@@ -140,6 +145,34 @@ class surveyor {
                : "shard " + std::to_string(part.shard) + " of " + owner.place +
                      (part.cannot_start ? " cannot start; the log of its node has the reason"
                                         : " has not replied");
+  }
+
+  void pass_on(const survey_request& request) {
+    struct open_order {
+      std::uint32_t missing;
+      std::function<void(const journal_status&)> done;
+      journal_status status = {};
+    };
+    const auto open = std::make_shared<open_order>(open_order{num_shards(), request.ordered});
+    const std::vector<std::string>& names = request.order.names;
+    std::string removals;
+    for (std::size_t at = 1; at < names.size(); ++at) {
+      append(removals,
+             {.code = code_of(op_code::remove_entity), .key = names.front(), .value = names[at]});
+    }
+    const bool drops_history = request.order.drops_history;
+    for (std::uint32_t shard = 0; shard < num_shards(); ++shard) {
+      ask(shard, drops_history ? request_kind::drop_history : request_kind::end_subscriptions,
+          {removals}, drops_history ? checkpoint_timeout : list_ask_timeout,
+          [open, shard](const result<data_replies>& replies) {
+            if (!replies || replies->refusal == code_of(errc::unavailable)) {
+              open->status = {errc::unavailable, "no reply of shard " + std::to_string(shard)};
+            }
+            if (--open->missing == 0) {
+              open->done(open->status);
+            }
+          });
+    }
   }
 
   void begin_survey(const client_port::survey_handler& done) {

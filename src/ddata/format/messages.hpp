@@ -19,6 +19,9 @@ enum class request_kind : std::uint8_t {
   /// 0.3 refuses it with unknown_type.
   list,
   follow,  ///< the reply has the feed after the revision in `number`: see `feed_code`
+  // Release 0.4 refuses these two with unknown_type. See `cluster::data_order`.
+  end_subscriptions,  ///< `operations` has a `remove_entity` for each entity
+  drop_history,
 };
 
 struct data_replies {

@@ -367,6 +367,15 @@ class data_shard {
       wire::encode(list, current_->state.list({request.operations, request.number},
                                               current_->meter->times(), now_));
       reply_when_confirmed(std::move(request.reply_to), std::string(text_of(list.view())));
+    } else if (request.kind == request_kind::end_subscriptions) {
+      current_->meter->change(now_, [&] {
+        current_->state.end_subscriptions(request.operations, current_->ticket_epoch,
+                                          current_->log.changes());
+      });
+      reply_when_confirmed(std::move(request.reply_to), {});
+    } else if (request.kind == request_kind::drop_history) {
+      current_->log.drop_history();
+      reply_when_confirmed(std::move(request.reply_to), {});
     } else if (session.cluster_id != members.cluster_id ||
                !members.members.contains(session.member)) {
       request.reply_to.tell({code_of(errc::unavailable), "this node is not a member any more"});

@@ -16,6 +16,18 @@ const feed::channel* feed::find(const channel_view& name) const {
   return found == channels_.end() ? nullptr : &found->second;
 }
 
+std::vector<std::string_view> feed::topics_of(const entity_address& entity) const {
+  std::vector<std::string_view> ids;
+  const std::string topics(1, static_cast<char>(data_kind::topic));
+  for (auto each = channels_.lower_bound(channel_view(topics, {})); each != channels_.end();
+       ++each) {
+    if (each->second.entities.contains(entity)) {
+      ids.emplace_back(each->first.first);
+    }
+  }
+  return ids;
+}
+
 void feed::apply(const session_id& session, const selection_fields& selection,
                  const record& operation, record current, std::string& replies) {
   const auto code = static_cast<op_code>(operation.code);

@@ -66,6 +66,8 @@ class feed {
   [[nodiscard]] std::uint64_t revision() const noexcept { return revision_; }
   [[nodiscard]] bool has_claims() const noexcept { return !claims_.empty(); }
   [[nodiscard]] const channel* find(const channel_view& name) const;
+  /// The ids of the topics to which the entity has subscribed.
+  [[nodiscard]] std::vector<std::string_view> topics_of(const entity_address& entity) const;
   [[nodiscard]] const data_value& value_at(std::uint64_t number) const {
     return entries_.at(number).value;
   }

@@ -145,6 +145,14 @@ void shard_log::add_checkpoint() {
   checkpoint_last_ = last_event_;
 }
 
+void shard_log::drop_history() {
+  seal();
+  if (last_event_ != checkpoint_last_) {
+    add_checkpoint();
+    last_change_ = last_event_;
+  }
+}
+
 std::vector<stored_value> shard_log::begin_write() {
   seal();
   if (is_checkpoint_due()) {

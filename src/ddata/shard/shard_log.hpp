@@ -64,6 +64,8 @@ class shard_log {
   [[nodiscard]] std::uint64_t end_write() noexcept;
   /// The next writes store the whole state. No change may be open.
   void add_checkpoint();
+  /// Adds a checkpoint, unless the events end with one, or there are none. It counts as a change.
+  void drop_history();
 
  private:
   void replay_part(const record& part, bool is_part);

@@ -105,6 +105,25 @@ void shard_state::apply_to_feed(const session_id& session, const selection_field
               current.empty() ? record() : record_reader(current).next(), replies);
 }
 
+// The change is the only batch of a session that no member has, so release 0.4 can replay it.
+void shard_state::end_subscriptions(std::string_view removals, std::uint64_t epoch,
+                                    std::string& changes) {
+  std::string operations;
+  for (record_reader reader(removals); !reader.is_at_end();) {
+    const record removal = reader.next();
+    for (const std::string_view topic :
+         feed_.topics_of(entity_address(removal.key, removal.value))) {
+      operations += selection_fields{.id = topic}.bytes();
+      append(operations,
+             {.code = code_of(op_code::remove_entity), .key = removal.key, .value = removal.value});
+    }
+  }
+  if (std::string replies;
+      !operations.empty() && apply({.operations = operations}, epoch, replies, changes)) {
+    end_session({}, epoch, changes);
+  }
+}
+
 void shard_state::set_delivered(const std::string& topic, std::string& changes) {
   feed_.set_delivered(topic);
   append(changes, {.code = code_of(change_code::delivered), .key = topic});

@@ -75,6 +75,10 @@ class shard_state {
     claims_.end_all(epoch);
     feed_.end_all();
   }
+  /// Removes entities from all topics.
+  ///
+  /// @param removals  Operations `remove_entity`.
+  void end_subscriptions(std::string_view removals, std::uint64_t epoch, std::string& changes);
   /// The entities of a topic have all its messages.
   void set_delivered(const std::string& topic, std::string& changes);
   /// See `feed::trim`.

@@ -14,6 +14,7 @@
 #include "core/error_detail.hpp"
 #include "persistence/current_failure.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
+#include "runtime/messaging/reply_gate.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
 
@@ -109,6 +110,9 @@ class command_batch::handler_call {
       made_->draft = made_->own_draft.get();
     }
     publish_draft(made_->draft);
+    if (handler.ask_of != nullptr) {
+      gate_.close(handler.ask_of(message));
+    }
     return true;
   }
 
@@ -130,6 +134,10 @@ class command_batch::handler_call {
       check_size();
     }
     state_->end_change();
+    if (gate_.ask() != nullptr) {
+      const bool is_passed_on = made.needs_commit() && !deferred_->holds(gate_.ask());
+      is_passed_on ? gate_.defer(state_->log().actor()) : gate_.open();
+    }
     made.replies.take_deferred();
     made.bytes = static_cast<std::uint32_t>(std::min(bytes, full_bytes));
     publish_draft(nullptr);
@@ -148,6 +156,7 @@ class command_batch::handler_call {
       const reason_scope explained(detail_of(refused));
       deferred_replies(state_->log().actor()).refuse(refused.code());
       state_->messages().log_refusal(refused);
+      ++state_->log().actor()->rare->failures;  // for a topic, the message has not arrived
     } catch (...) {
       made_->failure = std::current_exception();
     }
@@ -178,6 +187,7 @@ class command_batch::handler_call {
   request_scope request_;
   std::optional<deferred_replies> deferred_;
   std::optional<ask_reference> asked_;
+  reply_gate gate_;
 };
 
 command_batch::command_batch(entity_state& state, std::uint32_t commands_max)
@@ -491,6 +501,11 @@ task<void> command_batch::save_snapshot() {
 task<void> command_batch::finish_erasure() {
   entity_messages& messages = state_->messages();
   if (!messages.records().can_finish_erasure()) {
+    co_return;
+  }
+  auto asking = messages.prepare_deletion();
+  const bool may_delete = co_await asking;
+  if (!may_delete) {
     co_return;
   }
   auto deleting = state_->delete_erased(messages.records().erased_at());

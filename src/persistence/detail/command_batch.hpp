@@ -71,7 +71,7 @@ class command_batch {
   void write_before(envelope* command);
 
   [[nodiscard]] task<void> save_snapshot();
-  /// Deletes the data of an erased entity, unless its outbox or an export needs it.
+  /// Deletes the data of an erased entity, unless its outbox, a projection or an export needs it.
   [[nodiscard]] task<void> finish_erasure();
 
  private:

@@ -1,6 +1,7 @@
 #include "persistence/detail/entity_snapshots.hpp"
 
 #include <algorithm>
+#include <cstddef>
 #include <optional>
 #include <set>
 #include <utility>
@@ -13,7 +14,23 @@
 
 namespace casty::detail {
 
+// The sequence numbers of the snapshots of an entity, in ascending order.
+struct snapshot_list {
+  std::vector<std::uint64_t> sequences;
+};
+
+}  // namespace casty::detail
+
+template <>
+struct casty::schema<casty::detail::snapshot_list> {
+  static constexpr std::string_view name = "casty.snapshot_list";
+};
+
+namespace casty::detail {
+
 namespace {
+
+constexpr std::string_view list_prefix = "casty.snapshots/";
 
 // In `kept_`, the initial state stands for an unreadable snapshot. Later snapshots may be
 // unreadable, too. So no event is deleted until a recovery has read one of them.
@@ -198,14 +215,32 @@ task<void> entity_snapshots::save(entity_base& entity, entity_log& log, std::uin
   if (!kept_.empty() && kept_.front() == initial_state_only) {
     co_return;
   }
-  // Other processes may have saved older snapshots, whose number is unknown. So only the newest
-  // snapshot at the start, and later ones, are counted.
-  kept_.push_back(sequence);
-  if (kept_.size() > keep) {
-    kept_.erase(kept_.begin());
+  if (!entity.snapshots().deletes_events) {
+    co_return;
   }
-  if (entity.snapshots().deletes_events && kept_.size() == keep) {
+  // A recovery finds only the newest snapshot, which is enough to count two.
+  const bool needs_list = keep > 2;
+  if (needs_list && kept_.size() == 1) {
+    auto loading = load_list(log);
+    co_await loading;
+  }
+  kept_.push_back(sequence);
+  kept_.erase(kept_.begin(), kept_.end() - std::min<std::ptrdiff_t>(std::ssize(kept_), keep));
+  if (needs_list) {
+    log.save_note(list_prefix, {sequence, stored_value::of(snapshot_list{kept_})});
+  }
+  if (kept_.size() == keep) {
     log.delete_events(kept_.front());
+  }
+}
+
+// A list that does not end with the snapshot of the recovery is outdated.
+task<void> entity_snapshots::load_list(const entity_log& log) {
+  auto loading = log.load_note(list_prefix).outcome();
+  const result<snapshot_result> found = co_await loading;
+  if (found && found->newest && found->newest->sequence == kept_.back() &&
+      found->newest->state.type == stored_type::of<snapshot_list>()) {
+    kept_ = decode_event<snapshot_list>(found->newest->state, log.id(), kept_.back()).sequences;
   }
 }
 

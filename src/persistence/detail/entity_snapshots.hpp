@@ -15,7 +15,8 @@ namespace casty::detail {
 /// damaged, or come from a later program that has more fields. This class keeps track of that.
 ///
 /// Invariants:
-///  - An event is deleted only behind `keep` snapshots that this incarnation has read or saved.
+///  - An event is deleted only behind `keep` snapshots, of which this incarnation has read or saved
+///    the newest two.
 ///  - A state that lacks a part of the stored data is never saved.
 class entity_snapshots {
  public:
@@ -49,6 +50,8 @@ class entity_snapshots {
  private:
   [[nodiscard]] task<void> load(entity_base& entity, entity_log& log,
                                 const stored_snapshot& snapshot);
+  /// Adds the snapshots of earlier incarnations to `kept_`.
+  [[nodiscard]] task<void> load_list(const entity_log& log);
 
   std::vector<std::uint64_t> kept_;  // sequence numbers of the newest ones, at most `keep`
   std::uint64_t last_ = 0;

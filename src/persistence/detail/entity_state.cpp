@@ -1,11 +1,14 @@
 #include "persistence/detail/entity_state.hpp"
 
+#include <algorithm>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/persistence/event_sourcing.hpp"
+#include "runtime/services/system_services.hpp"
 
 namespace casty::detail {
 
@@ -24,11 +27,28 @@ task<void> entity_state::recover(std::function<bool()> is_needed) {
   const auto recovered = [this] {
     if (messages_ != nullptr) {
       messages_->recovered();
+      warn_of_endless_events();
     }
     entity_->recovered();
     is_changing_ = false;
   };
   return log_.recover([this] { return replay(); }, recovered, std::move(is_needed));
+}
+
+// Once for each behavior, which its table of commands stands for.
+void entity_state::warn_of_endless_events() const {
+  constexpr std::uint64_t quiet_events_max = 10'000;
+  const auto repeats = [](const auto& each) { return each.second.interval != 0; };
+  const auto is_first = [this](std::set<const void*>& logged) {
+    return logged.insert(entity_->commands().handlers.data()).second;
+  };
+  if (log_.sequence() - snapshots_.last() > quiet_events_max && entity_->snapshots().events == 0 &&
+      std::ranges::any_of(messages_->records().reminders(), repeats) &&
+      system_of(log_.actor())->measures.newer_types.change(is_first)) {
+    messages_->write_log(log_level::warning,
+                         "a repeating reminder lengthens each recovery of an entity; set snapshots",
+                         {{"entity", log_.id()}, {"events", log_.sequence()}});
+  }
 }
 
 // Skipping a gap saves a snapshot, which must not replace a state that another program could read.

@@ -82,6 +82,7 @@ class entity_state {
   [[nodiscard]] task<bool> delete_erased(std::uint64_t erased_at);
 
  private:
+  void warn_of_endless_events() const;
   [[nodiscard]] task<void> replay();
   [[nodiscard]] bool apply(const stored_value& event, std::uint64_t sequence);
   void erase(std::uint64_t sequence);

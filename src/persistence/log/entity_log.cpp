@@ -205,6 +205,9 @@ bool entity_log::try_end_append(result<journal_status>& reply, bool is_new) {
   }
   end_journal_call(actor_, appended_, {});
   sequence_ += appended_;
+  if (admitted_.lacks_owner && !has_appended_) [[unlikely]] {
+    place_->take_name(*this);
+  }
   has_appended_ = true;
   phase_ = phase::ready;
   return true;
@@ -223,6 +226,16 @@ pending<journal_status> entity_log::save_snapshot(const std::function<stored_sna
       actor_, *named_, journal_operation::snapshot, [&](reply_to<journal_status> done) {
         store()->save_snapshot(*id_, make(), keep, std::move(done));
       });
+}
+
+pending<snapshot_result> entity_log::load_note(std::string_view prefix) const {
+  return request_journal<snapshot_result>(actor_, [&](reply_to<snapshot_result> done) {
+    store()->load_snapshot(std::string(prefix) + *id_, std::move(done));
+  });
+}
+
+void entity_log::save_note(std::string_view prefix, stored_snapshot note) const {
+  store()->save_snapshot(std::string(prefix) + *id_, std::move(note), 1, ignored);
 }
 
 task<void> entity_log::delete_now(std::uint64_t sequence, std::string_view activity) const {

@@ -115,7 +115,11 @@ class entity_log {
 
   [[nodiscard]] pending<journal_status> save_snapshot(const std::function<stored_snapshot()>& make,
                                                       std::uint32_t keep) const;
-  /// Does not wait for the journal. An export postpones the deletion.
+  /// A note is a snapshot under the name of the log with a prefix. It is only valid in its journal.
+  [[nodiscard]] pending<snapshot_result> load_note(std::string_view prefix) const;
+  /// Does not wait for the journal.
+  void save_note(std::string_view prefix, stored_snapshot note) const;
+  /// Does not wait for the journal. An export or a projection may postpone the deletion.
   void delete_events(std::uint64_t sequence) const { place_->delete_events(*this, sequence); }
   // These three calls ignore exports, and count in no metric.
   [[nodiscard]] task<void> delete_now(std::uint64_t sequence, std::string_view activity) const;

@@ -22,6 +22,7 @@ class wake_host;
 struct log_admission {
   std::uint64_t epoch = 0;
   epoch_floors floors;
+  bool lacks_owner = false;  // `take_name` follows the first append
 };
 
 struct append_options {
@@ -70,6 +71,8 @@ class log_place {
   }
   /// May turn the reply into a failure.
   virtual void append_ended(result<journal_status>& /*reply*/) const {}
+  /// Keeps the entities of other types from using the name of the log.
+  virtual void take_name(const entity_log& /*log*/) const {}
   virtual void delete_events(const entity_log& log, std::uint64_t sequence) const;
   /// A call has failed, and the log will throw `failure` unless this function throws.
   virtual void call_failed(const entity_log& /*log*/, const error& /*failure*/) const {}

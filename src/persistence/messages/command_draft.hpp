@@ -48,6 +48,7 @@ class command_draft {
   }
 
   [[nodiscard]] bool erases() const noexcept { return erases_; }
+  [[nodiscard]] std::uint64_t erasure_id() const noexcept { return record_.erasure_id; }
   [[nodiscard]] bool needs_commit() const noexcept {
     return erases_ || !reminders_.empty() || !record_.deliveries.empty() || !record_.marks.empty();
   }

@@ -22,8 +22,12 @@ task<void> take_receipt(entity_state& state, command_batch& batch, const open_ca
 task<void> erase_on_call(entity_state& state, command_batch& batch, const open_call& call) {
   entity_messages& messages = state.messages();
   const message_records& records = messages.records();
-  if (state.log().sequence() == 0) {
-    call.reply_to.tell({});
+  if (state.log().sequence() == 0) {  // it may still have subscriptions
+    auto asking = messages.prepare_deletion();
+    const bool has_ended = co_await asking;
+    call.reply_to.tell(has_ended
+                           ? call_result{}
+                           : call_result{errc::would_block, messages.waker().erasure_obstacle()});
     messages.waker().erased();
     co_return;
   }
@@ -40,6 +44,7 @@ task<void> erase_on_call(entity_state& state, command_batch& batch, const open_c
     messages.accept(draft);
     auto writing = batch.write_messages();
     co_await writing;
+    messages.log_erasure(call.origin);
   }
   auto finishing = batch.finish_erasure();
   co_await finishing;
@@ -50,7 +55,8 @@ task<void> erase_on_call(entity_state& state, command_batch& batch, const open_c
     call.reply_to.tell(
         {errc::would_block, "its outbox has a message for '" + open.id + "' of " + open.type});
   } else {
-    call.reply_to.tell({errc::would_block, "an export is running"});
+    const std::string& obstacle = messages.waker().erasure_obstacle();
+    call.reply_to.tell({errc::would_block, obstacle.empty() ? "an export is running" : obstacle});
   }
 }
 

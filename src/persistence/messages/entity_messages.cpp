@@ -16,6 +16,7 @@ namespace {
 
 constexpr duration level_pause = duration::milliseconds(5);
 constexpr duration level_timeout = duration::seconds(10);
+constexpr duration erasure_permission_timeout = duration::seconds(2);  // commands wait meanwhile
 
 // Due times are rounded up, and the result is not.
 wall_ms latest_interval_start(const std::vector<messages_record>& records) noexcept {
@@ -53,6 +54,9 @@ void entity_messages::recovered() {
 }
 
 void entity_messages::accept(command_draft& draft) {
+  if (draft.erases() && draft.erasure_id() == 0) {
+    add_action(shared_function<void()>([this] { log_erasure("its handler"); }));
+  }
   if (draft.needs_commit()) {
     state_.erases = draft.erases();
     stage(draft.take_record());
@@ -78,6 +82,10 @@ void entity_messages::log_refusal(const error& refusal) const {
               "a command was refused, and has stored nothing",
               {{"entity", log_->id()}, {"reason", detail_of(refusal)}},
               shown_path_of(system, handle_of(log_->actor())));
+}
+
+void entity_messages::log_erasure(std::string_view origin) const {
+  write_log(log_level::info, "an entity is erased", {{"entity", log_->id()}, {"origin", origin}});
 }
 
 void entity_messages::write_log(log_level level, std::string_view text,
@@ -226,6 +234,25 @@ void entity_messages::committed() {
   if (std::exchange(state_.is_sealed, false)) {
     waker_->committed();
   }
+}
+
+// Nothing would wake a descendant that has stopped, so it does not wait.
+task<bool> entity_messages::prepare_deletion() {
+  if (waker_->shard() == nullptr) {
+    co_return true;
+  }
+  if (log_->is_frozen() && log_->sequence() != 0) {
+    waker_->delay_erasure({});
+    co_return false;
+  }
+  auto asking = request_journal<journal_status>(log_->actor(), [&](reply_to<journal_status> done) {
+    waker_->shard()->prepare_erasure(self_of(log_->actor()), state_.records.erased_at(),
+                                     std::move(done));
+  });
+  auto waiting = std::move(asking).within(erasure_permission_timeout).outcome();
+  const result<journal_status> reply = co_await waiting;
+  waker_->delay_erasure(reply ? reply->detail : "its shard cannot read the offsets of projections");
+  co_return reply && !reply->failed();
 }
 
 // Each snapshot stores all records again, so it waits until it saves more than it costs.

@@ -59,6 +59,8 @@ class entity_messages {
   void add_action(shared_function<void()> action) { state_.actions.push_back(std::move(action)); }
   void run_actions() noexcept;
   void log_refusal(const error& refusal) const;
+  /// @param origin  The handler, or the address of the caller of `erase`.
+  void log_erasure(std::string_view origin) const;
   /// Writes a line with the path of the actor, which names the type of an entity.
   void write_log(log_level level, std::string_view text, logger::fields fields) const;
 
@@ -89,6 +91,10 @@ class entity_messages {
   [[nodiscard]] bool erases() const noexcept { return state_.erases; }
   /// Comes after the actions, and after `erased`.
   void committed();
+
+  /// Whether the shard allows the deletion of an erased entity now. Otherwise the waker has the
+  /// reason, and brings the entity back later.
+  [[nodiscard]] task<bool> prepare_deletion();
 
   // A snapshot.
   [[nodiscard]] bool allows_snapshot(std::uint64_t new_events) const noexcept;

@@ -164,9 +164,9 @@ std::string entity_waker::level_obstacle() const {
 
 wall_ms entity_waker::next_work() const noexcept {
   const wall_ms due = records_->earliest_reminder();
-  return records_->can_finish_erasure()
-             ? std::min(due, now() + (log_->is_frozen() ? retry_pause_min : 0))
-             : due;
+  const bool waits = log_->is_frozen() || !erasure_obstacle_.empty();
+  return records_->can_finish_erasure() ? std::min(due, now() + (waits ? retry_pause_min : 0))
+                                        : due;
 }
 
 }  // namespace casty::detail

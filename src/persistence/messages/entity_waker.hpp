@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "persistence/log/entity_log.hpp"
 #include "persistence/messages/message_records.hpp"
@@ -62,6 +63,9 @@ class entity_waker {
   virtual void continue_work() = 0;
   /// The entity has no state any more, and may stop.
   virtual void erased() const {}
+  /// The deletion of erased data waits for this reason. Empty: it does not wait.
+  void delay_erasure(std::string reason) noexcept { erasure_obstacle_ = std::move(reason); }
+  [[nodiscard]] const std::string& erasure_obstacle() const noexcept { return erasure_obstacle_; }
 
  protected:
   entity_waker(const entity_log& log, message_records& records) noexcept
@@ -73,6 +77,7 @@ class entity_waker {
  private:
   const entity_log* log_;
   message_records* records_;
+  std::string erasure_obstacle_;
 };
 
 }  // namespace casty::detail

@@ -67,6 +67,7 @@ struct open_call {
   message_readers readers = {};  // the shard actor adds them
   casty::reply_to<call_result> reply_to = ignored;
   casty::reply_to<entity_work> report_to = ignored;  // of a wake-up
+  std::string origin = {};                           // of an erasure: the address of its caller
 
   void fail(errc failure) const noexcept {
     reply_access::fail(reply_to, failure);
@@ -116,6 +117,12 @@ class wake_host {
   virtual void fires(const actor_handle& entity) const = 0;
   /// For the metric.
   virtual void count_hold() const noexcept = 0;
+  /// Ends the subscriptions of an erased entity. Replies whether its events may be deleted, or else
+  /// with would_block and the reason. The entity repeats the call until they may.
+  ///
+  /// @param erased_at  The sequence number of its event `casty.erased`; 0: it has no events.
+  virtual void prepare_erasure(const actor_handle& entity, std::uint64_t erased_at,
+                               reply_to<journal_status> done) const = 0;
   /// The entity has no state any more, and may stop.
   virtual void erased(const actor_handle& entity) const = 0;
 

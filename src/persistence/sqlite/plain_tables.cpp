@@ -38,6 +38,17 @@ bool check_journal_file(database& file) {
   return owner == application_id;
 }
 
+// Release 0.4 has let nodes use an archive as their journal. A file with their data still opens.
+bool is_unused_archive(database& file) {
+  return !stream_catalog::exists_in(file) &&
+         file.number("SELECT count(*) FROM sqlite_schema WHERE name = 'events'") != 0 &&
+         file.prepare(
+                 "SELECT 1 FROM entities WHERE name = 'casty.archive' AND id = (SELECT entity FROM "
+                 "events ORDER BY position DESC LIMIT 1)")
+             .bind()
+             .step();
+}
+
 // Other logs are not checked: without `waits_for_disk`, and after earlier releases, a crash may
 // leave a log that looks damaged.
 std::string problem_of_log(database& file) {

@@ -18,6 +18,8 @@ namespace casty::sqlite {
 /// @throws   `failure` with corrupt if the file is not a journal, or if its write-ahead log is
 ///           damaged or lost. With unavailable if it has a later layout.
 [[nodiscard]] bool check_journal_file(database& file);
+/// Whether an export has written the file, and nothing else has.
+[[nodiscard]] bool is_unused_archive(database& file);
 /// Why commits of the write-ahead log are lost. Empty if none is known to be.
 [[nodiscard]] std::string problem_of_log(database& file);
 

@@ -126,6 +126,13 @@ void store::open_file() {
 void store::prepare_file() {
   file_.execute("PRAGMA locking_mode = EXCLUSIVE");
   const bool is_new = !check_journal_file(file_);
+  if (!is_new && !limits_.opens_archive && is_unused_archive(file_)) {
+    throw failure(errc::bad_argument,
+                  file_.path() +
+                      ": it is an archive, not a journal; start the nodes with new files and "
+                      "awaits_import, and run: casty cluster import",
+                  true);
+  }
   scrubber_.attach(file_, file_);
   if (is_new) {
     file_.execute("PRAGMA auto_vacuum = INCREMENTAL");

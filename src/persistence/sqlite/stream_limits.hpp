@@ -46,6 +46,8 @@ struct stream_limits {
   bool purges_at_end = true;
   /// See file_replacement.hpp. A program that only inspects a file turns it off.
   bool replaces_damaged_file = true;
+  /// Such a program may also open the copy of an archive.
+  bool opens_archive = false;
 };
 
 }  // namespace casty::sqlite

@@ -39,14 +39,18 @@ std::string unused_backup_path(const std::string& path) {
   return std::filesystem::absolute(path);
 }
 
-// Fails if `to` exists. Some file systems have only one of the two functions. musl has no
-// wrapper for `renameat2`.
+// Fails if `to` exists. Some file systems have only one of the first two functions, or none; then
+// a file that appears at this very moment is replaced. musl has no wrapper for `renameat2`.
 void rename_to_unused(const std::string& from, const std::string& to) {
   constexpr unsigned no_replace = 1;  // RENAME_NOREPLACE
   if (::syscall(SYS_renameat2, AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), no_replace) == 0) {
     return;
   }
-  if ((errno != EINVAL && errno != ENOSYS) || ::link(from.c_str(), to.c_str()) != 0) {
+  if (errno != EINVAL && errno != ENOSYS) {
+    fail_backup(to, errno);
+  }
+  if (::link(from.c_str(), to.c_str()) != 0 &&
+      ::rename(from.c_str(), unused_backup_path(to).c_str()) != 0) {
     fail_backup(to, errno);
   }
 }

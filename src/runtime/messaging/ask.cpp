@@ -13,6 +13,7 @@
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
+#include "runtime/messaging/reply_gate.hpp"
 #include "runtime/messaging/traced_messages.hpp"
 #include "runtime/services/system_services.hpp"
 
@@ -200,7 +201,7 @@ void destroy_reply(ask_state* block) noexcept {
 void release_holder(ask_state* block) noexcept {
   CASTY_ASSERT(__atomic_load_n(&block->holders, __ATOMIC_ACQUIRE) != 0, "an ask is freed once");
   if (__atomic_load_n(&block->holders, __ATOMIC_ACQUIRE) == 1 ||
-      __atomic_fetch_sub(&block->holders, 1, __ATOMIC_ACQ_REL) == 1) {
+      (__atomic_fetch_sub(&block->holders, 1, __ATOMIC_ACQ_REL) & holder_bits::holders) == 1) {
     free_envelope_quickly(&block->head);
   }
 }
@@ -321,6 +322,11 @@ void send_awaited(ask_state* block) noexcept {
 
 void send_reply(ask_state* block, errc failure) noexcept {
   block->failure = failure;
+  if (__atomic_load_n(&block->holders, __ATOMIC_RELAXED) > holder_bits::holders) [[unlikely]] {
+    if (!pass_gates(block)) {
+      return;
+    }
+  }
   if (block->of_thread) [[unlikely]] {
     complete_future(block);
     if (was_last_reference(block)) {

@@ -1,6 +1,7 @@
 // Output commit: the replies of an actor that handles a command leave when its events are
 // durable. Until then the actor keeps them in one queue, in the order in which they were given:
-// replies to asks as the heads of the asks, replies to actors as sealed messages.
+// replies to asks as the heads of the asks, replies to actors as sealed messages. A reply that
+// another actor gives is held by a `reply_gate` in that queue.
 //
 // @source  Elnozahy, Alvisi, Wang & Johnson 2002, "A survey of rollback-recovery protocols":
 //          the output commit problem.
@@ -9,6 +10,7 @@
 #include "casty/core/detail/ask_state.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
+#include "runtime/messaging/reply_gate.hpp"
 #include "runtime/state/cell.hpp"
 
 namespace casty::detail {
@@ -37,7 +39,7 @@ void deferred_replies::release() noexcept {
     envelope* reply = actor_->rare->deferred_replies.pop();
     if (reply->kind == envelope_kind::reply) {
       send_reply(ask_of(reply), ask_of(reply)->failure);
-    } else {
+    } else if (!reply_gate::end_deferred(reply, true)) {
       post(reply);
     }
   }
@@ -51,7 +53,7 @@ void deferred_replies::refuse(errc failure) noexcept {
       destroy_reply(ask_of(reply));
       attach_reason(ask_of(reply), failure);
       send_reply(ask_of(reply), failure);
-    } else {
+    } else if (!reply_gate::end_deferred(reply, false)) {
       worker& worker = *worker::current();
       ++worker.arrived;
       worker.to_dead_letters(reply, dead_letter_reason::withdrawn);

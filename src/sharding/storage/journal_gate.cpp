@@ -7,6 +7,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "persistence/streams/stream_store.hpp"
 #include "runtime/system/own_actors.hpp"
 #include "sharding/storage/journal_keeper.hpp"
 
@@ -89,9 +90,15 @@ class gate {
     const detail::actor_handle actor = detail::spawn_own_child(
         detail::ref_access::get(ctx_.self()).actor,
         journal_keeper({settings_.type, settings_.services, weak, is_checked, is_watched, report,
-                        settings_.guard, refusal}));
+                        settings_.guard, refusal, is_accepted && is_pinned_file(store)}));
     const known_keeper added{weak, number, detail::ref_access::make<keeper_messages>(actor)};
     return keepers_.emplace(&*store, added).first->second;
+  }
+
+  [[nodiscard]] bool is_pinned_file(const journal& store) const {
+    const streams::stream_source* const file = detail::journal_access::streams_of(store);
+    return !settings_.may_move && file != nullptr &&
+           file->medium() != streams::store_medium::memory;
   }
 
   void forget(const known_keeper& keeper) {

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "casty/cluster/system.hpp"
 #include "casty/persistence/detail/journal_client.hpp"
 #include "casty/sharding/detail/shard_token.hpp"
 #include "core/retry_schedule.hpp"
@@ -119,8 +120,15 @@ class keeper {
         co_return admission{.status = {errc::unavailable, "the shard moves to another node"}};
       }
       report(request.self);
-      const claim_step step = next_step(claims_, request);
-      if (step.next == admit || (token == nullptr && (step.next == raise || step.next == wait))) {
+      if (lacks_pinned_data()) {
+        co_return admission{.status = refuse_new_file(request.self)};
+      }
+      // The records of the other members arrive with their levels.
+      const bool awaits_records = settings_.is_pinned_file && claims_.empty() &&
+                                  request.self.levels == cluster::member_levels::unknown;
+      const claim_step step = awaits_records ? claim_step{wait} : next_step(claims_, request);
+      if (step.next == admit ||
+          (token == nullptr && !awaits_records && (step.next == raise || step.next == wait))) {
         const auto first = std::ranges::find(claims_, request.self.cluster_id, &claim::cluster_id);
         co_return admission{.epoch = request.epoch, .floors = {first->floor, step.floor}};
       }
@@ -143,6 +151,25 @@ class keeper {
         co_await sleeping;
       }
     }
+  }
+
+  [[nodiscard]] const std::string& address() const { return node_of(ctx_.system()).address(); }
+
+  // A file that has had entities of the type has a claim, too.
+  [[nodiscard]] bool lacks_pinned_data() const {
+    return settings_.is_pinned_file && claims_.empty() && !settings_.guard.starts_empty &&
+           !settings_.services->awaits_import() &&
+           settings_.services->journals.has_pinned_file(settings_.type, address());
+  }
+
+  [[nodiscard]] journal_status refuse_new_file(const cluster::claimant& self) {
+    mismatch_ = "the journal is not the file that has the pinned shards of '" + settings_.type +
+                "'; start the node with that file, or set starts_empty to begin without its data";
+    ctx_.log().error("the entities of pinned shards cannot start",
+                     {{"type", settings_.type}, {"reason", mismatch_}});
+    report(self);
+    settings_.refusal = {errc::bad_argument, mismatch_};
+    return settings_.refusal;
   }
 
   [[nodiscard]] claim_request request_of(const shard_token* token, std::uint64_t refused_epoch) {
@@ -321,6 +348,10 @@ class keeper {
     }
     current.cluster_id = self.cluster_id;
     const keeper_report former = std::exchange(reported_, current);
+    if (settings_.is_pinned_file && current.journal_id != 0 &&
+        current.journal_id != former.journal_id) {
+      settings_.services->journals.publish_pinned_file(settings_.type, address());
+    }
     if (current.successor != 0 && is_loaded_) {
       reported_.problem = refusal_text();
     } else {

@@ -39,6 +39,7 @@ struct keeper_settings {
   std::function<void(const keeper_report&)> report;  // called after each change
   start_guard guard;
   journal_status refusal;  // by the guard; the keeper then stores no claim
+  bool is_pinned_file;     // the type has pinned shards, and this is their file on this node
 };
 
 [[nodiscard]] behavior<keeper_messages> journal_keeper(keeper_settings settings);

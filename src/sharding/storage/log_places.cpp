@@ -8,6 +8,7 @@
 #include "persistence/log/entity_log.hpp"
 #include "persistence/log/timed_calls.hpp"
 #include "persistence/streams/stream_record.hpp"
+#include "sharding/storage/name_owners.hpp"
 #include "sharding/storage/shard_access.hpp"
 
 namespace casty::sharding {
@@ -60,6 +61,15 @@ task<void> limited_place::open(const entity_log& log, log_admission& admitted,
   const std::uint64_t floor = access_->epoch_floor();
   admitted.floors = {std::max(admitted.floors.first, floor),
                      std::max(admitted.floors.newest, floor)};
+  const bool is_in_stream = &*store(log) != &*log.named_journal();
+  if (!is_in_stream && !parse_own_name(log.id()) && access_->type().has_rivals()) {
+    auto checking = check_name_owner(log, access_->type());
+    admitted.lacks_owner = co_await checking;
+  }
+}
+
+void limited_place::take_name(const entity_log& log) const {
+  store_name_owner(log, access_->type().layout());
 }
 
 task<void> limited_place::admit(const entity_log& /*log*/, log_admission& /*admitted*/,

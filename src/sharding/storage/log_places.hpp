@@ -32,6 +32,7 @@ class limited_place : public detail::log_place {
   void append(const detail::entity_log& log, std::vector<stored_value>& events,
               detail::append_options options, reply_to<journal_status>&& done) const final;
   void append_ended(result<journal_status>& reply) const final;
+  void take_name(const detail::entity_log& log) const final;
   void delete_events(const detail::entity_log& log, std::uint64_t sequence) const final;
   void call_failed(const detail::entity_log& log, const error& failure) const override;
   [[nodiscard]] bool is_frozen() const noexcept final;

@@ -42,6 +42,10 @@ enum class part_operation : std::uint8_t {
   // These reply with `names`.
   omit_blank = 12,     // the request's names that have events of their own since their last erasure
   find_unerased = 13,  // the first entity with data whose name begins with the one of the request
+
+  // About all shards of distributed data, from release 0.5 on. See `cluster::data_order`.
+  end_subscriptions = 14,
+  drop_history = 15,
 };
 
 /// The arguments of a request, or its results.
@@ -110,6 +114,11 @@ struct content_digest {
 
 }  // namespace casty::sharding
 
+// Archives have this name, which was derived from the C++ name.
+template <>
+struct casty::schema<casty::sharding::content_digest> {
+  static constexpr std::string_view name = "casty::sharding::content_digest";
+};
 template <>
 struct casty::schema<casty::sharding::part_request> {
   static constexpr std::string_view name = "casty.part_request";

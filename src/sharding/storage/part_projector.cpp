@@ -4,14 +4,17 @@
 #include <atomic>
 #include <cstddef>
 #include <exception>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "core/retry_schedule.hpp"
 #include "persistence/current_failure.hpp"
 #include "runtime/services/printable_text.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/storage/journal_calls.hpp"
-#include "sharding/storage/projection_offset.hpp"
+#include "sharding/storage/projection_marks.hpp"
+#include "sharding/storage/read_model.hpp"
 #include "sharding/storage/shard_access.hpp"
 
 namespace casty::sharding {
@@ -27,14 +30,15 @@ constexpr duration failure_pause_max = duration::seconds(5);
 // These reads only find writes whose entity has got no confirmation.
 constexpr duration stream_pause_max = duration::seconds(10);
 constexpr duration offset_interval = duration::seconds(1);
-constexpr std::size_t problem_bytes_max = 400;  // it travels in gossip
+constexpr duration retirement_interval = duration::seconds(10);  // of its checks, while events come
+constexpr std::size_t problem_bytes_max = 400;                   // it travels in gossip
 
-bool is_full_page(const event_stream_page& page) noexcept {
+bool is_full_page(const event_stream_page& page, std::size_t count_max) noexcept {
   std::size_t bytes = 0;
   for (const positioned_event& each : page.events) {
     bytes += each.entity.size() + each.event.bytes.size();
   }
-  return page.events.size() >= detail::events_a_page || bytes >= event_journal::page_bytes_max / 2;
+  return page.events.size() >= count_max || bytes >= event_journal::page_bytes_max / 2;
 }
 
 class part_projector {
@@ -48,8 +52,9 @@ class part_projector {
         access_(&access_of(*token_)),
         part_(access_->part()),
         ready_epoch_(type_->shards().ready_epoch(part_)),
-        definition_(std::move(definition)),
-        offset_(self_, *access_->store(), type_->layout().offset_entity(definition_.name, part_)) {
+        model_(ctx.log(), type_->layout(), part_, std::move(definition)),
+        offset_(self_, *access_->store(), type_->layout().offset_entity(model_.name(), part_)),
+        marks_(self_, *access_->store(), type_->layout(), part_) {
     update([&](projection_progress& own) { own.actor = detail::ref_access::get(ctx.self()); });
   }
 
@@ -57,8 +62,9 @@ class part_projector {
     update([&](projection_progress& own) { own.behind_since = own.behind_since.value_or(now()); });
     duration delay;
     try {
-      if (has_unsaved_position() && (is_last || now() >= save_at_)) {
-        auto saving = offset_.save(position_);
+      if (has_unsaved_position() &&
+          (is_last || now() >= save_at_ || model_.handled().marker != offset_.marker())) {
+        auto saving = save_offset();
         co_await saving;
         save_at_ = now() + offset_interval;
       }
@@ -69,6 +75,8 @@ class part_projector {
       }
     } catch (...) {
       report_failure(detail::current_failure().detail);
+      pause_ = model_.take_progress() ? duration() : pause_;
+      checks_retirement_at_ = duration();
       delay = longer_pause(failure_pause_max);
     }
     if (is_last) {
@@ -82,7 +90,7 @@ class part_projector {
   [[nodiscard]] duration now() const noexcept { return detail::system_of(self_)->now(); }
   template <class Change>
   void update(const Change& change) const {
-    type_->projections().update(part_, definition_.name, change);
+    type_->projections().update(part_, model_.name(), change);
   }
   [[nodiscard]] duration longer_pause(duration limit) noexcept {
     pause_ = detail::retry_pauses{projector_pause_min, limit, 4}.after(pause_);
@@ -90,7 +98,11 @@ class part_projector {
   }
 
   [[nodiscard]] bool has_unsaved_position() const noexcept {
-    return epoch_ == token_->epoch && position_ > offset_.stored().value_or(0);
+    return epoch_ == token_->epoch && offset_.stored() &&
+           model_.handled().position > *offset_.stored();
+  }
+  [[nodiscard]] task<void> save_offset() {
+    return offset_.save(model_.handled().position, model_.handled().marker);
   }
   // No other member runs the projection, and the stream still has the history of this epoch.
   [[nodiscard]] bool owns_part_in(std::uint64_t epoch) const noexcept {
@@ -119,129 +131,163 @@ class part_projector {
     if (!has_valid_position()) {
       co_return longer_pause(waiting_pause_max);
     }
-    if (!handlers_.on_event) {
-      make_handlers();
+    if (offset_.stored() && now() >= renews_at_) {
+      auto renewing = renew_entry();
+      co_await renewing;
     }
+    if (!model_.has_handlers()) {
+      auto making = make_handlers();
+      co_await making;
+    }
+    const std::size_t count_max = model_.page_size();
     auto reading = reply_of_journal(
-        detail::request_journal<event_stream_page>(self_, [this](reply_to<event_stream_page> done) {
-          (*access_->store())->read(position_, detail::events_a_page, std::move(done));
+        detail::request_journal<event_stream_page>(self_, [&](reply_to<event_stream_page> done) {
+          (*access_->store())->read(model_.handled().position, count_max, std::move(done));
         }));
     const event_stream_page page = co_await reading;
-    // The first offset records the reset. It waits for an event, so an unused stream stays blank.
-    if (!page.events.empty() && !offset_.stored() && has_valid_position()) {
-      auto saving = offset_.save(position_);
-      co_await saving;
+    if (!offset_.stored() && (!page.events.empty() || begins_anew_) && has_valid_position()) {
+      auto beginning = save_first_offset(!page.events.empty());
+      co_await beginning;
     }
-    if (!has_valid_position() || !take_page(page)) {
+    if (!has_valid_position()) {
       co_return longer_pause(waiting_pause_max);
     }
-    co_return finish_page(page);
+    auto taking = model_.take_page(page, read_model::permission_check([this] { return check(); }));
+    const bool is_taken = co_await taking;
+    if (!is_taken) {
+      co_return longer_pause(waiting_pause_max);
+    }
+    const bool has_more = is_full_page(page, count_max);
+    if (!page.events.empty() && checks_retirement_at_ == duration::max()) {
+      checks_retirement_at_ = now() + retirement_interval;
+    }
+    if (!has_more && offset_.stored() && now() >= checks_retirement_at_) {
+      auto returning = end_retirement();
+      co_await returning;
+    }
+    co_return finish_page(page, has_more);
+  }
+
+  [[nodiscard]] read_model::permission check() const noexcept {
+    using enum read_model::permission;
+    return !owns_part_in(epoch_) ? drops_page : token_->is_closing ? ends_page : goes_on;
   }
 
   task<void> load_position(std::uint64_t epoch) {
     epoch_ = 0;
-    handlers_ = {};
+    model_.move_to(model_.handled());
     auto loading = offset_.load(access_->status().import_id);
     co_await loading;
     const bool is_same = std::exchange(origin_, offset_.origin()) == offset_.origin();
-    position_ = std::max(is_same && offset_.stored() ? position_ : 0, offset_.stored().value_or(0));
+    if (!is_same || !offset_.stored() || *offset_.stored() > model_.handled().position) {
+      model_.move_to({offset_.stored().value_or(0), offset_.marker()});
+    }
+    renews_at_ = duration();
     epoch_ = epoch;
   }
 
-  void make_handlers() {
-    detail::untyped_projection made = definition_.factory(part_);
-    if (made.every <= duration()) {
-      throw error(errc::bad_argument, "shard_projection::every must be positive");
-    }
+  task<void> make_handlers() {
+    detail::untyped_projection made = model_.make();
     if (!has_valid_position()) {  // the factory may have blocked
       throw error(errc::unavailable, "the shard has closed while the projection started");
     }
-    if (!offset_.stored()) {
-      position_ = first_position(made);
-    } else if (made.offset) {
-      position_ = made.offset();
+    if (offset_.stored()) {
+      auto resuming = model_.resume(std::move(made));
+      co_await resuming;
+    } else {
+      auto beginning = model_.begin(std::move(made), access_->status(), origin_);
+      begins_anew_ = co_await beginning;
     }
-    handlers_ = std::move(made);
   }
 
-  // A part that has lost all its data cannot be told from a new one. A read model that can be
-  // reset may have been, by another start with empty journals. So it never continues.
-  [[nodiscard]] std::uint64_t first_position(const detail::untyped_projection& made) const {
-    const part_status status = access_->status();
-    if (!made.offset && !made.on_reset && origin_.loss_epoch == 0 &&
-        std::ranges::count(status.continued, definition_.name) != 0) {
-      return status.import_end;
+  // The first offset records the reset. It waits for an event or a gap, so that an unused stream
+  // stays blank. The entry in the list comes first, so that no gap opens behind the search.
+  task<void> save_first_offset(bool has_events) {
+    if (has_events) {
+      auto renewing = renew_entry();
+      co_await renewing;
     }
-    const bool has_new_positions = origin_ != position_origin();
-    if (made.on_reset) {
-      made.on_reset();
-      reset_former_parts(status.former_parts);
-    } else if (made.offset && (has_new_positions || made.offset() != 0)) {
-      throw error(errc::bad_argument,
-                  "the projection must begin again, as after an import or a loss of events; give "
-                  "it an on_reset that deletes its results and its offset");
-    } else if (has_new_positions) {
+    bool has_gaps = false;
+    if (begins_anew_ || has_searched_early_) {
+      auto reporting = report_gaps();
+      has_gaps = co_await reporting;
+    }
+    has_searched_early_ = std::exchange(begins_anew_, false) && !has_events && !has_gaps;
+    if ((has_events || has_gaps) && has_valid_position()) {
+      auto saving = save_offset();
+      co_await saving;
+    }
+  }
+
+  // All projections of the node write the same names, so their writes may race.
+  task<void> renew_entry() {
+    auto loading = marks_.load_list();
+    std::pair<projection_list, std::uint64_t> list = co_await loading;
+    const duration time = detail::system_of(self_)->shared_wall_time();
+    const auto own = list.first.run_at.find(model_.name());
+    if (own == list.first.run_at.end() ||
+        time - duration::nanoseconds(own->second) >= projection_marks::renewal_interval) {
+      for (const projection_definition& each : type_->projections().definitions()) {
+        list.first.run_at[each.name] = time.count();
+      }
+      auto saving = marks_.save_list(list.first, list.second + 1);
+      co_await saving;
+    }
+    renews_at_ = now() + projection_marks::renewal_interval;
+    checks_retirement_at_ = duration();
+  }
+
+  // The projection has reached the end of the events, so it may hold deletions back again.
+  task<void> end_retirement() {
+    auto loading = marks_.retirement_of(model_.name());
+    const std::uint64_t retirement = co_await loading;
+    if (is_retired(retirement)) {
+      auto advancing = marks_.advance_retirement(model_.name(), retirement);
+      co_await advancing;
+    }
+    if (retirement != 0) {
+      auto reporting = report_gaps();
+      (void)co_await reporting;
+      auto ending = marks_.end_retirement(model_.name());
+      co_await ending;
+    }
+    checks_retirement_at_ = duration::max();
+  }
+
+  // False if there are none.
+  task<bool> report_gaps() {
+    std::uint64_t count = 0;
+    std::string example;
+    for (gap_search search(self_, *access_->store(), type_->layout(), part_);
+         !search.has_ended();) {
+      auto searching = search.next();
+      const std::vector<event_gap> gaps = co_await searching;
+      if (!has_valid_position()) {
+        throw error(errc::unavailable, "the shard has closed during the search for gaps");
+      }
+      auto taking = model_.take_gaps(gaps);
+      co_await taking;
+      count += gaps.size();
+      example = gaps.empty() ? example : gaps.back().entity;
+    }
+    if (count != 0) {
       ctx_.log().warning(
-          "a projection without on_reset begins at the first event, after an import or a loss",
-          {{"type", type_->layout().type}, {"projection", definition_.name}});
+          "a projection may lack events that were deleted; its handler of events_missed gets "
+          "their entities",
+          {{"type", type_->layout().type},
+           {"projection", model_.name()},
+           {"entities", count},
+           {"example", example}});
     }
-    if (made.offset && made.offset() != 0) {
-      throw error(errc::bad_argument, "on_reset must set the offset of the projection to 0");
-    }
-    return 0;
-  }
-
-  // An import into fewer parts must not leave the results of the others.
-  void reset_former_parts(std::uint32_t former_parts) const {
-    const std::uint32_t parts = type_->layout().parts;
-    for (std::uint32_t former = part_ + parts; former < former_parts; former += parts) {
-      if (const detail::untyped_projection made = definition_.factory(former); made.on_reset) {
-        made.on_reset();
-      }
-    }
-  }
-
-  // Pinned parts may share a database.
-  [[nodiscard]] bool is_in_part(const std::string& entity) const {
-    const storage_layout& layout = type_->layout();
-    if (!layout.shares_names() || !layout.name_prefix) {
-      return true;
-    }
-    const std::optional<std::string_view> id = layout.id_in(entity);
-    return id && layout.part_of(*id) == part_;
-  }
-
-  // Handlers may keep results for `on_page`. So they end with a page that does not reach that call.
-  [[nodiscard]] bool take_page(const event_stream_page& page) {
-    detail::untyped_projection running = std::exchange(handlers_, {});
-    std::uint64_t reached = position_;
-    for (const positioned_event& each : page.events) {
-      if (is_in_part(each.entity)) {
-        running.on_event(each);
-      }
-      reached = each.position;
-      if (!owns_part_in(epoch_)) {
-        return false;
-      }
-      if (token_->is_closing) {
-        break;
-      }
-    }
-    if (reached != position_ && running.on_page) {
-      running.on_page(reached);
-    }
-    position_ = reached;
-    handlers_ = std::move(running);
-    return true;
+    co_return count != 0;
   }
 
   // A write that ends just before `watch_writes` is found after the first, short pause.
-  [[nodiscard]] duration finish_page(const event_stream_page& page) {
+  [[nodiscard]] duration finish_page(const event_stream_page& page, bool has_more) {
     if (!std::exchange(problem_, {}).empty()) {
       ctx_.log().info("a projection continues",
-                      {{"type", type_->layout().type}, {"projection", definition_.name}});
+                      {{"type", type_->layout().type}, {"projection", model_.name()}});
     }
-    const bool has_more = is_full_page(page);
     bool was_waiting = false;
     update([&](projection_progress& own) {
       own.problem.clear();
@@ -252,7 +298,7 @@ class part_projector {
     });
     pause_ = was_waiting ? pause_ : duration();
     if (!page.events.empty()) {
-      return has_more ? duration() : std::min(gathering_pause, handlers_.every);
+      return has_more ? duration() : std::min(gathering_pause, model_.every());
     }
     const storage_layout& layout = type_->layout();
     for (std::uint32_t shard = part_; shard < layout.num_shards; shard += layout.parts) {
@@ -260,7 +306,7 @@ class part_projector {
         access_of(*owned).watch_writes();
       }
     }
-    return longer_pause(layout.has_streams() ? stream_pause_max : handlers_.every);
+    return longer_pause(layout.has_streams() ? stream_pause_max : model_.every());
   }
 
   void report_failure(const std::string& reason) {
@@ -272,7 +318,7 @@ class part_projector {
     if (std::exchange(problem_, text) != text && owns_part_in(token_->epoch)) {
       ctx_.log().error(
           "a projection has failed, and keeps trying",
-          {{"type", type_->layout().type}, {"projection", definition_.name}, {"reason", reason}});
+          {{"type", type_->layout().type}, {"projection", model_.name()}, {"reason", reason}});
     }
     update([&](projection_progress& own) {
       own.problem = problem_;
@@ -287,14 +333,17 @@ class part_projector {
   const shard_access* access_;
   std::uint32_t part_;
   const std::atomic<std::uint64_t>* ready_epoch_;  // see `shard_storage`
-  projection_definition definition_;
+  read_model model_;
   projection_offset offset_;
+  projection_marks marks_;
 
-  detail::untyped_projection handlers_ = {};  // without `on_event`: not made yet
-  std::uint64_t position_ = 0;                // of the last finished page
-  position_origin origin_;                    // of that position
-  std::uint64_t epoch_ = 0;                   // in which it was loaded; 0: none
+  position_origin origin_;           // of the position of `model_`
+  std::uint64_t epoch_ = 0;          // in which it was loaded; 0: none
+  bool begins_anew_ = false;         // at the first event, and has not searched for gaps yet
+  bool has_searched_early_ = false;  // before the first event, and so before its entry in the list
   duration save_at_;
+  duration renews_at_;
+  duration checks_retirement_at_;
   duration pause_;
   std::string problem_;  // since the last finished page
 };

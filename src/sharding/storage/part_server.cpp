@@ -33,6 +33,19 @@ task<part_values> refresh_shards(detail::cell* self, std::shared_ptr<type_storag
   co_return part_values{count_steady(type->tokens())};
 }
 
+task<void> order_data(detail::cell* self, std::shared_ptr<type_storage> type,
+                      cluster::data_order order) {
+  const auto object = type->services().data.find(type->layout().type);
+  if (object == nullptr) {
+    throw error(errc::unavailable, "the node has not opened the data yet");
+  }
+  auto ordering = reply_of_journal(
+      detail::request_journal<journal_status>(self, [&](reply_to<journal_status> done) {
+        object->order(std::move(order), [done](const journal_status& ended) { done.tell(ended); });
+      }));
+  (void)co_await ordering;
+}
+
 task<behavior<part_traffic>> serve_and_stop(detail::cell* self, std::shared_ptr<type_storage> type,
                                             part_request request) {
   const part_operation operation{request.operation};
@@ -41,6 +54,11 @@ task<behavior<part_traffic>> serve_and_stop(detail::cell* self, std::shared_ptr<
     if (operation == part_operation::refresh) {
       auto refreshing = refresh_shards(self, type);
       reply.values = co_await refreshing;
+    } else if (operation == part_operation::end_subscriptions ||
+               operation == part_operation::drop_history) {
+      auto ordering = order_data(
+          self, type, {operation == part_operation::drop_history, std::move(request.values.names)});
+      co_await ordering;
     } else {
       part_operations part(self, *type, request.part);
       auto running = part.run(operation, std::move(request.values));

@@ -18,6 +18,7 @@ constexpr std::array marks_of_losses{detail::loss_mark, detail::gaps_mark};
 task<void> projection_offset::load(std::uint64_t import_id) {
   origin_ = {import_id};
   stored_.reset();
+  marker_ = 0;
   for (const std::string_view name : marks_of_losses) {
     auto checking = reply_of_journal(begin_snapshot_load(self_, store_, name));
     const snapshot_result mark = co_await checking;
@@ -25,25 +26,32 @@ task<void> projection_offset::load(std::uint64_t import_id) {
   }
   auto loading = reply_of_journal(begin_snapshot_load(self_, store_, entity_));
   const snapshot_result found = co_await loading;
-  if (found.newest && decode_own<position_origin>(found.newest->state) == origin_) {
+  if (!found.newest) {
+    co_return;
+  }
+  const auto state = decode_own<offset_state>(found.newest->state);
+  if (position_origin{state.import_id, state.loss_epoch} == origin_) {
     stored_ = found.newest->sequence;
-  } else if (found.newest) {
-    auto deleting = write(0, 0);
+    marker_ = state.marker;
+  } else {
+    auto deleting = write(0, 0, 0);
     (void)co_await deleting;
   }
 }
 
-task<void> projection_offset::save(std::uint64_t position) {
-  auto saving = write(position, 1);
+task<void> projection_offset::save(std::uint64_t position, std::uint64_t marker) {
+  auto saving = write(position, marker, 1);
   (void)co_await saving;
   stored_ = position;
+  marker_ = marker;
 }
 
-task<journal_status> projection_offset::write(std::uint64_t position, std::uint32_t keep) const {
+task<journal_status> projection_offset::write(std::uint64_t position, std::uint64_t marker,
+                                              std::uint32_t keep) const {
+  const offset_state state{origin_.import_id, origin_.loss_epoch, marker};
   return reply_of_journal(
       detail::request_journal<journal_status>(self_, [&](reply_to<journal_status> done) {
-        store_->save_snapshot(entity_, {position, stored_value::of(origin_)}, keep,
-                              std::move(done));
+        store_->save_snapshot(entity_, {position, stored_value::of(state)}, keep, std::move(done));
       }));
 }
 

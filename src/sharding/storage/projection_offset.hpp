@@ -14,13 +14,19 @@
 
 namespace casty::sharding {
 
-/// The state of that snapshot. Positions of different origins cannot be compared. New fields come
-/// last.
+/// Positions of different origins cannot be compared.
 struct position_origin {
   std::uint64_t import_id = 0;   // see `part_status`
   std::uint64_t loss_epoch = 0;  // of the newest mark of a loss, or of a change of the history
 
   friend bool operator==(const position_origin&, const position_origin&) = default;
+};
+
+/// The state of that snapshot. New fields come last.
+struct offset_state {
+  std::uint64_t import_id = 0;
+  std::uint64_t loss_epoch = 0;
+  std::uint64_t marker = 0;  // see projection_marks.hpp
 };
 
 /// The tasks throw `casty::error` with the failure of the journal.
@@ -31,24 +37,27 @@ class projection_offset {
 
   /// Deletes an offset of another origin.
   [[nodiscard]] task<void> load(std::uint64_t import_id);
-  [[nodiscard]] task<void> save(std::uint64_t position);
+  [[nodiscard]] task<void> save(std::uint64_t position, std::uint64_t marker);
 
   [[nodiscard]] const position_origin& origin() const noexcept { return origin_; }
   [[nodiscard]] std::optional<std::uint64_t> stored() const noexcept { return stored_; }
+  [[nodiscard]] std::uint64_t marker() const noexcept { return marker_; }
 
  private:
-  [[nodiscard]] task<journal_status> write(std::uint64_t position, std::uint32_t keep) const;
+  [[nodiscard]] task<journal_status> write(std::uint64_t position, std::uint64_t marker,
+                                           std::uint32_t keep) const;
 
   detail::cell* self_;
   journal store_;
   std::string entity_;
   position_origin origin_;
   std::optional<std::uint64_t> stored_;
+  std::uint64_t marker_ = 0;
 };
 
 }  // namespace casty::sharding
 
 template <>
-struct casty::schema<casty::sharding::position_origin> {
+struct casty::schema<casty::sharding::offset_state> {
   static constexpr std::string_view name = "casty.position_origin";
 };

@@ -4,6 +4,7 @@
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/state/worker.hpp"
 #include "sharding/shard_runner.hpp"
+#include "sharding/storage/deletion_gate.hpp"
 #include "sharding/storage/descendant_search.hpp"
 #include "sharding/storage/type_projections.hpp"
 
@@ -155,11 +156,22 @@ void shard_access::write_ended() const {
 
 void shard_access::delete_events(const journal& target, const std::string& entity,
                                  std::uint64_t sequence) const {
+  if (!store_ || &*target != &**store_) {
+    target->delete_to(entity, sequence, ignored);
+  } else if (parse_own_name(entity)) {
+    delete_unless_frozen(entity, sequence);
+  } else if (const auto gate = type_->deletion_gate(part())) {
+    const detail::trace_switch untraced;
+    gate->tell(deletion_request{shared_token_, epoch(), entity, sequence});
+  }
+}
+
+void shard_access::delete_unless_frozen(const std::string& entity, std::uint64_t sequence) const {
   const std::lock_guard lock(mutex_);
-  if (has(storage_limit::frozen) && &*target == &**store()) {
+  if (has(storage_limit::frozen)) {
     postponed_deletions_[entity] = sequence;
   } else {
-    target->delete_to(entity, sequence, ignored);
+    (*store_)->delete_to(entity, sequence, ignored);
   }
 }
 

@@ -85,9 +85,13 @@ class shard_access final : public detail::storage_host {
   void after_hold(std::function<void()> write) const;
   /// Ends `storage_limit::watched`. The write may have failed.
   void write_ended() const;
-  /// Calls `delete_to` as soon as the shard is not frozen, unless the shard moves before.
+  /// Calls `delete_to` when the projections have handled the events, and the shard is not frozen,
+  /// unless the shard moves before.
   void delete_events(const journal& target, const std::string& entity,
                      std::uint64_t sequence) const;
+  /// The same for the `store`, without a wait for projections.
+  void delete_unless_frozen(const std::string& entity, std::uint64_t sequence) const;
+  [[nodiscard]] const type_storage& type() const noexcept { return *type_; }
 
   // entity_host
   [[nodiscard]] bool has_lease() const noexcept override { return shards_->has_lease(); }

@@ -43,6 +43,15 @@ std::uint32_t storage_layout::part_of(std::string_view id) const {
   return parts == 1 ? 0 : detail::shard_number(id, num_shards) % parts;
 }
 
+// Pinned parts may share a database.
+bool storage_layout::is_in_part(std::string_view name, std::uint32_t part) const {
+  if (!shares_names() || !name_prefix) {
+    return true;
+  }
+  const std::optional<std::string_view> id = id_in(name);
+  return id && part_of(*id) == part;
+}
+
 std::string storage_layout::status_entity(std::uint32_t part) const {
   return std::string(detail::status_prefix) + place_of(*this, part);
 }
@@ -56,7 +65,20 @@ std::string storage_layout::wake_layout_entity() const {
 }
 
 std::string storage_layout::offset_entity(const std::string& projection, std::uint32_t part) const {
-  return "casty.projection/" + place_of(*this, part) + '/' + projection;
+  return projection_list_entity(part) + '/' + projection;
+}
+
+std::string storage_layout::projection_list_entity(std::uint32_t part) const {
+  return "casty.projection/" + place_of(*this, part);
+}
+
+std::string storage_layout::retirement_entity(const std::string& projection,
+                                              std::uint32_t part) const {
+  return offset_entity(projection, part) + "/retired";
+}
+
+std::string storage_layout::marker_entity(std::uint32_t part) const {
+  return status_entity(part) + "/marker";
 }
 
 bool is_journal_mark(std::string_view name) noexcept {

@@ -45,6 +45,8 @@ struct storage_layout {
   /// the name lacks the prefix.
   [[nodiscard]] std::optional<std::string_view> id_in(std::string_view name) const;
   [[nodiscard]] std::uint32_t part_of(std::string_view id) const;
+  /// Whether the projections of a part get the events of this name in the part's journal.
+  [[nodiscard]] bool is_in_part(std::string_view name, std::uint32_t part) const;
   /// The entity whose events are the `part_status`.
   [[nodiscard]] std::string status_entity(std::uint32_t part) const;
   [[nodiscard]] std::string wake_entity(std::uint32_t shard) const;
@@ -52,6 +54,11 @@ struct storage_layout {
   [[nodiscard]] std::string wake_layout_entity() const;
   /// The number of this entity's snapshot is the offset of the projection.
   [[nodiscard]] std::string offset_entity(const std::string& projection, std::uint32_t part) const;
+  // See projection_marks.hpp.
+  [[nodiscard]] std::string projection_list_entity(std::uint32_t part) const;
+  [[nodiscard]] std::string retirement_entity(const std::string& projection,
+                                              std::uint32_t part) const;
+  [[nodiscard]] std::string marker_entity(std::uint32_t part) const;
 };
 
 /// Whether a type with this protocol name is distributed data. The name is in the agreed log.
@@ -98,6 +105,7 @@ struct part_status {
   std::string descendant_separator = {};        // as `name_prefix`
   std::string id_characters = {};  // of all imported ids; a new separator needs another one
   std::uint32_t former_parts = 0;  // of the type, before the import
+  bool lacks_events = false;       // entities of the type had deleted some before the export
 
   friend bool operator==(const part_status&, const part_status&) = default;
 };

@@ -11,14 +11,34 @@ namespace {
 
 constexpr duration projection_report_interval = duration::seconds(1);
 
+// A hold is published in these steps, so that a healthy projection causes no gossip.
+constexpr std::int64_t hold_step_seconds = 10;
+
 struct projection_report_due {};
+struct published_records {
+  cluster::projection_record progress;
+  cluster::deletion_holds holds;
+};
+
+void log_new_holds(const logger& log, const std::string& type,
+                   const cluster::deletion_holds& former, const cluster::deletion_holds& holds) {
+  for (const auto& [name, seconds] : holds) {
+    const auto known = former.find(name);
+    if (seconds >= cluster::reported_hold_seconds &&
+        (known == former.end() || known->second < cluster::reported_hold_seconds)) {
+      log.warning(
+          "a projection holds back the deletion of events; repair it, or run: casty cluster retire "
+          "TYPE PROJECTION",
+          {{"type", type}, {"projection", name}});
+    }
+  }
+}
 
 }  // namespace
 
-bool type_projections::add(projection_definition definition) {
+void type_projections::add(projection_definition definition) {
   const std::lock_guard lock(mutex_);
   definitions_.push_back(std::move(definition));
-  return definitions_.size() == 1;
 }
 
 std::vector<projection_definition> type_projections::definitions() const {
@@ -58,22 +78,63 @@ cluster::projection_record type_projections::report(std::uint32_t parts, duratio
   return record;
 }
 
-void spawn_projection_reporter(actor_system& system, std::shared_ptr<type_storage> type) {
-  detail::system_services* const services = detail::services_of(system);
+void type_projections::set_holders(std::uint32_t part, const std::vector<std::string>& names,
+                                   duration since) {
+  const std::lock_guard lock(mutex_);
+  if (names.empty()) {
+    holders_.erase(part);
+  } else {
+    holders_[part] = {names, since};
+  }
+}
+
+cluster::deletion_holds type_projections::holds(duration now) const {
+  cluster::deletion_holds longest;
+  const std::lock_guard lock(mutex_);
+  for (const auto& [part, held] : holders_) {
+    const std::int64_t steps =
+        (now - held.second).count() / duration::seconds(hold_step_seconds).count();
+    for (const std::string& name : steps == 0 ? std::vector<std::string>() : held.first) {
+      longest[name] = std::max(longest[name], steps * hold_step_seconds);
+    }
+  }
+  return longest;
+}
+
+void type_projections::log_retirement(const logger& log, const std::string& type,
+                                      const std::string& name) {
+  std::unique_lock lock(mutex_);
+  if (logged_retirements_.insert(name).second) {
+    lock.unlock();
+    log.warning("a projection is retired, because no member has run it for a day",
+                {{"type", type}, {"projection", name}});
+  }
+}
+
+void start_projection_reporter(std::shared_ptr<type_storage> type) {
+  if (!type->projections().needs_reporter()) {
+    return;
+  }
+  detail::system_services* const services = detail::services_of(type->node());
   auto publish = [services, type = std::move(type)](actor_context<projection_report_due>& ctx,
-                                                    cluster::projection_record& published,
+                                                    published_records& published,
                                                     projection_report_due due) {
-    cluster::projection_record record =
-        type->projections().report(type->layout().parts, services->now());
-    if (std::exchange(published, record) != record) {
-      type->services().journals.publish_projections(type->layout().type, std::move(record));
+    const storage_layout& layout = type->layout();
+    cluster::projection_record record = type->projections().report(layout.parts, services->now());
+    if (!record.projections.empty() && std::exchange(published.progress, record) != record) {
+      type->services().journals.publish_projections(layout.type, std::move(record));
+    }
+    cluster::deletion_holds holds = type->projections().holds(services->now());
+    if (holds != published.holds) {
+      log_new_holds(ctx.log(), layout.type, std::exchange(published.holds, holds), holds);
+      type->services().journals.publish_holds(layout.type, std::move(holds));
     }
     ctx.timers().once("report", due, projection_report_interval);
     return behaviors::same;
   };
-  const detail::actor_handle actor =
-      detail::spawn_own(services, behaviors::with_state<projection_report_due>(
-                                      cluster::projection_record(), std::move(publish)));
+  const detail::actor_handle actor = detail::spawn_own(
+      services,
+      behaviors::with_state<projection_report_due>(published_records(), std::move(publish)));
   detail::ref_access::make<projection_report_due>(actor).tell(projection_report_due{});
 }
 

@@ -2,11 +2,13 @@
 /// The projections of one type on this node: their definitions, and the progress of their actors.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -38,8 +40,9 @@ struct projection_progress {
 /// @thread  Any.
 class type_projections {
  public:
-  /// True for the first one.
-  [[nodiscard]] bool add(projection_definition definition);
+  void add(projection_definition definition);
+  /// True for the first call.
+  [[nodiscard]] bool needs_reporter() noexcept { return !has_reporter_.exchange(true); }
   [[nodiscard]] std::vector<projection_definition> definitions() const;
 
   /// Calls `change(projection_progress&)` with the lock.
@@ -54,15 +57,25 @@ class type_projections {
   /// The worst progress of each projection.
   [[nodiscard]] cluster::projection_record report(std::uint32_t parts, duration now) const;
 
+  /// Deletions of a part have waited for these projections since that time.
+  void set_holders(std::uint32_t part, const std::vector<std::string>& names, duration since);
+  [[nodiscard]] cluster::deletion_holds holds(duration now) const;
+  /// Logs once for all parts.
+  void log_retirement(const logger& log, const std::string& type, const std::string& name);
+
  private:
+  std::atomic<bool> has_reporter_ = false;
   mutable std::mutex mutex_;
   std::vector<projection_definition> definitions_;
   std::map<std::pair<std::uint32_t, std::string>, projection_progress> running_;
+  std::map<std::uint32_t, std::pair<std::vector<std::string>, duration>> holders_;
+  std::set<std::string> logged_retirements_;
 };
 
 class type_storage;
 
-/// Spawns the actor that publishes changes of the report. So a blocked handler shows as a lag.
-void spawn_projection_reporter(actor_system& system, std::shared_ptr<type_storage> type);
+/// Spawns the actor that publishes changes of the report and of the holds, unless it runs already.
+/// So a blocked handler shows as a lag.
+void start_projection_reporter(std::shared_ptr<type_storage> type);
 
 }  // namespace casty::sharding

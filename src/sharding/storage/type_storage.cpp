@@ -6,6 +6,7 @@
 #include "config/resolving.hpp"
 #include "persistence/streams/stream_store.hpp"
 #include "runtime/services/system_services.hpp"
+#include "sharding/storage/deletion_gate.hpp"
 #include "sharding/storage/part_server.hpp"
 #include "sharding/storage/shard_access.hpp"
 #include "sharding/storage/status_reader.hpp"
@@ -28,6 +29,7 @@ type_storage::type_storage(clustered_actor_system& node, detail::shard_type_opti
               .is_singleton = meter->is_singleton,
               .name_prefix = options.name_prefix,
               .descendant_separator = options.descendant_separator},
+      warns_of_idle_stop_(options.passivate_after == sharding_options().passivate_after),
       tokens_(type.num_shards) {
   shards_->describe(layout_);
   check_prefix();
@@ -56,6 +58,27 @@ void type_storage::end_event_check(bool has_run) {
         {{"type", layout_.type}});
   }
   is_checking_events_ = false;
+}
+
+void type_storage::note_idle_stop(const std::string& id) {
+  if (!has_events_ && warns_of_idle_stop_.exchange(false)) {
+    node_->log().warning(
+        "an idle entity stops, and loses its state, because it is not event-sourced; use "
+        "behaviors::event_sourced, or choose a sharding_options::passivate_after (0: never)",
+        {{"type", layout_.type}, {"entity", id}});
+  }
+}
+
+// A singleton without a journal is seldom event-sourced.
+bool type_storage::has_rivals() const {
+  const auto is_rival = [this](const std::string& name) {
+    const std::shared_ptr<type_storage> other = find_storage(services_->shards, name);
+    return other != nullptr && other.get() != this && other->layout_.shares_names() &&
+           !other->layout_.is_data &&
+           (!other->layout_.is_singleton || other->layout_.stores_events() || other->has_events_);
+  };
+  return layout_.name_prefix.value_or("").empty() &&
+         std::ranges::any_of(services_->shards.type_names(), is_rival);
 }
 
 void type_storage::check_prefix() const {
@@ -149,6 +172,31 @@ void type_storage::note_descendant(const journal& own) {
 bool type_storage::add_projection(const std::string& name) {
   const std::lock_guard lock(mutex_);
   return projections_.insert(name).second;
+}
+
+std::set<std::string> type_storage::running_projections() const {
+  std::unique_lock lock(mutex_);
+  std::set<std::string> names = projections_;
+  lock.unlock();
+  for (const auto& [member, record] : services_->journals.projections_of(layout_.type)) {
+    for (const auto& each : record.projections) {
+      names.insert(each.first);
+    }
+  }
+  return names;
+}
+
+std::optional<actor_ref<deletion_requests>> type_storage::deletion_gate(std::uint32_t part) {
+  const std::lock_guard lock(mutex_);
+  detail::actor_handle& gate = deletion_gates_[part];
+  if (gate.actor == nullptr) {
+    try {
+      gate = detail::ref_access::get(spawn_deletion_gate(shared_from_this(), part));
+    } catch (const error&) {
+      return std::nullopt;
+    }
+  }
+  return detail::ref_access::make<deletion_requests>(gate);
 }
 
 void type_storage::adopt(std::uint32_t shard, const std::shared_ptr<detail::shard_token>& token,

@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -20,6 +21,7 @@
 namespace casty::sharding {
 
 class type_projections;
+struct deletion_requests;
 
 using token_ptr = std::shared_ptr<const detail::shard_token>;
 
@@ -68,7 +70,14 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   void note_use(const journal& own);
   void note_descendant(const journal& own);
   /// An entity or a descendant is event-sourced, so the replicas have a use.
-  void note_events() noexcept { lacks_events_.store(false, std::memory_order_relaxed); }
+  void note_events() noexcept {
+    lacks_events_.store(false, std::memory_order_relaxed);
+    has_events_.store(true, std::memory_order_relaxed);
+  }
+  /// Call it for an idle entity that stops. Warns once if the entities have no events.
+  void note_idle_stop(const std::string& id);
+  /// Whether entities of another type on this node may use the same names in a journal.
+  [[nodiscard]] bool has_rivals() const;
   /// Call it when an entity starts. If it returns true, call `end_event_check` some time later.
   [[nodiscard]] bool begin_event_check() noexcept {
     return lacks_events_ && !is_checking_events_.exchange(true);
@@ -79,6 +88,10 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   [[nodiscard]] bool is_first_unprefixed() noexcept { return !has_unprefixed_.exchange(true); }
   /// False if the type has a projection with this name already.
   [[nodiscard]] bool add_projection(const std::string& name);
+  /// The projections that any member runs.
+  [[nodiscard]] std::set<std::string> running_projections() const;
+  /// Spawns the actor at the first call for a part. Empty if the node terminates.
+  [[nodiscard]] std::optional<actor_ref<deletion_requests>> deletion_gate(std::uint32_t part);
 
   /// Gives a new token its `shard_access`.
   void adopt(std::uint32_t shard, const std::shared_ptr<detail::shard_token>& token,
@@ -105,12 +118,15 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   std::atomic<bool> has_unprefixed_ = false;
   std::atomic<bool> lacks_events_ = false;  // although the user has chosen replicas for this type
   std::atomic<bool> is_checking_events_ = false;
+  std::atomic<bool> has_events_ = false;
+  std::atomic<bool> warns_of_idle_stop_;
   detail::actor_handle reader_;
   detail::actor_handle server_;
 
   mutable std::mutex mutex_;
   std::vector<std::weak_ptr<const detail::shard_token>> tokens_;
   std::set<std::string> projections_;
+  std::map<std::uint32_t, detail::actor_handle> deletion_gates_;  // by part
 };
 
 /// Null if this node does not use the type.

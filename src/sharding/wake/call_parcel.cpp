@@ -99,6 +99,13 @@ class call_parcel final : public shard_parcel {
   const detail::message_sealer* sealers_;
 };
 
+std::string address_of_origin(const shard_runner& runner, std::uint64_t origin) {
+  const auto view = runner.type().storage->services().sessions.view();
+  const auto found = view->members.find(origin == 0 ? view->self : origin);
+  return found == view->members.end() ? "the former session " + std::to_string(origin)
+                                      : found->second;
+}
+
 // Another id would start a singleton for a second time.
 void route_call(shard_runner& runner, shard_header header, std::string entity,
                 detail::open_call&& call) {
@@ -110,6 +117,9 @@ void route_call(shard_runner& runner, shard_header header, std::string entity,
       !runner.admit_publication(call.content.mark.sender, call.content.epoch)) {
     call.fail(errc::unavailable);
     return;
+  }
+  if (call.content.kind == call_kind::erasure) {
+    call.origin = address_of_origin(runner, header.origin);
   }
   call.readers = runner.type().protocol.readers;
   runner.logic().receive(std::make_unique<call_parcel>(header, std::move(entity), std::move(call),

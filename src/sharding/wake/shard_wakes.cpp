@@ -6,6 +6,7 @@
 #include "cluster/services/node_services.hpp"
 #include "runtime/messaging/limited_log.hpp"
 #include "sharding/shard_runner.hpp"
+#include "sharding/storage/deletion_gate.hpp"
 #include "sharding/storage/journal_calls.hpp"
 #include "sharding/storage/shard_access.hpp"
 #include "sharding/wake/wake_list.hpp"
@@ -96,6 +97,20 @@ void shard_wakes::fires(const actor_handle& entity) const {
   tell(shard_actor_, runner_event([entity](shard_runner& runner) {
          if (runner.type().passivate_after != duration()) {
            runner.logic().reminder_fires(entity);
+         }
+       }));
+}
+
+void shard_wakes::prepare_erasure(const actor_handle& entity, std::uint64_t erased_at,
+                                  reply_to<journal_status> done) const {
+  const detail::trace_switch untraced;
+  tell(shard_actor_,
+       runner_event([entity, erased_at, done = std::move(done)](shard_runner& runner) {
+         type_storage& type = *runner.type().storage;
+         const std::string* const id = runner.logic().id_of(entity);
+         if (const auto gate =
+                 id == nullptr ? std::nullopt : type.deletion_gate(type.layout().part_of(*id))) {
+           gate->tell(erasure_request{*id, erased_at, done});
          }
        }));
 }

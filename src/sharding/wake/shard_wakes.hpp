@@ -37,6 +37,8 @@ class shard_wakes final : public detail::wake_host {
                const detail::delivery_number& number) const override;
   void fires(const detail::actor_handle& entity) const override;
   void count_hold() const noexcept override;
+  void prepare_erasure(const detail::actor_handle& entity, std::uint64_t erased_at,
+                       reply_to<journal_status> done) const override;
   void erased(const detail::actor_handle& entity) const override;
 
  private:

@@ -13,6 +13,8 @@
 #include <vector>
 
 #include "casty/core/behaviors.hpp"
+#include "casty/core/request.hpp"
+#include "casty/meta/fields.hpp"
 #include "casty/persistence/detail/entity_base.hpp"
 #include "casty/persistence/detail/event_spelling.hpp"
 #include "casty/persistence/detail/entity_handlers.hpp"
@@ -30,6 +32,20 @@ template <class... Messages>
 struct recoverable_protocol<meta::type_list<Messages...>> {
   using type = protocol<Messages..., recovery, end_of_batch, entity_call>;
 };
+
+// Returns `command_handler::ask_of`. The message is constant, so that it may have bit fields.
+template <class Message>
+[[nodiscard]] constexpr decltype(command_handler::ask_of) ask_finder() noexcept {
+  if constexpr (request<Message>) {
+    if constexpr (wire::derived_layout<Message> && !wire::detail::has_odd_shape<Message>) {
+      return [](const void* message) {
+        return reply_access::ask_of(
+            meta::field_at<reply_at<Message>>(*static_cast<const Message*>(message)));
+      };
+    }
+  }
+  return nullptr;
+}
 
 template <class Commands, class Events, class Parts>
 class entity final : public entity_base {
@@ -121,10 +137,14 @@ class entity final : public entity_base {
   }
   template <class Message>
   [[nodiscard]] static constexpr command_handler handler_of() noexcept {
-    if constexpr (is_task<decltype(std::declval<entity&>().call(std::declval<Message&>()))>) {
-      return {nullptr, &entity::start_and_apply<Message>, has_draft<Message>};
+    using made = decltype(std::declval<entity&>().call(std::declval<Message&>()));
+    if constexpr (is_task<made>) {
+      return {nullptr, &entity::start_and_apply<Message>, has_draft<Message>,
+              detail::ask_finder<Message>()};
+    } else if constexpr (!has_draft<Message> && std::is_convertible_v<made, behavior<Commands>>) {
+      return {&entity::start<Message>, nullptr, false};
     } else {
-      return {&entity::start<Message>, nullptr, has_draft<Message>};
+      return {&entity::start<Message>, nullptr, has_draft<Message>, detail::ask_finder<Message>()};
     }
   }
   template <class... All>

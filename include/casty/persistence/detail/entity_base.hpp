@@ -50,6 +50,8 @@ struct command_handler {
   task<void> (*coroutine)(entity_base& entity, void* message, std::vector<stored_value>& records,
                           behavior_base& next);
   bool has_draft;  // it takes a `command_context`
+  // Null if the message is not a request, or if the handler cannot store anything.
+  ask_state* (*ask_of)(const void* message) = nullptr;
 };
 
 /// In the order of the protocol.

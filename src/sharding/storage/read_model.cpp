@@ -1,0 +1,174 @@
+#include "sharding/storage/read_model.hpp"
+
+#include <algorithm>
+#include <cstddef>
+
+namespace casty::sharding {
+
+void read_model::move_to(const handled_events& loaded) {
+  handlers_ = {};
+  handled_ = loaded;
+}
+
+detail::untyped_projection read_model::make() const {
+  detail::untyped_projection made = definition_.factory(part_);
+  if (made.every <= duration()) {
+    throw error(errc::bad_argument, "shard_projection::every must be positive");
+  }
+  return made;
+}
+
+// 0 for a projection without `offset`.
+task<std::uint64_t> read_model::own_offset(const detail::untyped_projection& made) {
+  std::uint64_t position = 0;
+  if (made.offset) {
+    auto reading = made.offset.run();
+    position = co_await reading;
+  }
+  co_return position;
+}
+
+task<void> read_model::resume(detail::untyped_projection made) {
+  if (made.offset) {
+    auto reading = own_offset(made);
+    handled_.position = co_await reading;
+  }
+  handlers_ = std::move(made);
+}
+
+// A start with empty journals may have reset a read model before the import. So one that can be
+// reset continues only if the imported events cannot build it again.
+task<bool> read_model::continue_after_import(const detail::untyped_projection& made,
+                                             const part_status& status) const {
+  if (!made.offset && !made.on_reset) {
+    co_return true;
+  }
+  if (!status.lacks_events || (made.offset && !made.on_page)) {
+    co_return false;
+  }
+  if (!made.offset) {
+    co_return true;
+  }
+  auto opening = own_offset(made);
+  (void)co_await opening;
+  auto storing = made.on_page.run(status.import_end);
+  co_await storing;
+  auto checking = own_offset(made);
+  const std::uint64_t stored = co_await checking;
+  co_return stored == status.import_end;
+}
+
+// An import into fewer parts must not leave the results of the others.
+task<void> read_model::reset(const detail::untyped_projection& made,
+                             std::uint32_t former_parts) const {
+  auto resetting = made.on_reset.run();
+  co_await resetting;
+  for (std::uint32_t at = part_ + layout_->parts; at < former_parts; at += layout_->parts) {
+    const detail::untyped_projection former = definition_.factory(at);
+    if (former.on_reset) {
+      auto clearing = former.on_reset.run();
+      co_await clearing;
+    }
+  }
+}
+
+// A part that has lost all its data cannot be told from a new one.
+task<bool> read_model::begin(detail::untyped_projection made, part_status status,
+                             position_origin origin) {
+  if (origin.loss_epoch == 0 && std::ranges::count(status.continued, name()) != 0) {
+    auto continuing = continue_after_import(made, status);
+    const bool continues = co_await continuing;
+    if (continues) {
+      handled_ = {status.import_end};
+      handlers_ = std::move(made);
+      co_return false;
+    }
+  }
+  const bool has_new_positions = origin != position_origin();
+  if (made.on_reset) {
+    auto resetting = reset(made, status.former_parts);
+    co_await resetting;
+  }
+  auto reading = own_offset(made);
+  const std::uint64_t position = co_await reading;
+  if (made.on_reset && position != 0) {
+    throw error(errc::bad_argument, "on_reset must set the offset of the projection to 0");
+  }
+  if (!made.on_reset && made.offset && (has_new_positions || position != 0)) {
+    throw error(errc::bad_argument,
+                "the projection must begin again, as after an import or a loss of events; give "
+                "it an on_reset that deletes its results and its offset");
+  }
+  if (!made.on_reset && has_new_positions) {
+    log_.warning(
+        "a projection without on_reset begins at the first event, after an import or a loss",
+        {{"type", layout_->type}, {"projection", name()}});
+  }
+  handled_ = {};
+  handlers_ = std::move(made);
+  co_return true;
+}
+
+// Without `on_page`, the results of each event are durable when its handler ends.
+task<bool> read_model::take_page(const event_stream_page& page, permission_check check) {
+  detail::untyped_projection running = std::exchange(handlers_, {});
+  const std::string marker_entity = layout_->marker_entity(part_);
+  handled_events reached = handled_;
+  std::size_t count = 0;
+  permission next = permission::goes_on;
+  try {
+    for (; count < page.events.size() && next == permission::goes_on; ++count) {
+      const positioned_event& event = page.events[count];
+      if (event.entity == marker_entity) {
+        reached.marker = event.sequence;
+      } else if (layout_->is_in_part(event.entity, part_)) {
+        auto handling = running.on_event(event);
+        if (detail::task_access::has_frame(handling)) {
+          co_await handling;
+        }
+      }
+      reached.position = event.position;
+      next = check();
+    }
+    if (next == permission::drops_page) {
+      co_return false;
+    }
+    if (count != 0 && running.on_page) {
+      auto storing = running.on_page.run(reached.position);
+      co_await storing;
+    }
+  } catch (...) {
+    const bool has_page_failed = count == page.events.size() || next != permission::goes_on;
+    has_progress_ = !has_page_failed && count != 0;
+    if (running.on_page) {
+      has_page_failed ? size_.halve(count) : size_.shrink_to(count);
+    } else {
+      handled_ = reached;
+    }
+    throw;
+  }
+  size_.grow();
+  handled_ = reached;
+  handlers_ = std::move(running);
+  co_return true;
+}
+
+task<void> read_model::take_gaps(const std::vector<event_gap>& gaps) {
+  detail::untyped_projection running = std::exchange(handlers_, {});
+  positioned_event report{handled_.position, {}, 0, stored_value::of(events_missed{})};
+  for (const event_gap& each : gaps) {
+    report.entity = each.entity;
+    report.sequence = each.last;
+    auto handling = running.on_event(report);
+    if (detail::task_access::has_frame(handling)) {
+      co_await handling;
+    }
+  }
+  if (!gaps.empty() && running.on_page) {
+    auto storing = running.on_page.run(handled_.position);
+    co_await storing;
+  }
+  handlers_ = std::move(running);
+}
+
+}  // namespace casty::sharding

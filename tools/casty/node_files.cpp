@@ -1,0 +1,169 @@
+#include "node_files.hpp"
+
+#include <cerrno>
+#include <cstdlib>
+#include <fstream>
+#include <iostream>
+#include <stdexcept>
+#include <system_error>
+#include <vector>
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "arguments.hpp"
+#include "casty/core/error.hpp"
+#include "core/error_detail.hpp"
+#include "persistence/sqlite/unfinished_file.hpp"
+
+namespace tool {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+[[noreturn]] void fail_file(const std::string& path) {
+  throw std::runtime_error(path + ": " + std::generic_category().message(errno));
+}
+
+void copy_bytes(std::istream& from, const std::string& source, std::ostream& to,
+                const std::string& target) {
+  std::vector<char> buffer(std::size_t{1} << 20U);
+  while (from && to) {
+    from.read(buffer.data(), std::ssize(buffer));
+    to.write(buffer.data(), from.gcount());
+  }
+  if (!to.flush()) {
+    fail_file(target);
+  }
+  if (!from.eof()) {
+    fail_file(source);
+  }
+}
+
+// Other users can create names in a temporary folder.
+bool make_own_folder(const std::string& folder) {
+  struct stat found = {};
+  return (::mkdir(folder.c_str(), S_IRWXU) == 0 || errno == EEXIST) &&
+         ::lstat(folder.c_str(), &found) == 0 && S_ISDIR(found.st_mode) &&
+         found.st_uid == ::geteuid() && (found.st_mode & (S_IRWXG | S_IRWXO)) == 0;
+}
+
+}  // namespace
+
+node_files::node_files(const node_client& node) : process_(std::to_string(node.process())) {
+  std::error_code unreadable;
+  if (const std::string root = "/proc/" + process_ + "/root"; fs::is_directory(root, unreadable)) {
+    root_ = root;
+  }
+}
+
+node_files::~node_files() {
+  std::error_code ignored;
+  if (!staging_.empty()) {
+    fs::remove_all(root_ + staging_, ignored);
+  }
+  ::close(staging_lock_);
+}
+
+bool node_files::shares(const fs::path& path) const {
+  std::error_code missing;
+  const fs::path resolved = fs::canonical(path, missing);
+  return root_.empty() ||
+         (!missing && fs::equivalent(resolved, root_ + resolved.string(), missing));
+}
+
+// The name of the folder stays the same, so that a repeated command follows a running one.
+std::string node_files::staged_path() {
+  const char* const chosen = std::getenv("TMPDIR");
+  std::error_code unknown;
+  const std::string working = fs::read_symlink("/proc/" + process_ + "/cwd", unknown);
+  for (const std::string& each : {std::string(chosen == nullptr ? "" : chosen),
+                                  std::string("/var/tmp"), std::string("/tmp"), working}) {
+    const std::string folder = each + "/casty-transfer-" + process_;
+    if (staging_.empty() && each.starts_with('/') && make_own_folder(root_ + folder)) {
+      staging_lock_ = ::open((root_ + folder).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+      if (::flock(staging_lock_, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+        throw std::runtime_error("another command passes a file to or from this node");
+      }
+      staging_ = folder;
+    }
+  }
+  if (staging_.empty()) {
+    throw std::runtime_error(
+        "the file must pass through a folder of the node, but it can write to none; name one in "
+        "TMPDIR");
+  }
+  std::string path = staging_ + "/file-" + std::to_string(++staged_files_);
+  fs::remove(root_ + path);
+  fs::remove(root_ + path + "-wal");
+  return path;
+}
+
+std::string node_files::output_for(const std::string& path) {
+  if (path == "-") {
+    if (::isatty(STDOUT_FILENO) != 0) {
+      throw usage_error("the standard output is a terminal; redirect it to a file");
+    }
+    return staged_path();
+  }
+  const std::string folder = fs::path(path).parent_path();
+  if (::access(folder.c_str(), W_OK) != 0) {
+    return path;  // only the node may be able to write there, and `fetch` then fails
+  }
+  if (shares(folder) && (root_.empty() || ::access((root_ + folder).c_str(), W_OK) == 0)) {
+    return path;
+  }
+  if (fs::exists(fs::symlink_status(path))) {
+    throw std::runtime_error(path + " exists already; choose the path of a new file");
+  }
+  return staged_path();
+}
+
+void node_files::fetch(const std::string& written, const std::string& path) const {
+  if (written == path) {
+    if (std::error_code hidden; !fs::exists(path, hidden) || !shares(path)) {
+      throw std::runtime_error("the node has written " + path +
+                               ", but it sees another folder there than this program; choose a "
+                               "folder that both can see");
+    }
+    return;
+  }
+  std::ifstream source(root_ + written, std::ios::binary);
+  if (path == "-") {
+    copy_bytes(source, written, std::cout, "the standard output");
+    return;
+  }
+  try {
+    const casty::sqlite::unfinished_file copy(path);
+    std::ofstream target(copy.path(), std::ios::binary);
+    copy_bytes(source, written, target, path);
+    copy.publish();
+  } catch (const casty::error& failed) {
+    throw std::runtime_error(std::string(casty::detail::detail_of(failed)));
+  }
+}
+
+// A journal may have its newest commits in its log.
+std::string node_files::input_for(const std::string& path) {
+  std::error_code hidden;
+  if (path != "-" && (!fs::exists(path, hidden) || shares(path))) {
+    return path;
+  }
+  std::string staged = staged_path();
+  if (path == "-") {
+    std::ofstream target(root_ + staged, std::ios::binary);
+    copy_bytes(std::cin, "the standard input", target, staged);
+    return staged;
+  }
+  for (const char* const suffix : {"", "-wal"}) {
+    if (const std::string part = fs::canonical(path).string() + suffix; fs::exists(part)) {
+      fs::copy_file(part, root_ + staged + suffix);
+    }
+  }
+  return staged;
+}
+
+}  // namespace tool
