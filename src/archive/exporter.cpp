@@ -7,6 +7,8 @@
 #include <optional>
 #include <system_error>
 
+#include "archive/projection_probe.hpp"
+
 namespace casty::archive {
 
 namespace {
@@ -108,8 +110,40 @@ void exporter::begin_in(std::size_t part, part_status& status) {
   status.export_id = id_;
   status.exporter_cluster = self_.cluster_id;
   status.exporter = self_.member;
-  if (options_.is_final && !std::exchange(status.is_closed, true)) {
+  if (options_.is_final && (closes_data_ || !parts_.parts()[part].layout->is_data) &&
+      !std::exchange(status.is_closed, true)) {
     closed_parts_.insert(part);
+  }
+}
+
+// Projections may write to distributed data. So it stays open until they have all events, which
+// the cut has made durable.
+task<void> exporter::drain_projections() {
+  const auto is_data = [](const auto& each) { return each.layout->is_data; };
+  const auto has_projections = [](const auto& each) { return !each.second.projections.empty(); };
+  if (std::ranges::none_of(parts_.parts(), is_data) ||
+      std::ranges::none_of(parts_.types(), has_projections)) {
+    co_return;
+  }
+  closes_data_ = false;
+  auto closing = parts_.change_statuses(std::bind_front(&exporter::begin_in, this));
+  co_await closing;
+  closes_data_ = true;
+  auto cutting = cut();
+  co_await cutting;
+  for (const auto& [type, each] : parts_.types()) {
+    std::vector<part_ref> own;
+    for (std::uint32_t part = 0; part < each.layout.parts && !each.projections.empty(); ++part) {
+      own.push_back({&each.layout, part});
+    }
+    for (const std::string& name : each.projections) {
+      options_.on_progress({"waiting for the projection '" + name + "'"});
+      auto probing = parts_behind(*client_, own, name, part_timeout);
+      const std::vector<part_ref> lagging = co_await probing;
+      if (!lagging.empty()) {
+        stalled_.emplace(type, name);
+      }
+    }
   }
 }
 
@@ -127,6 +161,10 @@ task<archive_summary> exporter::run(std::string path, std::function<bool()> is_c
   auto dropping = drop_data_history();
   co_await dropping;
   self_ = client_->services().journals.self();
+  if (options_.is_final) {
+    auto draining = drain_projections();
+    co_await draining;
+  }
   auto beginning = parts_.change_statuses(std::bind_front(&exporter::begin_in, this));
   co_await beginning;
   auto cutting = cut();
@@ -185,6 +223,7 @@ task<void> exporter::copy_to(archive_writer& archive) {
     auto completing = copier.copy_entities(each);
     co_await completing;
     each.has_entities = archive.digests().entities.count != counted;
+    each.lacks_events = copier.take_gap();
   }
   for (const storage_layout& type : manifest_.types) {
     const auto has_events = [&](const export_source& each) {
@@ -278,6 +317,20 @@ task<part_reply> exporter::try_cut() {
   co_return failed.failure != 0 ? failed : parts_.shortfall_in(replies);
 }
 
+void exporter::note_unfinished(const std::string& type, const std::string& projection) {
+  std::string note = "The projection '" + projection + "' of '" + type +
+                     "' has not reached the end. It begins again after an import";
+  for (std::size_t at = 0; at < sources_.size(); ++at) {
+    if (sources_[at].lacks_events &&
+        std::ranges::count(manifest_.sources[at].parts, type, &archived_part::type) != 0) {
+      note_omission(note + ", and then lacks the events that are deleted. To keep its results, " +
+                    "run casty cluster resume, repair it, and export again.");
+      return;
+    }
+  }
+  summary_.notes.push_back(note + '.');
+}
+
 task<void> exporter::finish_move() {
   for (const auto& each : parts_.types()) {
     for (const std::string& name : each.second.projections) {
@@ -287,8 +340,7 @@ task<void> exporter::finish_move() {
       if (has_finished) {
         manifest_.finished_projections[each.first].push_back(name);
       } else {
-        summary_.notes.push_back("The projection '" + name + "' of '" + each.first +
-                                 "' has not reached the end. It begins again after an import.");
+        note_unfinished(each.first, name);
       }
     }
   }
@@ -324,7 +376,8 @@ task<bool> exporter::await_projection(const storage_layout* layout, std::string 
         if (offset >= sources_[at].last_event) {
           break;
         }
-        if (client_->now() - advanced_at >= part_timeout) {
+        if (client_->now() - advanced_at >= part_timeout ||
+            stalled_.contains({layout->type, name})) {
           co_return false;
         }
         auto pausing = client_->pause(duration::milliseconds(100));

@@ -32,11 +32,13 @@ class exporter {
   [[nodiscard]] task<void> drop_data_history();
   void check_types();
   void begin_in(std::size_t part, part_status& status);
+  [[nodiscard]] task<void> drain_projections();
   /// Also reads the last status of each part.
   [[nodiscard]] task<void> check_unbroken();
   [[nodiscard]] task<void> cut();
   [[nodiscard]] task<part_reply> try_cut();
   [[nodiscard]] task<void> copy_to(archive_writer& archive);
+  void note_unfinished(const std::string& type, const std::string& projection);
   [[nodiscard]] task<void> finish_move();
   [[nodiscard]] task<bool> await_projection(const storage_layout* layout, std::string name);
 
@@ -47,7 +49,9 @@ class exporter {
   std::uint64_t cut_ = 0;
   cluster::claimant self_;              // its member is 0 until a status may have been changed
   std::set<std::size_t> closed_parts_;  // to open again
-  std::vector<export_source> sources_;  // as in the manifest
+  bool closes_data_ = true;
+  std::set<std::pair<std::string, std::string>> stalled_;  // types with their projections
+  std::vector<export_source> sources_;                     // as in the manifest
   manifest manifest_;
   archive_summary summary_;
 };

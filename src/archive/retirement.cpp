@@ -2,15 +2,20 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <utility>
 #include <vector>
 
 #include "archive/cluster_parts.hpp"
+#include "archive/projection_probe.hpp"
 #include "sharding/storage/projection_marks.hpp"
 
 namespace casty::archive {
 
 namespace {
+
+// A projection that follows its events stores a marker sooner.
+constexpr duration retirement_probe_time = duration::seconds(3);
 
 struct part_marks {
   bool is_listed = false;
@@ -45,23 +50,32 @@ task<void> retire_projection(part_client& client, std::string type, std::string 
     throw error(errc::bad_argument, "the cluster has no type '" + type + "'");
   }
   bool is_known = std::ranges::count(parts.types().at(type).projections, name) != 0;
-  std::vector<part_call> writes;
+  std::vector<part_ref> used;
+  std::map<std::uint32_t, std::uint64_t> retirements;  // by part
   for (const part_ref& each : parts.parts()) {
     auto loading = marks_in(client, each, name);
     const part_marks marks = co_await loading;
     is_known = is_known || marks.is_listed;
+    retirements[each.part] = marks.retirement;
     auto listing = client.call(each.call(part_operation::list, {1}));
     const part_values first = co_await listing;
     if (!first.names.empty() && !sharding::is_retired(marks.retirement)) {
-      stored_snapshot mark = sharding::retirement_after(marks.retirement);
-      sharding::record_packer records;
-      records.add(streams::record_kind::snapshot, each.layout->retirement_entity(name, each.part),
-                  mark.sequence, std::move(mark.state));
-      writes.push_back(each.call(part_operation::write, {.records = records.text()}));
+      used.push_back(each);
     }
   }
   if (!is_known) {
     throw error(errc::bad_argument, "'" + type + "' has no projection '" + name + "'");
+  }
+  auto probing = parts_behind(client, std::move(used), name, retirement_probe_time,
+                              client.now() + retirement_probe_time);
+  const std::vector<part_ref> lagging = co_await probing;
+  std::vector<part_call> writes;
+  for (const part_ref& each : lagging) {
+    stored_snapshot mark = sharding::retirement_after(retirements.at(each.part));
+    sharding::record_packer records;
+    records.add(streams::record_kind::snapshot, each.layout->retirement_entity(name, each.part),
+                mark.sequence, std::move(mark.state));
+    writes.push_back(each.call(part_operation::write, {.records = records.text()}));
   }
   auto writing = client.call_all(std::move(writes));
   (void)co_await writing;

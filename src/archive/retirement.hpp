@@ -1,5 +1,5 @@
 /// @file
-/// Retires a projection in all parts of its type, for `casty cluster retire`.
+/// Retires a projection in the parts in which it is behind, for `casty cluster retire`.
 #pragma once
 
 #include <string>

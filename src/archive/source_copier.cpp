@@ -142,6 +142,8 @@ void source_copier::take_entity(const export_source& source, const std::string& 
                                        "' has continued after a loss; export again");
   }
   const std::uint64_t saved = snapshot ? snapshot->sequence : 0;
+  has_gap_ = has_gap_ || (deleted != 0 && snapshot && !detail::is_erased_event(snapshot->state) &&
+                          !sharding::parse_own_name(name));
   if (range.last == 0 && (saved == deleted || !snapshot)) {
     archive_->restart_at(name_, deleted);
   } else if (saved > range.last && range.deleted == 0 && deleted <= range.last) {

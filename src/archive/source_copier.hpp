@@ -26,6 +26,7 @@ struct export_source {
   std::uint64_t last_event = 0;  // the position of the last copied event
   bool has_reached_cut = false;
   bool has_entities = false;
+  bool lacks_events = false;  // an entity has deleted some behind its snapshots
 };
 
 /// Shards postpone their snapshots and deletions during an export. Other actors in a journal do
@@ -38,6 +39,8 @@ class source_copier {
   [[nodiscard]] task<void> copy_events(std::span<export_source> sources, std::uint64_t cut);
   /// Adds the snapshots, and the entities whose events are all deleted.
   [[nodiscard]] task<void> copy_entities(export_source source);
+  /// See `export_source::lacks_events`; for the entities since the last call.
+  [[nodiscard]] bool take_gap() noexcept { return std::exchange(has_gap_, false); }
   /// The first entity that has a state from after the cut.
   [[nodiscard]] const std::optional<std::string>& late_entity() const noexcept { return late_; }
 
@@ -52,6 +55,7 @@ class source_copier {
   progress_hook on_progress_;
   std::string name_;  // keeps its memory
   std::optional<std::string> late_;
+  bool has_gap_ = false;
 };
 
 }  // namespace casty::archive

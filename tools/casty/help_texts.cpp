@@ -421,10 +421,11 @@ example:
               R"(usage: casty cluster retire TYPE PROJECTION [--yes] [--node HOST:PORT] [--json]
 
 Entities delete events only after the projections of their type have handled them. This command
-ends that wait for a projection that is removed from the program, or that keeps failing.
+ends that wait for a projection that is removed from the program, or that keeps failing. It
+changes only the parts in which the projection does not reach the last event within 3 s.
 
-If the projection runs again and reaches the last event, it gets events_missed for each entity
-with deleted events. From then on, deletions wait for it again.
+When the projection reaches the last event of such a part, it gets events_missed for each entity
+with deleted events there. From then on, deletions wait for it again.
 
 example:
   casty cluster retire accounts statements

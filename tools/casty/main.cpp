@@ -464,7 +464,7 @@ int execute(const arguments& asked) {
       return tool::show_status(asked);
     case tool::command::retire:
       confirm(asked, "Entities of '" + asked.type + "' delete events that the projection '" +
-                         asked.projection + "' has not handled. It gets events_missed for them.");
+                         asked.projection + "' has not handled, also the marks of erasures. It gets events_missed for them.");
       return tool::run_transfer(asked);
     case tool::command::export_archive:
     case tool::command::import_archive:

@@ -96,7 +96,7 @@ std::string summary_text(const json::value& transfer) {
     return "No export keeps the shards closed any more.\n";
   }
   if (name == "retire") {
-    return "The projection holds no deletion back, until it has reached the last event again.\n";
+    return "Where the projection is behind, it holds no deletion back until it has caught up.\n";
   }
   std::string text = name + "ed entities: " + json::serialize(transfer.at("entities")) +
                      ", events: " + json::serialize(transfer.at("events")) +

@@ -166,7 +166,8 @@ class surveyor {
           {removals}, drops_history ? checkpoint_timeout : list_ask_timeout,
           [open, shard](const result<data_replies>& replies) {
             if (!replies || replies->refusal == code_of(errc::unavailable)) {
-              open->status = {errc::unavailable, "no reply of shard " + std::to_string(shard)};
+              open->status = {errc::unavailable, "shard " + std::to_string(shard) + ": " +
+                                                     (replies ? replies->bytes : "no reply")};
             }
             if (--open->missing == 0) {
               open->done(open->status);

@@ -372,7 +372,11 @@ class data_shard {
         current_->state.end_subscriptions(request.operations, current_->ticket_epoch,
                                           current_->log.changes());
       });
-      reply_when_confirmed(std::move(request.reply_to), {});
+      if (current_->entities->deliveries().has_open_call(request.operations)) {
+        request.reply_to.tell({code_of(errc::unavailable), "messages are on their way"});
+      } else {
+        reply_when_confirmed(std::move(request.reply_to), {});
+      }
     } else if (request.kind == request_kind::drop_history) {
       current_->log.drop_history();
       reply_when_confirmed(std::move(request.reply_to), {});

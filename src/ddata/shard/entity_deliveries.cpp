@@ -1,6 +1,7 @@
 #include "ddata/shard/entity_deliveries.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/retry_schedule.hpp"
 
@@ -97,7 +98,7 @@ std::optional<entity_deliveries::call> entity_deliveries::begin(duration now) {
 void entity_deliveries::end(const receiver& to, bool has_arrived, duration now) {
   progress& state = progress_.at(to.topic).at(to.entity);
   open_bytes_ -= state.open.bytes;
-  budget_.give_back(state.open);
+  budget_.give_back(std::exchange(state.open, {}));
   state.has_gap = !has_arrived;
   if (has_arrived) {
     state.pause = {};
@@ -106,6 +107,20 @@ void entity_deliveries::end(const receiver& to, bool has_arrived, duration now) 
     paused_.emplace(now + state.pause, to);
     state.pause = call_pauses.after(state.pause);
   }
+}
+
+bool entity_deliveries::has_open_call(std::string_view removals) const {
+  for (record_reader reader(removals); !reader.is_at_end();) {
+    const record removal = reader.next();
+    const entity_address entity(removal.key, removal.value);
+    for (const auto& [topic, entities] : progress_) {
+      if (const auto found = entities.find(entity);
+          found != entities.end() && found->second.open.bytes != 0) {
+        return true;
+      }
+    }
+  }
+  return false;
 }
 
 std::vector<std::string> entity_deliveries::delivered() const {

@@ -39,6 +39,10 @@ class entity_deliveries {
   void end(const receiver& to, bool has_arrived, duration now);
   /// The topics that the feed has as undelivered, but whose entities lack nothing any more.
   [[nodiscard]] std::vector<std::string> delivered() const;
+  /// Whether messages are on their way to one of these entities.
+  ///
+  /// @param removals  Operations `remove_entity`.
+  [[nodiscard]] bool has_open_call(std::string_view removals) const;
   [[nodiscard]] bool is_idle() const noexcept {
     return progress_.empty() && feed_->undelivered().empty();
   }

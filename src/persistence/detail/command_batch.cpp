@@ -14,6 +14,7 @@
 #include "core/error_detail.hpp"
 #include "persistence/current_failure.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
+#include "runtime/messaging/identified_requests.hpp"
 #include "runtime/messaging/reply_gate.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
@@ -94,7 +95,7 @@ class command_batch::handler_call {
 
   [[nodiscard]] const ask_state* ask() const noexcept { return request_.ask(); }
 
-  // False for a repeated request.
+  // False for a repeated request, and for a message from a subscription that an erasure ends.
   [[nodiscard, gnu::always_inline]] bool begin(void* message, const command_handler& handler) {
     deferred_.emplace(state_->log().actor());
     if (request_.has_id()) {
@@ -102,6 +103,8 @@ class command_batch::handler_call {
         return false;
       }
       asked_.emplace(request_.operations().ask_of(message));
+    } else if (request_.id().sender == publication_sender && state_->is_erasing()) [[unlikely]] {
+      return false;
     }
     if (stored_ != nullptr) {
       made_->draft = stored_->draft;

@@ -41,6 +41,11 @@ class entity_state {
     return messages_ == nullptr ? nullptr : messages_->running_draft();
   }
 
+  /// From the commit of an erasure until its data is deleted.
+  [[nodiscard]] bool is_erasing() const noexcept {
+    return messages_ != nullptr && messages_->records().erased_at() != 0;
+  }
+
   /// If not, the entity recovers before its next command.
   [[nodiscard]] bool is_current() const noexcept { return !is_changing_ && log_.is_current(); }
   /// Restores the state from the newest snapshot and all events after it.

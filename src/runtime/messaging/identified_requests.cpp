@@ -65,6 +65,11 @@ void post_identified(const identified_request& request, envelope* message) {
                                                message));
 }
 
+void post_published(envelope* message) {
+  message->flags = envelope::passes_bound;
+  post_identified({.id = {.sender = publication_sender}}, message);
+}
+
 void post_identified_first(const identified_request& request, envelope* message) {
   const actor_handle to{message->actor, message->generation, 0};
   attach_trace(message);
@@ -144,7 +149,7 @@ envelope* unwrap_identified(cell* actor, envelope* queued) {
   envelope* message = std::exchange(carried.message, nullptr);
   if (actor->rare != nullptr && actor->rare->request != nullptr) {
     *actor->rare->request = carried.request;
-  } else {
+  } else if (carried.request.operations != nullptr) {
     carried.request.operations->fail(payload_address(message), errc::not_event_sourced);
     discard_traced(std::exchange(message, nullptr));
   }

@@ -44,4 +44,10 @@ void post_identified_first(const identified_request& request, envelope* message)
 /// For a message that the actor handles later: adds the id of the current request to it.
 [[nodiscard]] envelope* with_current_id(const cell* actor, envelope* message);
 
+/// In the `request_id` of a message from a topic, which is no request.
+inline constexpr std::uint64_t publication_sender = UINT64_MAX;
+
+/// Like `post_past_bound`, but an event-sourced entity can tell that the message is from a topic.
+void post_published(envelope* message);
+
 }  // namespace casty::detail

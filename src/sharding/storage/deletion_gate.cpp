@@ -255,14 +255,18 @@ class deletion_gate {
     }
   }
 
+  // A call that has failed is repeated without new ids, or these could keep it failing.
   void end_subscriptions() {
     if (is_unsubscribing_) {
       return;
     }
+    const bool repeats = std::ranges::any_of(erasures_, [](const auto& each) {
+      return each.second.has_subscriptions && each.second.is_unsubscribing;
+    });
     std::vector<std::string> ids;
     for (auto& [id, each] : erasures_) {
-      each.is_unsubscribing = each.has_subscriptions;
-      if (each.has_subscriptions) {
+      each.is_unsubscribing = each.has_subscriptions && (each.is_unsubscribing || !repeats);
+      if (each.is_unsubscribing) {
         ids.push_back(id);
       }
     }
@@ -276,13 +280,20 @@ class deletion_gate {
   }
 
   // True if the erasure has ended here. A refusal waits a moment, because most reasons end soon.
-  bool reply_to_erasure(erasure& known) const {
+  bool reply_to_erasure(erasure& known) {
     const duration age = now() - known.since;
     const bool is_read = known.batch <= passed_batch_ || age >= erasure_wait_max;
     if (!known.reply) {
       return now() - known.asked_at >= erasure_kept_for;
     }
     if (is_read && !known.has_subscriptions) {
+      if (known.batch > passed_batch_ &&
+          std::exchange(warned_batch_, passed_batch_) != passed_batch_) {
+        ctx_.log().warning(
+            "an erasure has ended, but a projection that is behind still has results of the entity",
+            {{"type", type_->layout().type},
+             {"projection", holders_.empty() ? "" : holders_.front()}});
+      }
       known.reply->tell({});
       return true;
     }
@@ -311,7 +322,8 @@ class deletion_gate {
   std::optional<batch> closed_;
   std::uint64_t last_batch_ = 0;
   std::uint64_t passed_batch_ = 0;
-  std::vector<std::string> holders_;  // of the closed batch
+  std::uint64_t warned_batch_ = UINT64_MAX;  // one warning until a further batch has passed
+  std::vector<std::string> holders_;         // of the closed batch
   duration marked_at_ = duration::nanoseconds(INT64_MIN / 2);
   duration marker_pause_;
   duration round_at_ = duration::max();

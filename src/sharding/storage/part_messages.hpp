@@ -46,6 +46,9 @@ enum class part_operation : std::uint8_t {
   // About all shards of distributed data, from release 0.5 on. See `cluster::data_order`.
   end_subscriptions = 14,
   drop_history = 15,
+
+  // About one part, from release 0.5 on. Replies with the `number` of a new marker for projections.
+  add_marker = 16,
 };
 
 /// The arguments of a request, or its results.

@@ -18,6 +18,7 @@ class part_operations {
   /// @throws  With unavailable if the part is a stream that this node does not own.
   part_operations(detail::cell* self, const type_storage& type, std::uint32_t part);
 
+  [[nodiscard]] const journal& store() const noexcept { return store_; }
   [[nodiscard]] task<part_values> run(part_operation operation, part_values arguments);
 
  private:

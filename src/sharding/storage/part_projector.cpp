@@ -313,15 +313,19 @@ class part_projector {
     if (problem_.empty()) {
       pause_ = {};
     }
+    const std::string event = model_.take_failed_event();
     std::string text = "fails: ";
     detail::append_printable(text, std::string_view(reason).substr(0, problem_bytes_max));
     if (std::exchange(problem_, text) != text && owns_part_in(token_->epoch)) {
-      ctx_.log().error(
-          "a projection has failed, and keeps trying",
-          {{"type", type_->layout().type}, {"projection", model_.name()}, {"reason", reason}});
+      ctx_.log().error("a projection has failed, and keeps trying", {{"type", type_->layout().type},
+                                                                     {"projection", model_.name()},
+                                                                     {"event", event},
+                                                                     {"reason", reason}});
     }
+    std::string shown = event.empty() ? "" : "at ";
+    detail::append_printable(shown, std::string_view(event).substr(0, problem_bytes_max));
     update([&](projection_progress& own) {
-      own.problem = problem_;
+      own.problem = shown.empty() ? problem_ : shown + ' ' + problem_;
       own.awaits_write = false;
     });
   }

@@ -10,7 +10,9 @@
 #include "runtime/system/own_actors.hpp"
 #include "sharding/storage/journal_calls.hpp"
 #include "sharding/storage/part_operations.hpp"
+#include "sharding/storage/projection_marks.hpp"
 #include "sharding/storage/shard_access.hpp"
+#include "sharding/storage/type_projections.hpp"
 
 namespace casty::sharding {
 
@@ -59,6 +61,12 @@ task<behavior<part_traffic>> serve_and_stop(detail::cell* self, std::shared_ptr<
       auto ordering = order_data(
           self, type, {operation == part_operation::drop_history, std::move(request.values.names)});
       co_await ordering;
+    } else if (operation == part_operation::add_marker) {
+      const projection_marks marks(self, part_operations(self, *type, request.part).store(),
+                                   type->layout(), request.part);
+      auto adding = marks.add_marker();
+      reply.values.number = co_await adding;
+      type->projections().wake(request.part);
     } else {
       part_operations part(self, *type, request.part);
       auto running = part.run(operation, std::move(request.values));

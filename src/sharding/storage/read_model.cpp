@@ -140,6 +140,10 @@ task<bool> read_model::take_page(const event_stream_page& page, permission_check
   } catch (...) {
     const bool has_page_failed = count == page.events.size() || next != permission::goes_on;
     has_progress_ = !has_page_failed && count != 0;
+    if (!has_page_failed) {
+      failed_event_ = "event " + std::to_string(page.events[count].sequence) + " of '" +
+                      page.events[count].entity + "'";
+    }
     if (running.on_page) {
       has_page_failed ? size_.halve(count) : size_.shrink_to(count);
     } else {

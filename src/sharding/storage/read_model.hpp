@@ -37,6 +37,10 @@ class read_model {
   [[nodiscard]] bool has_handlers() const noexcept { return static_cast<bool>(handlers_.on_event); }
   [[nodiscard]] duration every() const noexcept { return handlers_.every; }
   [[nodiscard]] std::size_t page_size() const noexcept { return size_.count(); }
+  /// Names the event whose handler has thrown last; empty if another function has.
+  [[nodiscard]] std::string take_failed_event() noexcept {
+    return std::exchange(failed_event_, {});
+  }
   /// Whether the last page that has failed had a beginning that succeeded.
   [[nodiscard]] bool take_progress() noexcept { return std::exchange(has_progress_, false); }
 
@@ -70,6 +74,7 @@ class read_model {
   handled_events handled_;
   detail::page_size size_;
   bool has_progress_ = false;
+  std::string failed_event_;
 };
 
 }  // namespace casty::sharding

@@ -8,6 +8,7 @@
 #include <span>
 #include <utility>
 
+#include "runtime/messaging/identified_requests.hpp"
 #include "runtime/routing/mailbox_marker.hpp"
 #include "sharding/shard_runner.hpp"
 
@@ -35,7 +36,7 @@ void post_publication(const actor_handle& entity, const detail::open_call& call,
     for (const std::string& each : call.content.values) {
       stored.bytes = each;
       const auto [position, message] = detail::read_message(call.readers, stored);
-      detail::post_past_bound(
+      detail::post_published(
           sealers[position](entity, static_cast<std::uint16_t>(position), message.get()));
     }
   } catch (const std::exception& failed) {

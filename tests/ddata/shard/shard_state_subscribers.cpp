@@ -1,11 +1,13 @@
 // Entities that subscribe to a topic, and are erased, renamed or full. Also the history in
 // archives.
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <string>
-#include <string_view>
+#include <utility>
+#include <vector>
 
 #include <doctest/doctest.h>
 
@@ -21,14 +23,17 @@ using namespace std::chrono_literals;
 namespace behaviors = casty::behaviors;
 namespace simulation = casty::simulation;
 
-/// A negative number erases the entity, and another one sets a reminder.
+/// Each number gets a reminder.
 struct Offer {
   int number;
+};
+struct Leave {
+  casty::reply_to<bool> reply_to;
 };
 struct GetCounts {
   casty::reply_to<std::pair<int, int>> reply_to;  // offers and gaps
 };
-struct Shopper : casty::protocol<Offer, GetCounts, casty::messages_missed> {};
+struct Shopper : casty::protocol<Offer, Leave, GetCounts, casty::messages_missed> {};
 struct Heard {
   bool is_gap;
 };
@@ -44,13 +49,14 @@ casty::behavior<Shopper> shopper(const casty::journal& journal, const std::strin
         return state;
       }),
       .on_command = casty::on_command<Shopper>(
-          [](casty::command_context<Shopper>& ctx, Offer m) -> casty::effect<Heard> {
-            if (m.number < 0) {
-              ctx.erase();
-              return behaviors::same;
-            }
+          [](casty::command_context<Shopper>& ctx, Offer m) {
             ctx.reminders().once(std::to_string(m.number), Offer{0}, 24h);
             return behaviors::persisted(Heard{false});
+          },
+          [](casty::command_context<Shopper>& ctx, const Leave& m) {
+            ctx.erase();
+            m.reply_to.tell(true);
+            return behaviors::same;
           },
           [](const counts& state, const GetCounts& m) {
             m.reply_to.tell(state);
@@ -99,7 +105,7 @@ TEST_CASE_FIXTURE(mall,
     }
 
     CHECK_FALSE(shoppers.at(1)["alice"].erase().get());
-    shoppers.at(1)["bob"].tell(Offer{-1});
+    shoppers.at(1)["bob"].tell(Leave{casty::ignored});
     nodes.c.run_for(2s);
     for (unsigned each = 0; each < nodes.c.size(); ++each) {
       nodes.c[each].kill();
@@ -116,6 +122,35 @@ TEST_CASE_FIXTURE(mall,
     CHECK(nodes[0].topic<Offer>("toys").publish({2}).get() == 2);
     CHECK(counts_of(nodes, "alice").first == 1);
   });
+}
+
+TEST_CASE_FIXTURE(mall, "ddata/shard/shard_state: no message on its way undoes an erasure") {
+  for (const bool kills : {false, true}) {
+    run([&](support::data_cluster& nodes) {
+      const auto books = nodes[0].topic<Offer>("books");
+      for (int id = 0; id < 60; ++id) {
+        CHECK(books.subscribe(shoppers.at(0)[std::to_string(id)]).get());
+      }
+      nodes.c.offer_load(100, 20s, [books] { (void)books.publish({1}); });
+      nodes.c.run_for(1s);
+      std::vector<casty::future<bool>> erasures;
+
+      for (int id = 0; id < 60; id += 2) {
+        erasures.push_back(shoppers.at(0)[std::to_string(id)].erase(60s));
+        (void)nodes.c[0].system().ask<Leave>(
+            shoppers.at(0)[std::to_string(id + 1)].exactly_once(60s));
+        nodes.c.run_for(3ms);
+      }
+      if (kills) {
+        nodes.c[2].kill();
+      }
+      nodes.c.run_for(40s);
+
+      CHECK(std::ranges::all_of(erasures, [](casty::future<bool>& each) { return each.get(); }));
+      CHECK(shoppers.at(0).ids().get().entries.empty());
+      CHECK(books.publish({1}).get() == 0);
+    });
+  }
 }
 
 TEST_CASE_FIXTURE(mall,
@@ -178,6 +213,28 @@ void project_offers(const casty::sharded_ref<Shopper>& shoppers,
   });
 }
 // end of part
+
+TEST_CASE_FIXTURE(mall, "ddata/shard/shard_state: a final export lets a projection fill its map") {
+  run([&](support::data_cluster& nodes) {
+    for (const auto& [node, own] : shoppers) {
+      project_offers(own, nodes[node].map<std::string, std::uint64_t>("last"));
+    }
+    nodes.c.offer_load(500, 3s, [&] {
+      shoppers.at(0)[std::to_string(nodes.c.below(20))].tell(casty::messages_missed{});
+    });
+    nodes.c.run_for(2s);
+    const casty::duration began = nodes.c.now();
+
+    CHECK(nodes.c[0]
+              .system()
+              .export_archive(files.file("a"), {.is_final = true})
+              .get()
+              .notes.empty());
+
+    CHECK(nodes.c.now() - began < 15s);
+    CHECK_FALSE(nodes[0].counter("closed").increment().wait());
+  });
+}
 
 TEST_CASE("ddata/shard/shard_state: a read model in a map works in the test kit") {
   casty::testkit::entity_kit kit;

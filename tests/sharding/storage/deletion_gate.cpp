@@ -25,7 +25,7 @@ void on_each_storage(const std::function<void(deleting_bank&)>& scenario) {
 
 void retire(const deleting_bank& bank, const std::string& name) {
   (void)support::admin_request(*bank.c, 1, "transfer retire?type=accounts&projection=" + name);
-  bank.wait(5);
+  bank.wait(8);
 }
 
 TEST_CASE("sharding/storage/deletion_gate: events stay until a projection has handled them") {
@@ -72,6 +72,7 @@ TEST_CASE("sharding/storage/deletion_gate: all members show a hold, and an opera
       CHECK(bank.status_has("Repair it, or run: casty cluster retire accounts rows", node));
     }
     CHECK(held_seconds() == 70);
+    CHECK(bank.status_has("at event 6 of 'accounts/a' fails: the table is down"));
     CHECK(bank.log.count("a projection holds back the deletion of events") == 1);
 
     retire(bank, "rows");
@@ -87,8 +88,9 @@ TEST_CASE("sharding/storage/deletion_gate: a retired projection gets its gap, an
     bank.deposit(5);
     bank.wait(2);
     bank.table.is_down = true;
+    bank.deposit(1);
     retire(bank, "rows");
-    bank.deposit(30);
+    bank.deposit(29);
     bank.wait(5);
 
     bank.table.is_down = false;
@@ -102,6 +104,20 @@ TEST_CASE("sharding/storage/deletion_gate: a retired projection gets its gap, an
     bank.deposit(20);
     bank.wait(20);
     CHECK(bank.first_stored() == 21);
+  });
+}
+
+TEST_CASE("sharding/storage/deletion_gate: retire leaves a part alone that is not behind") {
+  on_each_storage([](deleting_bank& bank) {
+    bank.deposit(35);
+    bank.wait(20);
+
+    retire(bank, "rows");
+    bank.deposit(10);
+    bank.wait(15);
+
+    CHECK(bank.table.reports == 0);
+    CHECK(bank.first_stored() == 31);
   });
 }
 
@@ -206,6 +222,7 @@ TEST_CASE("sharding/storage/deletion_gate: a failing projection delays an erasur
 
     CHECK(bank.c->now() - began >= 10s);
     CHECK(bank.c->now() - began < 12s);
+    CHECK(bank.log.count("a projection that is behind still has results") == 1);
     CHECK(bank.first_stored() == 0);
     bank.deposit(40);  // its snapshots must not delete the mark of the erasure
     bank.wait(5);

@@ -190,6 +190,24 @@ TEST_CASE("sharding/storage/read_model: a move keeps the results that its events
   }
 }
 
+TEST_CASE("sharding/storage/read_model: a move that would ruin a read model has an omission") {
+  for (const int deposits : {15, 35}) {
+    const support::folder files;
+    deleting_bank bank;
+    bank.run(support::in_streams, [&] {
+      bank.deposit(deposits);
+      bank.wait(5);
+      bank.table.is_down = true;
+      bank.deposit(1);
+
+      const auto summary = bank.node().export_archive(files.file("a"), {.is_final = true}).get();
+
+      CHECK(summary.notes.size() == 1);
+      CHECK(summary.omissions == (deposits == 35 ? 1 : 0));
+    });
+  }
+}
+
 TEST_CASE("sharding/storage/read_model: the restore of a backup reports the deleted events") {
   for (const support::account_storage& storage : support::account_storages) {
     const support::folder files;
