@@ -1,6 +1,7 @@
 // All durable features together, under random options and faults: see support/workload_model.hpp.
 #include <array>
 #include <cstdint>
+#include <cstdlib>
 #include <map>
 #include <string>
 #include <utility>
@@ -18,12 +19,13 @@ using support::workload::run_workload;
 
 TEST_CASE("simulation/workload: all durable features keep their promises together") {
   const support::seed_range seeds = support::chosen_seeds();
+  ::unsetenv("CASTY_SEED");  // it would replace the seeds that a run gives to its two clusters
   std::map<std::string, std::int64_t> reached;
 
   for (std::uint64_t seed = seeds.first; seed <= seeds.last; ++seed) {
     const outcome run = run_workload(seed);
     for (const auto& each : run.violations) {
-      FAIL_CHECK("CASTY_SEED=" << seed << ' ' << run.description << "not true: " << each.first
+      FAIL_CHECK("CASTY_SEED=" << seed << " " << run.description << "not true: " << each.first
                                << "; " << each.second);
     }
     for (const auto& [name, count] : run.counts) {

@@ -11,10 +11,10 @@ namespace {
 using entity_events = std::map<std::string, facts>;
 using fact_counts = std::map<std::pair<kind, std::int64_t>, int>;
 
-bool has_stored_work(simulation::cluster& c) {
+bool is_any_above_zero(simulation::cluster& c, std::initializer_list<const char*> names) {
   for (unsigned each = 0; each < members; ++each) {
     const auto metrics = casty::metrics_of(c[each].system());
-    for (const char* const name : {"casty_entities_scheduled", "casty_wake_lists_failing"}) {
+    for (const char* const name : names) {
       const auto* const found = metrics.find(name);
       if (found != nullptr &&
           std::ranges::any_of(found->series, [](const auto& row) { return row.value != 0; })) {
@@ -25,13 +25,19 @@ bool has_stored_work(simulation::cluster& c) {
   return false;
 }
 
-// It sends no message, because that would wake an entity.
+// It sends no message, because that would wake an entity. A message during which three processes
+// have ended is held for an hour.
 void await_stored_work(world& run, simulation::cluster& c) {
-  const duration deadline = c.now() + duration::seconds(860);
+  const duration began = c.now();
+  bool has_held = false;
   int quiet_rounds = 0;
-  while (quiet_rounds < 3 && c.now() < deadline) {
+  while (quiet_rounds < 3 && c.now() < began + duration::seconds(has_held ? 3600 + 860 : 860)) {
+    has_held =
+        has_held || is_any_above_zero(c, {"casty_messages_held_total", "casty_poison_messages"});
     c.run_for(duration::seconds(5));
-    quiet_rounds = has_stored_work(c) ? 0 : quiet_rounds + 1;
+    const bool has_work =
+        is_any_above_zero(c, {"casty_entities_scheduled", "casty_wake_lists_failing"});
+    quiet_rounds = has_work ? 0 : quiet_rounds + 1;
   }
   run.expect(quiet_rounds == 3, "all stored work ends");
   run.expect(run.open_calls == 0, "each call ends");

@@ -4,6 +4,7 @@
 #include <sstream>
 
 #include "support/folder.hpp"
+#include "support/simulated_members.hpp"
 #include "support/workload_load.hpp"
 
 namespace support::workload {
@@ -194,6 +195,11 @@ class cluster_run {
 
   void check() {
     run_->is_slow = false;
+    // After repeated removals, a node waits for a minute before it joins again.
+    const auto is_whole = [this] { return support::is_whole(*c_, {0, 1, 2}); };
+    for (int left = 90; left > 0 && !is_whole(); --left) {
+      c_->run_for(duration::seconds(1));
+    }
     for (int round = 0; round < 2; ++round) {  // a late reservation may still arrive
       c_->run_for(duration::seconds(20));
       load_.drop_jobs();
