@@ -318,8 +318,8 @@ task<part_reply> exporter::try_cut() {
 }
 
 void exporter::note_unfinished(const std::string& type, const std::string& projection) {
-  std::string note = "The projection '" + projection + "' of '" + type +
-                     "' has not reached the end. It begins again after an import";
+  const std::string note = "The projection '" + projection + "' of '" + type +
+                           "' has not reached the end. It begins again after an import";
   for (std::size_t at = 0; at < sources_.size(); ++at) {
     if (sources_[at].lacks_events &&
         std::ranges::count(manifest_.sources[at].parts, type, &archived_part::type) != 0) {

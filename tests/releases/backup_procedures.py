@@ -41,10 +41,8 @@ class Raft(ServiceTest):
         return server
 
     def sql(self, server, *arguments):
-        subprocess.run(
-            server.client("-v", "ON_ERROR_STOP=1", "-c", "SET client_min_messages = error", *arguments),
-            check=True, stdout=subprocess.DEVNULL, timeout=TIMEOUT,
-        )  # fmt: skip
+        options = ["-v", "ON_ERROR_STOP=1", "-c", "SET client_min_messages = error"]
+        subprocess.check_output(server.client(*options, *arguments), timeout=TIMEOUT)
 
     def forget_cluster(self, service):
         for each in service.folders:

@@ -226,7 +226,7 @@ class Transfers(ServiceTest):
 
     def with_odd_disk(self, *rules):
         """System calls of the node fail or wait."""
-        if not shutil.which("strace") or subprocess.run(["strace", "-o/dev/null", "true"]).returncode:
+        if not shutil.which("strace") or subprocess.call(["strace", "-o/dev/null", "true"]) != 0:
             self.skipTest("strace does not run here")
         service = Service(self, "replicated")
         calls = ",".join(each.split(":")[0] for each in rules)
@@ -292,7 +292,7 @@ class Transfers(ServiceTest):
         service = Service(self, "replicated").start()
 
         self.assertIn("--yes", service.casty("cluster", "retire", "accounts", "a", status=2).stderr)
-        self.assert_refused(service, "has no projection 'a&b'", "retire", "accounts", "a&b", "--yes")
+        self.assert_refused(service, "no projection 'a&b'", "retire", "accounts", "a&b", "--yes")
         self.assert_refused(service, "no type 'orders'", "retire", "orders", "a", "--yes")
 
     def test_a_repeated_command_follows_the_interrupted_one(self):

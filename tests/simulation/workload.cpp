@@ -1,13 +1,13 @@
 // All durable features together, under random options and faults: see support/workload_model.hpp.
 #include <array>
 #include <cstdint>
-#include <cstdlib>
 #include <map>
 #include <string>
 #include <utility>
 
 #include <doctest/doctest.h>
 
+#include "support/environment.hpp"
 #include "support/seed_range.hpp"
 #include "support/workload_model.hpp"
 
@@ -19,7 +19,8 @@ using support::workload::run_workload;
 
 TEST_CASE("simulation/workload: all durable features keep their promises together") {
   const support::seed_range seeds = support::chosen_seeds();
-  ::unsetenv("CASTY_SEED");  // it would replace the seeds that a run gives to its two clusters
+  // It would replace the seeds that a run gives to its two clusters.
+  const support::environment_variable unset("CASTY_SEED", nullptr);
   std::map<std::string, std::int64_t> reached;
 
   for (std::uint64_t seed = seeds.first; seed <= seeds.last; ++seed) {

@@ -77,7 +77,7 @@ bool node_files::shares(const fs::path& path) const {
 
 // The name of the folder stays the same, so that a repeated command follows a running one.
 std::string node_files::staged_path() {
-  const char* const chosen = std::getenv("TMPDIR");
+  const char* const chosen = std::getenv("TMPDIR");  // NOLINT(concurrency-mt-unsafe): only reads
   std::error_code unknown;
   const std::string working = fs::read_symlink("/proc/" + process_ + "/cwd", unknown);
   for (const std::string& each : {std::string(chosen == nullptr ? "" : chosen),

@@ -137,7 +137,7 @@ class command_batch::handler_call {
       check_size();
     }
     state_->end_change();
-    if (gate_.ask() != nullptr) {
+    if (gate_.ask() != nullptr && deferred_) {
       const bool is_passed_on = made.needs_commit() && !deferred_->holds(gate_.ask());
       is_passed_on ? gate_.defer(state_->log().actor()) : gate_.open();
     }

@@ -238,9 +238,10 @@ task<void> entity_snapshots::save(entity_base& entity, entity_log& log, std::uin
 task<void> entity_snapshots::load_list(const entity_log& log) {
   auto loading = log.load_note(list_prefix).outcome();
   const result<snapshot_result> found = co_await loading;
-  if (found && found->newest && found->newest->sequence == kept_.back() &&
-      found->newest->state.type == stored_type::of<snapshot_list>()) {
-    kept_ = decode_event<snapshot_list>(found->newest->state, log.id(), kept_.back()).sequences;
+  const std::optional<stored_snapshot> note = found ? found->newest : std::nullopt;
+  if (note && note->sequence == kept_.back() &&
+      note->state.type == stored_type::of<snapshot_list>()) {
+    kept_ = decode_event<snapshot_list>(note->state, log.id(), kept_.back()).sequences;
   }
 }
 

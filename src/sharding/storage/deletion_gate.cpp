@@ -302,7 +302,8 @@ class deletion_gate {
           is_read            ? "its subscriptions have not ended: " + subscription_problem_
           : holders_.empty() ? "projections have not handled its last events"
                              : "the projection '" + holders_.front() + "' is behind";
-      std::exchange(known.reply, {})->tell({errc::would_block, reason});
+      known.reply->tell({errc::would_block, reason});
+      known.reply.reset();
     }
     return false;
   }

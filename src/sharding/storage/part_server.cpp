@@ -42,7 +42,7 @@ task<void> order_data(detail::cell* self, std::shared_ptr<type_storage> type,
     throw error(errc::unavailable, "the node has not opened the data yet");
   }
   auto ordering = reply_of_journal(
-      detail::request_journal<journal_status>(self, [&](reply_to<journal_status> done) {
+      detail::request_journal<journal_status>(self, [&](const reply_to<journal_status>& done) {
         object->order(std::move(order), [done](const journal_status& ended) { done.tell(ended); });
       }));
   (void)co_await ordering;

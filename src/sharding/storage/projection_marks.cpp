@@ -65,11 +65,12 @@ task<std::uint64_t> projection_marks::retirement_of(std::string name) const {
   co_return found.newest ? found.newest->sequence : 0;
 }
 
-task<void> projection_marks::advance_retirement(std::string name, std::uint64_t retirement) const {
+task<void> projection_marks::advance_retirement(const std::string& name,
+                                                std::uint64_t retirement) const {
   return save(layout_->retirement_entity(name, part_), retirement_after(retirement), 1);
 }
 
-task<void> projection_marks::end_retirement(std::string name) const {
+task<void> projection_marks::end_retirement(const std::string& name) const {
   return save(layout_->retirement_entity(name, part_), retirement_after(0), 0);
 }
 

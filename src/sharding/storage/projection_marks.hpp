@@ -53,8 +53,9 @@ class projection_marks {
 
   /// 0: none.
   [[nodiscard]] task<std::uint64_t> retirement_of(std::string name) const;
-  [[nodiscard]] task<void> advance_retirement(std::string name, std::uint64_t retirement) const;
-  [[nodiscard]] task<void> end_retirement(std::string name) const;
+  [[nodiscard]] task<void> advance_retirement(const std::string& name,
+                                              std::uint64_t retirement) const;
+  [[nodiscard]] task<void> end_retirement(const std::string& name) const;
 
  private:
   [[nodiscard]] task<void> save(std::string entity, stored_snapshot snapshot,

@@ -170,7 +170,7 @@ void shard_access::delete_unless_frozen(const std::string& entity, std::uint64_t
   const std::lock_guard lock(mutex_);
   if (has(storage_limit::frozen)) {
     postponed_deletions_[entity] = sequence;
-  } else {
+  } else if (store_) {
     (*store_)->delete_to(entity, sequence, ignored);
   }
 }
