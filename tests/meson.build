@@ -37,6 +37,7 @@ unit_tests = {
     'config/shared_configuration.cpp',
   ],
   'core': [
+    'core/joined.cpp',
     'core/address.cpp',
     'core/await_separately.cpp',
     'core/behavior.cpp',
@@ -307,6 +308,14 @@ unit_tests = {
     'sharding/type_limits.cpp',
     'simulation/backlogs.cpp',
   ],
+  'entities': [
+    'persistence/calls.cpp',
+    'persistence/detail/key_records.cpp',
+    'persistence/entities/call_runner.cpp',
+    'persistence/entity.cpp',
+    'sharding/hosting.cpp',
+    'sharding/watching.cpp',
+  ],
   'archive': [
     'archive/erasure.cpp',
     'archive/exporter.cpp',
@@ -510,7 +519,7 @@ doctest_main = static_library(
 cluster_suites = [
   'cluster', 'consensus', 'membership', 'net', 'observe', 'remote', 'replication', 'sharding',
   'archive', 'clients', 'engines', 'messages', 'simulation', 'sources', 'stores', 'workload',
-  'backlogs',
+  'backlogs', 'entities',
 ]
 # Support that several programs share is compiled once. Each entry is one unit.
 support = {}
@@ -533,6 +542,7 @@ foreach name, listed : {
     'support/backlog_program.cpp',
     'support/backlog_scenarios.cpp',
   ],
+  'entities': ['support/till_audit.cpp', 'support/till_program.cpp'],
   'workload': [
     'support/workload_checks.cpp',
     'support/workload_load.cpp',
@@ -553,7 +563,11 @@ foreach name, listed : {
       sources,
       cpp_args: test_args,
       include_directories: [public, private, include_directories('.')],
-      link_with: [support.get('cluster', []), name == 'clients' ? support['data'] : []],
+      link_with: [
+        support.get('cluster', []),
+        name == 'clients' ? support['data'] : [],
+        name == 'workload' ? support['entities'] : [],
+      ],
       dependencies: [public_dependencies, doctest, precompiled['simulation']],
       override_options: simulation_level,
       pic: false,
@@ -563,6 +577,7 @@ endforeach
 suite_support = {
   'clients': support['clients'], 'ddata': support['data'], 'messages': support['messages'],
   'workload': support['workload'], 'backlogs': support['backlogs'],
+  'entities': support['entities'],
 }
 # These tests cannot be in a namespace of tools/unity.py: they specialize templates, replace
 # functions of the C library, depend on the full names of their types, or repeat a name of support/.
@@ -614,7 +629,7 @@ foreach suite, listed : unit_tests
   endif
   is_simulation = suite in [
     'archive', 'consensus', 'ddata', 'engines', 'membership', 'messages', 'replication', 'sharding',
-    'clients', 'workload', 'backlogs',
+    'clients', 'workload', 'backlogs', 'entities',
   ]
   program = executable(
     'test_' + suite,
@@ -915,6 +930,21 @@ if not sanitized
     ],
     suite: 'processes',
     is_parallel: false,
+    timeout: 900,
+  )
+endif
+
+if has_postgres and is_variable('shop_client')
+  test(
+    'shop_payments',
+    python,
+    args: [
+      files('examples/shop_payments.py'),
+      shop_example,
+      shop_client,
+      fs.parent(postgres_tools.full_path()),
+    ],
+    suite: 'processes',
     timeout: 900,
   )
 endif

@@ -9,6 +9,7 @@
 
 #include "casty/actor.hpp"                       // IWYU pragma: export
 #include "casty/persistence/effect.hpp"          // IWYU pragma: export
+#include "casty/persistence/entity.hpp"          // IWYU pragma: export
 #include "casty/persistence/event_sourcing.hpp"  // IWYU pragma: export
 #include "casty/persistence/events.hpp"          // IWYU pragma: export
 #include "casty/persistence/journal.hpp"         // IWYU pragma: export

@@ -95,6 +95,10 @@ std::string to_toml(const configuration& from) {
   shown.cluster.previous_client_secret.reset();
   shown.cluster.log.conninfo.clear();
   shown.cluster.log.password.clear();
+  if (from.cluster.storage && from.cluster.storage != "memory" &&
+      !from.cluster.storage->starts_with("sqlite:")) {
+    shown.cluster.storage.reset();
+  }
   std::erase_if(shown.cluster.log.endpoints,
                 [](const std::string& url) { return url.find('@') != std::string::npos; });
   toml::table whole;
@@ -106,6 +110,9 @@ std::string to_toml(const configuration& from) {
   }
   if (shown.cluster.log != from.cluster.log) {
     text += "# The conninfo or password of cluster.log is set, and left out here.\n";
+  }
+  if (shown.cluster.storage != from.cluster.storage) {
+    text += "# cluster.storage is set, and left out here.\n";
   }
   text += detail::toml_text_of(whole);
   for (const named_actor_settings& each : shown.actors) {

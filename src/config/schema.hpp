@@ -100,6 +100,8 @@ void visit_keys(auto& v, maybe_const<sharding_settings> auto& settings) {
   v.value("reminders_max", settings.reminders_max, limits{1, 10'000});
   v.value("deliveries_max", settings.deliveries_max, limits{1, 1'000'000});
   v.value("stored_bytes_max", settings.stored_bytes_max, limits{1, 1 << 30});
+  v.value("keep_keys_for_seconds", settings.keep_keys_for_seconds, limits{1, 1e9});
+  v.value("keys_max", settings.keys_max, limits{1, 1'000'000});
 }
 
 void visit_keys(auto& v, maybe_const<replication_settings> auto& settings) {
@@ -183,6 +185,7 @@ void visit_keys(auto& v, maybe_const<cluster_settings> auto& settings) {
   v.value("started_after_seconds", settings.started_after_seconds, some_span);
   v.value("awaits_import", settings.awaits_import, limits{});
   v.value("data_dir", settings.data_dir, limits{});
+  v.value("storage", settings.storage, limits{});
   v.value("zone", settings.zone, limits{});
   v.value("profile", settings.profile, limits{});
   v.section("log", settings.log);

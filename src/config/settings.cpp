@@ -75,6 +75,8 @@ actor_settings inherit(actor_settings settings, const actor_settings& below) {
   take(settings.sharding.reminders_max, below.sharding.reminders_max);
   take(settings.sharding.deliveries_max, below.sharding.deliveries_max);
   take(settings.sharding.stored_bytes_max, below.sharding.stored_bytes_max);
+  take(settings.sharding.keep_keys_for_seconds, below.sharding.keep_keys_for_seconds);
+  take(settings.sharding.keys_max, below.sharding.keys_max);
   take(settings.replication.replicas, below.replication.replicas);
   take(settings.replication.min_acks, below.replication.min_acks);
   take(settings.replication.ack_timeout_seconds, below.replication.ack_timeout_seconds);

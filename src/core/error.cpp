@@ -55,6 +55,10 @@ std::string_view to_string(errc code) noexcept {
       return "start_failed";
     case errc::overloaded:
       return "overloaded";
+    case errc::handler_failed:
+      return "handler_failed";
+    case errc::key_reused:
+      return "key_reused";
   }
   return "unknown";
 }

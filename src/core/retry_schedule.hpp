@@ -38,6 +38,8 @@ namespace casty::detail {
     case errc::too_large:
     case errc::not_event_sourced:
     case errc::start_failed:
+    case errc::handler_failed:
+    case errc::key_reused:
       return true;
   }
   return false;  // the code of a later release

@@ -46,7 +46,7 @@ enum class opcode : std::uint8_t {
 inline constexpr std::uint16_t trace_version = 5;
 /// The same for `opcode::failed`.
 inline constexpr std::uint16_t failed_version = 6;
-/// The same for `opcode::late` and `errc::overloaded`.
+/// The same for `opcode::late`, and for the codes from `errc::overloaded` on.
 inline constexpr std::uint16_t late_version = 7;
 
 [[nodiscard]] inline opcode kind_of(byte_view message) noexcept {
@@ -99,6 +99,8 @@ inline void write_text(wire::byte_buffer& to, std::string_view text) {
                                                       errc failure, std::string_view reason) {
   if (failure == errc::overloaded && version < late_version) {
     failure = errc::mailbox_full;
+  } else if (failure > errc::overloaded && version < late_version) {
+    failure = errc::no_reply;
   }
   const bool has_reason = !reason.empty() && version >= failed_version;
   wire::byte_buffer bytes;

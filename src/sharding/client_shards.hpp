@@ -10,6 +10,9 @@
 
 namespace casty::detail {
 
+/// @throws  Like `node_of`.
+[[nodiscard]] clustered_actor_system& node_behind(system_services* system);
+
 /// Spawns them, unless they run.
 ///
 /// @throws  `casty::error` with schema_mismatch if the definition has another protocol.

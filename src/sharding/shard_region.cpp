@@ -214,7 +214,7 @@ shard_actors open_shards(clustered_actor_system& node, std::string_view name,
                          const sharding_options& options) {
   cluster_services_of(node).require_member("the spawn of entities");
   // Distributed data has another default, and has applied the configuration itself.
-  const bool is_chosen = sharding::is_data_protocol(protocol.name);
+  const bool is_chosen = sharding::is_data_protocol(protocol.name) || options.hosted.is_hosted;
   const std::uint32_t num_shards =
       !is_chosen && options.num_shards == sharding_options().num_shards
           ? sharding::configured_num_shards(node, std::string(name), options.num_shards,
@@ -315,6 +315,19 @@ actor_handle read_entity(wire::input_archive& from, const void* protocol, std::s
                                        "', but this node does not use that type");
   }
   check_entity_id(id);
+  return static_cast<const shard_region&>(*region).shard_of(id);
+}
+
+// Earlier requests of a client may still wait for the opening, and must not be overtaken.
+actor_handle find_named_shard(system_services* system, const named_type& type,
+                              std::string_view id) {
+  const cluster::node_services& services = cluster_services_of(node_behind(system));
+  const std::shared_ptr<shard_observer> region = services.shards.find(type.name);
+  const auto is_opening = [&type](const auto& types) { return types.contains(type.name); };
+  if (region == nullptr || region->protocol() != type.protocol_key ||
+      (services.client != nullptr && services.hosting.opening.change(is_opening))) {
+    return {};
+  }
   return static_cast<const shard_region&>(*region).shard_of(id);
 }
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "casty/core/detail/identified_request.hpp"
+#include "runtime/messaging/failure_reasons.hpp"
 
 namespace casty::sharding {
 
@@ -77,6 +78,18 @@ void shard_requests::begin_waiting(std::uint64_t epoch) {
       ticks_of_skipping_ = ticks_until(missed_deadline_);
       continue;
     }
+    if (waiting_.front().request->key.schema != 0) {
+      const cluster::feature_permission permission = host_.permit_keys();
+      if (permission.is == cluster::feature_permission::state::waits) {
+        break;  // until the next tick
+      }
+      if (permission.is == cluster::feature_permission::state::refused) {
+        const detail::reason_scope explained("once_for needs " + permission.obstacle);
+        waiting_.front().request->fail(errc::unavailable);
+        waiting_.pop_front();
+        continue;
+      }
+    }
     ++last_number_;
     if (std::exchange(is_new_session_, false)) {
       last_number_ = std::max(last_number_, epoch << detail::request_number_shift);
@@ -103,6 +116,11 @@ void shard_requests::send(std::uint64_t number, open_request& sent, std::uint64_
       host_.self(), {.request = number,
                      .older = static_cast<std::uint32_t>(older),
                      .sender = sent.request->sender});
+  if (sent.request->key.schema != 0) {  // see `carries_key`
+    attempt->key = sent.request->key;
+    attempt->header.request = 1;
+    attempt->header.older = 2;
+  }
   sent.attempt = request_attempt(attempt->ask());
   sent.attempt.follow(sent.request->ask());
   sent.epoch = epoch;
@@ -140,8 +158,8 @@ void shard_requests::ended(std::uint64_t number, errc failure, const detail::ask
   open.without_reply = has_failed ? open.without_reply + 1 : 0;
   // A timeout means that the entity has skipped the attempt.
   constexpr std::array final_failures{
-      errc{},          errc::not_event_sourced, errc::schema_mismatch,
-      errc::too_large, errc::full,              errc::timeout};
+      errc{},     errc::not_event_sourced, errc::schema_mismatch, errc::too_large,
+      errc::full, errc::timeout,           errc::handler_failed,  errc::key_reused};
   const bool is_final = std::ranges::find(final_failures, failure) != final_failures.end() ||
                         open.without_reply == without_reply_max ||
                         (failure == errc::overloaded && open.failures == 0);

@@ -217,6 +217,15 @@ void shard_runner::request_eviction(eviction_from source) {
   tell((*type_->shards)[chosen], event_for(&shard::evict_one));
 }
 
+cluster::feature_permission shard_runner::permit_keys() {
+  cluster::node_shards& shards = type_->storage->services().shards;
+  cluster::feature_permission permission = shards.permission_for(cluster::features::callers_keys);
+  if (permission.is == cluster::feature_permission::state::waits) {
+    (void)shards.require_level(cluster::features::callers_keys);
+  }
+  return permission;
+}
+
 duration shard_runner::hand_off_limit() const {
   return is_storage_ready() ? type_->storage->services().shards.hand_off_limit(type_->name)
                             : duration();
@@ -431,6 +440,12 @@ const actor_handle* entity_for(shard_runner& runner, const shard_header& header,
 
 const actor_handle* entity_for_request(shard_runner& runner, const shard_header& header,
                                        const std::string& id) {
+  if (carries_key(header)) [[unlikely]] {
+    std::string without_key = id;
+    (void)take_key(without_key);
+    (void)runner.meter().count_message(without_key);
+    return nullptr;
+  }
   if (runner.meter().count_message(id) || runner.checks_asks()) [[unlikely]] {
     if (header.sender != sender_kind::unknown) {
       return nullptr;

@@ -37,6 +37,7 @@ chosen_limits choose_limits(const detail::system_services& system, const std::st
   const actor_settings configured_type =
       system.config.get() == nullptr ? actor_settings() : settings_for(*system.config.get(), type);
   const sharding_settings& file = configured_type.sharding;
+  const sharding_settings overload = code.hosted.is_hosted ? sharding_settings() : file;
   const auto refuse = [&type](const std::string& option, const std::string& problem) {
     throw error(errc::bad_argument, option + " of '" + type + "' " + problem);
   };
@@ -51,23 +52,32 @@ chosen_limits choose_limits(const detail::system_services& system, const std::st
   if (code.wait_max < duration()) {
     refuse("wait_max", "is negative; use 0 for no limit");
   }
+  if (code.keep_keys_for < duration()) {
+    refuse("keep_keys_for", "is negative");
+  }
   if (code.running_max != 0 && code.remember_in) {
     refuse("running_max", "would stop entities that remember_in keeps running; remove one option");
   }
   const detail::message_limits usual;
-  const duration configured_wait = std::chrono::duration<double>(file.wait_max_seconds.value_or(0));
-  return {.skips_late = code.skips_late || file.skips_late.value_or(false),
+  using seconds = std::chrono::duration<double>;
+  const duration configured_wait = seconds(overload.wait_max_seconds.value_or(0));
+  const duration configured_keep = file.keep_keys_for_seconds
+                                       ? duration(seconds(*file.keep_keys_for_seconds))
+                                       : usual.keep_keys_for;
+  return {.skips_late = code.skips_late || overload.skips_late.value_or(false),
           .wait_max = code.wait_max != duration() ? code.wait_max : configured_wait,
-          .waking_max = choose("waking_max", code.waking_max, file.waking_max, 0),
+          .waking_max = choose("waking_max", code.waking_max, overload.waking_max, 0),
           .running_max = is_singleton || code.remember_in
                              ? 0
-                             : choose("running_max", code.running_max, file.running_max, 0),
+                             : choose("running_max", code.running_max, overload.running_max, 0),
           .messages = {choose("reminders_max", code.reminders_max, file.reminders_max,
                               usual.reminders_max, 10'000),
                        choose("deliveries_max", code.deliveries_max, file.deliveries_max,
                               usual.deliveries_max, 1'000'000),
                        choose("stored_bytes_max", code.stored_bytes_max, file.stored_bytes_max,
-                              usual.stored_bytes_max, 1U << 30U)}};
+                              usual.stored_bytes_max, 1U << 30U),
+                       choose("keys_max", code.keys_max, file.keys_max, usual.keys_max, 1'000'000),
+                       code.keep_keys_for != duration() ? code.keep_keys_for : configured_keep}};
 }
 
 type_limits::type_limits(detail::system_services* system, const chosen_limits& chosen,

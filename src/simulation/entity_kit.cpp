@@ -97,7 +97,9 @@ struct entity_kit::parts {
 };
 
 entity_kit::entity_kit(std::uint64_t seed, log_level log)
-    : parts_(std::make_unique<parts>(seed, log)) {}
+    : parts_(std::make_unique<parts>(seed, log)) {
+  prepare_hosting();
+}
 entity_kit::~entity_kit() = default;
 
 journal entity_kit::journal() const { return parts_->store; }
@@ -107,6 +109,15 @@ clustered_actor_system& entity_kit::system() const { return parts_->nodes[0].sys
 std::chrono::sys_time<std::chrono::milliseconds> entity_kit::wall_time() const noexcept {
   return std::chrono::sys_time<std::chrono::milliseconds>(
       std::chrono::milliseconds(casty::detail::whole_ms(parts_->wall_time)));
+}
+
+void entity_kit::prepare_hosting() {
+  cluster::node_hosting& hosting = casty::detail::cluster_services_of(system()).hosting;
+  hosting.storage = "memory";
+  hosting.open_simulated = [this](cluster::storage_engine /*engine*/,
+                                  const std::string& /*place*/) { return journal(); };
+  hosting.adapt_options = [this](sharding_options& options) { adapt(options); };
+  hosting.await_type = [this](const std::string& type) { wait_for_shard(type); };
 }
 
 void entity_kit::adapt(sharding_options& options) const {
@@ -178,6 +189,7 @@ void entity_kit::restart() {
   parts_->state.reap_stopped();
   parts_->nodes[0].start();
   parts_->state.throw_failure();
+  prepare_hosting();
 }
 
 std::vector<reminder> entity_kit::reminders(std::string_view entity_id) {

@@ -4,6 +4,7 @@
 #include <exception>
 #include <utility>
 
+#include "cluster/services/node_services.hpp"
 #include "runtime/system/engine.hpp"
 #include "simulation/plan.hpp"
 #include "simulation/run_state.hpp"
@@ -159,6 +160,15 @@ void node::start() {
   try {
     parts_->processes.push_back(std::make_unique<node_process>(run, *parts_));
     parts_->is_up = true;
+    if (!is_client() && !run.settings.node.storage.empty()) {
+      casty::detail::cluster_services_of(system()).hosting.open_simulated =
+          [this](casty::cluster::storage_engine engine, const std::string& place) {
+            using enum casty::cluster::storage_engine;
+            return engine == memory   ? in_memory_journal()
+                   : engine == sqlite ? journal(place)
+                                      : shared_journal(place);
+          };
+    }
     set_drift(parts_->drift);
     slow_down(parts_->slowness);
     run.program(*this);

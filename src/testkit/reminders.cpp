@@ -47,8 +47,10 @@ std::vector<reminder> reminders_of(actor_system& system, const journal& store,
   const auto records = detail::stored_records(system, store, entity_id);
   std::vector<reminder> found;
   for (const auto& [key, each] : records.reminders()) {
-    found.push_back({key, std::chrono::sys_time<milliseconds>(milliseconds(each.due)),
-                     milliseconds(each.interval), each.message});
+    if (!key.starts_with(casty::detail::call_prefix)) {
+      found.push_back({key, std::chrono::sys_time<milliseconds>(milliseconds(each.due)),
+                       milliseconds(each.interval), each.message});
+    }
   }
   std::ranges::sort(found, {}, [](const reminder& each) { return std::tie(each.due, each.key); });
   return found;

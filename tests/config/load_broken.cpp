@@ -46,7 +46,7 @@ constexpr Broken broken[] = {
      "roles, version, level_max, "
      "required_quorum, start_timeout_seconds, waits_for_started, started_after_seconds, "
      "awaits_import, "
-     "data_dir, zone, profile, log, tls, gossip, "
+     "data_dir, storage, zone, profile, log, tls, gossip, "
      "heartbeat, failure_detector"},
     {"[cluster.gossip]\ninterva1 = 1\n", 2, 1,
      "unknown key 'interva1' in [cluster.gossip]; the nearest is 'interval_seconds'"},

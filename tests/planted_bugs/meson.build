@@ -132,6 +132,22 @@ planted = {
     'support': 'backlogs',
     'has_bugs_inside': true,
   },
+  'entities': {
+    'test': '../persistence/entities/outside_calls_planted_bugs.cpp',
+    'files': [
+      '../../src/persistence/detail/command_batch.cpp',
+      '../../src/persistence/detail/entity_base.cpp',
+      '../../src/persistence/detail/entity_state.cpp',
+      '../../src/persistence/detail/key_records.cpp',
+      '../../src/persistence/entities/call_runner.cpp',
+      '../../src/persistence/entities/entity_kinds.cpp',
+      '../../src/persistence/entities/outside_calls.cpp',
+      '../../src/persistence/messages/entity_calls.cpp',
+      '../../src/persistence/messages/stored_work.cpp',
+    ],
+    'support': 'entities',
+    'has_bugs_inside': true,
+  },
   'ddata': {
     'test': '../ddata/shard/data_shard_planted_bugs.cpp',
     'units': ['ddata'],

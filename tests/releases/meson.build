@@ -138,6 +138,20 @@ if has_postgres_server
     is_parallel: false,
     timeout: 3600,  # the first run builds release 0.3
   )
+  test(
+    'switching_form',
+    python,
+    args: [
+      files('switching_form.py'),
+      executable('switching_node', 'switching_node.cpp', kwargs: release_options),
+      fs.parent(postgres_tools.full_path()),
+      find_program('meson').full_path(),
+      cpp.cmd_array(),
+    ],
+    suite: 'previous',
+    is_parallel: false,
+    timeout: 3600,  # the first run builds release 0.4
+  )
 endif
 
 if has_postgres_server and is_variable('ledger')

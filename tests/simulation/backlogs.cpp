@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include <doctest/doctest.h>
@@ -43,6 +44,23 @@ TEST_CASE("simulation/backlogs: a leave waits for a handler that blocks the only
 TEST_CASE("simulation/backlogs: commands that throw fail alone") {
   (void)run_throwing_commands(1);
   (void)run_throwing_commands(2);
+}
+
+TEST_CASE("simulation/backlogs: a hosted type keeps the promises without any option") {
+  uses_host = true;
+  const std::shared_ptr<void> resets(nullptr, [](void* /*none*/) { uses_host = false; });
+
+  SUBCASE("a stall") { (void)run_stall(1, true); }
+  SUBCASE("twice the capacity") { (void)run_overload(1, 2, true, 0); }
+  SUBCASE("ten times the capacity") { (void)run_overload(1, 10, true, std::nullopt); }
+  SUBCASE("many entities") { (void)run_many_starts(1, 2); }
+  SUBCASE("a queue that stands") { (void)run_standing_queue(2); }
+  SUBCASE("a blocked handler") { (void)run_blocked_handler(1); }
+  SUBCASE("deliveries") { (void)run_delivery_flood(1); }
+  SUBCASE("a join") { (void)run_move(1, true, true); }
+  SUBCASE("a leave") { (void)run_move(1, false, true); }
+  SUBCASE("commands that throw") { (void)run_throwing_commands(2); }
+  SUBCASE("a reminder that crashes") { (void)run_crashes(1, false); }
 }
 
 TEST_CASE("simulation/backlogs: an oversized event fails only its command") {

@@ -34,9 +34,10 @@ TEST_CASE("simulation/workload: all durable features keep their promises togethe
     }
   }
 
-  for (const std::string name : {"reminders", "deliveries", "erased commands", "stashed commands",
-                                 "sources", "gaps", "updated nodes", "lost disks",
-                                 "restored backups", "final exports", "gaps of projections"}) {
+  for (const std::string name :
+       {"reminders", "deliveries", "erased commands", "stashed commands", "sources", "gaps",
+        "updated nodes", "lost disks", "restored backups", "final exports", "gaps of projections",
+        "repeated keys", "unanswered calls"}) {
     CAPTURE(name);
     CHECK((reached[name] != 0 || !seeds.is_long()));
   }

@@ -20,6 +20,23 @@ inline std::string admin_request(casty::simulation::cluster& c, unsigned node,
   return reply;
 }
 
+/// Sends an order of `casty entity` to the first node, and returns its page.
+inline std::string work_order(casty::simulation::cluster& c, const std::string& type,
+                              const std::string& id, const std::string& action,
+                              const std::string& item) {
+  const std::string begun = admin_request(
+      c, 0, "work ?type=" + type + "&id=" + id + "&action=" + action + "&item=" + item);
+  const std::string_view member = R"("listing":")";
+  const std::size_t from = begun.find(member) + member.size();
+  const std::string command = "entities-page " + begun.substr(from, begun.find('"', from) - from);
+  std::string page;
+  do {
+    c.run_for(casty::duration::milliseconds(50));
+    page = admin_request(c, 0, command);
+  } while (page.find(R"("page":null)") != std::string::npos);
+  return page;
+}
+
 /// Whether a reply to `status` shows the voters that so many members should have.
 inline bool has_all_voters(const std::string& status, std::size_t members) {
   const std::string voter = R"("votes":true)";

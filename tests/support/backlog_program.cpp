@@ -41,20 +41,18 @@ class counted_handler {
   std::int64_t* count_;
 };
 
-effect store_jobs(context& ctx, const Store& m) {
+void store_jobs(auto& ctx, const Store& m) {
   Job job = m.plan.job;
   const duration delay = duration::milliseconds(m.plan.delay_ms);
   for (std::int64_t left = m.plan.count; left > 0; --left, ++job.id) {
     if (!m.plan.to.empty()) {
-      ctx.outbox().tell<Told>(desk_type[m.plan.to], job);
+      ctx.outbox().template tell<Told>(desk_type[m.plan.to], job);
     } else if (m.plan.repeats) {
       ctx.reminders().every(std::to_string(job.id), Told{job}, delay);
     } else {
       ctx.reminders().once(std::to_string(job.id), Told{job}, delay);
     }
   }
-  m.reply_to.tell(true);
-  return behaviors::same;
 }
 
 }  // namespace
@@ -80,7 +78,11 @@ class desk_handlers {
               return self.work(ctx, m.job, std::move(m.reply_to));
             },
             [self = *this](context& ctx, const Told& m) { return self.work(ctx, m.job, {}); },
-            [](context& ctx, const Store& m) { return store_jobs(ctx, m); },
+            [](context& ctx, const Store& m) {
+              store_jobs(ctx, m);
+              m.reply_to.tell(true);
+              return behaviors::same;
+            },
             [](const desk_state& state, const Read& m) {
               m.reply_to.tell(state.ids);
               return behaviors::same;
@@ -88,7 +90,55 @@ class desk_handlers {
         .commands_per_write = all_->commands_per_write});
   }
 
+  [[nodiscard]] static casty::entity_behavior<Desk> hosted(service& all, simulation::node& node) {
+    using hosted_context = casty::entity_context<Desk, Done>;
+    const auto on = [&all, &node, start = node.starts()](const hosted_context& ctx) {
+      desk_handlers made(all, node, ctx.id());
+      made.start_ = start;
+      all.owners[ctx.id()] = node.number();
+      return made;
+    };
+    return behaviors::entity(
+        desk_state{},
+        casty::on_event<Done>([](desk_state& state, const Done& e) { state.ids.push_back(e.id); }),
+        casty::on_command<Desk>(
+            [on](hosted_context& ctx, const Call& m) { return on(ctx).occupy(ctx, m.job); },
+            [on](hosted_context& ctx, const Told& m) { (void)on(ctx).occupy(ctx, m.job); },
+            [](hosted_context& ctx, const Store& m) {
+              store_jobs(ctx, m);
+              return true;
+            },
+            [on](hosted_context& ctx, const desk_state& state, const Read& /*m*/) {
+              (void)on(ctx);
+              return state.ids;
+            }));
+  }
+
  private:
+  [[nodiscard]] bool occupy(casty::entity_context<Desk, Done>& ctx, const Job& job) const {
+    if (is_alive(node_->number(), start_)) {
+      record(job);
+      if (job.work_ms != 0) {
+        node_->occupy(duration::milliseconds(job.work_ms));
+      }
+      strike(job);
+      if (job.persists) {
+        ctx.persist(Done{job.id});
+      }
+    }
+    return true;
+  }
+
+  void strike(const Job& job) const {
+    if (all_->has_bugs && job.has == bug::throws) {
+      throw std::runtime_error("the handler has a bug");
+    }
+    if (all_->has_bugs && job.has == bug::kills && is_alive(node_->number(), start_)) {
+      ++all_->deaths;
+      node_->kill();
+    }
+  }
+
   [[nodiscard]] bool is_alive(unsigned node, unsigned start) const {
     return (*all_->cluster_)[node].is_up() && (*all_->cluster_)[node].starts() == start;
   }
@@ -132,13 +182,7 @@ class desk_handlers {
       co_await sleeping;
     }
     const bug has = all_->has_bugs ? job.has : bug::none;
-    if (has == bug::throws) {
-      throw std::runtime_error("the handler has a bug");
-    }
-    if (has == bug::kills && is_alive(node_->number(), start_)) {
-      ++all_->deaths;
-      node_->kill();
-    }
+    strike(job);
     if (reply_to) {
       reply_to->tell(true);
     }
@@ -175,6 +219,12 @@ double tally::share_of_replies(duration from, duration to) const {
 }
 
 void service::start_member(simulation::node& node) {
+  if (uses_host) {
+    desks_.insert_or_assign(node.number(),
+                            node.system().host(desk_type, desk_handlers::hosted(*this, node)));
+    node.system().started();
+    return;
+  }
   const casty::journal journal =
       kept_in == storage::database ? node.shared_journal("desks") : node.journal("desks");
   casty::sharding_options chosen = options;
@@ -201,6 +251,7 @@ simulation::report service::run(std::uint64_t seed,
   chosen.node.workers = workers;
   chosen.client.log = casty::log_level::off;
   chosen.node.data_dir = "data";
+  chosen.node.storage = uses_host ? "sqlite:desks" : "";
   if (!configuration.empty()) {
     chosen.node.config = casty::parse_config(configuration);
   }
@@ -334,17 +385,7 @@ void service::supervise(duration span) {
 
 std::string service::order(const std::string& id, const std::string& action,
                            const std::string& item) const {
-  const std::string begun = admin_request(
-      *cluster_, 0, "work ?type=desks&id=" + id + "&action=" + action + "&item=" + item);
-  const std::string_view member = R"("listing":")";
-  const std::size_t from = begun.find(member) + member.size();
-  const std::string command = "entities-page " + begun.substr(from, begun.find('"', from) - from);
-  std::string page;
-  do {
-    cluster_->run_for(duration::milliseconds(50));
-    page = admin_request(*cluster_, 0, command);
-  } while (page.find(R"("page":null)") != std::string::npos);
-  return page;
+  return work_order(*cluster_, "desks", id, action, item);
 }
 
 }  // namespace support::backlogs

@@ -120,6 +120,9 @@ struct observations {
   bool has_disorder_ = false;
 };
 
+/// While it is set, a `service` hosts its type with no option, and each job occupies its thread.
+inline bool uses_host = false;
+
 /// The last node is a client.
 class service : public observations {
  public:

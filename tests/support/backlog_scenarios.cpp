@@ -80,7 +80,8 @@ simulation::report run_overload(std::uint64_t seed, double times, bool is_once,
     c.run_for(40s);
     expect_share(c, "an overloaded entity keeps its goodput",
                  all.replies_per_second(began + 15s, c.now()) / capacity, 0.8);
-    c.check("skips are counted", s.metric("casty_asks_skipped_total") > 0);
+    c.check("skips are counted",
+            s.metric(uses_host ? "casty_asks_refused_total" : "casty_asks_skipped_total") > 0);
     expect_recovery(s, c, {.per_second = 0.6 * capacity, .lasts = {}, .is_once = is_once});
   });
 }
@@ -154,11 +155,13 @@ simulation::report run_blocked_handler(std::uint64_t seed) {
     s.desk("0").tell(Told{s.numbered({.work_ms = 30'000})});
     const duration began = c.now();
     const tally& all = s.offer({.per_second = 100, .lasts = 25s, .timeout = 60s});
-    c.run_for(60s);
+    c.run_for(90s);
     for (const request& each : all.requests) {
       c.check("the first asks wait", each.began > began + 2s || each.has_reply());
+      // A hosted handler cannot wait, so it blocks its worker, and the shard that could refuse.
+      c.check("each ask ends", each.has_reply() || each.failure == errc::overloaded);
       c.check("at most 2.5 s of asks wait",
-              each.began < began + 2500ms || each.failure == errc::overloaded);
+              uses_host || each.began < began + 2500ms || each.failure == errc::overloaded);
     }
   });
 }

@@ -254,6 +254,9 @@ void check_cluster(world& run, simulation::cluster& c) {
   check_deliveries(run, entities);
   check_feeds(run, c, entities);
   check_data(run);
+  run.hosted.check(c);
+  run.result.violations.merge(run.hosted.violations);
+  run.result.counts.merge(run.hosted.reached);
 }
 
 }  // namespace support::workload

@@ -29,6 +29,9 @@ void random_load::act(bool is_burst) {
   if (!std::exchange(own.is_listening, true)) {
     start_listener(run, node);
   }
+  if (run.chance(30)) {
+    run.hosted.act(node.system());
+  }
   const std::int64_t id = ++run.last_id;
   const std::int64_t drawn = run.below(100);
   if (drawn < 65) {

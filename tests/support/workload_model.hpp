@@ -1,6 +1,7 @@
 /// @file
 /// A random workload that uses all durable features together: commands, reminders, the outbox,
-/// erasure, projections, topics, watches, queues, lifetimes, sources, exports and imports.
+/// erasure, projections, topics, watches, queues, lifetimes, sources, exports and imports; and a
+/// hosted type with keys and calls, from till_audit.hpp.
 ///
 /// The seed chooses the storage, the options and the faults. Three members and a client run in the
 /// simulation. Half of the runs continue in a second cluster, from an archive. To add a feature,
@@ -23,6 +24,7 @@
 #include "casty/persistence.hpp"
 #include "casty/simulation.hpp"
 #include "casty/sources.hpp"
+#include "support/till_audit.hpp"
 
 namespace support::workload {
 
@@ -184,7 +186,7 @@ struct outcome {
 
 /// All that a run draws and observes. It outlives both clusters.
 struct world {
-  explicit world(std::uint64_t seed) : random(seed) {}
+  explicit world(std::uint64_t seed) : random(seed), hosted(seed) {}
 
   [[nodiscard]] std::int64_t below(std::int64_t bound) {
     return static_cast<std::int64_t>(random() % static_cast<std::uint64_t>(bound));
@@ -215,6 +217,7 @@ struct world {
   }
 
   std::mt19937_64 random;
+  tills::audit hosted;
   planted_bug bug = planted_bug::none;
   unsigned cluster = 0;  // 1: the second one
   plan options;

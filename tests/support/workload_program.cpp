@@ -352,6 +352,11 @@ void start_member(world& run, simulation::node& node) {
   own.bank = node.system().spawn(singleton, "bank");
   own.data = node.system().distributed(
       {.name = "data", .journal = journal, .num_shards = std::min(chosen.num_shards, 16U)});
+  casty::entity_options hosted{.num_shards = chosen.num_shards, .journal = journal};
+  if (chosen.snapshots.events != 0) {
+    hosted.snapshots = chosen.snapshots;
+  }
+  run.hosted.start(node, hosted);
   node.system().started();
 }
 

@@ -114,6 +114,7 @@ class cluster_run {
       }
     }
     run.committed.clear();
+    run.hosted.forget_replies();
   }
 
  private:
@@ -195,6 +196,7 @@ class cluster_run {
 
   void check() {
     run_->is_slow = false;
+    run_->hosted.heal();
     // After repeated removals, a node waits for a minute before it joins again.
     const auto is_whole = [this] { return support::is_whole(*c_, {0, 1, 2}); };
     for (int left = 90; left > 0 && !is_whole(); --left) {
@@ -387,9 +389,7 @@ bool run_cluster(world& run, std::uint64_t seed, const std::string& archive) {
   const auto program = [&run](simulation::node& node) {
     run.nodes[node.number()] = {};
     node.set_wall_clock_error(run.clock_error);
-    if (!node.is_client()) {
-      start_member(run, node);
-    }
+    node.is_client() ? run.hosted.start(node, {}) : start_member(run, node);
   };
   (void)simulation::run(options_of(run, seed), program, [&](simulation::cluster& c) {
     cluster_run& begun = life.emplace(run, c, archive);

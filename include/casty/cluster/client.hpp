@@ -108,10 +108,12 @@ class cluster_client : public clustered_actor_system {
   friend clustered_actor_system;
   using clustered_actor_system::barrier;
   using clustered_actor_system::export_archive;
+  using clustered_actor_system::host;
   using clustered_actor_system::import_archive;
   using clustered_actor_system::lookup;
   using clustered_actor_system::resume_after_export;
   using clustered_actor_system::started;
+  using clustered_actor_system::storage;
 
   // A second facade of the same system, for actors.
   cluster_client(detail::system_services* inside, parts* known) noexcept

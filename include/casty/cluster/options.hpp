@@ -120,6 +120,11 @@ struct cluster_options {
   std::optional<std::uint32_t> level_max = {};
   /// With false, this node refuses `entity_ref::erase` of a `cluster_client`. Set it on all nodes.
   bool clients_may_erase = true;
+
+  /// The place of the events of hosted types: "sqlite:PATH" for a file on each node, a URI that
+  /// begins with "postgresql://", or "memory". It turns on `waits_for_started`. A simulation opens
+  /// a journal of that kind on its own disks, or in its own database.
+  std::string storage = {};
 };
 #pragma GCC diagnostic pop
 

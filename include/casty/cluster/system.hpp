@@ -138,6 +138,12 @@ template <class Protocol>
 class entity_type;
 template <class Protocol>
 struct singleton_behavior;
+// See casty/sharding/hosting.hpp.
+template <class Protocol>
+class entity_behavior;
+template <class Protocol>
+class entity_name;
+struct entity_options;
 // See casty/cluster/client.hpp.
 class cluster_client;
 struct client_options;
@@ -225,6 +231,28 @@ class clustered_actor_system : public actor_system {
   ///          bytes.
   future<barrier_passed> barrier(std::string_view name, std::uint32_t parties,
                                  duration timeout = duration::max());
+
+  /// Starts this node's part of a type of durable entities: `node.host(orders, order())`. Call it
+  /// on all members. `entity_options` has the defaults. In the test kit and in the simulation, the
+  /// same call uses their journals.
+  ///
+  /// @throws  `casty::error` with bad_argument if the node has no `storage`, for a wrong option, or
+  ///          if the type would not find its earlier entities. With the errors of `storage`.
+  template <class Protocol>
+  sharded_ref<Protocol> host(entity_type<Protocol> type, const entity_behavior<Protocol>& entity);
+  template <class Protocol>
+  sharded_ref<Protocol> host(entity_type<Protocol> type, const entity_behavior<Protocol>& entity,
+                             const entity_options& options);
+  /// The journal of `cluster_options::storage`, for other types and for distributed data. The first
+  /// call opens it, and may block.
+  ///
+  /// @throws  `casty::error` with bad_argument if the option is empty, and like `sqlite_journal` or
+  ///          `postgres_journal`.
+  [[nodiscard]] journal storage();
+  /// See `entity_ref::erase`.
+  template <class Protocol>
+  [[nodiscard]] future<bool> erase(const entity_name<Protocol>& entity,
+                                   duration deadline = duration::seconds(30));
 
   using actor_system::ask;
   using actor_system::spawn;

@@ -80,6 +80,8 @@ struct sharding_settings {
   std::optional<std::uint32_t> reminders_max = {};
   std::optional<std::uint32_t> deliveries_max = {};
   std::optional<std::uint32_t> stored_bytes_max = {};
+  std::optional<double> keep_keys_for_seconds = {};
+  std::optional<std::uint32_t> keys_max = {};
 
   friend bool operator==(const sharding_settings&, const sharding_settings&) = default;
 };
@@ -209,6 +211,7 @@ struct cluster_settings {
 
   std::optional<std::uint32_t> level_max = {};  ///< see `cluster_options`
   bool clients_may_erase = true;                ///< likewise
+  std::optional<std::string> storage = {};      ///< likewise
 
   friend bool operator==(const cluster_settings&, const cluster_settings&);
 };

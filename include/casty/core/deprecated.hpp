@@ -42,6 +42,14 @@ template <class Message, class State>
 CASTY_DEPRECATED_USE("the handler can change only a copy of the state; take it by reference")
 void pass_copy_of_state() noexcept {}
 
+template <class... Listed>
+CASTY_DEPRECATED_USE("a protocol within protocol<> counts as one message; use casty::joined")
+void list_protocol_as_message() noexcept {}
+
+template <class Message, unsigned Position>
+CASTY_DEPRECATED_USE("a field of the message is left out, and has no default; pass its value")
+void leave_out_field() noexcept {}
+
 }  // namespace detail
 
 // Diagnostics that are warnings today.

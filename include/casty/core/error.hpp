@@ -34,6 +34,8 @@ enum class errc : std::uint8_t {
   not_event_sourced,  ///< only event-sourced entities apply a request exactly once
   start_failed,       ///< the entity cannot start; the log of its node has the reason
   overloaded,         ///< the entity has a backlog, and has not handled the request
+  handler_failed,     ///< the handler of the entity has thrown, and nothing was stored
+  key_reused,         ///< the key of `once_for` belongs to another request
 };
 
 /// The name of `code`, as in `errc`.

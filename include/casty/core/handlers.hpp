@@ -127,6 +127,12 @@ struct signature<Result (Class::*)(Arguments...) noexcept>
 template <class Type, class Protocol, class State>
 inline constexpr bool is_context = std::is_same_v<Type, actor_context<Protocol>&>;
 
+// The type of `auto& ctx`.
+template <class Protocol, class State>
+struct context_of {
+  using type = actor_context<Protocol>;
+};
+
 // The state that the handlers of one kind of behavior share, and the results that they may return.
 // Other kinds than `receive` and `with_state` specialize it for a tag type in place of the state.
 template <class State>
@@ -170,6 +176,7 @@ template <class Parameter, class Result, bool Context, bool State, defect Defect
           bool CopiesState = false>
 struct shape {
   using first = void;  // the first of several parameters
+  using state_parameter = void;
   using parameter = Parameter;
   using message = std::remove_cvref_t<Parameter>;
   using result = Result;
@@ -206,6 +213,7 @@ struct shape_from<Protocol, State, Signature, meta::type_list<First, Message>>
                       is_result<typename Signature::result, Protocol, State>>,
             copies_state<First, typename Signature::result, State>> {
   using first = First;
+  using state_parameter = First;
 };
 
 template <class Protocol, class State, class Signature, class First, class Second, class Message>
@@ -216,6 +224,7 @@ struct shape_from<Protocol, State, Signature, meta::type_list<First, Second, Mes
                       is_result<typename Signature::result, Protocol, State>>,
             copies_state<Second, typename Signature::result, State>> {
   using first = First;
+  using state_parameter = Second;
 };
 
 struct auto_shape : shape<void, void, false, false, defect::is_auto> {};
@@ -223,25 +232,22 @@ struct auto_shape : shape<void, void, false, false, defect::is_auto> {};
 // True if the handler takes `auto& ctx` first and a named message type last. This is checked before
 // the address of the call operator is taken, because that would instantiate the body of a handler
 // with an `auto` message.
-template <class Handler, class Protocol, class State, class List>
+template <class Handler, class Context, class State, class List>
 inline constexpr bool leads_with_context = false;
-template <class Handler, class Protocol, class State, class... Messages>
-inline constexpr bool leads_with_context<Handler, Protocol, State, meta::type_list<Messages...>> =
-    (std::is_invocable_v<const Handler&, actor_context<Protocol>&, Messages> || ...) ||
-    (std::is_invocable_v<const Handler&, actor_context<Protocol>&, typename rules<State>::state&,
-                         Messages> ||
-     ...);
+template <class Handler, class Context, class State, class... Messages>
+inline constexpr bool leads_with_context<Handler, Context, State, meta::type_list<Messages...>> =
+    (std::is_invocable_v<const Handler&, Context&, Messages> || ...) ||
+    (std::is_invocable_v<const Handler&, Context&, typename rules<State>::state&, Messages> || ...);
 
 // The type of the call operator of a handler with `auto& ctx`, and possibly `auto& state`.
-template <class Handler, class Protocol, class State>
+template <class Handler, class Context, class State>
 struct address_of {
-  using type = decltype(&Handler::template
-                        operator()<actor_context<Protocol>, typename rules<State>::state>);
+  using type = decltype(&Handler::template operator()<Context, typename rules<State>::state>);
 };
-template <class Handler, class Protocol, class State>
-  requires requires { &Handler::template operator()<actor_context<Protocol>>; }
-struct address_of<Handler, Protocol, State> {
-  using type = decltype(&Handler::template operator()<actor_context<Protocol>>);
+template <class Handler, class Context, class State>
+  requires requires { &Handler::template operator()<Context>; }
+struct address_of<Handler, Context, State> {
+  using type = decltype(&Handler::template operator()<Context>);
 };
 
 template <class Protocol, class State, class Handler>
@@ -252,8 +258,10 @@ consteval auto shape_of() {
   } else if constexpr (requires { &Handler::operator(); }) {
     using from = signature<decltype(&Handler::operator())>;
     return shape_from<Protocol, State, from, typename from::arguments>{};
-  } else if constexpr (leads_with_context<Handler, Protocol, State, messages_of<Protocol>>) {
-    using from = signature<typename address_of<Handler, Protocol, State>::type>;
+  } else if constexpr (leads_with_context<Handler, typename context_of<Protocol, State>::type,
+                                          State, messages_of<Protocol>>) {
+    using context = typename context_of<Protocol, State>::type;
+    using from = signature<typename address_of<Handler, context, State>::type>;
     return shape_from<Protocol, State, from, typename from::arguments>{};
   } else {
     return auto_shape{};

@@ -4,6 +4,7 @@
 
 #include <type_traits>
 
+#include "casty/core/deprecated.hpp"
 #include "casty/meta/type_list.hpp"
 
 namespace casty {
@@ -82,9 +83,16 @@ struct accuse_repeated<meta::type_list<Found...>, First, Rest...>
                                              !(std::is_same_v<First, Found> || ...)>::type,
                       Rest...> {};
 
+// `used` instantiates the function with its class, which gives the warning.
+template <class... Messages>
+struct nesting_protocol : legal_protocol {
+  [[gnu::used]] static void warn() noexcept { detail::list_protocol_as_message<Messages...>(); }
+};
+
 template <bool HoldsMessages, bool Distinct, class... Messages>
 struct checked_protocol {
-  using type = legal_protocol;
+  using type = std::conditional_t<(__is_base_of(legal_protocol, Messages) || ...),
+                                  nesting_protocol<Messages...>, legal_protocol>;
 };
 
 template <bool Distinct, class... Messages>

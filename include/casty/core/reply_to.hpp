@@ -159,6 +159,18 @@ class reply_to {
   mutable std::uint32_t table_;
 };
 
+// One error, and none for the uses of the field.
+template <class Reply>
+  requires std::is_void_v<Reply>
+class reply_to<Reply> {
+  static_assert(!std::is_void_v<Reply>,
+                "casty::reply_to: a reply needs a type; use casty::done, or an empty struct");
+
+ public:
+  reply_to(ignored_t) noexcept;
+  void tell(auto&&...) const;
+};
+
 namespace detail {
 
 struct reply_access {

@@ -16,6 +16,7 @@
 #include "casty/core/detail/diagnostics.hpp"
 #include "casty/core/detail/shared_function.hpp"
 #include "casty/persistence/detail/stored_message.hpp"
+#include "casty/persistence/verdict.hpp"
 #include "casty/runtime/context.hpp"
 
 namespace casty {
@@ -42,6 +43,14 @@ struct stored_message_cannot_contain_a_ref;
 /// Diagnostic for a receiver of an outbox that is not an entity, such as `accounts["alice"]`.
 template <class Receiver>
 struct outbox_needs_an_entity_instead_of;
+// diagnostic
+/// Diagnostic for a request with a `verdict` in an outbox, which ignores replies. Send another
+/// message, and let its receiver tell the outcome through its own outbox.
+template <class Request>
+struct outbox_would_lose_the_rejection_of;
+
+template <class Protocol, class Events>
+class entity_context;
 
 namespace detail {
 
@@ -61,6 +70,22 @@ bool cancel_reminder(command_draft& draft, std::string_view key);
 [[nodiscard]] bool has_reminder(command_draft& draft, std::string_view key);
 void add_delivery(command_draft& draft, std::string type, std::string id, stored_message&& message);
 [[nodiscard]] std::size_t count_deliveries(command_draft& draft);
+
+template <class Action>
+[[nodiscard]] shared_function<void()> as_action(Action action) {
+  struct call {
+    mutable Action function;
+    void operator()() const { (void)function(); }
+  };
+  return shared_function<void()>(call{std::move(action)});
+}
+
+[[nodiscard]] inline std::chrono::sys_time<std::chrono::milliseconds> time_point_of(
+    entity_base& entity) noexcept {
+  constexpr std::int64_t nanoseconds_in_unit = 1'000'000;
+  return std::chrono::sys_time<std::chrono::milliseconds>(
+      std::chrono::milliseconds(detail::wall_time_of(entity).count() / nanoseconds_in_unit));
+}
 
 /// The sharding layer specializes it for the kinds of receivers.
 template <class Receiver>
@@ -111,6 +136,8 @@ class actor_reminders {
 
  private:
   friend command_context<Protocol>;
+  template <class, class>
+  friend class entity_context;
 
   explicit actor_reminders(detail::entity_base* entity) noexcept : entity_(entity) {}
 
@@ -148,6 +175,8 @@ class entity_outbox {
       outbox_needs_an_entity_instead_of<Receiver<Protocol>>::see();
     } else if constexpr (!accepts<Protocol, Message>) {
       stored_message_is_not_in_the_protocol<Message, Protocol>::see();
+    } else if constexpr (detail::is_verdict<typename detail::reply_or_none<Message>::type>) {
+      outbox_would_lose_the_rejection_of<Message>::see();
     } else if constexpr (!route::template can_store<Message>()) {
       decltype(explain(detail::complaint_of_stored<Message>{}))::see();
     } else {
@@ -167,6 +196,8 @@ class entity_outbox {
  private:
   template <class Protocol>
   friend class command_context;
+  template <class, class>
+  friend class entity_context;
 
   explicit entity_outbox(detail::entity_base* entity) noexcept : entity_(entity) {}
 
@@ -192,12 +223,7 @@ class command_context : public actor_context<Protocol> {
   /// message may be destroyed by then, so capture copies. An exception from it is logged.
   template <std::invocable Action>
   void after_commit(Action action) const {
-    struct call {
-      mutable Action function;
-      void operator()() const { (void)function(); }
-    };
-    detail::add_after_commit(detail::draft_of(*entity_),
-                             detail::shared_function<void()>(call{std::move(action)}));
+    detail::add_after_commit(detail::draft_of(*entity_), detail::as_action(std::move(action)));
   }
 
   /// After this command, the actor has its initial state and no reminders. It deletes its earlier
@@ -208,9 +234,7 @@ class command_context : public actor_context<Protocol> {
 
   /// The clock of the reminders, which tests control.
   [[nodiscard]] std::chrono::sys_time<std::chrono::milliseconds> wall_time() const noexcept {
-    constexpr std::int64_t nanoseconds_in_unit = 1'000'000;
-    return std::chrono::sys_time<std::chrono::milliseconds>(
-        std::chrono::milliseconds(detail::wall_time_of(*entity_).count() / nanoseconds_in_unit));
+    return detail::time_point_of(*entity_);
   }
 
  private:

@@ -15,6 +15,7 @@
 #include "casty/persistence/event_names.hpp"
 #include "casty/persistence/events.hpp"
 #include "casty/persistence/journal.hpp"
+#include "casty/persistence/snapshot_policy.hpp"  // IWYU pragma: export
 
 namespace casty {
 
@@ -27,6 +28,10 @@ struct event_handler_must_return_the_state;
 /// the protocol, and a task of these.
 template <class Command, class Result>
 struct command_handler_must_return_same_or_persisted_events;
+// diagnostic
+/// Diagnostic for a command handler that takes `State&`. Only events change the state.
+template <class Command>
+struct command_cannot_change_the_state_use_persist;
 
 namespace detail {
 
@@ -57,6 +62,40 @@ consteval auto first_complaint(meta::type_list<Handlers...> handlers) {
   return detail::complaint_of_results<Diagnostic, Protocol, Tag, Handlers...>(handlers);
 }
 
+struct no_complaint {};
+
+template <class... Complaints>
+struct first_of {
+  using type = no_complaint;
+};
+template <class First, class... Rest>
+struct first_of<First, Rest...> {
+  using type = First;
+};
+template <class... Rest>
+struct first_of<no_complaint, Rest...> : first_of<Rest...> {};
+
+// `auto& state` looks like `State&`, but also takes a constant.
+template <class Handler, class Form, class State>
+concept changes_state =
+    std::is_same_v<typename Form::state_parameter, State&> &&
+    !std::is_invocable_v<const Handler&, const State&, typename Form::parameter> &&
+    !std::is_invocable_v<const Handler&, typename Form::first, const State&,
+                         typename Form::parameter>;
+
+template <class Protocol, class Tag, class Handler>
+struct change_of_state : first_of<> {};
+template <class Protocol, class Tag, class Handler>
+  requires changes_state<Handler, typename described<Protocol, Tag, Handler>::shape,
+                         typename rules<Tag>::state>
+struct change_of_state<Protocol, Tag, Handler> {
+  using type = complaint<command_cannot_change_the_state_use_persist,
+                         typename described<Protocol, Tag, Handler>::shape::message>;
+};
+template <class Protocol, class Tag, class... Handlers>
+struct change_of_state<Protocol, Tag, meta::type_list<Handlers...>>
+    : first_of<typename change_of_state<Protocol, Tag, Handlers>::type...> {};
+
 // The diagnostic for the first event that cannot be serialized.
 template <class First, class... Rest>
 consteval auto flaw_among(meta::type_list<First, Rest...>) {
@@ -72,6 +111,7 @@ consteval auto flaw_among(meta::type_list<First, Rest...>) {
 /// The handlers that apply events to the state, one for each event of the protocol:
 ///
 ///     (State | const State&, Event | const Event&) -> State
+///     (State&, Event | const Event&) -> void                    // only in `behaviors::entity`
 ///
 /// They must be pure functions, because they run again at each recovery. An exception from one of
 /// them is a failure of the actor; no event of the command has then been persisted.
@@ -84,22 +124,11 @@ template <class EventProtocol, class... Handlers>
 ///
 ///     ([ctx&,] [const State&,] Command…) -> outcome | persisted events | effect | task of these
 ///
-/// `ctx` is an `actor_context`, or a `command_context`.
+/// `ctx` is an `actor_context`, or a `command_context`. `behaviors::entity` has its own rules.
 template <class Protocol, class... Handlers>
 [[nodiscard]] detail::handlers_of<Protocol, Handlers...> on_command(Handlers... handlers) {
   return {{{std::move(handlers)}...}};
 }
-
-/// Determines when snapshots of the state are stored. Recovery begins with the newest snapshot
-/// instead of the first event.
-struct snapshot_policy {
-  std::uint64_t events = 0;     ///< take one after this many events; 0: never
-  std::uint32_t keep = 2;       ///< number of snapshots to keep, at least 1
-  bool deletes_events = false;  ///< delete events up to the oldest kept snapshot
-  /// An entity that has met fields of a later program saves no snapshot and deletes no event, so
-  /// that program finds them again. After a permanent rollback, this option accepts their loss.
-  bool drops_unknown_fields = false;
-};
 
 /// The parts of an event-sourced actor, for `behaviors::event_sourced`.
 template <class State, class OnEvent, class OnCommand>
@@ -147,6 +176,8 @@ template <class State, class OnEvent, class OnCommand>
   using event_tag = detail::event_state<State>;
   using command_tag = detail::command_state<State, events, commands>;
   using event_flaw = decltype(detail::flaw_among(messages_of<events>{}));
+  using state_change =
+      typename detail::change_of_state<commands, command_tag, typename OnCommand::types>::type;
   if constexpr (!detail::all_fit<events, event_tag, typename OnEvent::types>) {
     using diagnostic =
         decltype(detail::first_complaint<event_handler_must_return_the_state, events, event_tag>(
@@ -158,6 +189,9 @@ template <class State, class OnEvent, class OnCommand>
         decltype(detail::first_complaint<command_handler_must_return_same_or_persisted_events,
                                          commands, command_tag>(typename OnCommand::types{}));
     decltype(explain(diagnostic{}))::see();
+    return behavior<commands>(outcome::stopped);
+  } else if constexpr (!std::is_same_v<state_change, detail::no_complaint>) {
+    decltype(explain(state_change{}))::see();
     return behavior<commands>(outcome::stopped);
   } else if constexpr (!std::is_same_v<event_flaw, wire::detail::no_flaw>) {
     decltype(explain(event_flaw{}))::see();

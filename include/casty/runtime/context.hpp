@@ -124,6 +124,10 @@ template <class Protocol, class Reply, class Mapper>
 
 }  // namespace detail
 
+template <class Protocol>
+class actor_reminders;
+class entity_outbox;
+
 /// The running children of an actor, beginning with the youngest. Children may be spawned and
 /// stopped during the iteration, and a coroutine may wait in it. It does not visit new children.
 class child_range {
@@ -353,6 +357,17 @@ class actor_context {
 
   /// A logger that adds the names of the system and of this actor.
   [[nodiscard]] logger log() const noexcept { return logger(detail::system_of(actor_), actor_); }
+
+  // These are functions of `command_context`. A handler of `event_sourced` must name that type.
+  // diagnostic
+  template <class TakeACommandContextInsteadOfAuto = Protocol>
+  actor_reminders<Protocol> reminders() const = delete;
+  template <class TakeACommandContextInsteadOfAuto = Protocol>
+  entity_outbox outbox() const = delete;
+  template <class TakeACommandContextInsteadOfAuto>
+  void after_commit(TakeACommandContextInsteadOfAuto) const = delete;
+  template <class TakeACommandContextInsteadOfAuto = Protocol>
+  void erase() const = delete;
 
  private:
   // Makes a message to this actor.

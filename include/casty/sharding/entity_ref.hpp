@@ -21,6 +21,7 @@
 #include "casty/sharding/detail/shard_number.hpp"
 #include "casty/sharding/detail/typed_request.hpp"
 #include "casty/sharding/id_page.hpp"
+#include "casty/sharding/request_refs.hpp"  // IWYU pragma: export
 
 namespace casty {
 
@@ -28,17 +29,6 @@ template <class Protocol>
 class sharded_ref;
 template <class Protocol>
 class entity_ref;
-
-// diagnostic
-/// Diagnostic for an ask with `exactly_once` whose request cannot be copied. It is copied for each
-/// attempt. A request with serialization functions of its own counts as one that cannot be copied.
-template <class Request>
-struct exactly_once_needs_a_request_that_can_be_copied;
-// diagnostic
-/// Diagnostic for an ask with `exactly_once` whose reply cannot be serialized. The entity stores
-/// it.
-template <class Reply>
-struct exactly_once_needs_a_reply_that_can_be_stored;
 
 namespace detail {
 
@@ -63,51 +53,6 @@ using shard_actors = std::shared_ptr<const std::vector<actor_handle>>;
                                         duration deadline);
 
 }  // namespace detail
-
-/// Sends requests that an entity applies exactly once: see `entity_ref::exactly_once`.
-///
-/// @thread  Any.
-template <class Protocol>
-class exactly_once_ref {
- public:
-  // For `ask` of a system and of a context.
-  using entity_protocol = Protocol;
-  template <template <class> class Ask, class Asker, class Make>
-  [[nodiscard]] auto ask_with_lambda_from(Asker* asker, Make& make) const {
-    return detail::ask_entity_with_lambda<Ask, detail::made_by<Make>>(*this, asker, make);
-  }
-  template <template <class> class Ask, class Message, class Asker, class... Fields>
-  [[nodiscard]] auto ask_from(Asker* asker, Fields&&... fields) const {
-    if constexpr (!detail::can_be_copied<Message>) {
-      exactly_once_needs_a_request_that_can_be_copied<Message>::see();
-      return detail::ask_access::make<detail::refused<Ask, Message>>(nullptr);
-    } else if constexpr (!detail::can_be_repeated<Message>) {
-      exactly_once_needs_a_reply_that_can_be_stored<reply_of<Message>>::see();
-      return detail::ask_access::make<detail::refused<Ask, Message>>(nullptr);
-    } else {
-      return detail::ask_entity<Ask, Message>(
-          asker, shard_, id_,
-          [this, asker](detail::ask_state* ask, Message&& request) {
-            detail::set_timeout(ask, deadline_);
-            std::unique_ptr<detail::repeated_request> sent(
-                new detail::typed_request<Protocol, Message>(id_, std::move(request), deadline_));
-            sent->sender = detail::kind_of_asker(asker);
-            detail::start_request(shard_, std::move(sent));
-          },
-          std::forward<Fields>(fields)...);
-    }
-  }
-
- private:
-  friend class entity_ref<Protocol>;
-
-  exactly_once_ref(const detail::actor_handle& shard, std::string id, duration deadline) noexcept
-      : shard_(shard), id_(std::move(id)), deadline_(deadline) {}
-
-  detail::actor_handle shard_;
-  std::string id_;
-  duration deadline_;
-};
 
 /// A message and the id of its entity, for `sharded_ref::tell`, and for an ask with a lambda.
 template <class Message>
@@ -166,6 +111,7 @@ class entity_ref {
   /// - start_failed if the entity cannot start. The same holds.
   /// - schema_mismatch if its node cannot read the request, or its events. The same holds.
   /// - no_reply if the handler fails three times, or persists events without a reply
+  /// - handler_failed if the handler of a `behaviors::entity` throws. It was not applied.
   /// - not_event_sourced
   /// - overloaded if `sharding_options::wait_max` refuses the first attempt. It was not applied.
   /// - full if the command exceeds a limit of `command_context`
@@ -175,12 +121,30 @@ class entity_ref {
   [[nodiscard]] exactly_once_ref<Protocol> exactly_once(
       duration deadline = duration::seconds(15)) const {
     detail::check_deadline(deadline);
-    return exactly_once_ref<Protocol>(shard_, id_, deadline);
+    return exactly_once_ref<Protocol>({id_, deadline, shard_});
+  }
+  /// Like `exactly_once`, for a request that also counts once if its caller dies, and another one
+  /// repeats it: `node.ask<Deposit>(alice.once_for("payment-17"), 100)`. The entity stores the key
+  /// and its reply, also a rejection, for `sharding_options::keep_keys_for`. A repetition gets that
+  /// reply, and runs no handler. A key belongs to one entity. The ask can also fail with:
+  ///
+  /// - key_reused if the key was used for another message, or for other fields
+  /// - full if the entity has `sharding_options::keys_max` keys. It was not applied.
+  /// - no_reply if the entity was erased after the first request
+  /// - unavailable while a member runs casty 0.4, or has `level_max` below 8. It was not sent.
+  ///
+  /// @throws  `casty::error` with bad_argument unless `key` has 1 to 255 bytes, and `deadline` is
+  ///          positive.
+  [[nodiscard]] once_for_ref<Protocol> once_for(std::string_view key,
+                                                duration deadline = duration::seconds(15)) const {
+    detail::check_deadline(deadline);
+    return once_for_ref<Protocol>({id_, deadline, shard_}, detail::key_of_caller(key));
   }
 
   /// Like `command_context::erase`, and waits until the events and snapshots are deleted. Gives
   /// false if the entity has never stored anything. It survives a failover. After a timeout, whose
-  /// text has the reason, an erasure that has begun finishes by itself.
+  /// text has the reason, an erasure that has begun finishes by itself. It fails with conflict
+  /// while the entity has an open call to the outside.
   ///
   /// @throws  `casty::error` with bad_argument if `deadline` is not positive, and with
   ///          system_terminated.

@@ -23,6 +23,15 @@
 
 namespace casty {
 
+namespace detail {
+
+struct hosting_marks {
+  bool is_hosted = false;  // the options of overload and `num_shards` include the configuration
+  bool has_default_prefix = false;
+};
+
+}  // namespace detail
+
 /// Options of a type of entities. All nodes must use the same `num_shards`, `role`, `strategy` and
 /// `pinned_to`, and the same journals. `[actors.TYPE]` in the configuration provides `mailbox`,
 /// `supervision`, `dispatcher`, `threads`, `num_shards` and `replication` if they are not set here.
@@ -94,6 +103,14 @@ struct sharding_options {
   std::uint32_t deliveries_max = 0;
   /// The most bytes of the reminders and the outbox of one entity, up to 1 GiB. 0: 16 MiB.
   std::uint32_t stored_bytes_max = 0;
+
+  /// An entity remembers the keys of `once_for` for at least this time. 0: as configured, or 24 h.
+  duration keep_keys_for = {};
+  /// The most keys that one entity remembers, up to 1,000,000; they also have at most 64 MiB. A
+  /// further key is refused. 0: as configured, or 100,000.
+  std::uint32_t keys_max = 0;
+
+  detail::hosting_marks hosted = {};  ///< for casty
 };
 
 /// The entities of a type, as `behaviors::sharded` describes them.

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "casty/sharding/hosting.hpp"
 #include "casty/sharding/sharded.hpp"
 #include "casty/testkit/reminders.hpp"   // IWYU pragma: export
 #include "casty/testkit/unexpected.hpp"  // IWYU pragma: export
@@ -56,7 +57,8 @@ class entity_kit {
 
   /// For the `event_sourcing` of the entities. It outlives `restart`.
   [[nodiscard]] casty::journal journal() const;
-  /// For other actors, and for the event stream. Valid until `restart`.
+  /// For `host`, which follows the rules of `spawn`, for other actors, and for the event stream.
+  /// Valid until `restart`.
   [[nodiscard]] clustered_actor_system& system() const;
   [[nodiscard]] std::chrono::sys_time<std::chrono::milliseconds> wall_time() const noexcept;
 
@@ -113,6 +115,7 @@ class entity_kit {
  private:
   struct parts;
 
+  void prepare_hosting();
   void adapt(sharding_options& options) const;
   void wait_for_shard(const std::string& type);
 

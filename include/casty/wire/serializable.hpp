@@ -37,6 +37,12 @@ struct built_in_array;
 template <class Type, class Place, class FieldType>
 struct cannot_be_serialized;
 
+/// Diagnostic for a field whose type has no default constructor. A value is decoded into a
+/// default-constructed one, so add that constructor.
+// diagnostic
+template <class Type, class Place, class FieldType>
+struct field_needs_a_default_constructor;
+
 namespace wire::detail {
 
 // Maximum number of fields that Boost.PFR supports.
@@ -45,6 +51,8 @@ inline constexpr unsigned fields_max = 100;
 struct no_flaw {};
 template <class Owner, unsigned Position, class Type>
 struct flaw_at {};
+template <class Owner, unsigned Position, class Type>
+struct no_default_at {};
 
 // Other enums have a compiler-defined size, and most received values would be undefined behavior.
 template <class Type>
@@ -146,6 +154,18 @@ template <derived_layout Type>
 inline constexpr bool has_odd_shape<Type> =
     !std::is_same_v<decltype(detail::flaw_of_shape<Type, Type, 0>()), no_flaw>;
 
+// An aggregate lacks its default constructor because of a field.
+template <class To, class Type, class Owner, unsigned Position, class... Above>
+consteval auto flaw_without_default() {
+  if constexpr (derived_layout<Type> && !adapted_for_hana<Type> && !has_odd_shape<Type>) {
+    using of_field = decltype(detail::flaw_of_fields<To, Type, 1, Above..., Type>(members<Type>{}));
+    return std::conditional_t<std::is_same_v<of_field, no_flaw>, flaw_at<Owner, Position, Type>,
+                              of_field>{};
+  } else {
+    return no_default_at<Owner, Position, Type>{};
+  }
+}
+
 template <class To, class Type, class Owner, unsigned Position, class... Above>
 consteval auto flaw_of() {
   if constexpr (portable_number<Type> || fixed_enum<Type> || is_among<Type, Above...>) {
@@ -163,10 +183,11 @@ consteval auto flaw_of() {
   } else if constexpr (shaped<Type>) {
     return detail::flaw_of_parts<To, Owner, Position, Above..., Type>(
         typename shape<Type>::parts{});
-  } else if constexpr ((!std::is_default_constructible_v<Type> &&
-                        !(To::takes_addresses && can_be_made<Type>)) ||
-                       std::is_pointer_v<Type> || std::is_array_v<Type> || std::is_enum_v<Type>) {
+  } else if constexpr (std::is_pointer_v<Type> || std::is_array_v<Type> || std::is_enum_v<Type>) {
     return flaw_at<Owner, Position, Type>{};
+  } else if constexpr (!std::is_default_constructible_v<Type> &&
+                       !(To::takes_addresses && can_be_made<Type>)) {
+    return detail::flaw_without_default<To, Type, Owner, Position, Above...>();
   } else if constexpr (To::takes_addresses && !has_a_name<Type>) {
     return flaw_at<Owner, Position, Type>{};
   } else if constexpr (has_odd_shape<Type>) {
@@ -182,6 +203,9 @@ consteval auto flaw_of() {
 
 template <class Owner, unsigned Position, class Type>
 cannot_be_serialized<Owner, field<Position>, Type> explain(flaw_at<Owner, Position, Type>);
+template <class Owner, unsigned Position, class Type>
+field_needs_a_default_constructor<Owner, field<Position>, Type> explain(
+    no_default_at<Owner, Position, Type>);
 
 template <class Type, class To = to_store>
 using flaw = decltype(detail::flaw_of<To, Type, Type, 0>());

@@ -71,7 +71,7 @@ client_poll decode_poll(byte_view bytes) {
   if (bytes.size() <= bytes_max) {
     auto poll = wire::decode<client_poll>(bytes);
     if (poll.label.size() <= cluster_state::name_bytes_max &&
-        poll.known_types.size() + poll.new_types.size() <= types_of_a_client_max) {
+        poll.known_types.size() + poll.new_types.size() <= types_of_a_client_max + 1) {
       return poll;
     }
   }

@@ -10,6 +10,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "cluster/state/cluster_state.hpp"
@@ -17,6 +18,10 @@
 namespace casty::cluster {
 
 inline constexpr std::size_t types_of_a_client_max = 1000;
+/// Among the `new_types` of a poll, this name asks the leader to require the level of callers'
+/// keys. If it cannot, `type_names` has the same text and the obstacle. Release 0.4 sees an unknown
+/// type.
+inline constexpr std::string_view keys_wish = "casty.level/keys";
 
 /// The point up to which a client has the state.
 struct state_cursor {

@@ -33,6 +33,8 @@ void client_service::serve(const net::node_identity& from, const client_poll& po
   // A store of the agreed log may have gone back to a backup.
   const bool is_of_this_log =
       poll.id == 0 || (poll.cluster_id == agreed.cluster_id && poll.cursor.index <= agreed.index);
+  const bool wishes_keys = agreed.required_level < features::callers_keys.level &&
+                           std::ranges::count(poll.new_types, keys_wish) != 0;
   if (!is_of_this_log || row == agreed.clients.rows.end() || row->second.address != from.address ||
       row->second.session != poll.session) {
     if (poll.id == 0 && !poll.is_leaving) {
@@ -42,10 +44,28 @@ void client_service::serve(const net::node_identity& from, const client_poll& po
     }
   } else if (poll.is_leaving) {
     propose(from, poll, remove_members{{id}});
+  } else if (wishes_keys && host_.all_can_read(require_level{features::callers_keys.level})) {
+    propose(from, poll, require_level{features::callers_keys.level});
   } else if (leases_->renew(now, id, poll.cursor.index)) {
     updated_[id] = from.address;
-    reply(from.address, poll, update_for(*state, poll, id));
+    client_update update = update_for(*state, poll, id);
+    if (wishes_keys) {
+      update.type_names = std::string(keys_wish) + obstacle_to(features::callers_keys);
+    }
+    reply(from.address, poll, std::move(update));
   }
+}
+
+// Also empty while the record of a new member has not arrived. Then the client polls again.
+std::string client_service::obstacle_to(feature wanted) const {
+  for (const auto& [id, each] : host_.state()->members()) {
+    const std::string* const record = core_()->records().find(id, level_key);
+    const auto published = published_level::in_record(record);
+    if (record != nullptr && !published.allows(wanted.level)) {
+      return published.obstacle(wanted.level, each.node.address);
+    }
+  }
+  return {};
 }
 
 void client_service::admit(const net::node_identity& from, const client_poll& poll) {
@@ -67,15 +87,8 @@ void client_service::admit(const net::node_identity& from, const client_poll& po
                 {from.address, poll.session, poll.label, node_.source_of(from), from.incarnation}});
     return;
   }
-  // The record of a new member may not have arrived yet. Then the client polls again.
-  for (const auto& [id, each] : state.members()) {
-    const std::string* const record = core_()->records().find(id, level_key);
-    const auto published = published_level::in_record(record);
-    if (record != nullptr && !published.allows(features::clients.level)) {
-      const std::string obstacle = published.obstacle(features::clients.level, each.node.address);
-      reply(from.address, poll, client_refusal{false, "clients need " + obstacle});
-      return;
-    }
+  if (const std::string obstacle = obstacle_to(features::clients); !obstacle.empty()) {
+    reply(from.address, poll, client_refusal{false, "clients need " + obstacle});
   }
 }
 

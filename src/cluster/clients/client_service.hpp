@@ -43,6 +43,7 @@ class client_service final : public cluster_service {
  private:
   void serve(const net::node_identity& from, const client_poll& poll);
   void admit(const net::node_identity& from, const client_poll& poll);
+  [[nodiscard]] std::string obstacle_to(feature wanted) const;
   /// Serves the client's newest poll after the change.
   void propose(const net::node_identity& from, const client_poll& poll, const change& wanted);
   void reply(const std::string& address, const client_poll& poll,

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "cluster/state/features.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "net/transport/tls_refusal.hpp"
 #include "runtime/state/worker.hpp"
@@ -78,7 +79,10 @@ std::set<std::string> client_session::wanted_types() const {
 }
 
 void client_session::send_poll(const std::string& address) {
-  const std::set<std::string> wanted = wanted_types();
+  std::set<std::string> wanted = wanted_types();
+  if (on_keys_) {
+    wanted.emplace(keys_wish);
+  }
   const client_poll poll{.number = ++last_poll_,
                          .sent_at = now().count(),
                          .session = session_,
@@ -208,11 +212,29 @@ void client_session::accept(const std::string& leader, const client_reply& reply
   lease_.renewal_confirmed(duration::nanoseconds(reply.sent_at));
   events_.lease_extended(lease_.acts_until());
   review_lease();
+  if (on_keys_ && reply.number >= first_poll_for_keys_) {
+    settle_wish(update);
+  }
   std::vector<open_lookup> answered = take_lookups(is_answered);
   poll_after(lookups_.empty() ? renewal_interval(state_.get().timing) : duration());
   for (open_lookup& each : answered) {
     complete(std::move(each), update.type_names);
   }
+}
+
+void client_session::wish_keys(std::function<void(const std::string&)> on_reply) {
+  on_keys_ = std::move(on_reply);
+  first_poll_for_keys_ = last_poll_ + 1;
+  poll_after({});
+}
+
+void client_session::settle_wish(const client_update& update) {
+  std::string obstacle;
+  if (update.required_level < features::callers_keys.level) {
+    obstacle = update.type_names.starts_with(keys_wish) ? update.type_names.substr(keys_wish.size())
+                                                        : "casty 0.5 on all members";
+  }
+  std::exchange(on_keys_, {})(obstacle);
 }
 
 void client_session::review_lease() {

@@ -81,10 +81,12 @@ class client_host final : private service_host,
   node_sessions sessions_;
   data_objects data_;
   node_transfers transfers_;
+  node_hosting hosting_;
   node_shards shards_;
   // In the order of a member.
   std::array<cluster_service*, 4> services_{&copies_, &losses_, &sessions_, &shards_};
-  node_services named_services_{shards_, copies_, sessions_, journals_, data_, transfers_, this};
+  node_services named_services_{shards_, copies_,    sessions_, journals_,
+                                data_,   transfers_, hosting_,  this};
 };
 
 }  // namespace casty::cluster

@@ -168,9 +168,11 @@ class node_membership final : private membership_host, private remote::cluster_m
   node_sessions sessions_;
   data_objects data_;
   node_transfers transfers_;
+  node_hosting hosting_;
   node_shards shards_;
   leave_watch leaving_;
-  node_services named_services_{shards_, copies_, sessions_, journals_, data_, transfers_};
+  node_services named_services_{shards_, copies_,    sessions_, journals_,
+                                data_,   transfers_, hosting_};
   client_service clients_;
   seed_names seeds_;
   admin admin_;

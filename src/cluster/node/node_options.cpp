@@ -8,6 +8,7 @@
 #include "casty/config/settings.hpp"
 #include "cluster/membership/levels.hpp"
 #include "cluster/node/store_options.hpp"
+#include "cluster/services/node_hosting.hpp"
 #include "cluster/state/cluster_state.hpp"
 #include "config/secret_file.hpp"
 #include "net/peer/identity.hpp"
@@ -29,7 +30,7 @@ void check_config(const cluster_options& options) {
   const cluster_options defaults;
   const bool has_own = options.host != defaults.host || options.port != defaults.port ||
                        !options.advertise.empty() || !options.secret.empty() || options.tls ||
-                       is_member(options);
+                       is_member(options) || given.storage == options.storage;
   if (!has_own && given != cluster_defaults(given.profile)) {
     throw error(errc::bad_argument,
                 "these options ignore [cluster] of their configuration; begin with "
@@ -139,6 +140,9 @@ void check_options(const cluster_options& options) {
     check_address("advertise", options.advertise);
   }
   check_store_options(options);
+  if (!options.storage.empty()) {
+    (void)kind_of_storage(options.storage);
+  }
   check_client_access(options);
   check_level_max(options.level_max.value_or(current_level));
   check_config(options);
@@ -228,6 +232,7 @@ cluster_options options_with_client_secret(const shared_configuration& from) {
   made.clients_max = section.clients_max;
   made.clients_may_erase = section.clients_may_erase;
   made.level_max = section.level_max;
+  made.storage = section.storage.value_or("");
   return made;
 }
 

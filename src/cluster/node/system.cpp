@@ -192,12 +192,16 @@ struct clustered_actor_system::parts {
               .clients_may_erase = options.clients_may_erase}) {
     node.facade = ::new (facade) clustered_actor_system(detail::services_of(system), this);
     node.listen(platform->listens_at());
-    membership.emplace(
-        system, node, platform->transport(),
-        membership_of(options, configured, {address, incarnation}, *platform),
-        cluster::seed_names(address, options.seed_nodes, options.required_quorum), options.data_dir,
-        platform->log_volume(), options.zone.empty() ? net::parts_of(address).host : options.zone,
-        options.waits_for_started ? std::nullopt : std::optional(options.started_after));
+    membership.emplace(system, node, platform->transport(),
+                       membership_of(options, configured, {address, incarnation}, *platform),
+                       cluster::seed_names(address, options.seed_nodes, options.required_quorum),
+                       options.data_dir, platform->log_volume(),
+                       options.zone.empty() ? net::parts_of(address).host : options.zone,
+                       options.waits_for_started || !options.storage.empty()
+                           ? std::nullopt
+                           : std::optional(options.started_after));
+    membership->services().hosting.storage = options.storage;
+    membership->services().hosting.version = options.version;
     membership->services().transfers.awaits_import = options.awaits_import;
     membership->services().shards.set_level_max(options.level_max);
     membership->clients().set_limit(options.clients_max);
@@ -456,6 +460,11 @@ void clustered_actor_system::wait_for_members(const cluster_options& options) {
 }
 
 void clustered_actor_system::started() { parts_->node.program_started(); }
+
+journal clustered_actor_system::storage() {
+  parts_->services().require_member("storage");
+  return parts_->services().hosting.opened_storage();
+}
 
 std::vector<cluster_member> clustered_actor_system::members() const {
   return parts_->client != nullptr ? parts_->client->members() : parts_->membership->members();

@@ -62,6 +62,7 @@ void warn_of_ignored_keys(const logger& log, const cluster_options& options) {
   check("required_quorum", file.required_quorum != 0 && file.seed_nodes != options.seed_nodes,
         &code::required_quorum);
   check("data_dir", file.data_dir.has_value(), &code::data_dir);
+  check("storage", file.storage.has_value(), &code::storage);
   check("zone", file.zone.has_value(), &code::zone);
   check("awaits_import", file.awaits_import, &code::awaits_import);
   check("waits_for_started", file.waits_for_started, &code::waits_for_started);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "cluster/services/data_objects.hpp"
+#include "cluster/services/node_hosting.hpp"
 #include "cluster/services/node_journals.hpp"
 #include "cluster/services/node_sessions.hpp"
 #include "cluster/services/node_shards.hpp"
@@ -19,6 +20,7 @@ struct node_services {
   node_journals& journals;
   data_objects& data;
   node_transfers& transfers;
+  node_hosting& hosting;
   remote_types* client = nullptr;  // null on a member
 
   /// @throws  `casty::error` with bad_argument on a client.

@@ -170,6 +170,9 @@ feature_permission node_shards::permission_for(feature wanted) {
     return {allowed};
   }
   const std::lock_guard lock(mutex_);
+  if (!leaders_obstacle_.empty()) {
+    return {refused, {}, leaders_obstacle_};
+  }
   for (const auto& [id, published] : levels_) {
     const bool allows =
         wanted.is_stored ? published.allows(wanted.level) : published.level >= wanted.level;
@@ -178,6 +181,15 @@ feature_permission node_shards::permission_for(feature wanted) {
     }
   }
   return {wanted.is_stored ? waits : allowed};
+}
+
+void node_shards::note_obstacle(const std::string& obstacle) {
+  forgetting_obstacle_ = transport_.after(duration::seconds(2), [this] {
+    const std::lock_guard lock(mutex_);
+    leaders_obstacle_.clear();
+  });
+  const std::lock_guard lock(mutex_);
+  leaders_obstacle_ = obstacle;
 }
 
 bool node_shards::require_level(feature used) {

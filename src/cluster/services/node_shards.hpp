@@ -93,6 +93,8 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   /// Returns `has_level_of`. If that is false, it proposes the level as soon as all members allow
   /// it, and logs a member that does not. The caller repeats the call.
   bool require_level(feature used);
+  /// For a client, which does not see the levels of members: the reply of the leader, for a moment.
+  void note_obstacle(const std::string& obstacle);
   /// See `cluster_options`. Call it before the membership starts.
   void set_level_max(std::optional<protocol_level> level) noexcept { level_max_ = level; }
   /// The time that a hand-off of this type may wait for a backlog. It is the maximum unless this
@@ -203,6 +205,8 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   std::mutex mutex_;
   std::map<member_id, std::string> addresses_;
   std::map<member_id, published_level> levels_;
+  std::string leaders_obstacle_;
+  std::unique_ptr<net::operation> forgetting_obstacle_;  // only on the thread of the network
   std::map<std::string, shard_definition> definitions_;  // of types that members use
   casty::detail::member_list members_ = std::make_shared<const std::vector<member_id>>();
   std::map<std::string, std::shared_ptr<casty::detail::shard_observer>, std::less<>> observers_;

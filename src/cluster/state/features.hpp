@@ -25,6 +25,7 @@ inline constexpr feature data_terms{7, true};       // lifetimes, options of que
 inline constexpr feature part_requests{7, false};   // exports, imports and listings
 inline constexpr feature member_answers{7, false};
 inline constexpr feature relayed_commands{7, false};
+inline constexpr feature callers_keys{8, true};
 
 }  // namespace features
 

@@ -9,12 +9,14 @@
 #include <utility>
 
 #include "casty/core/detail/fencing_token.hpp"
+#include "casty/persistence/detail/entity_kind.hpp"
 #include "casty/persistence/detail/spare_records.hpp"
 #include "core/check.hpp"
 #include "core/error_detail.hpp"
 #include "persistence/current_failure.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/messaging/identified_requests.hpp"
+#include "runtime/messaging/limited_log.hpp"
 #include "runtime/messaging/reply_gate.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
@@ -22,9 +24,6 @@
 namespace casty::detail {
 
 namespace {
-
-// Counted for each record, so that the limit also holds for many events without fields.
-constexpr std::size_t record_overhead_bytes = 32;
 
 // Callbacks of futures run now, and do not belong to the trace of the last command.
 void release_untraced(held_replies& replies) {
@@ -72,24 +71,28 @@ struct command_batch::decision {
 // its first attempt may be in this batch.
 class command_batch::handler_call {
  public:
-  [[gnu::always_inline]] handler_call(const command_batch& batch, decision& made,
+  [[gnu::always_inline]] handler_call(command_batch& batch, decision& made,
                                       stored_command* stored) noexcept
-      : state_(batch.state_),
+      : batch_(&batch),
+        state_(batch.state_),
         made_(&made),
         stored_(stored),
         request_(batch.is_sharded_ ? batch.actor() : nullptr) {}
   handler_call(const handler_call&) = delete;
   handler_call& operator=(const handler_call&) = delete;
-  [[gnu::always_inline]] ~handler_call() = default;
+  [[gnu::always_inline]] ~handler_call() { batch_->may_draft_ = nullptr; }
 
   [[gnu::always_inline]] void run_plain(void* message, const command_handler& handler) {
     try {
       if (begin(message, handler)) {
         made_->next = handler.plain(state_->entity(), message, made_->records);
+        if (!handler.short_form_of.empty()) {
+          apply_events();
+        }
       }
       end();
     } catch (...) {
-      fail();
+      handler.short_form_of.empty() || stored_ != nullptr ? fail() : fail_alone(message, handler);
     }
   }
 
@@ -109,11 +112,10 @@ class command_batch::handler_call {
     if (stored_ != nullptr) {
       made_->draft = stored_->draft;
     } else if (handler.has_draft) {
-      made_->own_draft = std::make_unique<command_draft>(state_->messages().new_draft());
-      made_->draft = made_->own_draft.get();
+      batch_->may_draft_ = made_;
     }
     publish_draft(made_->draft);
-    if (handler.ask_of != nullptr) {
+    if (handler.ask_of != nullptr && handler.short_form_of.empty()) {
       gate_.close(handler.ask_of(message));
     }
     return true;
@@ -126,7 +128,9 @@ class command_batch::handler_call {
         made.next.as_outcome() == outcome::unhandled) {
       throw error(errc::bad_behavior, "the handler has returned behaviors::unhandled");
     }
-    if (asked_ && deferred_ && made.needs_commit()) {
+    // A key is also stored for a refusal, which could otherwise succeed when it is repeated.
+    if (asked_ && deferred_ &&
+        (made.needs_commit() || (request_.has_key() && deferred_->holds(asked_->get())))) {
       made.records.push_back(state_->record(request_, asked_->get(), *deferred_));
     }
     std::size_t bytes = made.draft == nullptr ? 0 : made.draft->bytes();
@@ -166,6 +170,45 @@ class command_batch::handler_call {
   }
 
  private:
+  void apply_events() const {
+    if (made_->draft != nullptr) {
+      made_->draft->check();
+    }
+    if (!made_->records.empty()) {
+      state_->apply_new(made_->records);
+    }
+  }
+
+  // Like `fail`, but the actor continues, and the asker learns why. A sender of `exactly_once`
+  // would take a conflict for the refusal of its number.
+  [[gnu::noinline]] void fail_alone(const void* message, const command_handler& handler) {
+    made_->has_failed = true;
+    publish_draft(nullptr);
+    journal_status failure;
+    try {
+      throw;
+    } catch (const command_refused& refused) {
+      failure = {refused.code() == errc::conflict ? errc::handler_failed : refused.code(),
+                 std::string(detail_of(refused))};
+    } catch (...) {
+      failure = {errc::handler_failed, current_failure().detail};
+    }
+    cell* const actor = state_->log().actor();
+    const reason_scope explained(failure.detail);
+    deferred_replies(actor).refuse(failure.failure);
+    if (const ask_state* const asked = handler.ask_of ? handler.ask_of(message) : nullptr) {
+      fail_with_reason(asked, failure.failure, failure.detail);
+    }
+    ++actor->rare->failures;
+    hosted_meter& meter = *state_->entity().instance()->kind->meter;
+    ++meter.failed_commands;
+    log_limited(*system_of(actor), meter.log, log_level::error,
+                "a command has failed, and has stored nothing",
+                {{"entity", state_->log().id()},
+                 {"message", handler.short_form_of},
+                 {"reason", failure.detail}});
+  }
+
   // The journal would refuse the write, and the entity would restart for each attempt. Its state
   // has the events already, so it recovers. `exactly_once` would repeat a persist_failed.
   [[gnu::noinline]] void check_size() const {
@@ -184,6 +227,7 @@ class command_batch::handler_call {
     }
   }
 
+  command_batch* batch_;
   entity_state* state_;
   decision* made_;
   stored_command* stored_;
@@ -432,7 +476,7 @@ task<std::uint64_t> command_batch::prepare_write(held_replies& replies) {
 [[gnu::always_inline]] inline command_batch::open_append command_batch::begin_write(
     std::uint64_t epoch) {
   commands_ = 0;
-  bytes_ = 0;
+  state_->count_bytes(std::exchange(bytes_, 0));
   try {
     std::vector<stored_value> records = std::move(records_);
     return state_->append(records, epoch).outcome();
@@ -488,6 +532,19 @@ void command_batch::write_before(envelope* command) {
   const request_scope request(is_sharded_ ? actor() : nullptr);
   ends_->before_coroutine.queue_first(make_end());
   handle_next(actor(), command);
+}
+
+command_draft& command_batch::draft() {
+  if (command_draft* const running = state_->running_draft()) {
+    return *running;
+  }
+  if (may_draft_ == nullptr) {
+    throw error(errc::bad_argument, "a command_context is only valid during its handler");
+  }
+  may_draft_->own_draft = std::make_unique<command_draft>(state_->messages().new_draft());
+  may_draft_->draft = may_draft_->own_draft.get();
+  state_->messages().set_running_draft(may_draft_->draft);
+  return *may_draft_->draft;
 }
 
 envelope* command_batch::make_end() const {

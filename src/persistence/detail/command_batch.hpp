@@ -69,6 +69,10 @@ class command_batch {
   [[nodiscard]] task<void> make_current(std::function<bool()> is_needed = {});
   /// Makes the entity write the batch, and then handle `command`.
   void write_before(envelope* command);
+  /// The draft of the handler that is running. Most commands need none, so the first call makes it.
+  ///
+  /// @throws  `casty::error` with bad_argument unless that handler has a context for it.
+  [[nodiscard]] command_draft& draft();
 
   [[nodiscard]] task<void> save_snapshot();
   /// Deletes the data of an erased entity, unless its outbox, a projection or an export needs it.
@@ -123,6 +127,7 @@ class command_batch {
   std::vector<stored_value> records_;
   held_replies replies_;
   std::unique_ptr<queued_ends> ends_;
+  decision* may_draft_ = nullptr;  // of the running handler
   std::uint32_t commands_max_;
   std::uint32_t commands_ = 0;
   std::uint32_t bytes_ = 0;  // a command counts with `full_bytes` at most

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "casty/persistence/command_context.hpp"
+#include "casty/persistence/detail/entity_kind.hpp"
 #include "persistence/detail/command_batch.hpp"
 #include "persistence/detail/entity_state.hpp"
 #include "persistence/messages/entity_calls.hpp"
@@ -102,12 +103,25 @@ duration wall_time_of(entity_base& entity) noexcept {
   return wall_time_of(entity.core().state.log().actor());
 }
 
-command_draft& draft_of(entity_base& entity) {
-  command_draft* const draft = entity.core().state.running_draft();
-  if (draft == nullptr) {
-    throw error(errc::bad_argument, "a command_context is only valid during its handler");
+const std::string& entity_base::name() const noexcept { return core_->state.log().id(); }
+
+command_draft& draft_of(entity_base& entity) { return entity.core().batch.draft(); }
+
+cell* actor_of(const entity_base& entity) noexcept { return entity.core().state.log().actor(); }
+
+logger logger_of(const entity_base& entity) noexcept {
+  return logger(system_of(actor_of(entity)), actor_of(entity));
+}
+
+void reject_command(entity_base& entity, std::vector<stored_value>& records) noexcept {
+  records.clear();
+  if (command_draft* const draft = entity.core().state.running_draft()) {
+    draft->reject();
   }
-  return *draft;
+}
+
+void add_watcher(entity_base& entity, const actor_ref<entity_changed>& watcher) {
+  entity.core().state.add_watcher(watcher);
 }
 
 }  // namespace casty::detail

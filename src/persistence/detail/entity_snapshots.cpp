@@ -6,8 +6,10 @@
 #include <set>
 #include <utility>
 
+#include "casty/persistence/detail/entity_kind.hpp"
 #include "casty/persistence/event_sourcing.hpp"
 #include "persistence/detail/unreadable_snapshot.hpp"
+#include "persistence/entities/snapshot_cache.hpp"
 #include "persistence/messages/message_format.hpp"
 #include "persistence/storage_host.hpp"
 #include "runtime/services/system_services.hpp"
@@ -58,6 +60,8 @@ bool lacks_fields(const wire::type_label& snapshot, const wire::type_label& stat
 
 task<entity_snapshots::start> entity_snapshots::restore(entity_base& entity, entity_log& log) {
   is_partial_ = false;
+  is_explicit_ = false;
+  bytes_to_pay_ = 0;
   start begun{.has_newest = entity.codec() != nullptr};
   if (entity.codec() != nullptr) {
     auto loading = log.load_snapshot().outcome();
@@ -66,13 +70,16 @@ task<entity_snapshots::start> entity_snapshots::restore(entity_base& entity, ent
     std::optional<unreadable_snapshot> unreadable;
     if (reply && reply->status.failure == errc::corrupt) {
       unreadable = unreadable_snapshot{.reason = reply->status.detail};
-    } else if (const snapshot_result found = log.checked(std::move(reply), "loading a snapshot");
+    } else if (snapshot_result found = log.checked(std::move(reply), "loading a snapshot");
                found.newest) {
       begun.newest = found.newest->sequence;
       try {
-        auto restoring = load(entity, log, *found.newest);
-        co_await restoring;
-        begun.has_newest = log.sequence() == begun.newest || is_erased_event(found.newest->state);
+        auto admitting = admit(entity, log, *found.newest);
+        if (const bool is_usable = co_await admitting; is_usable) {
+          auto restoring = load(entity, log, *found.newest);
+          co_await restoring;
+          begun.has_newest = log.sequence() == begun.newest || is_erased_event(found.newest->state);
+        }
       } catch (const unreadable_snapshot& failure) {
         unreadable = failure;
       }
@@ -93,9 +100,41 @@ task<entity_snapshots::start> entity_snapshots::restore(entity_base& entity, ent
     kept_.assign(log.sequence() != 0 ? 1 : 0, log.sequence());
   }
   last_ = log.sequence();
+  if (last_ == 0) {  // the snapshot was not used
+    is_explicit_ = false;
+    bytes_to_pay_ = 0;
+  }
   begun.is_partial = is_partial_;
   begun.is_unreadable = !kept_.empty() && kept_.front() == initial_state_only;
   co_return begun;
+}
+
+const stored_type* entity_snapshots::cache_label_of(const entity_base& entity) noexcept {
+  const entity_instance* const instance = entity.instance();
+  return instance != nullptr && instance->kind->cache ? &*instance->kind->cache : nullptr;
+}
+
+void entity_snapshots::set_size(const stored_value& state) noexcept {
+  bytes_to_pay_ = static_cast<std::uint32_t>(std::min<std::size_t>(state.bytes.size(), UINT32_MAX));
+}
+
+task<bool> entity_snapshots::admit(const entity_base& entity, const entity_log& log,
+                                   stored_snapshot& snapshot) {
+  set_size(snapshot.state);
+  const stored_type* const own = cache_label_of(entity);
+  if (own != nullptr && snapshot.state.type == *own) {
+    snapshot.state.type = entity.codec()->type();
+    co_return true;
+  }
+  if (const std::optional<stored_type> state = state_in_cache(snapshot.state.type)) {
+    auto checking = has_all_events(log, snapshot.sequence);
+    if (const bool has_events = co_await checking; has_events) {
+      co_return false;
+    }
+    snapshot.state.type = *state;
+  }
+  is_explicit_ = !is_erased_event(snapshot.state);
+  co_return true;
 }
 
 // A snapshot with an outdated schema is ignored if all events still exist. Throws
@@ -169,6 +208,7 @@ task<bool> entity_snapshots::skip_gap(entity_base& entity, entity_log& log,
     co_await saving;
     log.continue_after(page.last);
     last_ = page.last;
+    is_explicit_ = true;
     kept_.assign(1, page.last);
   }
   auto skipping = log.skip_to(page.events.empty() ? log.sequence() : page.first - 1);
@@ -197,12 +237,20 @@ void entity_snapshots::erased(std::uint64_t sequence) noexcept {
   kept_.clear();
   last_ = sequence;
   is_partial_ = false;
+  is_explicit_ = false;
+  bytes_to_pay_ = 0;
 }
 
 task<void> entity_snapshots::save(entity_base& entity, entity_log& log, std::uint64_t sequence) {
   const std::uint32_t keep = std::max(entity.snapshots().keep, 1U);
   const auto encode = [&] {
-    return stored_snapshot{sequence, entity.codec()->save(entity.state())};
+    stored_snapshot made{sequence, entity.codec()->save(entity.state())};
+    set_size(made.state);
+    if (const stored_type* const cache = cache_label_of(entity);
+        cache != nullptr && !is_explicit_) {
+      made.state.type = *cache;
+    }
+    return made;
   };
   auto saving = log.save_snapshot(encode, keep).outcome();
   result<journal_status> reply = co_await saving;

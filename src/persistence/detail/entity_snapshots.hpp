@@ -2,6 +2,8 @@
 /// The snapshots of one entity: where a recovery begins, and which events may be deleted.
 #pragma once
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <string_view>
 #include <vector>
@@ -11,6 +13,9 @@
 
 namespace casty::detail {
 
+/// Counted for each record, so that limits also hold for many events without fields.
+inline constexpr std::size_t record_overhead_bytes = 32;
+
 /// With `deletes_events`, a snapshot becomes the only copy of the state. But the stored one may be
 /// damaged, or come from a later program that has more fields. This class keeps track of that.
 ///
@@ -18,6 +23,8 @@ namespace casty::detail {
 ///  - An event is deleted only behind `keep` snapshots, of which this incarnation has read or saved
 ///    the newest two.
 ///  - A state that lacks a part of the stored data is never saved.
+///  - An entity that began with an explicit snapshot saves no cache in its place, because events
+///    may be missing before it. See snapshot_cache.hpp.
 class entity_snapshots {
  public:
   /// The result of `restore`.
@@ -43,11 +50,25 @@ class entity_snapshots {
   [[nodiscard]] std::uint64_t last() const noexcept { return last_; }
   [[nodiscard]] bool is_partial() const noexcept { return is_partial_; }
   void leave_out(const entity_log& log) noexcept { last_ = log.sequence(); }
+  void count_bytes(std::size_t bytes) noexcept {
+    bytes_to_pay_ -= static_cast<std::uint32_t>(std::min<std::size_t>(bytes, bytes_to_pay_));
+  }
+  /// A default snapshot waits until the new records are as large as the last one.
+  [[nodiscard]] bool is_worth_saving(const entity_base& entity) const noexcept {
+    return bytes_to_pay_ == 0 || cache_label_of(entity) == nullptr;
+  }
   /// Saves the state, which includes the events up to `sequence`. Only logs a failure.
   [[nodiscard]] task<void> save(entity_base& entity, entity_log& log, std::uint64_t sequence);
   void failed(const entity_log& log, std::string_view reason);
 
  private:
+  /// Null unless the entity has default snapshots.
+  [[nodiscard]] static const stored_type* cache_label_of(const entity_base& entity) noexcept;
+  void set_size(const stored_value& state) noexcept;
+  /// Gives a cache the label of its state. False if another program has saved it, and the events
+  /// can replace it.
+  [[nodiscard]] task<bool> admit(const entity_base& entity, const entity_log& log,
+                                 stored_snapshot& snapshot);
   [[nodiscard]] task<void> load(entity_base& entity, entity_log& log,
                                 const stored_snapshot& snapshot);
   /// Adds the snapshots of earlier incarnations to `kept_`.
@@ -55,7 +76,9 @@ class entity_snapshots {
 
   std::vector<std::uint64_t> kept_;  // sequence numbers of the newest ones, at most `keep`
   std::uint64_t last_ = 0;
+  std::uint32_t bytes_to_pay_ = 0;
   bool is_partial_ = false;
+  bool is_explicit_ = false;
 };
 
 }  // namespace casty::detail

@@ -1,6 +1,7 @@
 #include "persistence/detail/entity_state.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <set>
 #include <string_view>
@@ -8,6 +9,8 @@
 
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/persistence/event_sourcing.hpp"
+#include "core/check.hpp"
+#include "runtime/messaging/limited_log.hpp"
 #include "runtime/services/system_services.hpp"
 
 namespace casty::detail {
@@ -55,6 +58,7 @@ void entity_state::warn_of_endless_events() const {
 task<void> entity_state::replay() {
   entity_->reset_state();
   requests_.clear();
+  keys_.reset();
   if (messages_ != nullptr) {
     messages_->reset();
   }
@@ -75,6 +79,7 @@ task<void> entity_state::replay() {
       }
     }
     has_more = log_.apply(page, [this](const stored_value& event, std::uint64_t sequence) {
+      count_bytes(event.bytes.size() + record_overhead_bytes);
       return apply(event, sequence);
     });
   }
@@ -86,6 +91,12 @@ bool entity_state::apply(const stored_value& event, std::uint64_t sequence) {
     erase(sequence);
   } else if (const std::optional<messages_record> record = messages_in(event)) {
     messages().replay(*record, sequence);
+  } else if (key_records::is_record(event)) {
+    if (keys_ == nullptr && log_.wakes() != nullptr) {
+      log_.wakes()->require_level_of_keys();
+    }
+    live_keys().restore(event);
+    return true;
   } else {
     return entity_->replay(event, sequence) || requests_.restore(event);
   }
@@ -96,24 +107,81 @@ bool entity_state::apply(const stored_value& event, std::uint64_t sequence) {
 void entity_state::erase(std::uint64_t sequence) {
   entity_->reset_state();
   requests_.drop_replies();
+  if (keys_ != nullptr) {
+    keys_->erase();
+  }
   snapshots_.erased(sequence);
   messages().erased(sequence);
 }
 
+const message_limits& entity_state::limits() const noexcept {
+  static constexpr message_limits defaults;
+  return log_.wakes() == nullptr ? defaults : log_.wakes()->limits();
+}
+
+key_records& entity_state::live_keys() {
+  if (keys_ == nullptr) {
+    keys_ = std::make_unique<key_records>();
+  }
+  keys_->drop_before(whole_ms(wall_time_of(log_.actor())) - whole_ms(limits().keep_keys_for));
+  return *keys_;
+}
+
 bool entity_state::settle(const request_scope& request, const void* message) {
+  if (request.has_key()) {
+    return live_keys().settle(request, message, limits());
+  }
   return requests_.settle(request, message, *fencing_token_of(log_.actor()),
                           log_.admitted().floors);
 }
 
-stored_value entity_state::record(const request_scope& request, ask_state* asked,
-                                  const deferred_replies& replies) {
-  const bool has_reply = replies.holds(asked);
-  return requests_.add(request.id(),
-                       has_reply ? request.operations().reply_in(asked) : request_records::reply());
+void entity_state::apply_new(const std::vector<stored_value>& events) {
+  begin_change();
+  for (const stored_value& each : events) {
+    [[maybe_unused]] const bool is_known = entity_->replay(each, log_.sequence());
+    CASTY_CHECK(is_known, "an entity persists only its own events");
+  }
 }
 
+stored_value entity_state::record(const request_scope& request, ask_state* asked,
+                                  const deferred_replies& replies) {
+  request_records::reply given;
+  if (replies.holds(asked)) {
+    given = request.operations().reply_in(asked);
+  }
+  if (!request.has_key()) {
+    return requests_.add(request.id(), std::move(given));
+  }
+  const bool was_half_full = keys_->is_half_full(limits());
+  stored_value made = keys_->add(request, std::move(given), whole_ms(wall_time_of(log_.actor())));
+  if (!was_half_full && keys_->is_half_full(limits())) {
+    warn_of_many_keys();
+  }
+  return made;
+}
+
+void entity_state::warn_of_many_keys() const {
+  system_services& system = *system_of(log_.actor());
+  log_limited(system, system.measures.refusal_log, log_level::warning,
+              "an entity has half of the keys that it can keep; raise keys_max, or lower "
+              "keep_keys_for",
+              {{"entity", log_.id()}, {"keys", keys_->size()}});
+}
+
+void entity_state::add_watcher(const actor_ref<entity_changed>& watcher) {
+  if (watchers_ == nullptr) {
+    watchers_ = std::make_unique<entity_watchers>();
+  }
+  watchers_->add(watcher, system_of(log_.actor())->now());
+}
+
+// A key alone does not make an entity exist, so the write ends with the mark of a blank one.
 pending<journal_status> entity_state::append(std::vector<stored_value>& records,
                                              std::uint64_t epoch) {
+  if (keys_ != nullptr && (messages_ == nullptr ? log_.sequence() == 0 : messages_->is_blank()) &&
+      std::ranges::all_of(records, is_about_requests)) {
+    messages().stage_receipts();
+  }
   if (messages_ != nullptr) {
     messages_->seal(records);
   }
@@ -128,13 +196,18 @@ void entity_state::committed() {
     }
     messages_->committed();
   }
+  if (watchers_ != nullptr) [[unlikely]] {
+    std::exchange(watchers_, nullptr)->notify(system_of(log_.actor())->now());
+  }
 }
 
+// Each snapshot stores all keys again, so it waits for as many records.
 bool entity_state::is_snapshot_due(std::size_t unwritten) const noexcept {
   const std::uint64_t interval = entity_->snapshots().events;
   const std::uint64_t events = log_.sequence() - snapshots_.last() + unwritten;
   return interval != 0 && events >= interval && !log_.is_frozen() &&
-         (messages_ == nullptr || messages_->allows_snapshot(events));
+         (messages_ == nullptr || messages_->allows_snapshot(events)) &&
+         (keys_ == nullptr || events >= keys_->size()) && snapshots_.is_worth_saving(*entity_);
 }
 
 // Recovery does not read records of requests and messages before a snapshot.
@@ -143,7 +216,11 @@ task<journal_status> entity_state::store_records_again() {
   std::vector<stored_value> records =
       token == nullptr ? std::vector<stored_value>() : requests_.stored(*token);
   std::vector<stored_value> parts =
-      messages_ == nullptr ? std::vector<stored_value>() : messages_->stored_again(records.size());
+      keys_ == nullptr ? std::vector<stored_value>() : live_keys().stored();
+  if (messages_ != nullptr) {
+    std::ranges::move(messages_->stored_again(records.size() + parts.size()),
+                      std::back_inserter(parts));
+  }
   for (std::size_t at = 0; at < parts.size() || !records.empty(); ++at, records.clear()) {
     if (at < parts.size()) {
       records.push_back(std::move(parts[at]));

@@ -13,14 +13,16 @@
 #include "casty/persistence/detail/entity_base.hpp"
 #include "casty/persistence/detail/request_records.hpp"
 #include "persistence/detail/entity_snapshots.hpp"
+#include "persistence/detail/key_records.hpp"
+#include "persistence/entities/entity_watchers.hpp"
 #include "persistence/log/entity_log.hpp"
 #include "persistence/messages/entity_messages.hpp"
 
 namespace casty::detail {
 
-/// The log of an entity has three kinds of records: the user's events, the requests that it has
-/// applied, and its reminders and deliveries. A recovery, a snapshot and an erasure must not forget
-/// any kind, so this class does these for all of them.
+/// The log of an entity has three kinds of records: the user's events, the requests and keys that
+/// it has applied, and its reminders and deliveries. A recovery, a snapshot and an erasure must not
+/// forget any kind, so this class does these for all of them.
 ///
 /// Invariants:
 ///  - While it `is_current`, the state is the result of the log and of the open `command_batch`.
@@ -62,9 +64,12 @@ class entity_state {
   /// An event handler that throws leaves the state incomplete, and `end_change` is not reached.
   void begin_change() noexcept { is_changing_ = true; }
   void end_change() noexcept { is_changing_ = false; }
+  /// Applies the events of a handler of the short form, exactly as a recovery would.
+  void apply_new(const std::vector<stored_value>& events);
   /// Returns the record of a request, with its reply if that is among `replies`.
   [[nodiscard]] stored_value record(const request_scope& request, ask_state* asked,
                                     const deferred_replies& replies);
+  void add_watcher(const actor_ref<entity_changed>& watcher);
 
   // A write.
   /// If so, `messages().prepare()` must come before `append`.
@@ -74,6 +79,8 @@ class entity_state {
   /// Adds the unwritten records of `messages`.
   [[nodiscard]] pending<journal_status> append(std::vector<stored_value>& records,
                                                std::uint64_t epoch);
+  /// For the rule of cached snapshots.
+  void count_bytes(std::size_t written) noexcept { snapshots_.count_bytes(written); }
   /// Comes after a successful append, and after its replies.
   void committed();
 
@@ -88,6 +95,10 @@ class entity_state {
 
  private:
   void warn_of_endless_events() const;
+  /// Most entities never get a key, so the first call creates the object. Old keys are dropped.
+  [[nodiscard]] key_records& live_keys();
+  [[nodiscard]] const message_limits& limits() const noexcept;
+  void warn_of_many_keys() const;
   [[nodiscard]] task<void> replay();
   [[nodiscard]] bool apply(const stored_value& event, std::uint64_t sequence);
   void erase(std::uint64_t sequence);
@@ -99,6 +110,8 @@ class entity_state {
   bool is_changing_ = false;
   request_records requests_;
   std::unique_ptr<entity_messages> messages_;
+  std::unique_ptr<key_records> keys_;
+  std::unique_ptr<entity_watchers> watchers_;  // until the next commit
 };
 
 }  // namespace casty::detail

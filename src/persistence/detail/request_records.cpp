@@ -50,6 +50,15 @@ stored_value record_of(const request_id& applied, const request_records::reply& 
 
 }  // namespace
 
+void request_scope::reply_again(const void* message,
+                                const std::optional<stored_value>& stored) const {
+  try {
+    stored ? operations().reply(message, *stored) : operations().fail(message, errc::no_reply);
+  } catch (const error& unreadable) {
+    operations().fail(message, unreadable.code());
+  }
+}
+
 void request_records::clear() noexcept { senders_.clear(); }
 
 void request_records::drop_removed(const fencing_token& token) {
@@ -87,15 +96,10 @@ bool request_records::settle(const request_scope& request, const void* message,
   if (id.number >= known.open_from && applied == known.replies.end()) {
     return false;
   }
-  if (applied == known.replies.end() || !applied->second) {
-    request.operations().fail(message,
-                              applied == known.replies.end() ? number_refused : errc::no_reply);
-    return true;
-  }
-  try {
-    request.operations().reply(message, *applied->second);
-  } catch (const error& unreadable) {
-    request.operations().fail(message, unreadable.code());
+  if (applied == known.replies.end()) {
+    request.operations().fail(message, number_refused);
+  } else {
+    request.reply_again(message, applied->second);
   }
   return true;
 }

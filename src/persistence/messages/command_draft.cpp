@@ -53,6 +53,13 @@ void command_draft::add(stored_delivery delivery) {
   record_.deliveries.push_back(std::move(delivery));
 }
 
+void command_draft::reject() noexcept {
+  reminders_.clear();
+  record_.deliveries.clear();
+  actions_.clear();
+  erases_ = false;
+}
+
 std::size_t command_draft::bytes() const noexcept {
   std::size_t sum = record_.marks.empty() ? 0 : bytes_of(record_.marks.front());
   for (const auto& [key, reminder] : reminders_) {
@@ -64,9 +71,28 @@ std::size_t command_draft::bytes() const noexcept {
   return sum;
 }
 
+// An erasure ends all reminders, and a call may be a refund.
+void command_draft::check_no_calls() const {
+  const auto check_keys = [this](const auto& table) {
+    for (auto each = table.lower_bound(call_prefix);
+         each != table.end() && each->first.starts_with(call_prefix); ++each) {
+      if (is_set(each->first)) {
+        throw command_refused(errc::conflict,
+                              "an entity cannot be erased while it has an open call, here " +
+                                  item_of_reminder(each->first) + "; see casty entity --work");
+      }
+    }
+  };
+  check_keys(records_->reminders());
+  check_keys(reminders_);
+}
+
 void command_draft::check() const {
   if (!needs_commit()) {
     return;
+  }
+  if (erases_) {
+    check_no_calls();
   }
   std::size_t count = records_->reminders().size();
   std::size_t total = records_->bytes();
@@ -149,7 +175,7 @@ void erase_with_commit(command_draft& draft) {
 void set_reminder(command_draft& draft, std::string_view key, stored_message&& message,
                   duration since_1970, std::optional<duration> interval) {
   draft.waker().check_wake_ups();
-  if (key.starts_with(note_prefix)) {
+  if (key.starts_with(note_prefix) || key.starts_with(call_prefix)) {
     throw error(errc::bad_argument, "this key of a reminder is reserved for casty");
   }
   if (interval && *interval < duration::seconds(1)) {

@@ -35,6 +35,8 @@ class command_draft {
   void set(stored_reminder reminder);
   bool cancel(std::string_view key);
   [[nodiscard]] bool is_set(std::string_view key) const;
+  /// Whether the command has set or ended this reminder.
+  [[nodiscard]] bool changes(std::string_view key) const { return reminders_.contains(key); }
   void add(stored_delivery delivery);
   [[nodiscard]] std::size_t deliveries() const noexcept {
     return records_->deliveries().size() + record_.deliveries.size();
@@ -46,6 +48,9 @@ class command_draft {
     erases_ = true;
     record_.erasure_id = id;
   }
+
+  /// Drops all but the mark of the delivery that is being handled.
+  void reject() noexcept;
 
   [[nodiscard]] bool erases() const noexcept { return erases_; }
   [[nodiscard]] std::uint64_t erasure_id() const noexcept { return record_.erasure_id; }
@@ -62,6 +67,7 @@ class command_draft {
 
  private:
   void end_notes();
+  void check_no_calls() const;
 
   const entity_waker* waker_;
   const message_records* records_;

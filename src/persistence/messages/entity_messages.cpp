@@ -7,6 +7,7 @@
 #include "casty/runtime/context.hpp"
 #include "core/check.hpp"
 #include "core/error_detail.hpp"
+#include "persistence/detail/key_records.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/messaging/limited_log.hpp"
 
@@ -211,7 +212,7 @@ void entity_messages::seal(std::vector<stored_value>& events) {
   if (state_.unwritten.empty()) {
     return;
   }
-  const bool stays_blank = is_blank() && std::ranges::all_of(events, request_records::is_record);
+  const bool stays_blank = is_blank() && std::ranges::all_of(events, is_about_requests);
   state_.unwritten.front().confirmed = std::exchange(state_.receipts, {});
   for (messages_record& record : std::exchange(state_.unwritten, {})) {
     for (stored_delivery& each : record.deliveries) {

@@ -100,7 +100,7 @@ class entity_messages {
   [[nodiscard]] bool allows_snapshot(std::uint64_t new_events) const noexcept;
   /// The events that replace all earlier ones. Each one needs a write of its own.
   ///
-  /// @param others  Records of requests, which are written first.
+  /// @param others  Records of requests and keys, which are written first.
   [[nodiscard]] std::vector<stored_value> stored_again(std::size_t others);
 
  private:

@@ -133,8 +133,7 @@ void post_call(const actor_handle& entity, std::shared_ptr<const open_call> call
   static constexpr request_operations operations{&operations_of<entity_call>, &fail_call};
   const std::size_t commands = call->readers.size();
   // A sender has one open delivery at a time. Behind a backlog, it would not get its share.
-  const auto post =
-      call->content.kind == call_kind::delivery ? post_identified_first : post_identified;
+  const auto post = is_queued_work(call->content.kind) ? post_identified_first : post_identified;
   post({{}, &operations}, seal_call(entity, commands, std::move(call)));
 }
 

@@ -32,8 +32,21 @@ stored_message stored_message_of(const wire::type_label& label, byte_view bytes)
           std::string(reinterpret_cast<const char*>(bytes.data()), bytes.size())};
 }
 
+bool is_open_call(const stored_reminder& reminder) noexcept {
+  return reminder.message.name == wire::name_of<stored_call>;
+}
+
+stored_call call_in(const stored_reminder& reminder) {
+  return wire::decode_stored<stored_call>(reminder.message.label(), reminder.message.view());
+}
+
+std::string item_of_reminder(std::string_view key) {
+  return key.starts_with(call_prefix) ? std::string("call:").append(key.substr(call_prefix.size()))
+                                      : std::string("reminder:").append(key);
+}
+
 std::string note_key_of_reminder(std::string_view key) {
-  return std::string(note_prefix).append("reminder:").append(key);
+  return std::string(note_prefix).append(item_of_reminder(key));
 }
 
 std::string note_key_of_sender(std::string_view sender) {

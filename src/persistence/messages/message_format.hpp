@@ -103,6 +103,21 @@ inline constexpr std::string_view note_prefix{"\0casty.note/", 12};
 /// @throws  `casty::error` with corrupt or schema_mismatch.
 [[nodiscard]] attempt_note note_in(const stored_reminder& stored);
 
+/// An open call to the outside is a reminder with this message. Each firing offers the call to its
+/// runner, and sets the reminder again. An outcome that cannot be handled takes its place.
+struct stored_call {
+  stored_message call = {};
+  wall_ms began = 0;
+  wall_ms deadline = never_due;  // for the beginning of attempts
+};
+/// Precedes the key of a call in that of its reminder. Reminders of users cannot have it.
+inline constexpr std::string_view call_prefix{"\0casty.call/", 12};
+[[nodiscard]] bool is_open_call(const stored_reminder& reminder) noexcept;
+/// @throws  `casty::error` with corrupt or schema_mismatch.
+[[nodiscard]] stored_call call_in(const stored_reminder& reminder);
+/// The name of a reminder for operators: "reminder:KEY" or "call:KEY".
+[[nodiscard]] std::string item_of_reminder(std::string_view key);
+
 /// Applying it again changes nothing.
 struct messages_record {
   std::vector<stored_reminder> reminders = {};
@@ -161,6 +176,10 @@ struct casty::schema<casty::detail::received_mark> {
 template <>
 struct casty::schema<casty::detail::attempt_note> {
   static constexpr std::string_view name = "casty.note";
+};
+template <>
+struct casty::schema<casty::detail::stored_call> {
+  static constexpr std::string_view name = "casty.call";
 };
 template <>
 struct casty::schema<casty::detail::messages_record> {

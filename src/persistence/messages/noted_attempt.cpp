@@ -58,6 +58,7 @@ task<bool> noted_attempt::begin(wall_ms due) {
   }
   if (std::exchange(note_.process, process) != process) {
     note_.held_until = 0;
+    is_new_ = true;
     auto storing = store_note();
     co_await storing;
   }
@@ -71,6 +72,11 @@ task<void> noted_attempt::end(bool has_failed) {
     return batch_->write_messages();
   }
   return batch_->write();
+}
+
+void noted_attempt::keep_for(wall_ms due) {
+  note_.due = due;
+  state_->messages().stage(as_reminder(key_, note_));
 }
 
 task<void> noted_attempt::store_note() {

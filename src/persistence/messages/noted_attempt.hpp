@@ -36,6 +36,13 @@ class noted_attempt {
   /// Call it after the handler. It waits for the commit, or removes the note.
   [[nodiscard]] task<void> end(bool has_failed);
 
+  // For an attempt that runs outside of the entity, and so outlasts the commit.
+  /// Whether `begin` has stored the note. Otherwise this process has survived an earlier attempt.
+  [[nodiscard]] bool is_new() const noexcept { return is_new_; }
+  [[nodiscard]] bool is_suspect() const noexcept { return turn_.has_value(); }
+  /// Adds the note to the next write again, for the next time of its reminder.
+  void keep_for(wall_ms due);
+
  private:
   /// As `casty entity --work` names it.
   [[nodiscard]] std::string item() const { return key_.substr(note_prefix.size()); }
@@ -48,6 +55,7 @@ class noted_attempt {
   std::string key_;
   attempt_note note_;
   std::optional<reply_to<bool>> turn_;  // of a suspect
+  bool is_new_ = false;
 };
 
 }  // namespace casty::detail

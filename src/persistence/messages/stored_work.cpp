@@ -8,6 +8,7 @@
 
 #include "casty/persistence/event_sourcing.hpp"
 #include "persistence/current_failure.hpp"
+#include "persistence/entities/outside_calls.hpp"
 #include "persistence/messages/noted_attempt.hpp"
 #include "persistence/messages/stored_trace.hpp"
 #include "runtime/actor/spans.hpp"
@@ -62,6 +63,10 @@ class work_turn {
   [[nodiscard]] task<void> receive(const open_call& call);
   [[nodiscard]] task<void> continue_wake_up(work_queue::wake_up& open);
   [[nodiscard]] task<void> fire(message_readers readers, stored_reminder reminder);
+  [[nodiscard]] task<void> postpone(stored_reminder reminder, std::string reason);
+  [[nodiscard]] task<void> continue_call(message_readers readers, stored_reminder reminder);
+  [[nodiscard]] task<void> take_outcome(const open_call& call);
+  [[nodiscard]] task<void> apply_outcome(message_readers readers, stored_reminder outcome);
   [[nodiscard]] task<void> end_wake_up(const work_queue::wake_up& open);
   void report(const work_queue::wake_up& open) const;
 
@@ -185,21 +190,58 @@ task<void> work_turn::fire(message_readers readers, stored_reminder reminder) {
   auto handling = handle(readers, reminder.message, draft);
   const journal_status status = co_await handling;
   if (status.failed()) {
-    report_poison(reminder.message, "reminder:" + reminder.key, status.detail,
-                  reminder.retry_at == 0);
-    reminder.retry_at =
-        time_of_retry(std::max(reminder.due, waker().earliest_failure()), waker().now());
-    if (reminder.retry_at - reminder.due > traced_lateness_max) {
-      drop_trace(reminder.message);
-    }
-    messages_->stage(std::move(reminder));
-    auto postponing = batch_->write_messages();
+    auto postponing = postpone(std::move(reminder), status.detail);
     co_await postponing;
   }
   if (noted) {
     auto ending = noted->end(status.failed());
     co_await ending;
   }
+}
+
+task<void> work_turn::postpone(stored_reminder reminder, std::string reason) {
+  report_poison(reminder.message, item_of_reminder(reminder.key), reason, reminder.retry_at == 0);
+  reminder.retry_at =
+      time_of_retry(std::max(reminder.due, waker().earliest_failure()), waker().now());
+  if (reminder.retry_at - reminder.due > traced_lateness_max) {
+    drop_trace(reminder.message);
+  }
+  messages_->stage(std::move(reminder));
+  return batch_->write_messages();
+}
+
+task<void> work_turn::continue_call(message_readers readers, stored_reminder reminder) {
+  std::optional<outside_call> call;
+  std::optional<stored_reminder> outcome;
+  try {
+    outcome = call.emplace(state_->entity(), reminder).unanswered_at(waker().now());
+  } catch (...) {
+    return postpone(std::move(reminder), current_failure().detail);
+  }
+  return outcome ? apply_outcome(readers, std::move(*outcome))
+                 : offer_again(std::move(*call), reminder.due, *state_, *batch_);
+}
+
+// A reply counts only while its call is open.
+task<void> work_turn::take_outcome(const open_call& call) {
+  const auto found = records().reminders().find(call.content.mark.sender);
+  if (found != records().reminders().end() && is_open_call(found->second)) {
+    stored_reminder outcome{found->first, call.content.message, call_in(found->second).began};
+    auto applying = apply_outcome(
+        call.readers.empty() ? state_->entity().commands().reminders : call.readers, outcome);
+    co_await applying;
+  }
+}
+
+// The outcome runs like a reminder. It is stored only if its handler fails, or may end the process.
+task<void> work_turn::apply_outcome(message_readers readers, stored_reminder outcome) {
+  if (noted_attempt::may_be_needed(*messages_, outcome.due)) {
+    messages_->stage(outcome);
+    auto storing = batch_->write_messages();
+    co_await storing;
+  }
+  auto firing = fire(readers, std::move(outcome));
+  co_await firing;
 }
 
 const stored_reminder* work_turn::first_reminder(wall_ms due) const {
@@ -222,9 +264,9 @@ task<void> work_turn::continue_wake_up(work_queue::wake_up& open) {
     }
   }
   if (const stored_reminder* const first = first_reminder(began_at)) {
-    auto firing = fire(
-        open.calls.empty() ? state_->entity().commands().reminders : open.calls.front()->readers,
-        *first);
+    const message_readers readers =
+        open.calls.empty() ? state_->entity().commands().reminders : open.calls.front()->readers;
+    auto firing = is_open_call(*first) ? continue_call(readers, *first) : fire(readers, *first);
     co_await firing;
   }
   if (is_last_behavior(next_)) {  // all is written, and no failure may cancel the end
@@ -276,8 +318,9 @@ task<behavior_base> work_turn::run() {
       co_await recovering;
     }
     const work_queue::call_ptr delivery = queue_->begin_step();
-    auto working =
-        delivery == nullptr ? continue_wake_up(*queue_->open_wake_up()) : receive(*delivery);
+    auto working = delivery == nullptr ? continue_wake_up(*queue_->open_wake_up())
+                   : delivery->content.kind == call_kind::outcome ? take_outcome(*delivery)
+                                                                  : receive(*delivery);
     co_await working;
   }
   if (batch_->is_open()) {

@@ -48,7 +48,13 @@ enum class call_kind : std::uint8_t {
   publication,  // the messages of a topic
   order,        // of an operator: see work_orders.hpp
   turn,         // of a `work_queue`
+  outcome,      // of a call to the outside; `mark.sender` is the key of its reminder
 };
+
+/// Such calls wait in the `work_queue` of their entity.
+[[nodiscard]] constexpr bool is_queued_work(call_kind kind) noexcept {
+  return kind == call_kind::delivery || kind == call_kind::outcome;
+}
 
 /// Nodes exchange it, so new fields come last.
 struct call_content {
@@ -83,6 +89,8 @@ struct message_limits {
   std::uint32_t reminders_max = 1000;
   std::uint32_t deliveries_max = 10'000;
   std::uint32_t stored_bytes_max = std::uint32_t{16} << 20U;
+  std::uint32_t keys_max = 100'000;
+  duration keep_keys_for = duration::seconds(86'400);
 };
 
 /// The shard, for the stored messages of its entities.
@@ -106,6 +114,8 @@ class wake_host {
   [[nodiscard]] virtual bool require_level() const = 0;
   /// The reason why a member blocks that proposal, with the remedy, or an empty text.
   [[nodiscard]] virtual std::string level_obstacle() const = 0;
+  /// A new cluster has found keys of callers, which release 0.4 cannot read.
+  virtual void require_level_of_keys() const = 0;
 
   virtual void announce(const actor_handle& entity, announcement&& announced) const = 0;
   /// The entity has recovered with work. A list that has lost its entry wakes it.

@@ -12,10 +12,11 @@ namespace casty::detail {
 
 /// Nodes exchange it, like the next struct.
 struct work_item {
-  /// "reminder:KEY", "delivery:INDEX" in the outbox, or "incoming:SENDER" for a held delivery.
+  /// "reminder:KEY", "call:KEY", "delivery:INDEX" in the outbox, or "incoming:SENDER" for a held
+  /// delivery.
   std::string name = {};
   std::string message = {};   // its type
-  std::string state = {};     // waiting, failing or held
+  std::string state = {};     // waiting, unconfirmed, unanswered, failing or held
   wall_ms time = 0;           // of the next attempt; for a delivery, when it was added
   wall_ms interval = 0;       // of a reminder
   std::string receiver = {};  // of a delivery

@@ -33,10 +33,11 @@ std::vector<std::vector<found_item>> items_of(const message_records& records) {
   for (const auto& [key, each] : records.reminders()) {
     const char* const state = records.held_until(each) != 0 ? "held"
                               : each.retry_at != 0          ? "failing"
+                              : is_open_call(each)          ? "unanswered"
                                                             : "waiting";
+    const std::string message = is_open_call(each) ? call_in(each).call.name : each.message.name;
     reminders.push_back(
-        {{"reminder:" + key, each.message.name, state, records.fires_at(each), each.interval},
-         &each});
+        {{item_of_reminder(key), message, state, records.fires_at(each), each.interval}, &each});
   }
   std::ranges::sort(reminders, {}, [](const found_item& each) {
     return std::tuple(each.shown.state == "waiting", each.shown.time,
@@ -73,7 +74,11 @@ void stage_retry(entity_messages& messages, const found_item& item) {
     record.reminders.push_back(as_reminder(key, note));
   }
   if (item.reminder != nullptr) {
-    record.reminders.emplace_back(*item.reminder).retry_at = 0;
+    stored_reminder& retried = record.reminders.emplace_back(*item.reminder);
+    retried.retry_at = 0;
+    if (is_open_call(retried)) {
+      retried.due = std::min(retried.due, messages.waker().now());
+    }
   } else if (item.delivery != nullptr) {
     messages.hasten(*item.delivery);
   }

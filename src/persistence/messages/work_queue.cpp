@@ -27,7 +27,7 @@ duration work_queue::next_turn_at(duration time) const noexcept {
 }
 
 void work_queue::add(const call_ptr& call) {
-  if (call != nullptr && call->content.kind == call_kind::delivery) {
+  if (call != nullptr && is_queued_work(call->content.kind)) {
     const received_mark& mark = call->content.mark;
     const auto [known, is_new] = deliveries_.insert_or_assign({mark.number, mark.sender}, call);
     if (is_new) {

@@ -22,7 +22,7 @@ namespace casty::detail {
 ///
 /// Invariants:
 ///  - While work waits, a `call_kind::turn` is in the mailbox, or a turn is running.
-///  - A delivery waits once. Its copy takes its place.
+///  - A delivery waits once. Its copy takes its place. The outcome of a call counts as a delivery.
 ///
 /// @thread  The thread of the actor.
 class work_queue {

@@ -48,8 +48,10 @@ void add_plain_entity(journal_contents& contents, std::string_view name) {
   }
 }
 
-bool add_replicated_entity(journal_contents::replicated_type& type,
-                           std::string_view name) noexcept {
+bool add_replicated_entity(journal_contents::replicated_type& type, std::string_view name) {
+  if (type.sample.empty() && is_name_of_user(name)) {
+    type.sample = name;
+  }
   type.is_data = type.is_data || name.starts_with(data_shard_prefix);
   type.has_entities = type.has_entities || type.is_data || is_name_of_user(name);
   return type.has_entities;

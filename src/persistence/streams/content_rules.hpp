@@ -23,6 +23,6 @@ using name_finder = std::function<std::optional<std::string>(const std::string& 
 void add_plain_entities(journal_contents& contents, const name_finder& name_after);
 void add_plain_entity(journal_contents& contents, std::string_view name);
 /// @returns  `has_entities`.
-bool add_replicated_entity(journal_contents::replicated_type& type, std::string_view name) noexcept;
+bool add_replicated_entity(journal_contents::replicated_type& type, std::string_view name);
 
 }  // namespace casty::streams

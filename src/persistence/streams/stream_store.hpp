@@ -154,6 +154,7 @@ struct journal_contents {
     bool has_entities = false;  // confirmed or not
     bool is_data = false;       // they are shards of distributed data
     bool has_peers = false;     // its list has other stores, which may have entities
+    std::string sample = {};    // the name of one entity
   };
 
   std::vector<replicated_type> replicated = {};

@@ -151,13 +151,15 @@ void describe_entity(const ask_state* block, ask_failure& failure) noexcept {
   const char* const stored = reinterpret_cast<const char*>(block) + entity_id_position(block);
   const auto size = static_cast<unsigned char>(stored[0]);
   try {
-    if (const std::optional<receiver_text> entities = receivers().find(failure)) {
+    const std::optional<receiver_text> entities = receivers().find(failure);
+    const std::string reason = reason_of_ask(block, failure.code);
+    if (entities || !reason.empty()) {  // a type that is not open has no place
       std::string text = " to entity '";
       append_printable(text, {stored + 1, std::min<std::size_t>(size, entity_id_text_bytes - 1)});
-      text += size == entity_id_text_bytes ? "...' of " : "' of ";
-      const std::string reason = reason_of_ask(block, failure.code);
-      failure.generation = last_failed_requests.add(text + entities->place + '\n' +
-                                                    (reason.empty() ? entities->obstacle : reason));
+      text += size == entity_id_text_bytes ? "...'" : "'";
+      text += entities ? " of " + entities->place : "";
+      failure.generation =
+          last_failed_requests.add(text + '\n' + (reason.empty() ? entities->obstacle : reason));
       failure.receiver = nullptr;
     }
   } catch (const std::bad_alloc&) {  // the text names the shard actor

@@ -79,7 +79,10 @@ std::string_view reason_in(const std::exception_ptr& failure) noexcept {
 
 bool takes_reason(errc failure) noexcept {
   return failure == errc::start_failed || failure == errc::persist_failed ||
-         failure == errc::full || failure == errc::too_large || failure == errc::overloaded;
+         failure == errc::full || failure == errc::too_large || failure == errc::overloaded ||
+         failure == errc::handler_failed || failure == errc::key_reused ||
+         failure == errc::unavailable || failure == errc::unknown_type ||
+         failure == errc::schema_mismatch;
 }
 
 reason_scope::reason_scope(std::string_view reason) noexcept

@@ -5,6 +5,7 @@
 #include <array>
 #include <atomic>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -131,6 +132,23 @@ struct entity_meter {
   log_limit clock_log;
 };
 
+/// The calls of one kind that the entities of a type have offered on this node.
+struct call_meter {
+  std::string name;  // constant
+  std::atomic<std::int64_t> open = 0;
+  std::atomic<std::int64_t> oldest_ms = 0;
+  std::atomic<std::uint64_t> failures = 0;
+  log_limit log;
+};
+
+/// Of the entities of one `behaviors::entity`.
+struct hosted_meter {
+  std::string type;  // constant, like the size of `calls`
+  std::deque<call_meter> calls;
+  std::atomic<std::uint64_t> failed_commands = 0;
+  log_limit log;
+};
+
 struct journal_name {
   std::string name;
   std::function<std::optional<std::uint64_t>()>
@@ -180,6 +198,7 @@ struct system_measures {
   locked<std::vector<journal_name>> journal_names;
 
   locked<std::vector<std::weak_ptr<entity_meter>>> entity_types;
+  locked<std::vector<std::weak_ptr<hosted_meter>>> hosted_types;
   locked<std::vector<std::weak_ptr<metric_source>>> sources;
 
   locked<std::shared_ptr<const span_hook>> spans_to;

@@ -167,6 +167,22 @@ void add_entity_metrics(metric_list& to, const detail::system_measures& measures
   }
 }
 
+void add_hosted_metrics(metric_list& to, const detail::system_measures& measures) {
+  std::size_t count = 0;
+  for (const auto& each : detail::living(measures.hosted_types)) {
+    const std::string type = ++count <= detail::entity_type_labels_max ? each->type : "other";
+    to.add({"commands_failed_total", "Commands of hosted entities whose handler has thrown."},
+           {{"entity_type", type}}, each->failed_commands);
+    for (const detail::call_meter& call : each->calls) {
+      const metric_labels labels{{"entity_type", type}, {"call", call.name}};
+      to.add({"calls_open", "Calls to the outside that wait for a reply."}, labels, call.open);
+      to.add({"call_oldest_seconds", "The age of the oldest open call."}, labels,
+             static_cast<double>(call.oldest_ms) / 1000);
+      to.add({"call_failures_total", "Attempts of calls that have failed."}, labels, call.failures);
+    }
+  }
+}
+
 void add_source_metrics(metric_list& to, const char* side, const detail::source_counts& counts) {
   const metric_labels labels{{"side", side}};
   to.add({"sources_open", "Streams that are neither complete nor broken."}, labels, counts.open);
@@ -193,6 +209,7 @@ metrics_snapshot metrics_of(actor_system& system) {
   add_ask_metrics(list, engine.measures, workers);
   add_journals(list, engine.measures, workers, now);
   add_entity_metrics(list, engine.measures);
+  add_hosted_metrics(list, engine.measures);
   add_source_metrics(list, "sink", engine.sinks);
   add_source_metrics(list, "reader", engine.readers);
   for (const auto& each : detail::living(engine.measures.sources)) {

@@ -13,6 +13,7 @@
 #include "runtime/actor/journal_times.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/storage/journal_claims.hpp"
+#include "sharding/storage/prefix_check.hpp"
 
 namespace casty::sharding {
 
@@ -119,6 +120,13 @@ class keeper {
                                 (request.is_refused && token->is_closing)))) {
         co_return admission{.status = {errc::unavailable, "the shard moves to another node"}};
       }
+      if (settings_.guard.checks_prefix) {
+        auto checking = check_prefix(store);
+        if (journal_status status = co_await checking; status.failed()) {
+          co_return admission{.status = std::move(status)};
+        }
+        continue;  // time has passed
+      }
       report(request.self);
       if (lacks_pinned_data()) {
         co_return admission{.status = refuse_new_file(request.self)};
@@ -151,6 +159,23 @@ class keeper {
         co_await sleeping;
       }
     }
+  }
+
+  task<journal_status> check_prefix(const journal& store) {
+    try {
+      auto checking = check_prefix_in_journal(self_, store, std::string(ctx_.system().name()),
+                                              settings_.type, !claims_.empty());
+      mismatch_ = co_await checking;
+    } catch (const error& failed) {
+      co_return journal_status{failed.code(), failed.what()};
+    }
+    settings_.guard.checks_prefix = false;
+    if (!mismatch_.empty()) {
+      ctx_.log().error("the entities of a type cannot start", {{"reason", mismatch_}});
+      report(settings_.services->journals.self());
+      settings_.refusal = {errc::bad_argument, mismatch_};
+    }
+    co_return settings_.refusal;
   }
 
   [[nodiscard]] const std::string& address() const { return node_of(ctx_.system()).address(); }

@@ -76,7 +76,13 @@ std::string shard_access::closure_by(const part_status& status) const {
     return "the import has placed the entities without the descendant_separator '" + separator +
            "', which their names may contain; import again, into empty journals";
   }
-  return "";
+  const std::lock_guard lock(mutex_);
+  return refusal_;
+}
+
+void shard_access::set_refusal(std::string reason) const {
+  const std::lock_guard lock(mutex_);
+  refusal_ = std::move(reason);
 }
 
 // Imported requests and tickets must stay below the new ones, also after a restart of all nodes.

@@ -56,6 +56,8 @@ class shard_access final : public detail::storage_host {
   [[nodiscard]] part_status status() const;
   /// Sets the limits that follow from a status. Only the status reader calls it.
   void apply(const part_status& status) const;
+  /// A reason that closes the shard at the next `apply`, unless it is empty.
+  void set_refusal(std::string reason) const;
   /// The reason for people why the shard is closed. Empty if it is open, or opens by itself.
   [[nodiscard]] std::string closure() const;
   /// Begins or ends `storage_limit::held`.
@@ -134,6 +136,7 @@ class shard_access final : public detail::storage_host {
   mutable std::atomic<unsigned> limits_ = 0;
   mutable std::mutex mutex_;  // also for changes of the limits
   mutable part_status status_;
+  mutable std::string refusal_;
   mutable std::vector<std::function<void()>> held_writes_;
   mutable std::vector<reply_to<journal_status>> waiting_logs_;
   mutable std::map<std::string, std::uint64_t> postponed_deletions_;

@@ -180,14 +180,16 @@ std::unique_ptr<shard_storage> choose_storage(clustered_actor_system& node,
   const std::optional<replication::chosen_options> chosen = replication::choose_options(
       detail::services_of(node)->config, type, options.replication, options.journal);
   const cluster::node_services& services = detail::cluster_services_of(node);
-  const start_guard guard{.log = node.log(),
-                          .services = &services,
-                          .system = std::string(node.name()),
-                          .type = type.name,
-                          .is_replicated = chosen.has_value(),
-                          .is_data = is_data_protocol(type.protocol),
-                          .starts_empty = options.starts_empty,
-                          .name_prefix = options.name_prefix};
+  const start_guard guard{
+      .log = node.log(),
+      .services = &services,
+      .system = std::string(node.name()),
+      .type = type.name,
+      .is_replicated = chosen.has_value(),
+      .is_data = is_data_protocol(type.protocol),
+      .starts_empty = options.starts_empty,
+      .name_prefix = options.name_prefix,
+      .checks_prefix = options.hosted.has_default_prefix && !options.starts_empty};
   if (const journal_status status =
           options.journal ? guard.check(*options.journal) : journal_status();
       status.failed()) {

@@ -5,6 +5,7 @@
 
 #include "persistence/admission.hpp"
 #include "persistence/streams/stream_store.hpp"
+#include "sharding/storage/prefix_check.hpp"
 
 namespace casty::sharding {
 
@@ -16,6 +17,7 @@ struct stored_forms {
   bool has_replicated = false;
   bool has_peers = false;
   bool has_plain = false;
+  std::string sample = {};  // a replicated entity
 };
 
 // Plain events do not name their type. A claim shows that the type has used the file, under any
@@ -24,7 +26,7 @@ stored_forms forms_in(const streams::journal_contents& contents, const start_gua
   stored_forms forms;
   for (const auto& each : contents.replicated) {
     if (each.name == guard.type) {
-      forms = {true, each.has_entities, each.has_peers};
+      forms = {true, each.has_entities, each.has_peers, false, each.sample};
     }
   }
   const std::string prefix = guard.name_prefix.value_or("");
@@ -108,6 +110,11 @@ journal_status start_guard::check(const journal& store) const {
     return {errc::bad_argument, start_refusal(*this)};
   } else if (!is_replicated && !forms.has_plain && (forms.has_replicated || forms.has_peers)) {
     return {errc::bad_argument, start_refusal(*this)};
+  }
+  if (std::string refusal = checks_prefix ? prefix_refusal(type, forms.sample) : "";
+      is_replicated && !refusal.empty()) {
+    services->copies.refuse(type);
+    return {errc::bad_argument, std::move(refusal)};
   }
   warn_of_other_names(contents, forms, *this);
   return {};

@@ -13,6 +13,7 @@
 #include "core/error_detail.hpp"
 #include "runtime/system/own_actors.hpp"
 #include "sharding/storage/journal_calls.hpp"
+#include "sharding/storage/prefix_check.hpp"
 #include "sharding/storage/shard_access.hpp"
 
 namespace casty::sharding {
@@ -120,6 +121,11 @@ class status_reader {
           reply_of_journal(begin_snapshot_load(self_, *access->store(), detail::loss_mark));
       const snapshot_result mark = co_await checking;
       status.is_released = mark.newest.has_value();
+    }
+    if (type_->checks_prefix_in_streams()) {
+      auto checking = check_prefix_in_stream(self_, *access->store(), type_->layout().type);
+      std::string refusal = co_await checking;
+      access->set_refusal(std::move(refusal));
     }
     co_return status;
   }

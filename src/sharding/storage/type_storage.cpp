@@ -29,6 +29,7 @@ type_storage::type_storage(clustered_actor_system& node, detail::shard_type_opti
               .is_singleton = meter->is_singleton,
               .name_prefix = options.name_prefix,
               .descendant_separator = options.descendant_separator},
+      checks_prefix_(options.hosted.has_default_prefix && !options.starts_empty),
       warns_of_idle_stop_(options.passivate_after == sharding_options().passivate_after),
       tokens_(type.num_shards) {
   shards_->describe(layout_);

@@ -61,6 +61,10 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   [[nodiscard]] bool awaits_import() const noexcept {
     return services_->awaits_import() && layout_.is_durable();
   }
+  /// See prefix_check.hpp.
+  [[nodiscard]] bool checks_prefix_in_streams() const noexcept {
+    return checks_prefix_ && layout_.has_streams();
+  }
   /// The journal that an actor names to have its events in the parts.
   [[nodiscard]] journal named_journal() const { return journal_ ? *journal_ : in_memory_journal(); }
   [[nodiscard]] type_description describe() const;
@@ -112,6 +116,7 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   const cluster::node_services* services_;
   std::optional<journal> journal_;  // of the options
   storage_layout layout_;
+  bool checks_prefix_;
   std::unique_ptr<type_limits> limits_;
   std::atomic<bool> has_other_journal_ = false;
   std::atomic<bool> has_stray_descendants_ = false;

@@ -20,7 +20,7 @@ using detail::call_content;
 using detail::call_kind;
 
 bool is_for_any_node(call_kind kind) noexcept {
-  return kind == call_kind::delivery || kind == call_kind::erasure ||
+  return detail::is_queued_work(kind) || kind == call_kind::erasure ||
          kind == call_kind::publication || kind == call_kind::order;
 }
 
@@ -62,7 +62,7 @@ class call_parcel final : public shard_parcel {
         call_(std::make_shared<const detail::open_call>(std::move(call))),
         sealers_(sealers) {
     is_repeated = true;
-    is_quiet = call_->content.kind != call_kind::delivery && !is_publication();
+    is_quiet = !detail::is_queued_work(call_->content.kind) && !is_publication();
   }
 
   [[nodiscard]] const std::string& entity() const noexcept override { return entity_; }

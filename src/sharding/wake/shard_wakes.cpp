@@ -71,6 +71,10 @@ bool shard_wakes::require_level() const {
   return type_->services().shards.require_level(cluster::features::stored_messages);
 }
 
+void shard_wakes::require_level_of_keys() const {
+  (void)type_->services().shards.require_level(cluster::features::callers_keys);
+}
+
 std::string shard_wakes::level_obstacle() const {
   return type_->services().shards.permission_for(cluster::features::stored_messages).obstacle;
 }

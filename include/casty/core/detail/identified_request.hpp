@@ -28,6 +28,14 @@ inline constexpr unsigned request_number_shift = 20;
 inline constexpr errc number_refused = errc::conflict;
 inline constexpr errc number_never_valid = errc::bad_argument;
 
+/// Identifies a request of `once_for`, in place of a `request_id`.
+struct request_key {
+  std::uint64_t high = 0;  // of the hash of the caller's key
+  std::uint64_t low = 0;
+  std::uint64_t schema = 0;  // the fingerprint of the message at its sender; 0: there is no key
+  std::uint64_t fields = 0;  // their hash
+};
+
 // A request without its type.
 struct request_operations {
   const message_operations* message;
@@ -38,6 +46,7 @@ struct identified_request {
   request_id id = {};
   const request_operations* operations = nullptr;  // null: no request
   const ask_state* ask = nullptr;  // also without an id; null: the message is never skipped
+  request_key key = {};
 };
 
 /// Sends a request to an actor. It fails with not_event_sourced if the actor does not remember

@@ -1,5 +1,5 @@
 /// @file
-/// The typed shell of event-sourced actors: it calls their handlers, and encodes their events.
+/// The typed shell of `event_sourced`: it calls the handlers of commands, and encodes their events.
 #pragma once
 
 #include <array>
@@ -15,23 +15,14 @@
 #include "casty/core/behaviors.hpp"
 #include "casty/core/request.hpp"
 #include "casty/meta/fields.hpp"
-#include "casty/persistence/detail/entity_base.hpp"
-#include "casty/persistence/detail/event_spelling.hpp"
 #include "casty/persistence/detail/entity_handlers.hpp"
-#include "casty/persistence/detail/journal_client.hpp"
+#include "casty/persistence/detail/entity_shell.hpp"
 #include "casty/persistence/detail/spare_records.hpp"
 #include "casty/persistence/effect.hpp"
 #include "casty/persistence/journal.hpp"
 #include "casty/runtime/context.hpp"
 
 namespace casty::detail {
-
-template <class Messages>
-struct recoverable_protocol;
-template <class... Messages>
-struct recoverable_protocol<meta::type_list<Messages...>> {
-  using type = protocol<Messages..., recovery, end_of_batch, entity_call>;
-};
 
 // Returns `command_handler::ask_of`. The message is constant, so that it may have bit fields.
 template <class Message>
@@ -48,13 +39,13 @@ template <class Message>
 }
 
 template <class Commands, class Events, class Parts>
-class entity final : public entity_base {
-  using state_type = std::remove_cvref_t<decltype(std::declval<Parts&>().initial_state)>;
+class entity final : public entity_shell<Commands, Events, Parts, event_state> {
+  using shell = entity_shell<Commands, Events, Parts, event_state>;
+  using shell::begin_change, shell::check_draft, shell::parts_, shell::state_;
+  using state_type = typename shell::state_type;
   using command_tag = command_state<state_type, Events, Commands>;
-  using event_tag = event_state<state_type>;
   using command_plan =
       served_by<Commands, command_tag, typename decltype(Parts::on_command)::types>;
-  using event_plan = served_by<Events, event_tag, typename decltype(Parts::on_event)::types>;
   using effect_type = effect<Events, Commands>;
   template <class Message>
   static constexpr bool has_draft =
@@ -62,13 +53,10 @@ class entity final : public entity_base {
                             typename command_plan::template handler<Message>>;
 
  public:
-  using inner = typename recoverable_protocol<messages_of<Commands>>::type;
+  using inner = typename shell::inner;
 
   entity(const Parts& parts, cell* self)
-      : entity_base(self, parts.entity_id, parts.journal, parts.commands_per_write),
-        parts_(&parts),
-        ctx_(self),
-        state_(parts.initial_state) {
+      : shell(parts, self, parts.entity_id, parts.journal, parts.commands_per_write), ctx_(self) {
     constexpr std::size_t count = messages_of<Commands>::size;
     static_assert(tag_in_protocol<end_of_batch> == tag_of(own_message::end_of_batch, count) &&
                   tag_in_protocol<entity_call> == tag_of(own_message::entity_call, count));
@@ -81,31 +69,20 @@ class entity final : public entity_base {
   [[nodiscard]] task<behavior<inner>> handle(Message& message) {
     static constexpr command_handler handler = handler_of<Message>();
     if constexpr (is_task<decltype(call(message))>) {
-      if (has_open_batch()) {
-        write_batch_before(detail::seal_with<Message>(
+      if (this->has_open_batch()) {
+        this->write_batch_before(detail::seal_with<Message>(
             ref_access::get(ctx_.self()), tag_in_protocol<Message>,
             [&message](void* storage) { ::new (storage) Message(std::move(message)); }));
         return task_access::without_frame<behavior<inner>>();
       }
     }
-    return as_typed(run(&message, handler));
-  }
-
-  [[nodiscard]] static task<behavior<inner>> as_typed(task<behavior_base> started) {
-    return task_access::has_frame(started) ? await_next(std::move(started))
-                                           : task_access::without_frame<behavior<inner>>();
+    return shell::as_typed(this->run(&message, handler));
   }
 
  private:
   template <class Message>
   static constexpr auto tag_in_protocol =
       static_cast<std::uint16_t>(meta::index_of<messages_of<inner>, Message>);
-
-  // The one coroutine for all plain handlers, because each coroutine takes long to compile.
-  [[nodiscard]] static task<behavior<inner>> await_next(task<behavior_base> started) {
-    behavior_base next = co_await started;
-    co_return behavior_access::retype<inner>(std::move(next));
-  }
 
   // Returns the task of a handler that is a coroutine. For another one, see `apply_all`.
   template <class Message>
@@ -201,43 +178,6 @@ class entity final : public entity_base {
       std::visit([this](auto& event) { this->apply(event); }, each);
     }
   }
-  template <class Event>
-  void apply(Event& event) {
-    using handler = typename event_plan::template handler<Event>;
-    using form = typename described<Events, event_tag, handler>::shape;
-    const handler& function =
-        detail::handler_at<event_plan::template position<Event>>(parts_->on_event.handler_pack);
-    if constexpr (form::takes_state) {
-      state_ = function(std::move(state_), static_cast<typename form::parameter&&>(event));
-    } else {
-      state_ = function(static_cast<typename form::parameter&&>(event));
-    }
-  }
-
-  template <class... All>
-  [[nodiscard]] bool replay_any(const stored_value& stored, std::uint64_t sequence,
-                                meta::type_list<All...>) {
-    if ((replay_as<All>(stored, sequence) || ...)) {
-      return true;
-    }
-    const auto renamed =
-        detail::respell_event(stored, spelled_events<All...>, unknown_events::fail);
-    return renamed && replay_any(*renamed, sequence, meta::type_list<All...>{});
-  }
-  template <class Event>
-  [[nodiscard]] bool replay_as(const stored_value& stored, std::uint64_t sequence) {
-    if (!detail::is_stored_as<Event>(stored)) {
-      return false;
-    }
-    bool has_skipped = false;
-    Event event = detail::decode_event<Event>(stored, parts_->entity_id, sequence, &has_skipped);
-    if (has_skipped) [[unlikely]] {
-      become_partial(stored.type);
-    }
-    apply(event);
-    return true;
-  }
-
   [[nodiscard]] const snapshot_policy& snapshots() const noexcept override {
     return parts_->snapshots;
   }
@@ -249,58 +189,16 @@ class entity final : public entity_base {
       parts_->after_recovery(ctx_, state_);
     }
   }
-  void reset_state() override { state_ = parts_->initial_state; }
-  [[nodiscard]] bool replay(const stored_value& event, std::uint64_t sequence) override {
-    return replay_any(event, sequence, messages_of<Events>{});
-  }
-  [[nodiscard]] const state_codec* codec() const noexcept override {
-    if constexpr (wire::detail::storable<state_type>) {
-      return &codec_of_state<state_type>;
-    } else {
-      return nullptr;
-    }
-  }
-  [[nodiscard]] void* state() noexcept override { return std::addressof(state_); }
 
-  const Parts* parts_;
   command_context<Commands> ctx_;
-  state_type state_;
 };
-
-template <class Entity, class Message>
-struct serve_command {
-  task<behavior<typename Entity::inner>> operator()(actor_context<typename Entity::inner>&,
-                                                    Entity& self, Message&& message) const {
-    return self.template handle<Message>(message);
-  }
-};
-template <class Entity, class Message>
-struct serve_own {
-  task<behavior<typename Entity::inner>> operator()(actor_context<typename Entity::inner>&,
-                                                    Entity& self, const Message& message) const {
-    return Entity::as_typed(self.serve(message));
-  }
-};
-
-template <class Entity, class... Messages>
-[[nodiscard]] behavior<typename Entity::inner> serve_entity(Entity made,
-                                                            meta::type_list<Messages...>) {
-  return behaviors::with_state<typename Entity::inner>(
-      std::move(made), serve_command<Entity, Messages>{}..., serve_own<Entity, recovery>{},
-      serve_own<Entity, end_of_batch>{}, serve_own<Entity, entity_call>{});
-}
-
-// Puts the recovery message at the front of the mailbox.
-void recover_first(cell* self, std::uint16_t tag);
 
 template <class Commands, class Events, class Parts>
 [[nodiscard]] behavior<Commands> make_entity(const Parts& parts, actor_context<Commands>& ctx) {
-  using made = entity<Commands, Events, Parts>;
-  cell* self = ref_access::get(ctx.self()).actor;
-  behavior<typename made::inner> serving =
-      detail::serve_entity(made(parts, self), messages_of<Commands>{});
-  recover_first(self, tag_of(own_message::recovery, messages_of<Commands>::size));
-  return behavior_access::retype<Commands>(std::move(serving));
+  cell* const self = ref_access::get(ctx.self()).actor;
+  return behavior_access::retype<Commands>(
+      detail::serve_entity(entity<Commands, Events, Parts>(parts, self), self,
+                           messages_of<Commands>{}));
 }
 
 }  // namespace casty::detail

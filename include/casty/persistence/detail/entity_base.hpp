@@ -24,6 +24,7 @@ namespace detail {
 
 class entity_base;
 struct entity_core;
+struct entity_instance;
 struct open_call;
 
 /// The messages that casty adds to the protocol of an entity, in this order behind its commands.
@@ -52,6 +53,9 @@ struct command_handler {
   bool has_draft;  // it takes a `command_context`
   // Null if the message is not a request, or if the handler cannot store anything.
   ask_state* (*ask_of)(const void* message) = nullptr;
+  // The type of the message, for a handler of `behaviors::entity`. Such a handler leaves its events
+  // to the caller, cannot pass its `reply_to` on, and fails alone.
+  std::string_view short_form_of = {};
 };
 
 /// In the order of the protocol.
@@ -83,7 +87,7 @@ inline constexpr state_codec codec_of_state = {
     }};
 
 /// The handlers and the state of an entity have the user's types, but its logic should be compiled
-/// only once. So the template `entity` derives from this class. It implements the virtual functions
+/// only once. So the template `entity_shell` derives from it. It implements the virtual functions
 /// for the logic, and calls the logic through the other ones. docs/architecture.md shows its parts.
 class entity_base {
  public:
@@ -99,6 +103,8 @@ class entity_base {
   /// Applies the stored event to the state. False if it is not an event of the entity.
   [[nodiscard]] virtual bool replay(const stored_value& event, std::uint64_t sequence) = 0;
   virtual void recovered() = 0;
+  /// Null unless the entity is one of `behaviors::entity`.
+  [[nodiscard]] virtual const entity_instance* instance() const noexcept { return nullptr; }
 
   // For the entity's own messages.
   [[nodiscard]] task<behavior_base> serve(recovery message);
@@ -126,6 +132,8 @@ class entity_base {
   void begin_change() noexcept;
   /// A later program has stored this value, and the state lacks a part of it.
   void become_partial(const stored_type& stored);
+  /// In the journal.
+  [[nodiscard]] const std::string& name() const noexcept;
 
  private:
   std::unique_ptr<entity_core> core_;

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <string_view>
 #include <vector>
 
 #include "casty/core/detail/ask_state.hpp"
@@ -30,6 +31,9 @@ struct recorded_request : request_operations {
   stored_value (*reply_in)(ask_state* completed_ask);
   /// @throws  `casty::error` if the reply was stored with another schema.
   void (*reply)(const void* request, const stored_value& stored);
+  // The name of the request, for the record of its key.
+  std::string_view name;
+  bool (*is_titled)(std::string_view name);
 };
 
 /// The request that an actor handles, while this object exists.
@@ -50,9 +54,14 @@ class request_scope {
   /// Null if the message is never skipped.
   [[nodiscard]] const ask_state* ask() const noexcept { return request_.ask; }
   [[nodiscard]] const request_id& id() const noexcept { return request_.id; }
+  /// With a key, the `id` has no meaning.
+  [[nodiscard]] bool has_key() const noexcept { return request_.key.schema != 0; }
+  [[nodiscard]] const request_key& key() const noexcept { return request_.key; }
   [[nodiscard]] const recorded_request& operations() const noexcept {
     return static_cast<const recorded_request&>(*request_.operations);
   }
+  /// Answers a repetition. Without a stored reply, it fails with no_reply.
+  void reply_again(const void* message, const std::optional<stored_value>& stored) const;
 
  private:
   cell* actor_;

@@ -21,6 +21,26 @@ template <class... Fields>
 inline constexpr bool is_deliverable_field<meta::type_list<Fields...>> =
     (is_deliverable_field<Fields> && ...);
 
+// Only a constant expression shows whether a field has a default member initializer.
+template <class Message>
+constexpr bool can_be_constant() {
+  [[maybe_unused]] Message made;  // NOLINT(misc-const-correctness)
+  return true;
+}
+template <class Message, unsigned Position>
+constexpr bool reads_default() {
+  Message made;
+  [[maybe_unused]] const auto value = meta::field_at<Position>(made);
+  return true;
+}
+template <class Message, unsigned Position>
+concept lacks_default =
+    std::is_aggregate_v<Message> && !wire::detail::has_odd_shape<Message> &&
+    wire::derived_layout<Message> && (Position < meta::initializer_count<Message>) &&
+    std::is_scalar_v<meta::at<meta::fields<Message>, Position>> &&
+    requires { typename std::bool_constant<detail::can_be_constant<Message>()>; } &&
+    !requires { typename std::bool_constant<detail::reads_default<Message, Position>()>; };
+
 struct delivery_writer {
   template <class Message>
   [[nodiscard]] static consteval bool can_store() {
@@ -41,6 +61,9 @@ struct delivery_writer {
       return detail::store_message(
           detail::entity_request<Message>(nobody, std::forward<Fields>(fields)...));
     } else {
+      if constexpr (lacks_default<Message, sizeof...(Fields)>) {
+        detail::leave_out_field<Message, sizeof...(Fields) + 1>();
+      }
       return detail::store_message(detail::built<Message>([&](void* storage) {
         detail::build_message<Message>(storage, std::forward<Fields>(fields)...);
       }));

@@ -32,6 +32,7 @@ class repeated_request {
 
   const duration deadline;  // from the start of the request
   sender_kind sender = sender_kind::unknown;
+  request_key key = {};
 };
 
 /// Passes a request to the shard actor of its entity on this node.

@@ -58,7 +58,8 @@ struct request_reply {
   }
 
   static constexpr recorded_request operations{
-      {&operations_of<Message>, &fail}, &ask_of, &reply_in, &reply};
+      {&operations_of<Message>, &fail},    &ask_of, &reply_in, &reply,
+      wire::detail::label_name_of<Message>, &wire::is_titled<Message>};
 };
 
 }  // namespace casty::detail

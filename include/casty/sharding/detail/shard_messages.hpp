@@ -114,7 +114,11 @@ template <class Protocol, class Message>
 class parcel_of final : public shard_parcel {
  public:
   explicit parcel_of(routed<Message>&& from)
-      : shard_parcel(from.header), id_(std::move(from.entity)), message_(std::move(from.message)) {}
+      : shard_parcel(from.header), id_(std::move(from.entity)), message_(std::move(from.message)) {
+    if (detail::carries_key(header)) [[unlikely]] {
+      key = detail::take_key(id_);
+    }
+  }
 
   [[nodiscard]] const std::string& entity() const noexcept override { return id_; }
   void deliver(const actor_handle& entity) override {
@@ -142,6 +146,9 @@ class parcel_of final : public shard_parcel {
     return sizeof(*this) + id_.size() + detail::heap_bytes(message_);
   }
   void send(const actor_handle& peer) override {
+    if (detail::carries_key(header)) [[unlikely]] {
+      detail::append_key(id_, key);
+    }
     ref_access::make<shard_traffic<Protocol>>(peer).tell(
         routed<Message>{header, std::move(id_), std::move(message_)});
   }
@@ -155,7 +162,8 @@ class parcel_of final : public shard_parcel {
       if (header.request != 0) {
         return {{header.origin, header.request, header.request - header.older},
                 &request_reply<Message>::operations,
-                ask()};
+                ask(),
+                key};
       }
     }
     return {.ask = ask()};

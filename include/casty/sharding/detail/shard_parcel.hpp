@@ -50,6 +50,15 @@ struct shard_header {
   return {.sender = sender};
 }
 
+/// A request of `once_for` has its `request_key` behind the id in `routed::entity`, and no number.
+/// A further field would change the schema of all messages, and make each one longer.
+[[nodiscard]] inline bool carries_key(const shard_header& header) noexcept {
+  return header.older > header.request;
+}
+void append_key(std::string& entity, const request_key& key);
+/// Removes the key from the text.
+[[nodiscard]] request_key take_key(std::string& entity) noexcept;
+
 /// A message to an entity.
 template <class Message>
 struct routed {
@@ -108,6 +117,7 @@ class shard_parcel {
 
   shard_header header;
   std::uint64_t flush = 0;  // the number of a `shard_flush`; 0: a message
+  request_key key = {};
   bool is_repeated = false;  // by its sender, so it need not wait in a long queue
   bool is_quiet = false;     // it does not count as a use of the entity
   // From its first wait on, it counts toward a limit of its type.

@@ -1,0 +1,70 @@
+/// @file
+/// The code and the options that the entities of `behaviors::entity` share, and the compiled
+/// functions of their shell.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "casty/persistence/detail/entity_base.hpp"
+#include "casty/persistence/snapshot_policy.hpp"
+#include "casty/persistence/watched.hpp"
+#include "casty/runtime/log.hpp"
+
+namespace casty::detail {
+
+class performer;
+struct hosted_meter;
+
+/// The arguments of `behaviors::entity`. A derived struct has those with the user's types.
+struct entity_code {
+  /// `instance` outlives the behavior.
+  behavior_base (*start)(const entity_instance& instance, cell* self);
+  const state_codec* codec;  // null: the state is not serializable
+  std::size_t messages;      // of the protocol
+  std::vector<std::shared_ptr<const performer>> performers;
+};
+
+/// The entities of one type on one node, or a single actor of `stored_in`.
+///
+/// @thread  Any. It is constant while entities run.
+struct entity_kind {
+  std::shared_ptr<const entity_code> code;
+  casty::journal journal;
+  std::string prefix = {};
+  std::uint32_t commands_per_write = 1;
+  snapshot_policy snapshots = {};
+  /// The label of snapshots that are only a cache: see snapshot_cache.hpp.
+  std::optional<stored_type> cache = {};
+  std::shared_ptr<hosted_meter> meter = {};
+  std::vector<actor_handle> runners = {};  // one for each performer
+};
+
+struct entity_instance {
+  std::shared_ptr<const entity_kind> kind;
+  std::string id;
+  std::string name;  // in the journal
+};
+
+/// The behavior of `entity_behavior::stored_in`.
+[[nodiscard]] behavior_base stored_entity(std::shared_ptr<const entity_code> code, journal store,
+                                          std::string id, std::optional<snapshot_policy> snapshots);
+
+// For the handler that is running.
+[[nodiscard]] cell* actor_of(const entity_base& entity) noexcept;
+[[nodiscard]] logger logger_of(const entity_base& entity) noexcept;
+/// Drops the events and the other work of a rejected command.
+void reject_command(entity_base& entity, std::vector<stored_value>& records) noexcept;
+/// Returns the key of the call.
+[[nodiscard]] std::string begin_call(entity_base& entity, stored_message&& call,
+                                     std::optional<duration> time_limit);
+/// Ends a call with the command. False if it is not open, so its outcome does not count.
+[[nodiscard]] bool end_call(entity_base& entity, std::string_view key);
+void add_watcher(entity_base& entity, const actor_ref<entity_changed>& watcher);
+
+}  // namespace casty::detail

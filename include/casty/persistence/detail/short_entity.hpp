@@ -1,0 +1,151 @@
+/// @file
+/// The typed shell of `behaviors::entity`: it calls a handler, and sends its result as the reply.
+#pragma once
+
+#include <array>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "casty/meta/fields.hpp"
+#include "casty/persistence/detail/entity_kind.hpp"
+#include "casty/persistence/detail/entity_shell.hpp"
+#include "casty/persistence/detail/short_rules.hpp"
+
+namespace casty::detail {
+
+template <class State, class OnEvent, class OnCommand>
+struct typed_code : entity_code {
+  using commands = typename OnCommand::protocol;
+  using events = typename OnEvent::protocol;
+  using rules = short_rules<State, events, OnCommand>;
+
+  State initial_state;
+  OnEvent on_event;
+  OnCommand on_command;
+};
+
+/// Keeps a `reply_to` from the handler, so that no reply bypasses the commit. It returns to the
+/// message in the end, where `command_batch` fails it after an exception.
+template <class Reply>
+class taken_reply {
+ public:
+  explicit taken_reply(reply_to<Reply>& field) noexcept
+      : field_(&field), taken_(std::exchange(field, ignored)) {}
+  taken_reply(const taken_reply&) = delete;
+  taken_reply& operator=(const taken_reply&) = delete;
+  ~taken_reply() { *field_ = std::move(taken_); }
+
+  void tell(Reply&& reply) const { taken_.tell(std::move(reply)); }
+
+ private:
+  reply_to<Reply>* field_;
+  reply_to<Reply> taken_;
+};
+
+template <class Code>
+class short_entity final
+    : public entity_shell<typename Code::commands, typename Code::events, Code, short_event> {
+  using shell = entity_shell<typename Code::commands, typename Code::events, Code, short_event>;
+  using rules = typename Code::rules;
+  using context = typename rules::context;
+  using messages = messages_of<typename Code::commands>;
+
+ public:
+  short_entity(const entity_instance& instance, cell* self)
+      : shell(static_cast<const Code&>(*instance.kind->code), self, instance.name,
+              instance.kind->journal, instance.kind->commands_per_write),
+        instance_(&instance) {}
+
+  [[nodiscard]] static behavior_base start(const entity_instance& instance, cell* self) {
+    return detail::serve_entity(short_entity(instance, self), self, messages{});
+  }
+
+  template <class Message>
+  [[nodiscard]] task<behavior<typename shell::inner>> handle(Message& message) {
+    static constexpr command_handler handler = handler_of<Message>();
+    return shell::as_typed(this->run(&message, handler));
+  }
+
+ private:
+  template <class Message>
+  [[nodiscard]] static constexpr command_handler handler_of() noexcept {
+    command_handler made{&decide<Message>, nullptr, true, nullptr, meta::type_name<Message>};
+    if constexpr (request<Message>) {
+      made.ask_of = [](const void* message) {
+        return reply_access::ask_of(
+            meta::field_at<reply_at<Message>>(*static_cast<const Message*>(message)));
+      };
+    }
+    return made;
+  }
+  template <class... Messages>
+  [[nodiscard]] static command_table table_of(meta::type_list<Messages...> listed) noexcept {
+    static constexpr std::array handlers{handler_of<Messages>()...};
+    return {handlers, detail::reminder_readers(listed)};
+  }
+
+  template <class Message>
+  static behavior_base decide(entity_base& base, void* command,
+                              std::vector<stored_value>& records) {
+    const auto& self = static_cast<const short_entity&>(base);
+    Message& message = *static_cast<Message*>(command);
+    context ctx(base, records);
+    if constexpr (is_watch<Message>) {
+      detail::add_watcher(base, message.watcher);
+    } else if constexpr (is_outcome<Message>) {
+      if (detail::end_call(base, message.key)) {
+        self.call(ctx, message);
+      }
+    } else if constexpr (!request<Message>) {
+      self.call(ctx, message);
+    } else {
+      using reply_type = reply_of<Message>;
+      const taken_reply<reply_type> asker(meta::field_at<reply_at<Message>>(message));
+      if constexpr (std::is_void_v<typename rules::template form<Message>::result>) {
+        self.call(ctx, message);
+        asker.tell(done{});
+      } else {
+        reply_type reply = self.call(ctx, message);
+        if constexpr (is_verdict<reply_type>) {
+          if (reply.is_rejected()) {
+            detail::reject_command(base, records);
+          }
+        }
+        asker.tell(std::move(reply));
+      }
+    }
+    return behavior_base(outcome::same);
+  }
+
+  template <class Message>
+  auto call(context& ctx, Message& message) const {
+    using form = typename rules::template form<Message>;
+    const auto& function = detail::handler_at<rules::plan::template position<Message>>(
+        this->parts_->on_command.handler_pack);
+    if constexpr (std::is_void_v<typename form::parameter>) {
+      if constexpr (requires { function.handler(); }) {  // `behaviors::otherwise`
+        return function.handler();
+      }
+    } else if constexpr (form::takes_context && form::takes_state) {
+      return function(ctx, this->state_, std::move(message));
+    } else if constexpr (form::takes_context) {
+      return function(ctx, std::move(message));
+    } else if constexpr (form::takes_state) {
+      return function(this->state_, std::move(message));
+    } else {
+      return function(std::move(message));
+    }
+  }
+
+  [[nodiscard]] const snapshot_policy& snapshots() const noexcept override {
+    return instance_->kind->snapshots;
+  }
+  [[nodiscard]] command_table commands() const noexcept override { return table_of(messages{}); }
+  [[nodiscard]] const entity_instance* instance() const noexcept override { return instance_; }
+  void recovered() override {}
+
+  const entity_instance* instance_;
+};
+
+}  // namespace casty::detail

@@ -1,0 +1,207 @@
+/// @file
+/// The rules for the handlers of `behaviors::entity`, and the first error among them.
+#pragma once
+
+#include <type_traits>
+
+#include "casty/persistence/entity_context.hpp"
+#include "casty/persistence/event_sourcing.hpp"
+
+namespace casty {
+
+// diagnostic
+/// Diagnostic for a command handler that returns something else than the reply of its message. For
+/// a message without `reply_to`, and for the reply `done`, it returns nothing.
+template <class Message, class Reply, class Returned>
+struct handler_must_return_the_reply_of;
+// diagnostic
+/// Diagnostic for a command handler with wrong arguments before the message. Allowed are this
+/// context and this state, in this order.
+template <class Message, class Context, class State>
+struct entity_handler_may_take_only;
+// diagnostic
+/// Diagnostic for a command handler that is a coroutine. Use `entity_context::call`, or the outbox.
+template <class Message>
+struct entity_handler_cannot_wait_use_call;
+// diagnostic
+/// Diagnostic for a protocol with an outcome of a call, but without `casty::perform` for that call.
+template <class Call>
+struct no_performer_for;
+// diagnostic
+/// Diagnostic for `watched<Request>` if the handler of the request could change the entity.
+template <class Request>
+struct watched_handler_cannot_take_the_context;
+// diagnostic
+/// Diagnostic for `watched<Request>` in a protocol that lacks the request.
+template <class Request, class Protocol>
+struct watched_request_is_not_in_the_protocol;
+
+namespace detail {
+
+// Tags, as in entity_handlers.hpp. The functions below check the results.
+template <class State>
+struct short_event;
+template <class State, class Context>
+struct short_command;
+
+template <class State>
+struct rules<short_event<State>> {
+  using state = State;
+  template <class Result, class Protocol>
+  static constexpr bool allow = true;
+};
+template <class State, class Context>
+struct rules<short_command<State, Context>> : rules<short_event<State>> {};
+
+template <class Type, class Protocol, class State>
+inline constexpr bool is_context<Type, Protocol, short_event<State>> = false;
+template <class Type, class Protocol, class State, class Context>
+inline constexpr bool is_context<Type, Protocol, short_command<State, Context>> =
+    std::is_same_v<Type, Context&> || std::is_same_v<Type, const Context&>;
+template <class Protocol, class State, class Context>
+struct context_of<Protocol, short_command<State, Context>> {
+  using type = Context;
+};
+
+template <class Message>
+struct watch_traits {
+  using listed = meta::type_list<>;
+};
+template <class Request>
+struct watch_traits<watched<Request>> {
+  using listed = meta::type_list<watched<Request>>;
+  using request = Request;
+};
+template <class Message>
+concept is_watch = requires { typename watch_traits<Message>::request; };
+
+template <class Message>
+struct outcome_traits {};
+template <class Call>
+struct outcome_traits<answered<Call>> {
+  using call = Call;
+};
+template <class Call>
+struct outcome_traits<unanswered<Call>> : outcome_traits<answered<Call>> {};
+template <class Message>
+concept is_outcome = requires { typename outcome_traits<Message>::call; };
+
+template <class... Watches>
+ignore_t<Watches...> ignoring(meta::type_list<Watches...>);
+template <class... Messages>
+auto watches_in(meta::type_list<Messages...>) -> decltype(detail::ignoring(
+    typename join_all<meta::type_list<>, typename watch_traits<Messages>::listed...>::type{}));
+
+template <class Message>
+struct wanted_result {
+  using type = void;
+};
+template <request Message>
+struct wanted_result<Message> {
+  using type = reply_of<Message>;
+};
+// A number must not convert, because that could narrow it.
+template <class Returned, class Wanted>
+concept serves_as = std::is_same_v<Returned, Wanted> ||
+                    (std::is_void_v<Returned> && std::is_same_v<Wanted, done>) ||
+                    (std::is_class_v<Wanted> && std::is_convertible_v<Returned, Wanted>);
+
+/// The handlers of a protocol, with casty's own one for its watches.
+template <class State, class Events, class OnCommand>
+struct short_rules;
+template <class State, class Events, class Commands, class... Handlers>
+struct short_rules<State, Events, handlers_of<Commands, Handlers...>> {
+  using context = entity_context<Commands, Events>;
+  using tag = short_command<State, context>;
+  using own_handler = decltype(detail::watches_in(messages_of<Commands>{}));
+  using plan = served_by<Commands, tag, meta::type_list<Handlers..., own_handler>>;
+
+  // `behaviors::ignore` has no shape of its own.
+  template <class Handler>
+  struct form_of : shape<void, void, false, false, defect::none> {};
+  template <class Handler>
+    requires requires { typename described<Commands, tag, Handler>::shape; }
+  struct form_of<Handler> : described<Commands, tag, Handler>::shape {};
+  template <class Message>
+  using form = form_of<typename plan::template handler<Message>>;
+
+  template <class Handler>
+  static consteval auto check_arguments() {
+    if constexpr (form_of<Handler>::flaw == defect::arguments) {
+      return complaint<entity_handler_may_take_only, typename form_of<Handler>::message, context,
+                       State>{};
+    } else {
+      return typename change_of_state<Commands, tag, Handler>::type{};
+    }
+  }
+
+  template <class Request>
+  static consteval auto check_watch() {
+    if constexpr (!accepts<Commands, Request>) {
+      return complaint<watched_request_is_not_in_the_protocol, Request, Commands>{};
+    } else if constexpr (form<Request>::takes_context) {
+      return complaint<watched_handler_cannot_take_the_context, Request>{};
+    } else {
+      return no_complaint{};
+    }
+  }
+
+  template <class Message, class Calls>
+  static consteval auto check_message() {
+    using returned = std::remove_cvref_t<typename form<Message>::result>;
+    using wanted = typename wanted_result<Message>::type;
+    if constexpr (is_watch<Message>) {
+      return check_watch<typename watch_traits<Message>::request>();
+    } else if constexpr (is_task<returned>) {
+      return complaint<entity_handler_cannot_wait_use_call, Message>{};
+    } else if constexpr (!serves_as<returned, wanted>) {
+      return complaint<handler_must_return_the_reply_of, Message, wanted, returned>{};
+    } else if constexpr (is_outcome<Message>) {
+      using call = typename outcome_traits<Message>::call;
+      return std::conditional_t<meta::contains<Calls, call>, no_complaint,
+                                complaint<no_performer_for, call>>{};
+    } else {
+      return no_complaint{};
+    }
+  }
+
+  template <class... Calls, class... Messages>
+  static consteval auto check(meta::type_list<Messages...> /*messages*/) {
+    using of_arguments = typename first_of<decltype(check_arguments<Handlers>())...>::type;
+    if constexpr (!std::is_same_v<of_arguments, no_complaint>) {
+      return of_arguments{};
+    } else if constexpr (!fits<Commands, tag, Handlers..., own_handler>) {
+      return complaint_of<Commands, tag, Handlers..., own_handler>{};
+    } else {
+      return typename first_of<decltype(check_message<Messages, meta::type_list<Calls...>>())...,
+                               std::conditional_t<accepts<Commands, answered<Calls>>, no_complaint,
+                                                  complaint<outcome_of_call_is_not_in_the_protocol,
+                                                            answered<Calls>, Commands>>...>::type{};
+    }
+  }
+};
+
+template <class State, class Form>
+using check_of_event = std::conditional_t<
+    std::is_same_v<typename Form::result, State> ||
+        (std::is_void_v<typename Form::result> && std::is_same_v<typename Form::first, State&>),
+    no_complaint,
+    complaint<event_handler_must_return_the_state, typename Form::message, typename Form::result>>;
+
+template <class State, class Events, class... Handlers>
+consteval auto check_events(meta::type_list<Handlers...> /*handlers*/) {
+  using tag = short_event<State>;
+  using stored = decltype(detail::flaw_among(messages_of<Events>{}));
+  if constexpr (!fits<Events, tag, Handlers...>) {
+    return complaint_of<Events, tag, Handlers...>{};
+  } else {
+    return typename first_of<
+        check_of_event<State, typename described<Events, tag, Handlers>::shape>...,
+        std::conditional_t<std::is_same_v<stored, wire::detail::no_flaw>, no_complaint,
+                           stored>>::type{};
+  }
+}
+
+}  // namespace detail
+
+}  // namespace casty

@@ -1,0 +1,81 @@
+/// @file
+/// `clustered_actor_system::host`: runs the entities of `behaviors::entity` in a cluster.
+///
+/// Includes cereal.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "casty/persistence/snapshot_policy.hpp"
+#include "casty/sharding/sharded.hpp"
+
+namespace casty {
+
+/// Options of a hosted type. One that is not set comes from `[actors.TYPE]` or `[defaults]` of the
+/// configuration, if that has such a key. Otherwise it has the default that is named here.
+/// `sharding_options` explains the options that both have.
+struct entity_options {
+  /// The name of an entity in the journal is this text and its id. The default is the name of the
+  /// type and "/". A type that has stored entities before must keep their prefix.
+  std::optional<std::string> name_prefix = {};
+  std::optional<std::uint32_t> num_shards = {};  ///< 100
+  std::optional<casty::journal> journal = {};    ///< `clustered_actor_system::storage`
+  std::string role = {};                         ///< all members
+  replication_options replication = {};          ///< two replicas; none in PostgreSQL
+  casty::mailbox mailbox = {.capacity = mailbox::as_configured};
+  duration passivate_after = duration::seconds(120);
+  /// By default, snapshots are only a cache. One is taken after 100 records, or later if the state
+  /// is larger than they are. No event is deleted, and another build or version of the program
+  /// ignores the snapshot, so a repaired event handler takes effect. With this option, snapshots
+  /// follow the rules of `event_sourced`; `snapshot_policy{}` turns them off.
+  std::optional<snapshot_policy> snapshots = {};
+  std::uint32_t commands_per_write = 64;  ///< at least 1
+  bool starts_empty = false;
+
+  std::optional<bool> skips_late = {};            ///< true
+  std::optional<duration> wait_max = {};          ///< 2 s
+  std::optional<std::uint32_t> waking_max = {};   ///< 64
+  std::optional<std::uint32_t> running_max = {};  ///< 100,000
+  // 0 stands for the configuration, or the default.
+  std::uint32_t reminders_max = 0;
+  std::uint32_t deliveries_max = 0;
+  std::uint32_t stored_bytes_max = 0;
+  duration keep_keys_for = {};
+  std::uint32_t keys_max = 0;
+};
+
+namespace detail {
+
+struct entity_code;
+
+[[nodiscard]] shard_actors host_entities(clustered_actor_system& node, std::string_view name,
+                                         const shard_protocol& protocol,
+                                         const std::shared_ptr<const entity_code>& code,
+                                         const entity_options& options);
+
+}  // namespace detail
+
+template <class Protocol>
+sharded_ref<Protocol> clustered_actor_system::host(entity_type<Protocol> type,
+                                                   const entity_behavior<Protocol>& entity) {
+  return host(type, entity, entity_options());
+}
+
+template <class Protocol>
+sharded_ref<Protocol> clustered_actor_system::host(entity_type<Protocol> type,
+                                                   const entity_behavior<Protocol>& entity,
+                                                   const entity_options& options) {
+  if constexpr (detail::is_sendable<Protocol>) {
+    return sharded_ref<Protocol>(detail::host_entities(
+        *this, type.name(), detail::shard_protocol_of<Protocol>(), entity.code_, options));
+  } else {
+    decltype(explain(detail::unsendable_message_of<Protocol>{}))::see();
+    detail::throw_error(errc::bad_argument);
+  }
+}
+
+}  // namespace casty

@@ -1,0 +1,57 @@
+/// @file
+/// What a node keeps for the short form of entities: its storage, and the types that a client
+/// opens.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "casty/persistence/journal.hpp"
+#include "runtime/services/measures.hpp"
+
+namespace casty {
+struct sharding_options;
+namespace sharding {
+struct opening_type;
+}  // namespace sharding
+}  // namespace casty
+
+namespace casty::cluster {
+
+enum class storage_engine : std::uint8_t { memory, sqlite, postgres };
+
+/// @param storage  See `cluster_options::storage`.
+/// @throws         `casty::error` with bad_argument. It does not repeat the text, which may have a
+///                 password.
+[[nodiscard]] storage_engine kind_of_storage(std::string_view storage);
+
+/// @thread  Any. The plain fields are set before the program gets its node.
+class node_hosting {
+ public:
+  /// @throws  See `clustered_actor_system::storage`.
+  [[nodiscard]] journal opened_storage();
+
+  // As in `cluster_options`.
+  std::string storage;
+  std::string version;
+  /// Of a simulation. It gets the path or the URI.
+  std::function<journal(storage_engine engine, const std::string& place)> open_simulated;
+  /// Of the test kit: they come before and after the start of a hosted type.
+  std::function<void(sharding_options& options)> adapt_options;
+  std::function<void(const std::string& type)> await_type;
+
+  /// By the name of the type.
+  detail::locked<std::map<std::string, std::weak_ptr<sharding::opening_type>, std::less<>>> opening;
+
+ private:
+  std::mutex mutex_;
+  std::optional<journal> opened_;
+};
+
+}  // namespace casty::cluster

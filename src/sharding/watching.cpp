@@ -1,0 +1,72 @@
+#include "casty/sharding/watching.hpp"
+
+#include <optional>
+
+#include "casty/core/behaviors.hpp"
+#include "runtime/state/trace_context.hpp"
+
+namespace casty::detail {
+
+namespace {
+
+constexpr duration watch_renewal = duration::seconds(5);
+constexpr duration watch_retry = duration::seconds(1);
+constexpr unsigned quiet_watch_failures = 4;  // the type may be hosted a moment later
+
+using watch_context = actor_context<entity_watcher>;
+
+// It registers before it asks, so each later commit brings a notice. One ask is open at most.
+struct watch_loop {
+  void read_again(watch_context& ctx) {
+    if (std::exchange(is_reading, true)) {
+      is_stale = true;
+    } else {
+      const trace_switch untraced;  // the watch outlasts the command that has caused this notice
+      is_stale = !read(ctx, system_of(ref_access::get(ctx.self()).actor));
+    }
+  }
+
+  void take(watch_context& ctx, const watch_reading& reading) {
+    is_reading = false;
+    failures = reading.failure.empty() ? 0 : failures + 1;
+    if (failures == quiet_watch_failures + 1) {
+      ctx.log().warning("a watch cannot read its entity, and keeps trying",
+                        {{"reason", reading.failure}});
+    }
+    if (failures == 0 && is_stale) {
+      read_again(ctx);
+    } else {
+      ctx.timers().once("renewal", entity_changed{}, failures == 0 ? watch_renewal : watch_retry);
+    }
+    if (failures == 0 && std::exchange(shown, reading.bytes) != reading.bytes) {
+      reading.show();
+    }
+  }
+
+  std::function<bool(watch_context& ctx, system_services* system)> read;
+  std::optional<std::string> shown = {};
+  unsigned failures = 0;  // in a row
+  bool is_reading = false;
+  bool is_stale = false;  // the open ask may miss a change that brings no further notice
+};
+
+}  // namespace
+
+behavior<entity_watcher> watcher_of(
+    std::function<bool(watch_context& ctx, system_services* system)> read) {
+  return behaviors::setup<entity_watcher>([read = std::move(read)](watch_context& first) {
+    first.self().tell(entity_changed{});
+    return behaviors::with_state<entity_watcher>(
+        watch_loop{read},
+        [](watch_context& ctx, watch_loop& loop, entity_changed /*changed*/) {
+          loop.read_again(ctx);
+          return behaviors::same;
+        },
+        [](watch_context& ctx, watch_loop& loop, const watch_reading& reading) {
+          loop.take(ctx, reading);
+          return behaviors::same;
+        });
+  });
+}
+
+}  // namespace casty::detail

@@ -1,0 +1,8 @@
+// expect: outcome_of_call_is_not_in_the_protocol<casty::answered<Mail>, Put>
+#include "../support/short_entity.hpp"
+
+#ifdef CASTY_CONTROL
+void handle(context<Mailer>& ctx) { ctx.call(Mail{}); }
+#else
+void handle(context<Put>& ctx) { ctx.call(Mail{}); }
+#endif

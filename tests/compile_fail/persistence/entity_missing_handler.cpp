@@ -1,0 +1,10 @@
+// expect: no_handler_for<Get>
+#include "../support/short_entity.hpp"
+
+#ifdef CASTY_CONTROL
+const auto commands = casty::on_command<Both>(get, [](Put) {});
+const auto made = behaviors::entity(0L, events, commands);
+#else
+const auto commands = casty::on_command<Both>([](Put) {});
+const auto made = behaviors::entity(0L, events, commands);
+#endif

@@ -1,0 +1,81 @@
+#include "casty/sharding/watching.hpp"
+
+#include <chrono>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+#include "support/till_kit.hpp"
+
+namespace {
+
+using namespace std::chrono_literals;
+using namespace support::tills;
+using casty::simulation::cluster;
+
+using casty::behaviors::watching;
+
+TEST_CASE("sharding/watching: a watcher gets the reply at once, and each change of it") {
+  till_kit t;
+  std::vector<std::int64_t> seen;
+  t.host();
+  t.kit.system().spawn(
+      watching<Sum>(tills["a"], [&](std::int64_t sum) { seen.push_back(sum); }, 10));
+
+  for (const std::int64_t cents : {1, 0, -5, 2}) {
+    (void)t.book({.cents = cents});
+  }
+  t.kit.advance(1min);
+  CHECK(t.kit.system().erase(tills["a"]).get());
+  t.kit.run();
+
+  CHECK(seen == std::vector<std::int64_t>{0, 10, 30, 0});
+}
+
+TEST_CASE("sharding/watching: it waits for its type, and keeps the entity in memory") {
+  till_kit t;
+  std::vector<std::int64_t> seen;
+  t.kit.system().spawn(
+      watching<Sum>(tills["a"], [&](std::int64_t sum) { seen.push_back(sum); }, 1));
+  t.kit.advance(3s);
+
+  t.host();
+  t.kit.advance(280s);
+
+  CHECK(seen.size() == 1);
+  CHECK(t.metric("casty_entity_starts_total") == 1);
+}
+
+TEST_CASE("sharding/watching: 1,000 watchers get a notice, and further ones poll") {
+  till_kit t;
+  int shown = 0;
+  t.host();
+  for (int each = 0; each < 1010; ++each) {
+    t.kit.system().spawn(
+        watching<Sum>(tills["a"], [&](std::int64_t sum) { shown += int(sum); }, 1));
+  }
+
+  (void)t.book({.cents = 1});
+  CHECK(shown == 1000);
+  t.kit.advance(6s);
+  CHECK(shown == 1010);
+}
+
+TEST_CASE("sharding/watching: a client sees a change at once, and within 5 s after a failover") {
+  till_cluster t;
+  std::int64_t last = -1;
+  t.run([&](cluster& c) {
+    c[3].system().spawn(watching<Sum>(tills["a"], [&](std::int64_t sum) { last = sum; }, 1));
+    c.run_for(1s);
+
+    for (unsigned round = 0; round <= 3; ++round) {
+      const Verdict verdict = c[3].system().ask<Book>(tills["a"], Order{.cents = 1}).get();
+      c.eventually("the change", [&] { return last == verdict.value(); }, round == 0 ? 100ms : 6s);
+      c.heal();
+      c.run_for(20s);
+      c[round % 3].kill();
+    }
+  });
+}
+
+}  // namespace
