@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <exception>
 #include <filesystem>
+#include <map>
 #include <mutex>
 #include <string>
 #include <thread>
@@ -16,35 +17,21 @@
 
 #include "casty/cluster.hpp"
 #include "casty/persistence.hpp"
-#include "casty/persistence/sqlite_journal.hpp"
 
 #include "replicated_account.hpp"
 
 using namespace std::chrono_literals;
-
-constexpr std::uint32_t num_shards = 4;
-
-// part: a file on each node
-casty::sharded_ref<Account> open_accounts(casty::clustered_actor_system& node,
-                                          const std::string& file) {
-  const casty::journal journal = casty::sqlite_journal(file);
-  const auto entity = [journal](const std::string& id) { return account(id, journal); };
-  const casty::sharding_options options{
-      .num_shards = num_shards, .journal = journal, .replication = {.replicas = 2}};
-  return node.spawn(behaviors::sharded(entity, options), "accounts");
-}
-// end of part
 
 // The read model. A real one stores its result and its offsets in one transaction.
 class Turnover {
  public:
   [[nodiscard]] std::uint64_t offset(std::uint32_t shard) {
     const std::lock_guard lock(guard_);
-    return offsets_.at(shard);
+    return offsets_[shard];
   }
   void add(std::uint32_t shard, std::uint64_t position, std::int64_t cents) {
     const std::lock_guard lock(guard_);
-    offsets_.at(shard) = position;
+    offsets_[shard] = position;
     cents_ += cents;
     ++deposits_;
     has_changed_.notify_all();
@@ -58,7 +45,7 @@ class Turnover {
  private:
   std::mutex guard_;
   std::condition_variable has_changed_;
-  std::array<std::uint64_t, num_shards> offsets_ = {};
+  std::map<std::uint32_t, std::uint64_t> offsets_;
   std::int64_t cents_ = 0;
   int deposits_ = 0;
 };
@@ -66,10 +53,10 @@ class Turnover {
 // part: projections
 // Each shard has its own order of events, so it needs its own projection and offset.
 void project_accounts(casty::clustered_actor_system& node,
-                      const casty::sharded_ref<Account>& accounts, Turnover& turnover) {
-  for (std::uint32_t shard = 0; shard < accounts.num_shards(); ++shard) {
+                      const casty::sharded_ref<Account>& shards, Turnover& turnover) {
+  for (std::uint32_t shard = 0; shard < shards.num_shards(); ++shard) {
     node.spawn(behaviors::project(casty::projection{
-        .journal = accounts.events_of(shard),
+        .journal = shards.events_of(shard),
         .offset = [&turnover, shard] { return turnover.offset(shard); },
         .on_event = casty::on_positioned_event<Deposited>(
             [&turnover, shard](const casty::event_position& place, const Deposited& e) {
@@ -81,7 +68,7 @@ void project_accounts(casty::clustered_actor_system& node,
 // end of part
 
 // Each run of this program has its own address on the loopback.
-casty::cluster_options options_of(int number) {
+casty::cluster_options options_of(const std::string& folder, int number) {
   const pid_t run = getpid();
   const std::string host =
       "127.8." + std::to_string(run / 250 % 250) + "." + std::to_string(run % 250 + 1);
@@ -91,30 +78,29 @@ casty::cluster_options options_of(int number) {
           .seed_nodes = {host + ":25520", host + ":25521", host + ":25522"},
           .workers = 1,
           .log = casty::log_level::error,
-          .waits_for_started = true};  // no account begins empty because a file opens late
+          .storage = "sqlite:" + folder + "/node-" + std::to_string(number) + ".db"};
 }
 
 struct Node {
   Node(const std::string& folder, int number)
-      : system(options_of(number)),
-        accounts(open_accounts(system, folder + "/node-" + std::to_string(number) + ".db")) {
+      : system(options_of(folder, number)), shards(host_accounts(system)) {
     system.started();  // this node has no further types
   }
 
   casty::clustered_actor_system system;
-  casty::sharded_ref<Account> accounts;
+  casty::sharded_ref<Account> shards;
 };
 
 // part: a restart
 // Each call forms a new cluster. It continues when the files of all nodes are back.
 void run_cluster(const std::string& folder, Turnover& turnover, int deposits_so_far) {
   std::array<Node, 3> nodes{{{folder, 0}, {folder, 1}, {folder, 2}}};
-  auto& [system, accounts] = nodes[0];
+  auto& [system, shards] = nodes[0];
   for (const char* owner : {"alice", "bob"}) {
-    const std::int64_t balance = system.ask<Deposit>(accounts[owner].exactly_once(), 100).get();
+    const std::int64_t balance = system.ask<Deposit>(accounts[owner], 100).get();
     std::printf("%s has %lld\n", owner, static_cast<long long>(balance));
   }
-  project_accounts(system, accounts, turnover);
+  project_accounts(system, shards, turnover);
   turnover.print_after(deposits_so_far + 2);
 
   std::array<std::jthread, 3> stopping;  // all nodes at the same time

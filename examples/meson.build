@@ -37,7 +37,7 @@ if libcrypto.found() and libssl.found()
     example_dependencies += {program: casty_cluster_dep}
   endforeach
   example_dependencies += {
-    'shop/main.cpp': casty_ddata_dep,
+    'shop/main.cpp': declare_dependency(dependencies: casty_cluster_dep, sources: 'shop/bank.cpp'),
     '29_distributed_data.cpp': casty_ddata_dep,
     '30_job_queue.cpp': casty_ddata_dep,
     '31_fencing_token.cpp': [casty_ddata_dep, sqlite],
@@ -62,10 +62,11 @@ foreach program, dependency : example_dependencies
     )
   endif
   if program == 'shop/main.cpp'
+    shop_example = example
     shop_client = executable(
       'shop_client',
       'shop/client.cpp',
-      dependencies: [dependency, precompiled['unoptimized']],
+      dependencies: [casty_cluster_dep, precompiled['unoptimized']],
       kwargs: small,
     )
     if get_option('tests').allowed()

@@ -1,45 +1,41 @@
-// The event-sourced account of examples 27 and 28. It has no code for replication.
+// The durable account of examples 27 and 28. It has no code for replication.
 #pragma once
 
 #include <cstdint>
-#include <string>
 
 #include "casty/cluster.hpp"
 #include "casty/persistence.hpp"
 
 namespace behaviors = casty::behaviors;
+using Cents = std::int64_t;
 
 struct Deposit {
-  std::int64_t cents;
-  casty::reply_to<std::int64_t> reply_to;  // the new balance
+  Cents cents;
+  casty::reply_to<Cents> reply_to;  // the new balance
 };
 struct GetBalance {
-  casty::reply_to<std::int64_t> reply_to;
+  casty::reply_to<Cents> reply_to;
 };
 struct Account : casty::protocol<Deposit, GetBalance> {};
 
 struct Deposited {
-  std::int64_t cents;
+  Cents cents;
 };
 
+// clang-format off
 // part: an account
-inline casty::behavior<Account> account(const std::string& id, const casty::journal& journal) {
-  return behaviors::event_sourced(casty::event_sourcing{
-      .entity_id = id,
-      .journal = journal,
-      .initial_state = std::int64_t{0},
-      .on_event = casty::on_event<Deposited>(
-          [](std::int64_t balance, const Deposited& e) { return balance + e.cents; }),
-      .on_command = casty::on_command<Account>(
-          [](const std::int64_t& balance, const Deposit& m) {
-            m.reply_to.tell(balance + m.cents);  // sent when all in-sync copies have the event
-            return behaviors::persisted(Deposited{m.cents});
+inline constexpr casty::entity_type<Account> accounts("accounts");
+
+inline casty::sharded_ref<Account> host_accounts(casty::clustered_actor_system& node) {
+  using context = casty::entity_context<Account, Deposited>;
+  return node.host(accounts, behaviors::entity(Cents{0},
+      casty::on_event<Deposited>([](Cents& balance, Deposited e) { balance += e.cents; }),
+      casty::on_command<Account>(
+          [](context& ctx, Cents balance, const Deposit& m) {
+            ctx.persist(Deposited{m.cents});
+            return balance + m.cents;  // sent when the event is stored
           },
-          [](const std::int64_t& balance, const GetBalance& m) {
-            m.reply_to.tell(balance);
-            return behaviors::same;
-          }),
-      .commands_per_write = 64,  // safe here, because the handlers send only replies
-  });
+          [](Cents balance, const GetBalance&) { return balance; })));
 }
 // end of part
+// clang-format on

@@ -29,7 +29,8 @@ inline int run_node(pid_t run, std::size_t number, const other_role& role) {
          .port = static_cast<std::uint16_t>(25520 + number),
          .seed_nodes = {host + ":25520", host + ":25521", host + ":25522"},
          .required_quorum = 3,
-         .log = casty::log_level::error});
+         .log = casty::log_level::error,
+         .storage = "memory"});
     role(node);
     if (number != 0) {
       (void)node.run_until_signal();

@@ -11,17 +11,18 @@
 
 #include <casty/cluster.hpp>
 #include <casty/observe.hpp>
-#include <casty/persistence/sqlite_journal.hpp>
 
 #include "room.hpp"
 
-void serve(casty::clustered_actor_system& node, const casty::sharded_ref<Room>& rooms) {
+constexpr casty::entity_type<Room> rooms("rooms");
+
+void serve(casty::clustered_actor_system& node) {
   for (std::string line; std::getline(std::cin, line);) {
     std::string name;
     int people = 0;
     if (!(std::istringstream(line) >> name >> people)) {
       std::cout << "type a room and a number, such as: egypt 2\n";
-    } else if (const auto total = node.ask<Admit>(rooms[name].exactly_once(), people).wait()) {
+    } else if (const auto total = node.ask<Admit>(rooms[name], people).wait()) {
       std::cout << name << ": " << total.value() << '\n';
     } else {
       std::cout << total.exception().what() << '\n';
@@ -32,7 +33,6 @@ void serve(casty::clustered_actor_system& node, const casty::sharded_ref<Room>& 
 void run_node(int number) {
   const std::string folder = "node-" + std::to_string(number);
   std::filesystem::create_directory(folder);
-  const casty::journal journal = casty::sqlite_journal(folder + "/rooms.db");
 
   casty::clustered_actor_system node(casty::cluster_options{
       .name = "museum",
@@ -40,18 +40,15 @@ void run_node(int number) {
       .port = static_cast<std::uint16_t>(25520 + number),
       .seed_nodes = {"127.0.0.1:25521", "127.0.0.1:25522", "127.0.0.1:25523"},
       .data_dir = folder + "/cluster",
-      .waits_for_started = true});
+      .storage = "sqlite:" + folder + "/rooms.db"});
   casty::observer observer(node, {.port = static_cast<std::uint16_t>(9460 + number)});
 
-  const auto entity = [journal](const std::string& name) { return room(name, journal); };
-  const casty::sharding_options options{
-      .num_shards = 12, .journal = journal, .replication = {.replicas = 2}};
-  const auto rooms = node.spawn(casty::behaviors::sharded(entity, options), "rooms");
-  observer.set_ready();  // after the last spawn
+  node.host(rooms, room(), {.num_shards = 12});
+  observer.set_ready();  // after the last type
 
   std::ofstream(folder + "/pid") << getpid() << '\n';
   std::cout << "node " << number << " has started\n";
-  serve(node, rooms);
+  serve(node);
 }
 
 int main(int argument_count, char** arguments) try {

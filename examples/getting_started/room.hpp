@@ -1,8 +1,6 @@
 // A counter that stores each group of visitors as an event.
 #pragma once
 
-#include <string>
-
 #include <casty/actor.hpp>
 #include <casty/persistence.hpp>
 
@@ -16,15 +14,13 @@ struct Admitted {
   int people;
 };
 
-inline casty::behavior<Room> room(const std::string& name, const casty::journal& journal) {
-  return casty::behaviors::event_sourced(casty::event_sourcing{
-      .entity_id = name,
-      .journal = journal,
-      .initial_state = 0,
-      .on_event = casty::on_event<Admitted>([](int total, Admitted e) { return total + e.people; }),
-      .on_command = casty::on_command<Room>([](const int& total, const Admit& m) {
-        m.reply_to.tell(total + m.people);  // sent when the event is stored
-        return casty::behaviors::persisted(Admitted{m.people});
-      }),
-  });
+inline int admit(casty::entity_context<Room, Admitted>& ctx, int total, const Admit& m) {
+  ctx.persist(Admitted{m.people});
+  return total + m.people;  // sent when the event is stored
+}
+
+inline casty::entity_behavior<Room> room() {
+  return casty::behaviors::entity(
+      0, casty::on_event<Admitted>([](int& total, Admitted e) { total += e.people; }),
+      casty::on_command<Room>(admit));
 }

@@ -8,7 +8,7 @@
 int main() try {
   const casty::journal journal = casty::sqlite_journal("museum.db");
   casty::actor_system system("museum");
-  const auto egypt = system.spawn(room("egypt", journal), "egypt");
+  const auto egypt = system.spawn(room().stored_in(journal, "egypt"));
 
   std::printf("egypt: %d\n", system.ask<Admit>(egypt, 2).get());
 } catch (const std::exception& failure) {

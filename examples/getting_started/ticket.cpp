@@ -9,8 +9,11 @@
 
 using namespace std::chrono_literals;
 
+enum class Refusal : char { sold_already };
+using Verdict = casty::verdict<casty::done, Refusal>;
+
 struct Sell {
-  casty::reply_to<bool> reply_to;
+  casty::reply_to<Verdict> reply_to;
 };
 struct Expire {};
 struct Ticket : casty::protocol<Sell, Expire> {};
@@ -18,33 +21,34 @@ struct Ticket : casty::protocol<Sell, Expire> {};
 struct Changed {
   bool is_valid;
 };
+using context = casty::entity_context<Ticket, Changed>;
 
-casty::behavior<Ticket> ticket(const casty::journal& journal, std::promise<void>& expired) {
-  return casty::behaviors::event_sourced(casty::event_sourcing{
-      .entity_id = "ticket",
-      .journal = journal,
-      .initial_state = false,
-      .on_event = casty::on_event<Changed>([](Changed e) { return e.is_valid; }),
-      .on_command = casty::on_command<Ticket>(
-          [](casty::command_context<Ticket>& ctx, const Sell& m) {
-            ctx.reminders().once("expiry", Expire{}, 2s);
-            m.reply_to.tell(true);
-            return casty::behaviors::persisted(Changed{true});
-          },
-          [&expired](casty::command_context<Ticket>& ctx, Expire) {
-            ctx.after_commit([&expired] { expired.set_value(); });
-            return casty::behaviors::persisted(Changed{false});
-          }),
-  });
+Verdict sell(context& ctx, bool is_valid, const Sell& /*m*/) {
+  if (is_valid) {
+    return casty::rejected(Refusal::sold_already);
+  }
+  ctx.reminders().once("expiry", Expire{}, 2s);
+  ctx.persist(Changed{true});
+  return {};
+}
+
+casty::entity_behavior<Ticket> ticket(std::promise<void>& expired) {
+  const auto expire = [&expired](context& ctx, Expire) {
+    ctx.persist(Changed{false});
+    ctx.after_commit([&expired] { expired.set_value(); });
+  };
+  return casty::behaviors::entity(false,
+                                  casty::on_event<Changed>([](Changed e) { return e.is_valid; }),
+                                  casty::on_command<Ticket>(sell, expire));
 }
 
 int main(int argument_count, char** arguments) try {
   std::promise<void> expired;
   casty::actor_system system("museum");
-  const auto actor = system.spawn(ticket(casty::sqlite_journal("tickets.db"), expired));
+  const casty::journal journal = casty::sqlite_journal("tickets.db");
+  const auto actor = system.spawn(ticket(expired).stored_in(journal, "ticket"));
   if (argument_count == 2 && std::string(arguments[1]) == "sell") {
-    system.ask<Sell>(actor).get();
-    std::puts("sold");
+    std::puts(system.ask<Sell>(actor).get().is_rejected() ? "it is sold already" : "sold");
   } else if (expired.get_future().wait_for(3s) == std::future_status::ready) {
     std::puts("the ticket has expired");
   } else {

@@ -1,7 +1,7 @@
 // A command-line client of the shop. It follows its order until that is paid, declined or expired.
 #include <charconv>
+#include <future>
 #include <iostream>
-#include <optional>
 #include <stdexcept>
 #include <vector>
 
@@ -10,48 +10,12 @@
 namespace {
 
 using namespace shop;
-using namespace std::chrono_literals;
 
-constexpr const char* usage = R"(usage: shop_client HOST:PORT top-up WALLET CENTS
+constexpr const char* usage = R"(usage: shop_client HOST:PORT top-up WALLET CENTS RECEIPT
        shop_client HOST:PORT place ORDER CENTS SECONDS
        shop_client HOST:PORT pay ORDER WALLET
+       shop_client HOST:PORT pay-by-card ORDER CARD
        shop_client HOST:PORT follow ORDER)";
-
-struct AwaitEnd {
-  casty::reply_to<bool> reply_to;
-};
-struct Follower : casty::protocol<AwaitEnd, OrderChanged, casty::messages_missed> {};
-
-// A topic has no history, so the follower reads the status at its start, and after each gap. It
-// also does so every 5 s, because a node may die between the commit and the publication.
-casty::behavior<Follower> follower(const casty::entity_ref<Order>& order,
-                                   Status shown = Status::none,
-                                   const std::optional<AwaitEnd>& waiting = {}) {
-  using context = casty::actor_context<Follower>;
-  return behaviors::receive<Follower>(
-      [=](context& ctx, const AwaitEnd& m) {
-        ctx.self().tell(casty::messages_missed{});
-        ctx.timers().every("read", casty::messages_missed{}, 5s);
-        return follower(order, shown, m);
-      },
-      [=](context& ctx, const casty::messages_missed&) {
-        ctx.pipe_to_self(ctx.ask<GetStatus>(order), [=](casty::result<Status> status) {
-          return OrderChanged{order.id(), status ? *status : Status::none};
-        });
-        return behaviors::same;
-      },
-      [=](const OrderChanged& m) -> casty::behavior<Follower> {
-        if (!waiting || m.status <= shown) {
-          return behaviors::same;
-        }
-        std::cout << m.order << ": " << status_names.at(static_cast<std::size_t>(m.status)) << '\n'
-                  << std::flush;
-        if (m.status >= Status::paid) {
-          waiting->reply_to.tell(true);
-        }
-        return follower(order, m.status, waiting);
-      });
-}
 
 std::uint32_t number_in(const std::string& text) {
   std::uint32_t number = 0;
@@ -62,11 +26,34 @@ std::uint32_t number_in(const std::string& text) {
   return number;
 }
 
+void check(const std::string& id, const Verdict& verdict) {
+  constexpr std::array reasons{"exists already", "is not open", "needs a price"};
+  if (verdict.is_rejected()) {
+    throw std::runtime_error("the order '" + id + "' " +
+                             reasons.at(static_cast<std::size_t>(verdict.reason())));
+  }
+}
+
+void follow(casty::cluster_client& client, const std::string& id) {
+  const auto has_ended = std::make_shared<std::promise<void>>();
+  // part: following an order
+  client.spawn(behaviors::watching<GetStatus>(orders[id], [=](Status status) {
+    std::cout << id << ": " << status_names.at(static_cast<std::size_t>(status)) << '\n';
+    std::cout.flush();
+    if (status >= Status::paid) {
+      has_ended->set_value();
+    }
+  }));
+  // end of part
+  has_ended->get_future().wait();
+}
+
 void run(const std::vector<std::string>& words) {
   const auto is = [&](const char* verb, std::size_t size) {
     return words.size() == size && words[1] == verb;
   };
-  if (!is("top-up", 4) && !is("place", 5) && !is("pay", 4) && !is("follow", 3)) {
+  const bool pays = is("pay", 4) || is("pay-by-card", 4);
+  if (!is("top-up", 5) && !is("place", 5) && !pays && !is("follow", 3)) {
     throw std::runtime_error(usage);
   }
   const std::string& address = words[0];
@@ -74,29 +61,23 @@ void run(const std::vector<std::string>& words) {
 
   // part: a client
   casty::cluster_client client({.seed_nodes = {address}, .label = "shop_client"});
-  if (is("top-up", 4)) {
-    const auto wallet = client.sharded<Wallet>("wallets").get()[id];
-    const Cents balance = client.ask<TopUp>(wallet.exactly_once(), number_in(words[3])).get();
+  if (is("top-up", 5)) {
+    const std::string& receipt = words[4];  // each one counts once, whoever repeats the command
+    const Cents balance =
+        client.ask<TopUp>(wallets[id].once_for(receipt), number_in(words[3])).get();
     std::cout << "balance: " << balance << '\n';
     return;
   }
   // end of part
 
-  const auto order = client.sharded(orders).get()[id];
   if (is("place", 5)) {
     const std::chrono::seconds valid_for(number_in(words[4]));
-    if (!client.ask<Place>(order.exactly_once(), number_in(words[3]), valid_for).get()) {
-      throw std::runtime_error("the order '" + id + "' exists already");
-    }
-  } else if (is("pay", 4) && !client.ask<Pay>(order.exactly_once(), words[3]).get()) {
-    throw std::runtime_error("the order '" + id + "' is not open");
+    check(id, client.ask<Place>(orders[id], number_in(words[3]), valid_for).get());
+  } else if (pays) {
+    const Means means = is("pay", 4) ? Means::wallet : Means::card;
+    check(id, client.ask<Pay>(orders[id], means, words[3]).get());
   }
-
-  // part: following an order
-  const auto printer = client.spawn(follower(order));
-  client.distributed().get().topic<OrderChanged>(id).subscribe(printer).get();
-  // end of part
-  client.ask<AwaitEnd>(printer).within(casty::duration::max()).get();
+  follow(client, id);
 }
 
 }  // namespace

@@ -1,103 +1,123 @@
-// Three processes run the shop, and one is killed during two payments. Each order is paid, declined
-// or expires exactly once. Then a customer is erased.
-// With HOST and PORT, it runs one node for shop_client instead.
+// Without arguments, three processes run the shop, and one is killed during two payments. Each
+// order is paid, declined or expires exactly once. Then a customer is erased.
+#include <future>
 #include <iostream>
+#include <vector>
 
 #include "../three_processes.hpp"
+#include "casty/config/load.hpp"
 #include "shop.hpp"
 
 namespace {
 
 using namespace shop;
-using namespace std::chrono_literals;
 
-struct Shop {
-  casty::sharded_ref<Order> orders;
-  casty::sharded_ref<Wallet> wallets;
-  casty::sharded_ref<List> lists;
-};
+constexpr const char* usage = R"(usage: shop                          a demonstration
+       shop HOST PORT                one node in memory, with its own bank
+       shop --config FILE BANK_PORT  a node of a cluster
+       shop --bank PORT              the bank for such nodes on this machine)";
 
-// Each node has a copy of all events. With `sqlite_journal`, they outlive all nodes.
-Shop open_shop(casty::clustered_actor_system& node) {
-  (void)node.distributed();  // for the topics
-  // part: the types
-  const casty::journal journal = casty::in_memory_journal();
-  const auto sharded = [journal](auto* entity) {
-    return behaviors::sharded([=](const std::string& id) { return entity(id, journal); },
-                              {.journal = journal, .replication = {.replicas = 2}});
+// A list follows its orders after a moment. Waits until it has so many, and prints them.
+void print_open_orders(casty::clustered_actor_system& node, std::size_t count) {
+  const auto found = std::make_shared<std::promise<Ids>>();
+  const auto show = [found, count, is_found = false](const Ids& ids) mutable {
+    if (ids.size() == count && !std::exchange(is_found, true)) {
+      found->set_value(ids);
+    }
   };
-  return {node.spawn(sharded(order), orders), node.spawn(sharded(wallet), wallets),
-          node.spawn(sharded(list), lists)};
-  // end of part
+  const auto watcher = node.spawn(behaviors::watching<GetOrders>(lists["open"], show));
+  const Ids ids = found->get_future().get();
+  node.stop(watcher);
+  for (const std::string& id : ids) {
+    std::cout << id << (id == *ids.rbegin() ? ": open\n" : ", ");
+  }
 }
 
-// A list follows its orders after a moment. This actor waits until it has so many, and prints them.
-casty::behavior<PrintOpen> printer(const casty::exactly_once_ref<List>& open) {
-  using task = casty::task<casty::behavior<PrintOpen>>;
-  return behaviors::receive<PrintOpen>(
-      [open](casty::actor_context<PrintOpen>& ctx, PrintOpen m) -> task {
-        Ids ids;
-        while (ids.size() != m.count) {
-          co_await ctx.sleep(100ms);
-          ids = co_await ctx.ask<GetOrders>(open);
-        }
-        for (const std::string& id : ids) {
-          std::cout << id << (id == *ids.rbegin() ? ": open\n" : ", ");
-        }
-        m.reply_to.tell(true);
-        co_return behaviors::same;
-      });
+Bank bank_near(const casty::clustered_actor_system& node) {
+  const std::string address = node.address();
+  return {address.substr(0, address.rfind(':')), 25530};
 }
 
-void run(casty::clustered_actor_system& node, pid_t other_process) {
-  const Shop shop = open_shop(node);
-  const auto order = [&](const char* id) { return shop.orders[id].exactly_once(60s); };
-  const auto customer = shop.wallets["4711"].exactly_once(60s);
-  const auto open = node.spawn(printer(shop.lists["open"].exactly_once(60s)));
+void demonstrate(casty::clustered_actor_system& node, pid_t other_process) {
+  const BankService bank(bank_near(node));
+  open_shop(node, bank.client);
+  node.started();
 
-  node.ask<TopUp>(customer, 5'000).get();
-  node.ask<Place>(order("book"), 2'000, 1h).get();
-  node.ask<Place>(order("piano"), 900'000, 1h).get();
-  node.ask<Place>(order("lamp"), 3'000, 1h).get();
-  node.ask<Place>(order("ticket"), 1'000, 5s).get();
-  node.ask<PrintOpen>(open, 4).within(60s).get();
+  node.ask<TopUp>(wallets["4711"].exactly_once(60s), 5'000U).get();
+  node.ask<Place>(orders["book"], 2'000, 1h).get().value();
+  node.ask<Place>(orders["piano"], 900'000, 1h).get().value();
+  node.ask<Place>(orders["chair"], 4'000, 1h).get().value();
+  node.ask<Place>(orders["lamp"], 3'000, 1h).get().value();
+  print_open_orders(node, 4);
 
-  node.ask<Pay>(order("book"), "4711").get();
-  node.ask<Pay>(order("piano"), "4711").get();
+  node.ask<Place>(orders["ticket"], 1'000, 3s).get().value();
+  node.ask<Pay>(orders["book"], Means::wallet, "4711").get().value();
+  node.ask<Pay>(orders["piano"], Means::wallet, "4711").get().value();
   kill(other_process, SIGKILL);
   std::cout << "a node was killed\n";
+  node.ask<Pay>(orders["chair"].exactly_once(60s), Means::card, "4242").get().value();
 
-  node.ask<PrintOpen>(open, 1).within(60s).get();
-  for (const char* id : {"book", "piano", "ticket"}) {
-    const Status status = node.ask<GetStatus>(order(id)).get();
+  print_open_orders(node, 1);
+  for (const char* id : {"book", "piano", "chair"}) {
+    const Status status = node.ask<GetStatus>(orders[id]).get();
     std::cout << id << ": " << status_names.at(static_cast<std::size_t>(status)) << '\n';
   }
-  std::cout << "balance: " << node.ask<GetBalance>(customer).get() << '\n';
+  std::cout << "balance: " << node.ask<GetBalance>(wallets["4711"]).get() << '\n';
 
-  shop.wallets["4711"].erase().get();
-  std::cout << "after the erasure: " << node.ask<GetBalance>(customer).get() << '\n';
+  node.erase(wallets["4711"]).get();
+  std::cout << "after the erasure: " << node.ask<GetBalance>(wallets["4711"]).get() << '\n';
+}
+
+int serve(const casty::cluster_options& options, const Bank& bank) {
+  casty::clustered_actor_system node(options);
+  open_shop(node, bank);
+  std::cout << node.address() << '\n' << std::flush;
+  return node.run_until_signal() ? 0 : 1;
+}
+
+std::uint16_t port_in(const std::string& text) {
+  const bool is_number = text.size() <= 5 && text.find_first_not_of("0123456789") == text.npos;
+  if (text.empty() || !is_number || std::stoul(text) > 65'535) {
+    throw std::runtime_error("'" + text + "' is not a port\n" + usage);
+  }
+  return static_cast<std::uint16_t>(std::stoul(text));
+}
+
+int run(const std::vector<std::string>& words) {
+  if (words.empty()) {
+    const auto helper = [](auto& node) { open_shop(node, bank_near(node)); };
+    return run_three_processes(demonstrate, helper, helper);
+  }
+  if (words.size() == 3 && words[0] == "--config") {
+    return serve(casty::cluster_options_of(casty::load_config(words[1])),
+                 {"127.0.0.1", port_in(words[2])});
+  }
+  if (words.size() != 2) {
+    throw std::runtime_error(usage);
+  }
+  const std::uint16_t port = port_in(words[1]);
+  if (words[0] == "--bank") {
+    const BankService bank({"127.0.0.1", port});
+    std::cout << bank.client.port << '\n' << std::flush;
+    return pause();
+  }
+  const BankService bank({"127.0.0.1", 0});
+  return serve({.host = words[0], .port = port, .storage = "memory"}, bank.client);
 }
 
 }  // namespace
 
 int main(int count, char** words) try {
-  if (count != 3) {
-    return run_three_processes(run, open_shop, open_shop);
-  }
-  const auto port = static_cast<std::uint16_t>(std::stoul(words[2]));
-  casty::clustered_actor_system node({.host = words[1], .port = port});
-  open_shop(node);
-  std::cout << node.address() << '\n' << std::flush;
-  return node.run_until_signal() ? 0 : 1;
+  return run({words + 1, words + count});
 } catch (const std::exception& failed) {
   std::cerr << failed.what() << '\n';
   return 1;
 }
-// book, lamp, piano, ticket: open
+// book, chair, lamp, piano: open
 // a node was killed
 // lamp: open
 // book: paid
 // piano: declined
-// ticket: expired
+// chair: paid
 // balance: 3000
 // after the erasure: 0

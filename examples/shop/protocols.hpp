@@ -8,26 +8,42 @@
 #include <string>
 
 #include "casty/cluster.hpp"
-#include "casty/ddata.hpp"
+#include "casty/persistence.hpp"
 
 namespace shop {
 
 namespace behaviors = casty::behaviors;
+using namespace std::chrono_literals;
+using casty::answered;
+using casty::unanswered;
 using Cents = std::int64_t;
 using Ids = std::set<std::string>;
 
 // clang-format off
 enum class Status : std::uint8_t { none, open, paying, paid, declined, expired };
 inline constexpr std::array status_names{"none", "open", "paying", "paid", "declined", "expired"};
+enum class Means : std::uint8_t { wallet, card };
 
-struct Place { Cents price; std::chrono::seconds valid_for; casty::reply_to<bool> reply_to; };
-struct Pay { std::string wallet; casty::reply_to<bool> reply_to; };
+// part: calls
+struct ChargeCard { std::string card; Cents cents; using reply = bool; };  // false: declined
+struct CancelCharge { std::string key; using reply = casty::done; };
+// end of part
+
+// part: the protocol of an order
+enum class Refusal : std::uint8_t { exists, not_open, bad_price };
+using Verdict = casty::verdict<casty::done, Refusal>;
+
+struct Place { Cents price; std::chrono::seconds valid_for; casty::reply_to<Verdict> reply_to; };
+struct Pay { Means means; std::string number; casty::reply_to<Verdict> reply_to; };
 struct Settle { bool is_paid; };
 struct Expire {};
 struct GetStatus { casty::reply_to<Status> reply_to; };
-struct Order : casty::protocol<Place, Pay, Settle, Expire, GetStatus> {};
+struct Order : casty::protocol<Place, Pay, Settle, Expire, GetStatus, casty::watched<GetStatus>,
+                               answered<ChargeCard>, unanswered<ChargeCard>,
+                               answered<CancelCharge>> {};
+// end of part
 
-struct TopUp { Cents cents; casty::reply_to<Cents> reply_to; };
+struct TopUp { std::uint32_t cents; casty::reply_to<Cents> reply_to; };
 struct Charge { std::string order; Cents cents; };
 struct GetBalance { casty::reply_to<Cents> reply_to; };
 struct Wallet : casty::protocol<TopUp, Charge, GetBalance> {};
@@ -35,9 +51,7 @@ struct Wallet : casty::protocol<TopUp, Charge, GetBalance> {};
 struct Add { std::string order; };
 struct Remove { std::string order; };
 struct GetOrders { casty::reply_to<Ids> reply_to; };
-struct List : casty::protocol<Add, Remove, GetOrders> {};
-
-struct OrderChanged { std::string order; Status status; };
+struct List : casty::protocol<Add, Remove, GetOrders, casty::watched<GetOrders>> {};
 // clang-format on
 
 // part: types

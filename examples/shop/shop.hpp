@@ -1,131 +1,100 @@
 // The entities of a shop: orders that expire, wallets that pay for them, and lists of orders.
 #pragma once
 
-#include "casty/persistence.hpp"
-
-#include "protocols.hpp"
+#include "bank.hpp"
 
 namespace shop {
 
 // clang-format off
-struct PrintOpen { std::size_t count; casty::reply_to<bool> reply_to; };
-
 struct OrderState { Status status = Status::none; Cents price = 0; };
 struct Placed { Cents price; };
 struct Became { Status status; };
-struct OrderEvent : casty::protocol<Placed, Became> {};
 struct Booked { Cents cents; };
-// clang-format on
+// part: an order
+using OrderEvent = casty::protocol<Placed, Became>;
+using context = casty::entity_context<Order, OrderEvent>;
 
-// Each order has a topic. Its subscribers learn of a change when the change is stored.
-inline void publish(casty::command_context<Order>& ctx, const OrderChanged& change) {
-  const auto data = casty::node_of(ctx.system()).distributed();
-  ctx.after_commit([=] { (void)data.topic<OrderChanged>(change.order).publish(change); });
+inline Verdict place(context& ctx, const OrderState& s, const Place& m) {
+  if (s.status != Status::none || m.price <= 0) {
+    return casty::rejected(m.price <= 0 ? Refusal::bad_price : Refusal::exists);
+  }
+  ctx.reminders().once("expiry", Expire{}, m.valid_for);
+  ctx.outbox().tell<Add>(lists["open"], ctx.id());
+  ctx.persist(Placed{m.price});
+  return {};
+}
+// end of part
+
+// part: a payment
+inline Verdict pay(context& ctx, const OrderState& s, const Pay& m) {
+  if (s.status != Status::open) {
+    return casty::rejected(Refusal::not_open);
+  }
+  if (m.means == Means::card) {
+    ctx.call(ChargeCard{m.number, s.price}, 20s);
+  } else {
+    ctx.outbox().tell<Charge>(wallets[m.number], ctx.id(), s.price);
+  }
+  ctx.reminders().cancel("expiry");
+  ctx.persist(Became{Status::paying});
+  return {};
 }
 
-// Reminders and messages in the outbox are stored with the events: all of them, or none.
-inline casty::behavior<Order> order(const std::string& id, const casty::journal& journal) {
-  // part: an order
-  using context = casty::command_context<Order>;
-  using effect = casty::effect<OrderEvent>;
-
-  const auto place = [id](context& ctx, const OrderState& s, const Place& m) -> effect {
-    m.reply_to.tell(s.status == Status::none);
-    if (s.status != Status::none) {
-      return behaviors::same;
-    }
-    ctx.reminders().once("expiry", Expire{}, m.valid_for);
-    ctx.outbox().tell<Add>(lists["open"], id);
-    publish(ctx, {id, Status::open});
-    return behaviors::persisted(Placed{m.price});
-  };
-  const auto expire = [id](context& ctx, Expire) {
-    ctx.outbox().tell<Remove>(lists["open"], id);
-    publish(ctx, {id, Status::expired});
-    return behaviors::persisted(Became{Status::expired});
-  };
-  // end of part
-  const auto pay = [id](context& ctx, const OrderState& s, const Pay& m) -> effect {
-    m.reply_to.tell(s.status == Status::open);
-    if (s.status != Status::open) {
-      return behaviors::same;
-    }
-    ctx.reminders().cancel("expiry");
-    ctx.outbox().tell<Charge>(wallets[m.wallet], id, s.price);
-    publish(ctx, {id, Status::paying});
-    return behaviors::persisted(Became{Status::paying});
-  };
-  const auto settle = [id](context& ctx, Settle m) {
-    ctx.outbox().tell<Remove>(lists["open"], id);
-    const Status status = m.is_paid ? Status::paid : Status::declined;
-    publish(ctx, {id, status});
-    return behaviors::persisted(Became{status});
-  };
-  const auto get_status = [](const OrderState& s, const GetStatus& m) {
-    m.reply_to.tell(s.status);
-    return behaviors::same;
-  };
-  return behaviors::event_sourced(casty::event_sourcing{
-      .entity_id = "order/" + id,
-      .journal = journal,
-      .initial_state = OrderState{},
-      .on_event = casty::on_event<OrderEvent>(
-          [](Placed e) { return OrderState{Status::open, e.price}; },
-          [](OrderState s, Became e) { return OrderState{e.status, s.price}; }),
-      .on_command = casty::on_command<Order>(place, expire, pay, settle, get_status)});
+inline void finish(context& ctx, Status status) {
+  ctx.outbox().tell<Remove>(lists["open"], ctx.id());
+  ctx.persist(Became{status});
+}
+inline void settle(context& ctx, Settle m) {
+  finish(ctx, m.is_paid ? Status::paid : Status::declined);
 }
 
-inline casty::behavior<Wallet> wallet(const std::string& id, const casty::journal& journal) {
-  const auto top_up = [](Cents balance, const TopUp& m) {
-    m.reply_to.tell(balance + m.cents);
-    return behaviors::persisted(Booked{m.cents});
-  };
-  // part: a payment
-  const auto charge = [](casty::command_context<Wallet>& ctx, Cents balance,
-                         const Charge& m) -> casty::effect<Booked> {
-    ctx.outbox().tell<Settle>(orders[m.order], m.cents <= balance);
-    if (m.cents > balance) {
-      return behaviors::same;
-    }
-    return behaviors::persisted(Booked{-m.cents});
-  };
-  // end of part
-  const auto get_balance = [](Cents balance, const GetBalance& m) {
-    m.reply_to.tell(balance);
-    return behaviors::same;
-  };
-  return behaviors::event_sourced(casty::event_sourcing{
-      .entity_id = "wallet/" + id,
-      .journal = journal,
-      .initial_state = Cents{0},
-      .on_event = casty::on_event<Booked>([](Cents sum, Booked e) { return sum + e.cents; }),
-      .on_command = casty::on_command<Wallet>(top_up, charge, get_balance)});
+inline casty::entity_behavior<Order> order(const Bank& bank) {
+  return behaviors::entity(OrderState{},
+      casty::on_event<OrderEvent>([](OrderState& s, Placed e) { s = {Status::open, e.price}; },
+                                  [](OrderState& s, Became e) { s.status = e.status; }),
+      casty::on_command<Order>(place, pay, settle,
+          [](context& ctx, Expire) { finish(ctx, Status::expired); },
+          [](context& ctx, const answered<ChargeCard>& m) { settle(ctx, {m.reply}); },
+          // Nobody knows whether the card was charged.
+          [](context& ctx, const unanswered<ChargeCard>& m) { ctx.call(CancelCharge{m.key}); },
+          [](context& ctx, const answered<CancelCharge>&) { finish(ctx, Status::declined); },
+          [](const OrderState& s, const GetStatus&) { return s.status; }),
+      casty::perform<ChargeCard>(bank, {.timeout = 5s}), casty::perform<CancelCharge>(bank));
+}
+// end of part
+
+inline casty::entity_behavior<Wallet> wallet() {
+  using context = casty::entity_context<Wallet, Booked>;
+  return behaviors::entity(Cents{0},
+      casty::on_event<Booked>([](Cents& balance, Booked e) { balance += e.cents; }),
+      casty::on_command<Wallet>(
+          [](context& ctx, Cents balance, const TopUp& m) {
+            ctx.persist(Booked{m.cents});
+            return balance + m.cents;
+          },
+          [](context& ctx, Cents balance, const Charge& m) {
+            ctx.outbox().tell<Settle>(orders[m.order], m.cents <= balance);
+            ctx.persist(Booked{m.cents <= balance ? -m.cents : 0});
+          },
+          [](Cents balance, const GetBalance&) { return balance; }));
 }
 
 // The messages of an order arrive in their order, so `Remove` never comes before its `Add`.
-inline casty::behavior<List> list(const std::string& id, const casty::journal& journal) {
-  const auto added = [](Ids ids, const Add& e) {
-    ids.insert(e.order);
-    return ids;
-  };
-  const auto removed = [](Ids ids, const Remove& e) {
-    ids.erase(e.order);
-    return ids;
-  };
-  const auto add = [](const Add& m) { return behaviors::persisted(m); };
-  const auto remove = [](const Remove& m) { return behaviors::persisted(m); };
-  const auto get_orders = [](const Ids& ids, const GetOrders& m) {
-    m.reply_to.tell(ids);
-    return behaviors::same;
-  };
-  return behaviors::event_sourced(casty::event_sourcing{
-      .entity_id = "list/" + id,
-      .journal = journal,
-      .initial_state = Ids{},
-      .on_event = casty::on_event<casty::protocol<Add, Remove>>(added, removed),
-      .on_command = casty::on_command<List>(add, remove, get_orders),
-      .snapshots = {.events = 1000, .deletes_events = true},
-      .commands_per_write = 100});  // all orders send to it
+inline casty::entity_behavior<List> list() {
+  using Change = casty::protocol<Add, Remove>;
+  using context = casty::entity_context<List, Change>;
+  return behaviors::entity(Ids{},
+      casty::on_event<Change>([](Ids& ids, const Add& e) { ids.insert(e.order); },
+                              [](Ids& ids, const Remove& e) { ids.erase(e.order); }),
+      casty::on_command<List>([](context& ctx, const Add& m) { ctx.persist(m); },
+                              [](context& ctx, const Remove& m) { ctx.persist(m); },
+                              [](const Ids& ids, const GetOrders&) { return ids; }));
+}
+
+inline void open_shop(casty::clustered_actor_system& node, const Bank& bank) {
+  node.host(orders, order(bank));
+  node.host(wallets, wallet());
+  node.host(lists, list(), {.snapshots = {{.events = 1000, .deletes_events = true}}});
 }
 
 }  // namespace shop

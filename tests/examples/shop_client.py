@@ -27,19 +27,30 @@ class ShopClient(unittest.TestCase):
         return done.stderr if status else done.stdout
 
     def test_a_client_follows_an_order_that_another_one_pays(self):
-        self.assertEqual(self.client("top-up", "4711", "5000"), "balance: 5000\n")
+        self.assertEqual(self.client("top-up", "4711", "5000", "receipt-1"), "balance: 5000\n")
         follower = self.start(CLIENT, self.address, "place", "book", "2000", "3600")
         self.assertEqual(follower.stdout.readline(), "book: open\n")
 
         self.assertIn("book: paid\n", self.client("pay", "book", "4711"))
 
-        self.assertEqual(follower.stdout.read(), "book: paying\nbook: paid\n")
+        self.assertIn(follower.stdout.read(), ["book: paying\nbook: paid\n", "book: paid\n"])
         self.assertEqual(follower.wait(), 0)
         self.assertEqual(self.client("follow", "book"), "book: paid\n")
 
+    def test_a_receipt_counts_once(self):
+        for receipt, balance in [("a", 10), ("a", 10), ("b", 20)]:
+            self.assertEqual(self.client("top-up", "7", "10", receipt), f"balance: {balance}\n")
+        self.assertIn("key_reused", self.client("top-up", "7", "11", "a", status=1))
+
+    def test_a_card_pays_although_the_first_attempt_fails(self):
+        follower = self.start(CLIENT, self.address, "place", "lamp", "3000", "3600")
+        self.assertEqual(follower.stdout.readline(), "lamp: open\n")
+
+        self.assertEqual(self.client("pay-by-card", "lamp", "4242"), "lamp: paying\nlamp: paid\n")
+
     def test_mistakes_are_named(self):
         self.assertIn("usage:", self.client("pay", status=1))
-        self.assertIn("'-5' is not a whole number", self.client("top-up", "a", "-5", status=1))
+        self.assertIn("'-5' is not a whole number", self.client("top-up", "a", "-5", "r", status=1))
         self.assertIn("ticket: expired\n", self.client("place", "ticket", "1", "0"))
         self.assertIn("is not open", self.client("pay", "ticket", "a", status=1))
         self.assertIn("exists already", self.client("place", "ticket", "1", "0", status=1))

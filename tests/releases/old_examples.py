@@ -60,7 +60,7 @@ def programs_of(folder):
     programs = {each.stem: [each] for each in sorted(examples.glob("[0-9]*.cpp"))}
     programs |= {each.stem: [each] for each in sorted(examples.glob("getting_started/*.cpp"))}
     if (examples / "shop").exists():
-        programs["shop"] = [examples / "shop/main.cpp"]
+        programs["shop"] = [examples / "shop/main.cpp", *examples.glob("shop/bank.cpp")]
         programs["shop_client"] = [examples / "shop/client.cpp"]
     ledger = sorted(examples.glob("ledger/**/*.cpp"))
     programs["ledger"] = [each for each in ledger if each.name != "no_postgres_place.cpp"]
