@@ -248,6 +248,17 @@ if libcrypto.found() and libssl.found()
     cpp_args: casty_warnings,
     dependencies: casty_ddata_dep,
   )
+  foreach form, macro : {'hosted': '-DHOSTED', 'sourced': '-UHOSTED'}
+    entity_program = executable(
+      'bench_' + form + '_instructions',
+      'instructions/entity_scenarios.cpp',
+      cpp_args: [casty_warnings, macro],
+      dependencies: casty_cluster_dep,
+    )
+    if get_option('tests').allowed()
+      test(form + ' instructions', entity_program, args: ['batched', '1000'], suite: 'bench')
+    endif
+  endforeach
   bench_archives = executable(
     'bench_archives',
     'replication/archives.cpp',
