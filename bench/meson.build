@@ -259,6 +259,12 @@ if libcrypto.found() and libssl.found()
       test(form + ' instructions', entity_program, args: ['batched', '1000'], suite: 'bench')
     endif
   endforeach
+  executable(
+    'bench_gateway',
+    'replication/gateway_node.cpp',
+    cpp_args: casty_warnings,
+    dependencies: casty_http_dep,
+  )
   bench_archives = executable(
     'bench_archives',
     'replication/archives.cpp',

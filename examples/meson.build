@@ -21,6 +21,7 @@ example_programs = [
   '21_http.cpp',
   '32_projection.cpp',
   '34_traces.cpp',
+  '38_value_types.cpp',
 ]
 
 # The small programs run for a moment, so optimizing them would only slow down the build.
@@ -37,7 +38,7 @@ if libcrypto.found() and libssl.found()
     example_dependencies += {program: casty_cluster_dep}
   endforeach
   example_dependencies += {
-    'shop/main.cpp': declare_dependency(dependencies: casty_cluster_dep, sources: 'shop/bank.cpp'),
+    'shop/main.cpp': declare_dependency(dependencies: casty_http_dep, sources: 'shop/bank.cpp'),
     '29_distributed_data.cpp': casty_ddata_dep,
     '30_job_queue.cpp': casty_ddata_dep,
     '31_fencing_token.cpp': [casty_ddata_dep, sqlite],
@@ -111,11 +112,11 @@ endif
 if libcrypto.found() and libssl.found()
   foreach program : ['getting_started/day.cpp', 'getting_started/museum_test.cpp',
                      'getting_started/stored.cpp', 'getting_started/node.cpp',
-                     'getting_started/ticket.cpp']
+                     'getting_started/ticket.cpp', 'getting_started/service.cpp']
     executable(
       program.underscorify(),
       program,
-      dependencies: [casty_cluster_dep, precompiled['unoptimized']],
+      dependencies: [casty_http_dep, precompiled['unoptimized']],
       build_by_default: false,
       kwargs: small,
     )

@@ -56,7 +56,7 @@ foreach file : ['index.html', 'icon.svg', 'page.css', 'page.js', 'parts.js', 'vi
 endforeach
 configure_file(input: 'observe/page/page_files.hpp.in', output: '@BASENAME@', configuration: page_files)
 
-# Each library uses the one before it. `needs` are dependencies that its users do not include.
+# Each library uses the one before it, but http uses cluster. `needs` are dependencies that its users do not include.
 libraries = {
   'core': {
     'description': 'Actors whose protocols the compiler checks',
@@ -73,6 +73,9 @@ libraries = {
   },
   'ddata': {
     'description': 'Counters, maps, queues and locks that the nodes of a cluster share',
+  },
+  'http': {
+    'description': 'A gateway from HTTP and JSON to entities',
   },
 }
 
@@ -115,8 +118,12 @@ unit_objects = {}  # for the tests with planted bugs
 installed_targets = []
 lower_library = []
 lower_dependency = public_dependencies
-foreach name : ['core', 'observe'] + (has_cluster ? ['cluster', 'ddata'] : [])
+foreach name : ['core', 'observe'] + (has_cluster ? ['cluster', 'ddata', 'http'] : [])
   settings = libraries[name]
+  if name == 'http'
+    lower_library = cluster_lib
+    lower_dependency = casty_cluster_dep
+  endif
   objects = []
   foreach unit, described : units
     if described['target'] != name

@@ -313,6 +313,7 @@ unit_tests = {
     'persistence/detail/key_records.cpp',
     'persistence/entities/call_runner.cpp',
     'persistence/entity.cpp',
+    'persistence/messages/entity_view.cpp',
     'sharding/hosting.cpp',
     'sharding/watching.cpp',
   ],
@@ -457,6 +458,9 @@ unit_tests = {
     'wire/field_plan_random.cpp',
     'wire/hash_tables.cpp',
     'wire/description.cpp',
+    'wire/json.cpp',
+    'wire/lock_names.cpp',
+    'wire/maker.cpp',
     'wire/schema.cpp',
     'wire/schema_lock.cpp',
     'wire/schema_lock_checks.cpp',
@@ -604,6 +608,9 @@ compiled_alone = [
   'wire/codec_golden.cpp',
   'wire/description.cpp',
   'wire/field_plan.cpp',
+  'wire/json.cpp',
+  'wire/lock_names.cpp',
+  'wire/maker.cpp',
   'wire/schema.cpp',
   'wire/schema_lock_checks.cpp',
   'wire/times.cpp',
@@ -743,6 +750,32 @@ test(
   priority: 1,  # it mostly waits
   timeout: 600,
 )
+gateway_node = executable(
+  'gateway_node',
+  'http/gateway_node.cpp',
+  cpp_args: casty_warnings,
+  include_directories: include_directories('.'),
+  dependencies: [casty_http_dep, precompiled['unoptimized']],
+  override_options: unoptimized,
+)
+foreach part, suite : {'Requests': 'http', 'Limits': 'http', 'Showing': 'http', 'Kills': 'processes'}
+  test(
+    'gateway ' + part,
+    python,
+    args: [
+      files('http/gateway_cli.py'),
+      casty_tool,
+      gateway_node,
+      libpq.found() and postgres_tools.found() ? fs.parent(postgres_tools.full_path()) : '',
+      part,
+    ],
+    env: sanitized ? {'CASTY_SANITIZED': 'yes'} : {},
+    suite: suite,
+    priority: 1,  # it mostly waits
+    timeout: 600,
+  )
+endforeach
+test('typed_client', python, args: [files('http/typed_client.py'), gateway_node], suite: 'openapi', timeout: 600)
 if not sanitized
   test('alerts', python, args: files('observe/alerts.py'), suite: 'monitoring', timeout: 300)
   test(
@@ -1075,6 +1108,7 @@ if cpp.get_id() == 'clang' and get_option('b_sanitize').contains('address') and 
   foreach program, arguments : {
     'wire/codec_fuzz.cpp': [],
     'wire/field_plan_fuzz.cpp': [],
+    'wire/json_fuzz.cpp': [],
     'persistence/sqlite/stream_rows_fuzz.cpp': [],
     'testkit/faulty_disk_fuzz.cpp': [],
     'consensus/raft_codec_fuzz.cpp': [],

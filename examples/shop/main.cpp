@@ -6,6 +6,7 @@
 
 #include "../three_processes.hpp"
 #include "casty/config/load.hpp"
+#include "casty/http.hpp"
 #include "shop.hpp"
 
 namespace {
@@ -13,7 +14,7 @@ namespace {
 using namespace shop;
 
 constexpr const char* usage = R"(usage: shop                          a demonstration
-       shop HOST PORT                one node in memory, with its own bank
+       shop HOST PORT [HTTP_PORT]    one node in memory, with its own bank
        shop --config FILE BANK_PORT  a node of a cluster
        shop --bank PORT              the bank for such nodes on this machine)";
 
@@ -68,10 +69,16 @@ void demonstrate(casty::clustered_actor_system& node, pid_t other_process) {
   std::cout << "after the erasure: " << node.ask<GetBalance>(wallets["4711"]).get() << '\n';
 }
 
-int serve(const casty::cluster_options& options, const Bank& bank) {
+int serve(const casty::cluster_options& options, const Bank& bank, std::uint16_t http_port = 0) {
   casty::clustered_actor_system node(options);
   open_shop(node, bank);
-  std::cout << node.address() << '\n' << std::flush;
+  // part: a gateway
+  casty::http_gateway api(node, {.port = http_port});
+  api.expose<Place, Pay, GetStatus>(orders);  // but not Settle
+  api.expose<TopUp>(wallets, {.requires_key = true});
+  api.expose<GetBalance>(wallets);
+  // end of part
+  std::cout << node.address() << "\nhttp://127.0.0.1:" << api.port() << '\n' << std::flush;
   return node.run_until_signal() ? 0 : 1;
 }
 
@@ -92,7 +99,7 @@ int run(const std::vector<std::string>& words) {
     return serve(casty::cluster_options_of(casty::load_config(words[1])),
                  {"127.0.0.1", port_in(words[2])});
   }
-  if (words.size() != 2) {
+  if (words.size() != 2 && words.size() != 3) {
     throw std::runtime_error(usage);
   }
   const std::uint16_t port = port_in(words[1]);
@@ -102,7 +109,8 @@ int run(const std::vector<std::string>& words) {
     return pause();
   }
   const BankService bank({"127.0.0.1", 0});
-  return serve({.host = words[0], .port = port, .storage = "memory"}, bank.client);
+  return serve({.host = words[0], .port = port, .storage = "memory"}, bank.client,
+               words.size() == 3 ? port_in(words[2]) : 0);
 }
 
 }  // namespace

@@ -56,18 +56,8 @@ std::string id_in_cursor(const storage_layout& layout, const std::string& cursor
 }
 
 task<storage_layout> listable_layout(part_client* client, std::string type) {
-  auto surveying = client->survey();
-  co_await surveying;
-  if (!client->places().contains(type) && client->services().sessions.view()->self != 0) {
-    throw error(errc::bad_argument,
-                "the cluster has no type '" + type + "'; see: casty cluster shards");
-  }
-  auto refreshing = client->call({.type = type, .operation = part_operation::refresh});
-  (void)co_await refreshing;
-  auto asking = client->call({.type = type, .operation = part_operation::describe});
-  const part_values reply = co_await asking;
-  const auto described =
-      sharding::decode_own<sharding::type_description>(sharding::only_value(reply.records));
+  auto describing = client->describe(type);
+  const sharding::type_description described = co_await describing;
   const storage_layout& layout = described.layout;
   if (layout.is_data || layout.is_singleton) {
     throw error(errc::bad_argument,

@@ -204,4 +204,18 @@ task<part_values> part_client::call(part_call single) {
   co_return std::move(results.front());
 }
 
+task<sharding::type_description> part_client::describe(std::string type) {
+  auto surveying = survey();
+  co_await surveying;
+  if (!places_.contains(type) && services_->sessions.view()->self != 0) {
+    throw error(errc::bad_argument,
+                "the cluster has no type '" + type + "'; see: casty cluster shards");
+  }
+  auto refreshing = call({.type = type, .operation = part_operation::refresh});
+  (void)co_await refreshing;
+  auto asking = call({.type = type, .operation = part_operation::describe});
+  const part_values reply = co_await asking;
+  co_return sharding::decode_own<sharding::type_description>(sharding::only_value(reply.records));
+}
+
 }  // namespace casty::archive

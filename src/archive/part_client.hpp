@@ -60,6 +60,10 @@ class part_client {
   /// @throws  With unavailable if a member runs a release that serves no parts.
   [[nodiscard]] task<void> survey();
   [[nodiscard]] const cluster::placed_types& places() const noexcept { return places_; }
+  /// Surveys, and asks a host of the type.
+  ///
+  /// @throws  With bad_argument if the cluster has no such type.
+  [[nodiscard]] task<sharding::type_description> describe(std::string type);
   /// Empty if the part has no host now.
   [[nodiscard]] std::string host_of(const part_call& call) const;
 

@@ -1,5 +1,5 @@
 # Builds casty as a part of a CMake project, for FetchContent and add_subdirectory. It defines
-# casty::core, casty::observe, casty::cluster and casty::ddata: see docs/installing.md.
+# casty::core, casty::observe, casty::cluster, casty::ddata and casty::http: see docs/installing.md.
 #
 # Meson is the build of record. This file takes the versions from meson.build, and the sources from
 # src/sources.txt. It has no tests, installs nothing, and changes no setting of the project.
@@ -11,7 +11,7 @@ file(READ "${casty_root}/meson.build" casty_meson_build)
 string(REGEX MATCH "\n  version: '([0-9.]+)'" casty_version "${casty_meson_build}")
 project(casty VERSION ${CMAKE_MATCH_1} LANGUAGES CXX)
 
-set(CASTY_CLUSTER AUTO CACHE STRING "casty::cluster and casty::ddata, with OpenSSL: AUTO, ON or OFF")
+set(CASTY_CLUSTER AUTO CACHE STRING "casty::cluster, casty::ddata and casty::http, with OpenSSL: AUTO, ON or OFF")
 set(CASTY_POSTGRES AUTO CACHE STRING "Journals in PostgreSQL, through libpq: AUTO, ON or OFF")
 set_property(CACHE CASTY_CLUSTER CASTY_POSTGRES PROPERTY STRINGS AUTO ON OFF)
 option(CASTY_CLI "Build the program casty; it needs CLI11" OFF)
@@ -76,6 +76,9 @@ if(casty_openssl)
 
   casty_library(ddata)
   target_link_libraries(casty-ddata PUBLIC casty::cluster)
+
+  casty_library(http)
+  target_link_libraries(casty-http PUBLIC casty::cluster)
 endif()
 
 if(CASTY_CLI)

@@ -199,6 +199,7 @@ void visit_keys(auto& v, maybe_const<observe_settings> auto& settings) {
   v.value("port", settings.port, limits{0, 65535});
   v.value("host", settings.host, limits{});
   v.value("token_file", settings.token_file, limits{});
+  v.value("shows_entity_data", settings.shows_entity_data, limits{});
 }
 
 void visit_keys(auto& v, maybe_const<configuration> auto& settings) {

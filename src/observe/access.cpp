@@ -59,15 +59,31 @@ bool equals_in_constant_time(std::string_view given, std::string_view token) noe
 
 }  // namespace
 
-access_rules::access_rules(const std::string& host, const std::string& token_file) {
+http_request with_relative_target(http_request request) {
+  for (const std::string_view scheme : {"http://", "https://"}) {
+    if (request.target.starts_with('/')) {
+      break;
+    }
+    if (boost::beast::iequals(request.target.substr(0, scheme.size()), std::string(scheme))) {
+      const std::string rest = request.target.substr(scheme.size());
+      request.host = rest.substr(0, rest.find_first_of("/?"));
+      const std::string path = rest.substr(request.host.size());
+      request.target = path.starts_with('/') ? path : '/' + path;
+    }
+  }
+  return request;
+}
+
+access_rules::access_rules(const std::string& host, const std::string& token_file,
+                           const server_words& server) {
   const auto address = ip_address_of(host);
   if (!address) {
-    throw error(errc::bad_argument,
-                "the host '" + host + "' of the observer is not an IP address, such as 0.0.0.0");
+    throw error(errc::bad_argument, "the host '" + host + "' of the " + server.name +
+                                        " is not an IP address, such as 0.0.0.0");
   }
   if (token_file.empty() && !address->is_loopback()) {
-    throw error(errc::bad_argument, "others can reach the observer at " + host +
-                                        ": set token_file in [observe], or in observer_options");
+    throw error(errc::bad_argument, "others can reach the " + server.name + " at " + host +
+                                        ": set token_file in " + server.options);
   }
   address_ = address->to_string();
   token_ = token_file.empty() ? "" : read_token(token_file);

@@ -9,11 +9,22 @@
 
 namespace casty::observe {
 
+/// For errors.
+struct server_words {
+  std::string name = "observer";
+  std::string options = "[observe], or in observer_options";
+};
+
+/// The host in an absolute target replaces the header Host (RFC 9112, 3.2.2). Browsers send such
+/// targets only to proxies, so a foreign site cannot choose the host in this way.
+[[nodiscard]] http_request with_relative_target(http_request request);
+
 class access_rules {
  public:
   /// @param token_file  Empty: none.
   /// @throws  `casty::error` with bad_argument, or with unavailable if the file cannot be read.
-  access_rules(const std::string& host, const std::string& token_file);
+  access_rules(const std::string& host, const std::string& token_file,
+               const server_words& server = {});
 
   /// The IP address of the host.
   [[nodiscard]] const std::string& address() const noexcept { return address_; }

@@ -231,6 +231,18 @@ void add_entity_findings(std::vector<finding>& to, const detail::entity_meter& m
   }
 }
 
+void add_old_calls(std::vector<finding>& to, const detail::hosted_meter& type) {
+  constexpr std::int64_t old_call_ms = 30'000;
+  for (const detail::call_meter& each : type.calls) {
+    if (const std::int64_t age = each.oldest_ms; age >= old_call_ms) {
+      to.push_back({"old_call", "A call " + each.name + " of '" + each.oldest_entity.get() +
+                                    "' of '" + type.type + "' has had no reply for " +
+                                    std::to_string(age / 1000) +
+                                    " s. casty entity --show has the reason."});
+    }
+  }
+}
+
 void add_busy_actors(std::vector<finding>& to, detail::worker_pool& system,
                      const std::vector<std::string>& blocking, std::int64_t now) {
   const auto ranking = system.measures.busiest.read(now);
@@ -287,6 +299,9 @@ std::vector<finding> finder::findings_of(detail::worker_pool& system, const acto
   add_failures(found, system.measures, now);
   for (const auto& each : living(system.measures.entity_types)) {
     add_entity_findings(found, *each, now);
+  }
+  for (const auto& each : living(system.measures.hosted_types)) {
+    add_old_calls(found, *each);
   }
   add_long_mailboxes(found, survey);
   add_busy_actors(found, system, blocking, now);

@@ -39,7 +39,7 @@ std::optional<finding> readiness::obstacle(const detail::system_services& system
     return node->unready;
   }
   const std::shared_lock lock(mutex_);
-  bool is_stated = false;
+  bool is_stated = system.measures.is_ready_without_observer;
   for (const auto& [observer, stated] : by_observer_) {
     if (stated.is_ready == std::optional(false)) {
       return finding{"not_ready", "The program has called set_ready(false)."};

@@ -19,6 +19,7 @@
 #include <boost/beast/http/status.hpp>
 
 #include "casty/core/error.hpp"
+#include "observe/access.hpp"
 
 namespace casty::observe {
 
@@ -43,20 +44,9 @@ std::string head_of(const http_response& response) {
   return text;
 }
 
-// The host in an absolute target replaces the header Host (RFC 9112, 3.2.2). Browsers send such
-// targets only to proxies, so a foreign site cannot choose the host in this way.
 http_request request_of(const http::request_header<>& header) {
-  http_request request{std::string(header.target()), std::string(header[http::field::host]),
-                       std::string(header[http::field::authorization])};
-  for (const std::string scheme : {"http://", "https://"}) {
-    if (boost::beast::iequals(request.target.substr(0, scheme.size()), scheme)) {
-      const std::string rest = request.target.substr(scheme.size());
-      request.host = rest.substr(0, rest.find_first_of("/?"));
-      const std::string path = rest.substr(request.host.size());
-      request.target = path.starts_with('/') ? path : '/' + path;
-    }
-  }
-  return request;
+  return with_relative_target({std::string(header.target()), std::string(header[http::field::host]),
+                               std::string(header[http::field::authorization])});
 }
 
 // A child process must not keep the port.

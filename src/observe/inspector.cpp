@@ -6,6 +6,7 @@
 
 #include <unistd.h>
 
+#include "casty/config/settings.hpp"
 #include "casty/core/version.hpp"
 #include "observe/actor_tree.hpp"
 #include "observe/json_text.hpp"
@@ -108,6 +109,9 @@ std::string inspector::view(const query& request) {
   if (path == "/api/entity") {
     return entity(request.text("type"), request.text("id"));
   }
+  if (path == "/api/entity-data" && node != nullptr) {
+    return entity_data(*node, request);
+  }
   if (path == "/api/losses") {
     return losses_json(pool_);
   }
@@ -118,6 +122,21 @@ std::string inspector::view(const query& request) {
     return node == nullptr ? "[]" : node->data();
   }
   throw query_failure{404, "unknown request " + path};
+}
+
+// The program casty uses the same two requests of the node, without this key.
+std::string inspector::entity_data(node_source& node, const query& request) const {
+  if (const configuration* const config = pool_.config.get();
+      config == nullptr || !config->observe.shows_entity_data) {
+    throw query_failure{403,
+                        "casty entity TYPE ID --show prints its state and events. This page shows "
+                        "them with shows_entity_data in [observe]."};
+  }
+  return node.reply(
+      request.has("listing")
+          ? "casty 1 entities-page " + percent_encoded(request.text("listing"))
+          : "casty 1 work ?action=show&type=" + percent_encoded(request.text("type")) +
+                "&id=" + percent_encoded(request.text("id")));
 }
 
 std::shared_ptr<const inspector::timed_survey> inspector::survey() {

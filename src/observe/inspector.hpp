@@ -6,6 +6,7 @@
 ///     /api/tree?path=&depth=        the actors below a path
 ///     /api/entities?type=&prefix=   the entities that run here
 ///     /api/entity?type=&id=         the shard and owner of an entity, and its state on the owner
+///     /api/entity-data?type=&id=    begins `casty entity --show`; ?listing= has its result
 ///     /api/losses                   the last failures and dead letters
 ///     /api/cluster                  the `status` of cluster/admin/admin.hpp, or null
 ///     /api/data                     the structures of distributed data, or null
@@ -58,6 +59,7 @@ class inspector {
   [[nodiscard]] std::string overview();
   [[nodiscard]] std::string entities(const std::string& type, const std::string& prefix);
   [[nodiscard]] std::string entity(const std::string& type, const std::string& id);
+  [[nodiscard]] std::string entity_data(node_source& node, const query& request) const;
 
   actor_system& system_;
   detail::worker_pool& pool_;

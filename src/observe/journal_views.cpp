@@ -19,33 +19,9 @@ namespace {
 // The greatest number that all journals accept.
 constexpr std::uint64_t position_max = INT64_MAX;
 
-std::string hexadecimal(byte_view bytes) {
-  std::string text;
-  for (const std::byte each : bytes) {
-    const auto byte = std::to_integer<unsigned>(each);
-    text += {"0123456789abcdef"[byte >> 4U], "0123456789abcdef"[byte & 15U]};
-  }
-  return text;
-}
-
 std::string event_json(const std::string& entity, std::uint64_t sequence,
                        const stored_value& event) {
-  const wire::type_label& type = event.type.label();
-  std::optional<std::string> fields;
-  std::string damage;
-  try {
-    fields = decode_by_schema(type.description, event.bytes);
-  } catch (const error& failed) {
-    damage = failed.what();
-  }
-  return json_object({{"entity", json_string(entity)},
-                      {"key", json_string(percent_encoded(entity))},
-                      {"sequence", std::to_string(sequence)},
-                      {"type", json_string(type.name)},
-                      {"schema", json_string(type.description)},
-                      {"fields", fields.value_or("null")},
-                      {"bytes", fields ? "null" : json_string(hexadecimal(event.bytes))},
-                      {"damage", json_string(damage)}});
+  return observe::event_json(entity, sequence, event.type.label(), event.bytes);
 }
 
 // A later event of these entities replaces the earlier ones. An archive puts "TYPE:SHARD/" before

@@ -56,11 +56,6 @@ reply_kind read_reply_kind(byte_reader& from) {
   return reply_kind{kind};
 }
 
-void throw_without_default(std::string_view type, std::uint64_t stored) {
-  throw error(errc::corrupt, std::string(type) + " has " + std::to_string(stored) +
-                                 " fields, and a later one has no default");
-}
-
 void report_drop(message_source& source, const message_origin& origin,
                  std::uint64_t fingerprint) noexcept {
   if (casty::detail::drop_error() == errc::mailbox_full) {

@@ -95,6 +95,7 @@ shard_actors host_entities(clustered_actor_system& node, std::string_view name,
     }
     throw;
   }
+  services.hosting.names.change([&](auto& types) { types[type] = {code, &code->names}; });
   enlist(services_of(node)->measures.hosted_types, kind->meter);
   if (services.hosting.await_type) {
     services.hosting.await_type(type);

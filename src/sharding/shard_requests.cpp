@@ -47,6 +47,10 @@ void shard_requests::start(std::unique_ptr<repeated_request> request, std::uint6
     return;
   }
   const std::uint32_t ticks = ticks_until(request->deadline);
+  if (request->avoids_backlog && has_stood_for(ticks / 5)) {
+    request->fail(errc::overloaded);
+    return;
+  }
   waiting_.push_back({.request = std::move(request), .ticks_left = ticks});
   begin_waiting(epoch);
   if (!std::exchange(is_ticking_, true)) {
@@ -98,6 +102,12 @@ void shard_requests::begin_waiting(std::uint64_t epoch) {
     waiting_.pop_front();
     send(begun->first, begun->second, epoch);
   }
+}
+
+// `wait_max` cannot see this queue. In a failover, it also stands, but no reply arrives.
+bool shard_requests::has_stood_for(std::uint32_t ticks) const noexcept {
+  return ticks_of_backlog_ > ticks && !waiting_.empty() &&
+         ticks_until(waiting_.front().request->deadline) - waiting_.front().ticks_left > ticks;
 }
 
 // Otherwise each request would begin just before its deadline. See `late_asks`.
@@ -164,6 +174,7 @@ void shard_requests::ended(std::uint64_t number, errc failure, const detail::ask
                         open.without_reply == without_reply_max ||
                         (failure == errc::overloaded && open.failures == 0);
   if (is_final) {
+    ticks_without_end_ = 0;
     if (failure != errc{}) {
       open.request->fail(failure);
     }
@@ -177,6 +188,8 @@ void shard_requests::ended(std::uint64_t number, errc failure, const detail::ask
 
 void shard_requests::tick(std::uint64_t epoch) {
   ticks_of_skipping_ -= ticks_of_skipping_ == 0 ? 0 : 1;
+  const bool is_served = ++ticks_without_end_ <= ticks_to_wait_max;
+  ticks_of_backlog_ = is_served && !waiting_.empty() ? ticks_of_backlog_ + 1 : 0;
   const auto count_down = [](open_request& each) {
     each.attempt.follow(each.request->ask());
     if (--each.ticks_left == 0) {

@@ -64,6 +64,7 @@ class shard_requests {
 
   void begin_waiting(std::uint64_t epoch);
   void refused(std::uint64_t number, errc failure, std::uint64_t epoch);
+  [[nodiscard]] bool has_stood_for(std::uint32_t ticks) const noexcept;
   [[nodiscard]] bool is_skipped(const open_request& waiting) const noexcept;
   void send(std::uint64_t number, open_request& sent, std::uint64_t epoch);
 
@@ -76,6 +77,8 @@ class shard_requests {
   // A request has reached this deadline before its first attempt, so late ones are not sent.
   duration missed_deadline_;
   std::uint32_t ticks_of_skipping_ = 0;
+  std::uint32_t ticks_without_end_ = 0;
+  std::uint32_t ticks_of_backlog_ = 0;  // in which requests have waited, while others have ended
   bool is_new_session_ = true;
   bool is_ticking_ = false;
 };

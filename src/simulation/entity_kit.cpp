@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "casty/runtime/detail/explained_reply.hpp"
+#include "cluster/services/entity_orders.hpp"
 #include "persistence/admission.hpp"
 #include "sharding/entity_places.hpp"
 #include "sharding/shard_runner.hpp"
@@ -190,6 +192,25 @@ void entity_kit::restart() {
   parts_->nodes[0].start();
   parts_->state.throw_failure();
   prepare_hosting();
+}
+
+std::vector<casty::detail::stored_message> entity_kit::stored_values(std::string_view type,
+                                                                     const std::string& id) {
+  run();
+  const casty::detail::explained_reply<casty::detail::work_listing> reply(
+      casty::detail::services_of(system()), " view of an entity");
+  auto shown = reply.take_future();
+  const auto done = [reply](const journal_status& status, casty::detail::work_listing listing) {
+    status.failed() ? reply.fail(error(status.failure, status.detail))
+                    : reply.tell(std::move(listing));
+  };
+  cluster::start_work_order(system(), {std::string(type), id, "show", "all", done});
+  const casty::detail::work_listing listing = std::move(shown).get();
+  std::vector values{listing.state.value};
+  for (const casty::detail::shown_value& each : listing.events) {
+    values.push_back(each.value);
+  }
+  return values;
 }
 
 std::vector<reminder> entity_kit::reminders(std::string_view entity_id) {

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "casty/core/error.hpp"
+#include "casty/wire/maker.hpp"
 
 namespace casty::wire {
 
@@ -60,6 +61,11 @@ shared_objects& made(std::unique_ptr<shared_objects>& objects) {
 void throw_too_deep() {
   throw error(errc::bad_argument,
               "a value nested deeper than " + std::to_string(nesting_max) + " structs");
+}
+
+void throw_without_default(std::string_view type, std::uint64_t stored) {
+  throw error(errc::corrupt, std::string(type) + " has " + std::to_string(stored) +
+                                 " fields, and a later one has no default");
 }
 
 void throw_without_bytes() {

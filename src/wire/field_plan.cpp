@@ -91,7 +91,13 @@ class field_plan::comparison {
     if (local.kind == schema_kind::structure) {
       return compare_structs(local, other, where);
     }
-    for (std::size_t at = 0; at < local.parts.size(); ++at) {
+    const std::size_t common = std::min(local.parts.size(), other.parts.size());
+    if (local.parts.size() != other.parts.size()) {
+      (common == local.parts.size() ? plan_->unknown_alternative_ : plan_->missing_alternative_) =
+          "alternative " + std::to_string(common + 1) +
+          (where.owner == nullptr ? "" : " in " + name_of_field(*where.owner, where.field));
+    }
+    for (std::size_t at = 0; at < common; ++at) {
       place inner = where;
       const bool has_keys = local.kind == schema_kind::set || local.kind == schema_kind::map;
       inner.is_in_key = where.is_in_key || (has_keys && at == 0);
@@ -116,6 +122,7 @@ class field_plan::comparison {
       case schema_kind::ref:
         return local.text == other.text;
       case schema_kind::structure:
+      case schema_kind::variant:
         return true;
       case schema_kind::recursion:
         return local.enclosing->depth == other.enclosing->depth;
@@ -229,6 +236,13 @@ std::uint64_t detail::common_fields(const field_plan& plan, std::uint64_t key,
   return plan.common_fields(key, known);
 }
 
+void detail::check_alternative(const field_plan& plan, byte_reader next, std::size_t known) {
+  if (!plan.unknown_alternative().empty() && next.read_number<std::uint32_t>() >= known) {
+    throw error(errc::schema_mismatch,
+                "a later program has written the value; it has " + plan.unknown_alternative());
+  }
+}
+
 void input_archive::skip_fields(std::uint64_t key, std::uint64_t known, std::uint64_t stored) {
   value_.plan->skip_fields(value_.from, key, known, stored);
 }
@@ -273,9 +287,12 @@ std::shared_ptr<const field_plan> detail::plan_for_stored(std::string_view local
 }
 
 bool detail::has_more_fields(std::string_view stored, std::string_view local) {
-  bool has_skipped = false;
-  return !extends(local, stored) &&
-         (extends(stored, local) || (plan_for_stored(local, stored, &has_skipped) && has_skipped));
+  if (extends(local, stored)) {
+    return false;
+  }
+  const auto plan = cached_plan_for(local, stored);
+  return extends(stored, local) ||
+         (plan != nullptr && !(plan->unknown_field() + plan->unknown_alternative()).empty());
 }
 
 }  // namespace casty::wire

@@ -16,7 +16,8 @@
 
 namespace casty::wire {
 
-/// Two schemas fit if they differ only by fields at the end of structs. The exceptions:
+/// Two schemas fit if they differ only by fields at the end of structs, and by alternatives at the
+/// end of variants. The exceptions:
 ///
 /// - The other schema adds a field that cannot be skipped: it contains a ref, a `reply_to`, or a
 ///   type with serialization functions of its own.
@@ -39,6 +40,13 @@ class field_plan {
   [[nodiscard]] const std::string& unknown_field() const noexcept { return unknown_field_; }
   /// The first field that only the local schema has.
   [[nodiscard]] const std::string& missing_field() const noexcept { return missing_field_; }
+  /// The same for alternatives: "alternative 3 in field 1 of Chosen".
+  [[nodiscard]] const std::string& unknown_alternative() const noexcept {
+    return unknown_alternative_;
+  }
+  [[nodiscard]] const std::string& missing_alternative() const noexcept {
+    return missing_alternative_;
+  }
   [[nodiscard]] bool has_same_fields() const noexcept {
     return unknown_field_.empty() && missing_field_.empty();
   }
@@ -69,6 +77,8 @@ class field_plan {
   std::string difference_;
   std::string unknown_field_;
   std::string missing_field_;
+  std::string unknown_alternative_;
+  std::string missing_alternative_;
 };
 
 }  // namespace casty::wire

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "casty/core/error.hpp"
+#include "wire/lock_names.hpp"
 #include "wire/schema_tree.hpp"
 
 namespace casty::wire {
@@ -52,6 +53,11 @@ std::optional<type_label> type_in(std::string_view line) {
 bool add_line(lock_file& file, std::string_view line) {
   if (const std::optional<type_label> type = type_in(line)) {
     file.types.push_back(*type);
+    return true;
+  }
+  const std::size_t words = line.find(' ', std::min(line.rfind(" @"), line.size()) + 1);
+  if (line.starts_with(names_prefix) && words != std::string_view::npos) {
+    file.names.emplace(line.substr(0, words), line.substr(words + 1));
     return true;
   }
   const std::size_t digits = line.rfind(" 0x");
@@ -102,18 +108,24 @@ lock_file lock_file::parse(std::string_view text) {
 
 std::string detail::lock_text_of(const locked_program& program) {
   std::set<std::string> lines;
+  std::set<std::string> names;
   for (const locked_type* const each : program.types) {
     const type_label& label = each->label;
     lines.insert(std::string(label.name) + ' ' + fingerprint_text_of(label.description) + ' ' +
                  std::string(label.description) + '\n');
+    for (const auto& [path, words] : names_by_path(*each)) {
+      names.insert(names_key(label) + path + ' ' + words + '\n');
+    }
   }
   for (const locked_sample& each : program.samples) {
     lines.insert(std::string(sample_prefix) + std::string(each.description) + ' ' +
                  digits_of(each.bytes) + '\n');
   }
   std::string text;
-  for (const std::string& each : lines) {
-    text += each;
+  for (const std::set<std::string>* const kind : {&lines, &names}) {
+    for (const std::string& each : *kind) {
+      text += each;
+    }
   }
   return text;
 }

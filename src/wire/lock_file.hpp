@@ -1,8 +1,9 @@
 /// @file
-/// The text of a `schema_lock`. It has two kinds of lines:
+/// The text of a `schema_lock`. It has three kinds of lines:
 ///
 ///     NAME FINGERPRINT DESCRIPTION
 ///     sample DESCRIPTION BYTES
+///     names NAME/VERSION @PATH WORDS
 #pragma once
 
 #include <map>
@@ -14,6 +15,8 @@
 
 namespace casty::wire {
 
+inline constexpr std::string_view names_prefix = "names ";
+
 /// It refers to the text.
 struct lock_file {
   /// Accepts a byte order mark, any line ends, spaces around lines, and comments after `#`.
@@ -22,7 +25,8 @@ struct lock_file {
   [[nodiscard]] static lock_file parse(std::string_view text);
 
   std::vector<type_label> types;
-  std::map<std::string_view, std::string_view> samples;  // by description, as `digits_of` writes
+  std::map<std::string_view, std::string_view> samples;     // by description, as `digits_of` writes
+  std::multimap<std::string_view, std::string_view> names;  // the words, by the rest of their line
 };
 
 /// Hexadecimal, and never empty.

@@ -114,7 +114,13 @@ int lock_main(const locked_program& program, int count, const char* const* argum
       write_lock(words.front(), lock_text_of(program));
       return 0;
     }
-    const compatibility worst = print_findings(check_lock(program, read_lock(words.front())));
+    const std::string lock = read_lock(words.front());
+    const compatibility worst = print_findings(check_lock(program, lock));
+    if (lock_file::parse(lock).names.empty() &&
+        !lock_file::parse(lock_text_of(program)).names.empty()) {
+      std::cout << "The lock has no names, so it misses fields and enumerators that have moved. "
+                   "Write it again with --write, from the sources of its release.\n";
+    }
     if (worst == compatibility::broken) {
       std::cerr << "This program cannot read all that the locked release sends or has stored.\n";
       return 1;

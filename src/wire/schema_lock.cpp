@@ -6,6 +6,7 @@
 
 #include "wire/field_plan.hpp"
 #include "wire/lock_file.hpp"
+#include "wire/lock_names.hpp"
 #include "wire/spelling.hpp"
 
 namespace casty::wire {
@@ -15,10 +16,15 @@ namespace {
 using detail::locked_type;
 using detail::origin;
 
-struct judgement {
-  compatibility verdict = compatibility::same;
-  std::string reason;
-};
+// A reader takes the alternatives that it has, and fails only for a value with another one.
+judgement judge_alternatives(const field_plan& plan) {
+  if (!plan.unknown_alternative().empty()) {
+    return {compatibility::broken, plan.unknown_alternative() + " is removed"};
+  }
+  return plan.missing_alternative().empty()
+             ? judgement()
+             : judgement{compatibility::no_rollback, plan.missing_alternative() + " is new"};
+}
 
 std::string text_of_changes(const field_plan& plan) {
   const std::string added = plan.missing_field().empty() ? "" : plan.missing_field() + " is new";
@@ -40,6 +46,9 @@ judgement judge_sent(const locked_type& type, const type_label& locked) {
   if (type.is_exact && !plan.has_same_fields()) {
     return {compatibility::broken, text_of_changes(plan) + ", but the type is exact"};
   }
+  if (judgement found = judge_alternatives(plan); found.verdict != compatibility::same) {
+    return found;
+  }
   if (other != locked.description) {
     return {compatibility::no_rollback, "its schema was " + std::string(locked.description)};
   }
@@ -57,11 +66,17 @@ std::string obstacle_of(std::string_view reader, std::string_view writer, bool i
              : plan.difference();
 }
 
-judgement judge_stored(const locked_type& type, const type_label& locked) {
+// Null if each version of the type is above the locked one.
+const locked_type* reader_of(const locked_type& type, const type_label& locked) {
   const locked_type* reader = &type;
   while (reader != nullptr && reader->label.version > locked.version) {
     reader = reader->older;
   }
+  return reader;
+}
+
+judgement judge_stored(const locked_type& type, const type_label& locked) {
+  const locked_type* const reader = reader_of(type, locked);
   const std::string versions = "version " + std::to_string(type.label.version) + " here, " +
                                std::to_string(locked.version) + " there";
   if (reader == nullptr || reader->label.version != locked.version) {
@@ -71,6 +86,10 @@ judgement judge_stored(const locked_type& type, const type_label& locked) {
   if (std::string obstacle = obstacle_of(own, locked.description, reader->is_exact);
       !obstacle.empty()) {
     return {compatibility::broken, std::move(obstacle)};
+  }
+  const field_plan plan(own, locked.description, origin::storage);
+  if (judgement found = judge_alternatives(plan); found.verdict != compatibility::same) {
+    return found;
   }
   if (reader != &type) {
     return {compatibility::no_rollback, versions};
@@ -82,8 +101,7 @@ judgement judge_stored(const locked_type& type, const type_label& locked) {
       !obstacle.empty()) {
     return {compatibility::no_rollback, std::move(obstacle)};
   }
-  return {compatibility::compatible,
-          text_of_changes(field_plan(own, locked.description, origin::storage))};
+  return {compatibility::compatible, text_of_changes(plan)};
 }
 
 // Another compiler's spelling counts only if it fits no other name of the program.
@@ -104,19 +122,25 @@ judgement judge(const detail::locked_program& program, const locked_type& type,
   const auto is_same = [&](const type_label& locked) {
     return locked.description == type.label.description;
   };
-  if (std::ranges::any_of(lock.types, is_same)) {
-    return {};
-  }
+  const bool is_locked = std::ranges::any_of(lock.types, is_same);
   judgement worst;
+  const auto add = [&worst](judgement found) {
+    if (found.verdict > worst.verdict) {
+      worst = std::move(found);
+    }
+  };
   for (const type_label& each : lock.types) {
-    if (reads_name(program, type, each.name)) {
-      judgement found = type.is_stored ? judge_stored(type, each) : judge_sent(type, each);
-      if (found.verdict > worst.verdict) {
-        worst = std::move(found);
-      }
+    if (is_locked ? !is_same(each) : !reads_name(program, type, each.name)) {
+      continue;
+    }
+    if (!is_locked) {
+      add(type.is_stored ? judge_stored(type, each) : judge_sent(type, each));
+    }
+    if (const locked_type* const reader = is_locked ? &type : reader_of(type, each)) {
+      add(judge_names(*reader, each, lock));
     }
   }
-  if (worst.verdict == compatibility::same) {
+  if (!is_locked && worst.verdict == compatibility::same) {
     return {compatibility::no_rollback, "the type is new"};
   }
   return worst;

@@ -149,6 +149,12 @@ compile_fail_programs = [
   'sharding/entity_type_outbox_omitted_field.cpp',
   'sharding/entity_type_outbox_verdict.cpp',
   'sharding/watching_unlisted.cpp',
+  'http/gateway_foreign_message.cpp',
+  'http/gateway_without_reply.cpp',
+  'http/gateway_ref_in_request.cpp',
+  'wire/json_recursive.cpp',
+  'wire/json_nested_optional.cpp',
+  'wire/json_equal_labels.cpp',
   'wire/serializable_no_default_constructor.cpp',
 ]
 

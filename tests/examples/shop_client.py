@@ -4,6 +4,7 @@
 usage: shop_client.py SHOP SHOP_CLIENT
 """
 
+import http.client
 import subprocess
 import sys
 import unittest
@@ -18,7 +19,8 @@ class ShopClient(unittest.TestCase):
         return process
 
     def setUp(self):
-        self.address = self.start(SHOP, "127.0.0.1", "0").stdout.readline().strip()
+        shop = self.start(SHOP, "127.0.0.1", "0")
+        self.address, self.url = (shop.stdout.readline().strip() for _ in range(2))
 
     def client(self, *words, status=0):
         command = [CLIENT, self.address, *words]
@@ -36,6 +38,19 @@ class ShopClient(unittest.TestCase):
         self.assertIn(follower.stdout.read(), ["book: paying\nbook: paid\n", "book: paid\n"])
         self.assertEqual(follower.wait(), 0)
         self.assertEqual(self.client("follow", "book"), "book: paid\n")
+
+    def test_an_order_is_placed_through_http_but_not_settled(self):
+        def post(message, body):
+            link = http.client.HTTPConnection(self.url.removeprefix("http://"), timeout=60)
+            self.addCleanup(link.close)
+            link.request("POST", f"/orders/mug/{message}", body, {"Content-Type": "application/json"})
+            reply = link.getresponse()
+            return reply.status, reply.read().decode()
+
+        self.assertEqual(post("Place", '{"price": 900, "valid_for": 60}'), (204, ""))
+        self.assertIn('"reason":"exists"', post("Place", '{"price": 900, "valid_for": 60}')[1])
+        self.assertEqual(post("Settle", '{"is_paid": true}')[0], 404)
+        self.assertEqual(post("GetStatus", ""), (200, '"open"'))
 
     def test_a_receipt_counts_once(self):
         for receipt, balance in [("a", 10), ("a", 10), ("b", 20)]:

@@ -17,7 +17,7 @@ from projects import ROOT, copy_checkout, folder_of_wrap, write, write_toml_proj
 from processes import attempt, run
 
 MESON = sys.argv.pop(1)
-LIBRARIES = ["core", "observe", "cluster", "ddata"]
+LIBRARIES = ["core", "observe", "cluster", "ddata", "http"]
 COMPILERS_NEEDED = "casty needs g++ 12 or later, or clang 19 or later, but the compiler is"
 
 
@@ -145,7 +145,7 @@ class FetchContent(Project):
         self.assertEqual(own, {"-O3"})
 
     def test_all_sources_are_compiled_and_the_options_leave_parts_out(self):
-        self.configure(["ddata"], "-DCASTY_CLI=ON", "-DCASTY_POSTGRES=ON", "-DCASTY_CLUSTER=ON")
+        self.configure(["ddata", "http"], "-DCASTY_CLI=ON", "-DCASTY_POSTGRES=ON", "-DCASTY_CLUSTER=ON")
 
         listed = re.findall(r"^\S+\.cpp", (ROOT / "src/sources.txt").read_text(), re.MULTILINE)
         units = [unit for part in [*LIBRARIES, "cli"] for unit in units_of(part)]

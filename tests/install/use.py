@@ -62,7 +62,7 @@ def as_subproject(meson, source_root, work, environment, is_cloned):
     tests = json.loads(run([meson, "introspect", "--tests", work / "build"]))
     built = sorted(target["name"] for target in targets if target["type"] != "custom")
     built = [name for name in built if not name.startswith("unit-")]
-    if built != ["casty-cluster", "casty-core", "casty-ddata", "casty-observe", "data", "hello", "node"] or tests:
+    if built != ["casty-cluster", "casty-core", "casty-ddata", "casty-http", "casty-observe", "data", "hello", "node"] or tests:
         sys.exit(f"as a subproject casty builds {built}, tests {[test['name'] for test in tests]}")
     return environment
 

@@ -80,12 +80,27 @@ TEST_CASE("observe/event_text: each kind of field is decoded by the schema alone
   CHECK(decoded(everything()) ==
         R"([true,"x",-5,0.1,"inf","a\"\\n",1,7,null,"chosen",[true,false],[1,2],[["key",[]]],)"
         R"([3,4],[18446744073709551615,"last"],250,[1,[[2,[]]]]])");
+  CHECK(decoded(casty::stored_value::of(Pointing{std::make_unique<std::int32_t>(1)})) == "[1]");
   const std::array bytes{std::byte{1}, std::byte{9}};
   CHECK(decode_by_schema("Named/1{count=u8}", bytes) == R"({"count":9})");
 }
 
+TEST_CASE("observe/event_text: the names of the program serve for other fields of one version") {
+  const std::array names{casty::wire::detail::as_named<Tree>};
+  const auto fields = [&](std::uint32_t version, const char* schema, std::string_view bytes) {
+    const std::string json = casty::observe::value_json({"event_text_test::Tree", version, schema},
+                                                        std::as_bytes(std::span(bytes)), names);
+    const std::size_t begin = json.find("\"fields\":") + 9;
+    return json.substr(begin, json.find(",\"bytes\"") - begin);
+  };
+
+  CHECK(fields(1, "T/1{i8}", "\1\7") == R"({"value":7})");
+  CHECK(fields(1, "T/1{i8,list<T/1^>,bool}", {"\3\7\0\1", 4}) ==
+        R"({"value":7,"children":[],"3":true})");
+  CHECK(fields(2, "T/2{i8}", "\1\7") == "[7]");
+}
+
 TEST_CASE("observe/event_text: a value whose form the schema does not state is not decoded") {
-  CHECK(decoded(casty::stored_value::of(Pointing{std::make_unique<std::int32_t>(1)})) == "opaque");
   for (const char* const schema : {"Own/1*", "", "Open/1{", "array<nothing,99999999999999>"}) {
     CHECK_FALSE(decode_by_schema(schema, {}).has_value());
   }

@@ -23,7 +23,7 @@ LIBRARIES = pathlib.Path(BUILD) / "src"
 FLAGS = ["-std=c++20", "-O0", "-w", "-pthread", f"-I{ROOT / 'include'}", "-Iexamples"]
 FLAGS += run(["pkg-config", "--cflags", "libpq"]).split()
 LINKED = [f"-L{LIBRARIES}", f"-Wl,-rpath,{LIBRARIES}"]
-LINKED += ["-lcasty-ddata", "-lcasty-cluster", "-lcasty-observe", "-lcasty-core"]
+LINKED += ["-lcasty-http", "-lcasty-ddata", "-lcasty-cluster", "-lcasty-observe", "-lcasty-core"]
 LINKED += ["-lcrypto", "-lpq", "-lsqlite3", "-lutf8proc", "-pthread"]
 NEEDS_SERVER = ("18_", "26_", "35_")
 # The arguments of each run in one folder, and the end of its output. `node` is only compiled and
@@ -33,6 +33,7 @@ TUTORIAL = {
     "stored": [([], "egypt: 2\n"), ([], "egypt: 4\n")],
     "ticket": [(["sell"], "sold\n"), ([], "the ticket has expired\n")],
     "node": [],
+    "service": [],
 }
 INCLUDE = re.compile(r'^#include "(.+?)"', re.MULTILINE)
 # With `overflow::backpressure`, `tell` threw in 1bf866f. The changelog names this difference.

@@ -2,6 +2,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <variant>
 #include <vector>
 
 #include <doctest/doctest.h>
@@ -34,6 +35,12 @@ struct OrderWithRef {
   std::vector<casty::actor_ref<OldLine>> watchers = {};
 };
 
+template <class... Means>
+struct Pay {
+  std::variant<Means...> means;
+  casty::reply_to<std::variant<Means...>> reply_to;
+};
+
 struct Line {
   static constexpr std::string_view name = "Line";
 };
@@ -43,6 +50,10 @@ struct Order {
 
 }  // namespace node_schemas_test
 
+template <class... Means>
+struct casty::schema<node_schemas_test::Pay<Means...>> {
+  static constexpr std::string_view name = "Pay";
+};
 template <>
 struct casty::schema<node_schemas_test::OldLine> : node_schemas_test::Line {};
 template <>
@@ -120,6 +131,21 @@ TEST_CASE("remote/node: a reply with added fields reaches an actor of an older n
 
   REQUIRE(reply.size() == 2);
   CHECK(reply[1].cents == 2);
+}
+
+TEST_CASE("remote/node: only a value with a new alternative fails at an older node") {
+  using OldPay = Pay<bool, char>;
+  using NewPay = Pay<bool, char, double>;
+  const support::cluster_world world(1);
+  const auto echo = []<class Message>(const Message& m) {
+    m.reply_to.tell(m.means);
+    return behaviors::same;
+  };
+  world[1].spawn(behaviors::receive<OldPay>([=](const OldPay& m) { return echo(m); }), "shop");
+  const auto shop = find_shop<NewPay>(world);
+
+  CHECK(world[0].ask<NewPay>(shop, 0.5).wait().error() == casty::errc::schema_mismatch);
+  CHECK(world[0].ask<NewPay>(shop, 'c').get().index() == 1);
 }
 
 TEST_CASE("remote/node: a node replies to a node of another compiler and standard library") {

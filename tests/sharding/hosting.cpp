@@ -310,4 +310,28 @@ TEST_CASE("sharding/hosting: starts_empty accepts a new prefix") {
   CHECK(t.read().cents == 0);
 }
 
+TEST_CASE("sharding/hosting: a sender refuses new asks while its own queue stands") {
+  till_cluster t;
+  t.program = [&](casty::simulation::node& node) {
+    const auto own = t.kept.emplace_back(std::make_shared<outside>());
+    own->keeps_entries = false;
+    own->on_order = [&node](const Order& /*order*/) { node.occupy(1ms); };
+    (void)host_tills(node.system(), *own, t.hosted);
+  };
+  t.run([&](cluster& c) {
+    std::map<errc, int> ends;
+    (void)c[3].system().ask<Read>(tills["a"]).get();
+    c.offer_load(2000, 20s, [&] {
+      c[3].system().ask<Book>(tills["a"], Order{}).then([&](const casty::result<Verdict>& reply) {
+        ++ends[reply ? errc{} : reply.error()];
+      });
+    });
+    c.run_for(26s);
+
+    CHECK(ends[errc{}] > 18'000);
+    CHECK(ends[errc::overloaded] > 10'000);
+    CHECK(ends.size() == 2);
+  });
+}
+
 }  // namespace

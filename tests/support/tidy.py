@@ -34,6 +34,7 @@ LAYERS["sharding"] = ["replication", "sources", *LAYERS["replication"]]
 LAYERS["simulation"] = ["sharding", "testkit", *LAYERS["sharding"]]
 LAYERS["archive"] = ["sharding", *LAYERS["sharding"]]
 LAYERS["ddata"] = ["sharding", *LAYERS["sharding"]]
+LAYERS["http"] = ["sharding", *LAYERS["sharding"]]
 
 # The folders of src/runtime, from top to bottom. Each may include the ones after it.
 RUNTIME = ["routing", "system", "scheduler", "actor", "messaging", "services", "state", "memory"]

@@ -114,7 +114,7 @@ TEST_CASE("wire/field_plan: a difference is refused with its struct and field") 
         "field 2 of B: i64 here, text there");
   CHECK(difference("A/1{x=i8}", "A/1{y=i8}") == "field 1 (x) of A: x=i8 here, y=i8 there");
   CHECK(difference("A/1{i8}", "A/2{i8}") == "A/1{i8} here, A/2{i8} there");
-  CHECK(difference("A/1{variant<i8>}", "A/1{variant<i8,text>}").starts_with("field 1 of A"));
+  CHECK(difference("A/1{variant<i8>}", "A/1{variant<text,i8>}").starts_with("field 1 of A"));
   CHECK(difference("A/1{array<i8,2>}", "A/1{array<i8,3>}").starts_with("field 1 of A"));
   CHECK(difference("A/1{ref<B>}", "A/1{ref<C>}").starts_with("field 1 of A"));
   CHECK(difference("A/1{B/1{list<A/1^>}}", "A/1{B/1{list<B/1^>}}", origin::storage)

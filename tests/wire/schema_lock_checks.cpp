@@ -176,7 +176,8 @@ TEST_CASE("wire/schema_lock: a lock as an editor saves it gives the same finding
        {line, "\xEF\xBB\xBF" + line + "\r\n", "# 1.0\r\r " + line + " \n\n"}) {
     CHECK(findings<stored<Paid>>(lock) == "Paid in: same: ;");
   }
-  CHECK_THROWS_WITH(findings<stored<Paid>>("\r\n" + line + "}"), doctest::Contains("line 2 "));
+  CHECK_THROWS_WITH(findings<stored<Paid>>("\r\n" + line.substr(0, line.find('\n')) + "}"),
+                    doctest::Contains("line 2 "));
   CHECK_THROWS_WITH(findings<stored<Paid>>({"\xFF\xFEP\0", 4}), doctest::Contains("UTF-8"));
   CHECK_THROWS_WITH(findings<stored<Paid>>("<<<<<<< HEAD\n" + line), doctest::Contains("merge"));
 }

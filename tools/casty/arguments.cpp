@@ -119,7 +119,9 @@ class parser {
     CLI::Option* const erase = entity.add_flag("--erase", result_.erases);
     CLI::Option* const work = entity.add_flag("--work", result_.lists_work)->excludes(erase);
     CLI::Option* const retry = add_text(entity, "--retry", result_.retried)->excludes(erase, work);
-    add_text(entity, "--drop", result_.dropped)->excludes(erase, work, retry);
+    CLI::Option* const drop =
+        add_text(entity, "--drop", result_.dropped)->excludes(erase, work, retry);
+    entity.add_flag("--show", result_.shows_data)->excludes(erase, work, retry, drop);
     entity.add_flag("--yes", result_.is_confirmed);
     add_text(add_command(program_, "entities", command::entities), "TYPE", result_.type)
         ->required();

@@ -70,6 +70,7 @@ struct arguments {
   bool allows_omissions = false;
   bool erases = false;
   bool lists_work = false;
+  bool shows_data = false;  // --show
   bool is_once = false;
   bool is_cancelled = false;               // --cancel
   bool is_json = false;

@@ -63,12 +63,15 @@ example:
 )"},
     help_text{"entity",
               R"(usage: casty entity TYPE ID [--erase [--yes]] [--node HOST:PORT] [--json]
-       casty entity TYPE ID --work | --retry ITEM | --drop ITEM [--yes]
+       casty entity TYPE ID --show | --work | --retry ITEM | --drop ITEM [--yes]
 
 Prints the shard of an entity, and its owner. If the owner runs on this machine, it adds
 whether the entity runs, its mailbox, and what it awaits. The command does not start the
 entity. Put -- before an ID that begins with a dash.
 
+  --show   print the state, the last 20 events, and the reminders, deliveries and calls with
+           their values. A hosted type has the names of its fields. This starts the entity,
+           and stores nothing. Exits with 1 if the entity has never stored anything.
   --erase  delete the events, snapshots and reminders of the entity, for good. Its next
            message finds the initial state. Waits for up to 30 s, and can be repeated. Exits
            with 1 if the entity has never stored anything, or if its data is not deleted yet.
@@ -84,7 +87,7 @@ entity. Put -- before an ID that begins with a dash.
 The owner of the entity logs each retry and drop.
 
 example:
-  casty entity accounts alice
+  casty entity accounts alice --show
   casty entity accounts alice --drop reminder:expiry
   casty entity accounts alice --erase
 )"},
@@ -110,7 +113,7 @@ Reads a journal. The program must have added the journal to its observer. With -
 command reads a temporary copy of a closed SQLite journal. Only accept-loss changes a file.
 
   entities        the ids of all entities
-  events ID       the events of one entity
+  events ID       the events of one entity, by its id or its name in the journal
   tail [-n N]     the last N events of all entities, by default 20, at most 1,000
   check           reads all events and snapshots; exits with 1 if any is damaged
   accept-loss     lets a file open again whose -wal file is damaged or missing
@@ -118,10 +121,12 @@ command reads a temporary copy of a closed SQLite journal. Only accept-loss chan
   --journal NAME  the journal, if the program has added several
   --json          print one JSON object on each line
 
-Events are decoded by their stored schemas. An event with a pointer, or with a struct that
-has its own serialization functions, appears as hexadecimal bytes.
+Events are decoded by their stored schemas. An event with a struct that has its own
+serialization functions appears as hexadecimal bytes.
 
-Only --file reads replicated types. Their entities appear as TYPE:SHARD/ID, and tail shows
+events also reads the sharded types of a running cluster, without starting the entity;
+--journal TYPE chooses one. The other commands read replicated types only with --file.
+Their entities appear as TYPE:SHARD/ID, and tail shows
 N events of each shard. check compares their checksums, and prints a line for each copy.
 It also compares the checksums of an archive of `casty cluster export`.
 

@@ -13,12 +13,14 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value_to.hpp>
 
+#include "cluster_history.hpp"
 #include "inspect.hpp"
 #include "journal_source.hpp"
 #include "json.hpp"
 #include "observe/query.hpp"
 #include "output.hpp"
 #include "persistence/sqlite/file_replacement.hpp"
+#include "work_report.hpp"
 
 namespace tool {
 
@@ -121,15 +123,10 @@ void print_row(const arguments& asked, const journal_part& part, json::object ro
 }
 
 void print_event(const arguments& asked, const journal_part& part, const json::value& event) {
-  const std::string damage = text_at(event, "damage");
   print_row(asked, part, event.as_object(),
             (asked.asked == command::journal_tail ? part.prefix() + text_at(event, "entity") + "  "
                                                   : "") +
-                json::serialize(event.at("sequence")) + "  " + text_at(event, "type") + "  " +
-                (event.at("bytes").is_null() ? json::serialize(event.at("fields"))
-                                             : "bytes " + text_at(event, "bytes")) +
-                (event.as_object().contains("unconfirmed") ? "  UNCONFIRMED" : "") +
-                (damage.empty() ? "" : "  DAMAGED: " + damage));
+                json::serialize(event.at("sequence")) + "  " + value_text(event));
 }
 
 void show_entities(const arguments& asked, const journal_part& part) {
@@ -182,6 +179,52 @@ bool visit_history(const arguments& asked, const journal_part& part, const visit
   return exists;
 }
 
+// The names in a file begin with a prefix, and those in an archive also with "TYPE:SHARD/".
+void show_events_by_id(arguments asked, const journal_source& source) {
+  const std::string ending = casty::observe::percent_encoded('/' + asked.id);
+  std::vector<journal_part> parts = copies_in(asked, source);
+  parts.push_back({source});
+  std::map<std::string, const journal_part*> found;  // by name
+  for (const journal_part& part : parts) {
+    visit_entities(part.source, [&](const json::value& each) {
+      const std::string name = text_at(each, "id");
+      if (text_at(each, "key").ends_with(ending) && name.find("casty.") == std::string::npos) {
+        found[part.prefix() + name] = &part;
+      }
+    });
+  }
+  if (found.size() != 1) {
+    throw std::runtime_error(found.empty()
+                                 ? "the journal has no such entity; see casty journal entities"
+                                 : "several entities have this id; give one of their names: " +
+                                       found.begin()->first + ", " + found.rbegin()->first);
+  }
+  const journal_part& part = *found.begin()->second;
+  asked.id = found.begin()->first;
+  (void)visit_history(asked, part,
+                      [&](const json::value& each) { print_event(asked, part, each); });
+}
+
+// A running node reads the events of its sharded types through the cluster.
+void show_live_events(const arguments& asked) {
+  const visitor print = [&asked](const json::value& each) { print_event(asked, {}, each); };
+  bool has_begun = false;
+  try {
+    const visitor noting = [&](const json::value& each) { has_begun = true, print(each); };
+    if (visit_history(asked, {open_journal(asked)}, noting)) {
+      return;
+    }
+  } catch (const std::runtime_error&) {  // such as no added journal, or several nodes
+    if (has_begun || !visit_cluster_history(asked, print)) {
+      throw;
+    }
+    return;
+  }
+  if (!visit_cluster_history(asked, print)) {
+    throw std::runtime_error("the journal has no such entity; see casty journal entities");
+  }
+}
+
 void show_events(const arguments& asked, const journal_source& source) {
   const auto show = [&](const journal_part& part) {
     return visit_history(asked, part,
@@ -200,9 +243,8 @@ void show_events(const arguments& asked, const journal_source& source) {
     return !visit_history(asked, part, [](const json::value& /*event*/) {});
   });
   if (parts.empty()) {
-    throw std::runtime_error(std::string("the journal has no such entity") +
-                             (asked.path.empty() ? ", or its type is replicated" : "") +
-                             "; see casty journal entities");
+    show_events_by_id(asked, source);
+    return;
   }
   if (parts.size() > 1) {
     throw std::runtime_error("several copies have such an entity; begin its id with " +
@@ -312,6 +354,10 @@ int accept_loss(const arguments& asked) {
 int show_journal(const arguments& asked) {
   if (!asked.path.empty()) {
     (void)std::signal(SIGPIPE, SIG_IGN);  // so that `| head` does not leave the copy behind
+  }
+  if (asked.asked == command::journal_events && asked.path.empty()) {
+    show_live_events(asked);
+    return exit_done;
   }
   const journal_source source = open_journal(asked);
   if (asked.asked == command::journal_check) {

@@ -393,7 +393,7 @@ int execute_for_entity(const arguments& asked) {
   if (!asked.dropped.empty()) {
     confirm(asked, "This removes " + asked.dropped + " from the entity, for good.");
   }
-  if (asked.lists_work || !asked.retried.empty() || !asked.dropped.empty()) {
+  if (asked.shows_data || asked.lists_work || !asked.retried.empty() || !asked.dropped.empty()) {
     return tool::order_work(asked);
   }
   return asked.erases ? erase_entity(asked) : tool::show_entity(asked);

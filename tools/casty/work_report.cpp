@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <ctime>
+#include <stdexcept>
 #include <string>
 #include <thread>
 #include <vector>
@@ -43,11 +44,20 @@ std::string utc_time(std::int64_t milliseconds) {
 std::string work_table(const boost::json::array& items) {
   std::vector<row> rows{{"ITEM", "MESSAGE", "STATE", "TIME (UTC)", "DETAIL"}};
   std::string left_out;
+  std::string contents;
   bool has_deliveries = false;
   for (const boost::json::value& each : items) {
     if (const boost::json::value* const count = each.as_object().if_contains("left_out")) {
       left_out = "And " + boost::json::serialize(*count) + " more.\n";
       continue;
+    }
+    if (const boost::json::value* const content = each.as_object().if_contains("content");
+        content != nullptr && !content->is_null()) {
+      contents += work_field(each, "item") + "  " + value_text(*content) + '\n';
+    }
+    if (const boost::json::value* const reason = each.as_object().if_contains("reason");
+        reason != nullptr && *reason != "") {
+      contents += work_field(each, "item") + "  last failure: " + work_field(each, "reason") + '\n';
     }
     const auto interval = boost::json::value_to<std::int64_t>(each.at("interval_ms"));
     const std::string receiver = work_field(each, "receiver");
@@ -59,8 +69,33 @@ std::string work_table(const boost::json::array& items) {
                     : !receiver.empty() ? "to " + receiver
                                         : ""});
   }
-  return items.empty() ? "The entity has no reminders and no open deliveries.\n"
-                       : table(rows) + left_out + (has_deliveries ? delivery_hint : "");
+  return items.empty() ? "The entity has no reminders and no open deliveries or calls.\n"
+                       : table(rows) + left_out + (contents.empty() ? "" : '\n' + contents) +
+                             (has_deliveries ? delivery_hint : "");
+}
+
+int print_entity(const arguments& asked, boost::json::array items) {
+  boost::json::object entity = items.at(items.size() - 1).as_object();
+  items.pop_back();
+  if (entity.at("records").to_number<std::uint64_t>() == 0) {
+    throw std::runtime_error("'" + work_field(entity, "entity") +
+                             "' has never stored anything; see casty entities " + asked.type);
+  }
+  if (asked.is_json) {
+    entity["items"] = items;
+    print(boost::json::serialize(entity) + '\n');
+    return exit_done;
+  }
+  const boost::json::value& state = entity.at("state");
+  std::string text = "entity  " + work_field(entity, "entity") + "\nstate   " +
+                     (state.is_null() ? "is not serializable" : value_text(state)) + "\n\n";
+  text += entity.at("is_blank").as_bool() ? "It has no events, or was erased.\n" : "";
+  for (const boost::json::value& each : entity.at("events").as_array()) {
+    text +=
+        boost::json::serialize(each.at("sequence")) + "  " + value_text(each.at("event")) + '\n';
+  }
+  print(text + '\n' + work_table(items));
+  return exit_done;
 }
 
 // An item is listed in percent-encoding, so its escapes stay.
@@ -78,21 +113,44 @@ std::string encoded_item(const std::string& item) {
 
 }  // namespace
 
+std::string value_text(const boost::json::value& value) {
+  const std::string type = work_field(value, "type") + "  ";
+  if (const boost::json::value* const size = value.as_object().if_contains("left_out_bytes")) {
+    return type + "is too large to show: " + boost::json::serialize(*size) + " bytes";
+  }
+  const std::string damage = work_field(value, "damage");
+  return type +
+         (value.at("bytes").is_null() ? boost::json::serialize(value.at("fields"))
+                                      : "bytes " + work_field(value, "bytes")) +
+         (value.as_object().contains("unconfirmed") ? "  UNCONFIRMED" : "") +
+         (damage.empty() ? "" : "  DAMAGED: " + damage);
+}
+
 // The node stops waiting at its timeout.
+boost::json::array await_rows(const node_client& node, const std::string& request) {
+  const std::string listing = work_field(node.send(request), "listing");
+  boost::json::value page;
+  while (page.is_null()) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    page = node.send("entities-page " + listing).at("page");
+  }
+  return page.at("entities").as_array();
+}
+
 int order_work(const arguments& asked) {
   using casty::observe::percent_encoded;
   const bool drops = !asked.dropped.empty();
-  const std::string action = drops ? "drop" : asked.lists_work ? "list" : "retry";
-  const node_client node(asked.node, false);
-  const boost::json::object begun =
-      node.send("work ?type=" + percent_encoded(asked.type) + "&id=" + percent_encoded(asked.id) +
-                "&action=" + action + "&item=" + encoded_item(asked.dropped + asked.retried));
-  boost::json::value page;
-  while (page.is_null()) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(50));
-    page = node.send("entities-page " + work_field(begun, "listing")).at("page");
+  const std::string action = drops              ? "drop"
+                             : asked.shows_data ? "show"
+                             : asked.lists_work ? "list"
+                                                : "retry";
+  const boost::json::array items =
+      await_rows(node_client(asked.node, asked.shows_data || asked.lists_work),
+                 "work ?type=" + percent_encoded(asked.type) + "&id=" + percent_encoded(asked.id) +
+                     "&action=" + action + "&item=" + encoded_item(asked.dropped + asked.retried));
+  if (asked.shows_data) {
+    return print_entity(asked, items);
   }
-  const boost::json::array& items = page.at("entities").as_array();
   if (asked.is_json) {
     print(boost::json::serialize(boost::json::object{{"action", action}, {"items", items}}) + '\n');
   } else if (asked.lists_work) {

@@ -225,6 +225,7 @@ struct observe_settings {
   std::optional<std::uint32_t> port = {};      ///< without it, there is no server; 0: any free port
   std::string host = "127.0.0.1";              ///< an IP address
   std::optional<std::string> token_file = {};  ///< needed unless `host` is a loopback address
+  bool shows_entity_data = false;              ///< the page shows the state and events of entities
 
   friend bool operator==(const observe_settings&, const observe_settings&) = default;
 };

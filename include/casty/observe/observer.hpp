@@ -54,7 +54,7 @@ class observer {
   /// Whether a journal completes a read within `timeout`. It blocks, so it is meant for conditions.
   [[nodiscard]] bool responds(const journal& store, duration timeout = duration::seconds(1)) const;
 
-  /// Names a journal in the metrics, and lets `casty journal` read it. HTTP never shows events.
+  /// Names a journal in the metrics, and lets `casty journal` read it. HTTP never shows that.
   ///
   /// @throws  `casty::error` with name_taken, or with bad_name if the name is empty or "other".
   void add(const journal& store, const std::string& name);

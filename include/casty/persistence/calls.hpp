@@ -26,7 +26,7 @@ template <class Call>
 struct answered {
   Call call;
   std::string key;
-  typename Call::reply reply = {};
+  typename Call::reply reply;
 };
 /// The outcome of a call whose time limit has passed. **The call may have had its effect.**
 template <class Call>
@@ -101,25 +101,20 @@ class typed_performer final : public performer {
 
   void attempt(system_services* system, const stored_message& call, const std::string& key,
                attempt_callback ended) const override {
-    answered<Call> outcome{read(call), key};
+    const Call asked = read(call);
     if constexpr (replies_later<Call, Function>) {
       ask_state* const block = detail::open_ask_for<reply_type>(system);
       auto reply = ask_access::make<future<reply_type>>(block).within(options.timeout);
-      function_(std::as_const(outcome.call), key, reply_access::make<reply_type>(block));
-      std::move(reply).then([outcome = std::move(outcome),
-                             ended = std::move(ended)](result<reply_type> given) mutable {
-        ended([&] {
-          outcome.reply = std::move(given).value();
-          return detail::store_message(outcome);
-        });
+      function_(asked, key, reply_access::make<reply_type>(block));
+      std::move(reply).then([call, key, ended = std::move(ended)](result<reply_type> given) {
+        ended([&] { return outcome_of(call, key, std::move(given).value()); });
       });
+    } else if constexpr (std::is_same_v<reply_type, done>) {
+      (void)function_(asked, key);
+      ended([&] { return outcome_of(call, key, done{}); });
     } else {
-      if constexpr (std::is_same_v<reply_type, done>) {
-        (void)function_(std::as_const(outcome.call), key);
-      } else {
-        outcome.reply = function_(std::as_const(outcome.call), key);
-      }
-      ended([&] { return detail::store_message(outcome); });
+      reply_type reply = function_(asked, key);
+      ended([&] { return outcome_of(call, key, std::move(reply)); });
     }
   }
   [[nodiscard]] stored_message unanswered_of(const stored_message& call,
@@ -133,6 +128,10 @@ class typed_performer final : public performer {
  private:
   [[nodiscard]] static Call read(const stored_message& call) {
     return wire::decode_stored<Call>(call.label(), call.view());
+  }
+  [[nodiscard]] static stored_message outcome_of(const stored_message& call, const std::string& key,
+                                                 reply_type reply) {
+    return detail::store_message(answered<Call>{read(call), key, std::move(reply)});
   }
 
   Function function_;

@@ -84,10 +84,12 @@ template <class State, class OnEvent, class OnCommand, class... Calls>
     decltype(detail::explain_clash(messages_of<events>{}))::see();
     return entity_behavior<commands>(nullptr);
   } else {
-    detail::entity_code untyped{&detail::short_entity<code>::start,
-                                detail::codec_if_storable<State>(),
-                                messages_of<commands>::size,
-                                {std::move(performers.untyped)...}};
+    detail::entity_code untyped{
+        &detail::short_entity<code>::start,
+        detail::codec_if_storable<State>(),
+        messages_of<commands>::size,
+        {std::move(performers.untyped)...},
+        detail::names_of_entity<State, messages_of<events>, messages_of<commands>, Calls...>};
     return entity_behavior<commands>(std::shared_ptr<const detail::entity_code>(new code{
         std::move(untyped), std::move(initial_state), std::move(on_event), std::move(on_command)}));
   }

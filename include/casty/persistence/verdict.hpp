@@ -77,6 +77,11 @@ class [[nodiscard]] verdict {
   }
 
  private:
+  friend wire::detail::maker<verdict>;
+
+  explicit verdict(std::in_place_t /*tag*/, std::variant<Value, Reason>&& held)
+      : held_(std::move(held)) {}
+
   std::variant<Value, Reason> held_;
 };
 
@@ -97,6 +102,12 @@ template <>
 inline constexpr bool takes_no_byte<done> = true;
 template <class Value, class Reason>
 struct shape<verdict<Value, Reason>> : shape<std::variant<Value, Reason>> {};
+template <class Value, class Reason>
+struct maker<verdict<Value, Reason>> {
+  static verdict<Value, Reason> make(input_archive& from) {
+    return verdict<Value, Reason>(std::in_place, maker<std::variant<Value, Reason>>::make(from));
+  }
+};
 
 }  // namespace wire::detail
 

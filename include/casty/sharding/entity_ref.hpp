@@ -294,6 +294,7 @@ class sharded_ref {
  private:
   friend class clustered_actor_system;
   friend class cluster_client;
+  friend class http_gateway;
 
   explicit sharded_ref(detail::shard_actors shards) noexcept : shards_(std::move(shards)) {}
 

@@ -8,11 +8,15 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
+#include <variant>
 #include <vector>
 
+#include "casty/sharding/entity_type.hpp"
 #include "casty/sharding/hosting.hpp"
 #include "casty/sharding/sharded.hpp"
 #include "casty/testkit/reminders.hpp"   // IWYU pragma: export
@@ -104,6 +108,24 @@ class entity_kit {
   /// types again. An `advance` before that is their downtime.
   void restart();
 
+  /// The state of an entity. This starts the entity, like the next function.
+  ///
+  /// @throws  `casty::error` with schema_mismatch if the state has another type.
+  template <class State, class Protocol>
+  [[nodiscard]] State state(const entity_name<Protocol>& entity) {
+    const casty::detail::stored_message stored = stored_values(entity.type(), entity.id()).front();
+    if (!wire::is_titled<State>(stored.name)) {
+      wire::detail::throw_unreadable(stored.label(), wire::label_of<State>);
+    }
+    return wire::decode_stored<State>(stored.label(), stored.view());
+  }
+  /// The stored events of one type, the oldest first. For a protocol of several events, each
+  /// element is a `std::variant` of these.
+  template <class Events, class Protocol>
+  [[nodiscard]] auto events(const entity_name<Protocol>& entity) {
+    return events_among(stored_values(entity.type(), entity.id()), messages_of<Events>{});
+  }
+
   /// See `reminders_of`.
   [[nodiscard]] std::vector<reminder> reminders(std::string_view entity_id);
   /// The messages in an outbox that their receivers have not applied, the oldest first. Messages
@@ -115,6 +137,24 @@ class entity_kit {
  private:
   struct parts;
 
+  /// The state, and then the events.
+  [[nodiscard]] std::vector<casty::detail::stored_message> stored_values(std::string_view type,
+                                                                         const std::string& id);
+  template <class First, class... Rest>
+  [[nodiscard]] static auto events_among(const std::vector<casty::detail::stored_message>& values,
+                                         meta::type_list<First, Rest...> /*events*/) {
+    std::vector<std::conditional_t<sizeof...(Rest) == 0, First, std::variant<First, Rest...>>>
+        found;
+    for (const casty::detail::stored_message& each : std::span(values).subspan(1)) {
+      const auto add = [&]<class Event>(std::type_identity<Event> /*type*/) {
+        if (wire::is_titled<Event>(each.name)) {
+          found.emplace_back(wire::decode_stored<Event>(each.label(), each.view()));
+        }
+      };
+      (add(std::type_identity<First>{}), ..., add(std::type_identity<Rest>{}));
+    }
+    return found;
+  }
   void prepare_hosting();
   void adapt(sharding_options& options) const;
   void wait_for_shard(const std::string& type);

@@ -47,6 +47,10 @@ namespace detail {
 [[nodiscard]] std::uint64_t common_fields(const field_plan& plan, std::uint64_t key,
                                           std::uint64_t known) noexcept;
 
+// @throws  `casty::error` with schema_mismatch if the next variant holds an alternative that only
+//          the other schema has.
+void check_alternative(const field_plan& plan, byte_reader next, std::size_t known);
+
 // A struct without a portable name is in no schema, and so in no plan.
 template <class Struct>
 inline constexpr std::uint64_t struct_key_of = 0;
@@ -316,7 +320,7 @@ void save(output_archive& archive, const std::multimap<Key, Value, Less, Allocat
   wire::save_elements(archive, elements);
 }
 template <class Element, class Allocator>
-  requires(!std::is_arithmetic_v<Element> && std::is_default_constructible_v<Element>)
+  requires(!std::is_arithmetic_v<Element>)
 void load(input_archive& archive, std::vector<Element, Allocator>& elements) {
   wire::load_elements(archive, elements);
 }

@@ -15,6 +15,7 @@
 #include "casty/wire/bytes.hpp"
 #include "casty/wire/description.hpp"
 #include "casty/wire/detail/spelling.hpp"
+#include "casty/wire/maker.hpp"
 #include "casty/wire/schema.hpp"
 #include "casty/wire/serializable.hpp"
 
@@ -107,22 +108,21 @@ void encode_with(byte_buffer& to, const Type& value, origin read_from) {
 template <class Type>
 [[nodiscard]] Type decode_with(byte_view from, missing_fields missing, origin read_from,
                                const field_plan* plan = nullptr) {
-  Type value{};
   try {
     auto&& archive = detail::archive_for<input_archive, Type>();
     const outer_value outer(archive);
     archive.begin(from, missing);
     archive.value().is_stored = read_from == origin::storage;
     archive.value().plan = plan;
-    archive(value);
+    Type value = maker<Type>::make(archive);
     if (archive.bytes().left() != 0) [[unlikely]] {
       detail::throw_left_over(detail::label_name_of<Type>, archive.bytes().position(),
                               archive.bytes().left());
     }
+    return value;
   } catch (const cereal::Exception& failed) {
     detail::throw_corrupt(label_name_of<Type>, failed.what());
   }
-  return value;
 }
 
 // Null if the schemas differ in more than fields that can be skipped or defaulted, and times that

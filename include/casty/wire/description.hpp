@@ -138,6 +138,8 @@ constexpr void describe(Sink& to) {
     to.put("enum<");
     to.put(detail::number_name<std::underlying_type_t<Type>>());
     to.put(">");
+  } else if constexpr (converted<Type>) {
+    detail::describe<stored_form<Type>, Above...>(to);
   } else if constexpr (shaped<Type>) {
     detail::describe_shaped<Type, Above...>(to);
   } else {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <type_traits>
 #include <utility>
 
 namespace casty::wire {
@@ -10,6 +11,10 @@ namespace casty::wire {
 namespace detail {
 
 [[noreturn]] void throw_without_bytes();
+
+// Reads a value that may lack a default constructor: see maker.hpp.
+template <class Type>
+struct maker;
 
 }  // namespace detail
 
@@ -52,17 +57,21 @@ void load_each(Archive& archive, LoadElement load_element) {
 template <class Archive, class Sequence>
 void load_elements(Archive& archive, Sequence& elements) {
   elements.clear();
-  wire::load_each(archive, [&] { archive(elements.emplace_back()); });
+  wire::load_each(archive, [&] {
+    using element = typename Sequence::value_type;
+    if constexpr (std::is_default_constructible_v<element>) {
+      archive(elements.emplace_back());
+    } else {
+      elements.push_back(detail::maker<element>::make(archive));
+    }
+  });
 }
 // Elements with equal keys keep their order. The function of cereal reverses it.
 template <class Element, class Archive, class Sorted>
 void load_sorted(Archive& archive, Sorted& elements) {
   elements.clear();
-  wire::load_each(archive, [&] {
-    Element element{};
-    archive(element);
-    elements.insert(elements.end(), std::move(element));
-  });
+  wire::load_each(archive,
+                  [&] { elements.insert(elements.end(), detail::maker<Element>::make(archive)); });
 }
 
 }  // namespace casty::wire

@@ -164,15 +164,12 @@ void load_table(Archive& archive, Table& table) {
   collision_budget budget{free_collisions + collisions_a_key_max * count};
   wire::load_each(archive, [&] {
     const std::size_t size = table.size();
-    typename Table::key_type key;
-    archive(key);
+    auto key = maker<typename Table::key_type>::make(archive);
     if (has_limits) {
       detail::limit_collisions(archive.bytes(), table, key, budget);
     }
     if constexpr (requires { typename Table::mapped_type; }) {
-      typename Table::mapped_type value;
-      archive(value);
-      table.emplace(std::move(key), std::move(value));
+      table.emplace(std::move(key), maker<typename Table::mapped_type>::make(archive));
     } else {
       table.insert(std::move(key));
     }

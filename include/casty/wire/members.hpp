@@ -29,6 +29,7 @@
 #include "casty/meta/type_list.hpp"
 #include "casty/wire/bytes.hpp"
 #include "casty/wire/detail/shapes.hpp"
+#include "casty/wire/schema.hpp"
 
 namespace casty::wire {
 
@@ -59,7 +60,8 @@ concept adapted_for_hana = boost::hana::Struct<Type>::value;
 
 /// A struct whose fields casty serializes automatically.
 template <class Type>
-concept derived_layout = std::is_class_v<Type> && !detail::shaped<Type> && !known_to_cereal<Type> &&
+concept derived_layout = std::is_class_v<Type> && !detail::shaped<Type> && !converted<Type> &&
+                         !known_to_cereal<Type> &&
                          (adapted_for_hana<Type> || std::is_aggregate_v<Type>);
 
 namespace detail {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string_view>
 #include <type_traits>
+#include <utility>
 
 #include "casty/meta/type_name.hpp"
 
@@ -28,7 +29,30 @@ namespace casty {
 template <class Type>
 struct schema {};
 
+/// Specialize this template to store a class as another type, before the first use of that class:
+///
+///     template <>
+///     struct casty::stored_as<Money> {
+///       static std::int64_t to_stored(const Money& money) { return money.cents(); }
+///       static Money from_stored(std::int64_t cents) { return Money(cents); }
+///     };
+///
+/// The class then has the schema, the bytes and the JSON of the other type. It needs no default
+/// constructor, except in a `std::array` or a `std::unique_ptr`. `from_stored` may refuse a value
+/// with an exception, but must accept all values that were ever stored.
+template <class Type>
+struct stored_as {};
+
 namespace wire {
+
+/// A class with a `casty::stored_as`.
+template <class Type>
+concept converted = std::is_class_v<Type> && requires(const Type& value) {
+  stored_as<Type>::from_stored(stored_as<Type>::to_stored(value));
+};
+template <converted Type>
+using stored_form =
+    std::remove_cvref_t<decltype(stored_as<Type>::to_stored(std::declval<const Type&>()))>;
 
 /// The 64-bit hash of a description: FNV-1a (Fowler, Noll, Vo 1991).
 [[nodiscard]] constexpr std::uint64_t fingerprint_of_text(std::string_view description) noexcept {

@@ -13,6 +13,7 @@
 
 #include "casty/core/protocol.hpp"
 #include "casty/wire/codec.hpp"
+#include "casty/wire/detail/names.hpp"
 
 namespace casty::wire {
 
@@ -54,6 +55,7 @@ struct locked_type {
   bool (*is_titled)(std::string_view name) = nullptr;
   type_label label;
   spelling spelled;
+  const type_names* names = nullptr;
   const locked_type* older = nullptr;  // the argument of the upcaster
 };
 
@@ -79,14 +81,17 @@ inline constexpr locked_type locked_as_sent{
     is_exact<Type>,
     [](std::string_view name) { return name == label_name_of<Type>; },
     {label_name_of<Type>, version_of<Type>, description_of<Type>},
-    spelling_of<Type>};
+    spelling_of<Type>,
+    &names_of<Type>::value};
 
 template <class Type>
 inline constexpr locked_type locked_as_stored{true, is_exact<Type>, &wire::is_titled<Type>,
-                                              label_of<Type>, spelling_of<Type>};
+                                              label_of<Type>, spelling_of<Type>,
+                                              &names_of<Type>::value};
 template <upcasted Type>
 inline constexpr locked_type locked_as_stored<Type>{true, is_exact<Type>, &wire::is_titled<Type>,
                                                     label_of<Type>, spelling_of<Type>,
+                                                    &names_of<Type>::value,
                                                     &locked_as_stored<older_of<Type>>};
 
 template <bool IsStored, class... Types>
@@ -139,7 +144,8 @@ template <class... Parts>
 
 /// Returns one line for each type, ordered by name. A line contains the name, the fingerprint and
 /// the description of the schema. A struct with a `casty::schema<Type>::sample()` has another line,
-/// with the bytes of that value.
+/// with the bytes of that value. Further lines have the names of fields, of alternatives, and of
+/// the values of enums from 0 to 127.
 ///
 /// @tparam Parts  Protocols, single types, `sent` or `stored`.
 template <class... Parts>
@@ -151,6 +157,8 @@ template <class... Parts>
 /// finding for each type of either, ordered by name.
 ///
 ///     wire::check_lock<wire::sent<Account>, wire::stored<AccountEvent, AccountState>>(text)
+///
+/// A name that has moved to another position or value is `broken`, unless the version has changed.
 ///
 /// The schema of a type with serialization functions of its own does not show its fields. Give it a
 /// `sample()`: other bytes with the same version are then `broken`.

@@ -28,7 +28,8 @@ struct built_in_array;
 /// `FieldType` for one of these reasons:
 ///
 /// - It is neither a number, an enum with a fixed type (`enum class`, `enum e : int`), an
-///   aggregate, a container of these, nor a type with serialization functions for cereal.
+///   aggregate, a container of these, nor a type with a `casty::stored_as`, or with serialization
+///   functions for cereal.
 /// - It is a container whose elements take no bytes.
 /// - It is stored or sent to other nodes, but its name depends on the compiler, as the name of a
 ///   template does. Set a name in `casty::schema`.
@@ -38,7 +39,7 @@ template <class Type, class Place, class FieldType>
 struct cannot_be_serialized;
 
 /// Diagnostic for a field whose type has no default constructor. A value is decoded into a
-/// default-constructed one, so add that constructor.
+/// default-constructed one, so add that constructor, or a `casty::stored_as`.
 // diagnostic
 template <class Type, class Place, class FieldType>
 struct field_needs_a_default_constructor;
@@ -114,6 +115,7 @@ consteval auto flaw_of_messages(meta::type_list<Messages...>) {
 // once.
 template <class Type>
 inline constexpr bool can_be_made = std::is_default_constructible_v<Type> || is_address<Type> ||
+                                    converted<Type> ||
                                     (derived_layout<Type> && !adapted_for_hana<Type>);
 template <class Part, class Allocator>
 inline constexpr bool can_be_made<std::vector<Part, Allocator>> = can_be_made<Part>;
@@ -133,6 +135,13 @@ inline constexpr bool has_empty_parts = true;
 template <class... Parts>
 inline constexpr bool has_empty_parts<meta::type_list<Parts...>> =
     (std::is_default_constructible_v<std::remove_cv_t<Parts>> && ...);
+
+// These containers make any part that a journal can store.
+template <class Type>
+concept makes_stored_parts = shape<Type>::keyword != "array" && shape<Type>::keyword != "pointer";
+// A journal refuses a const field or a reference, because a state is assigned.
+template <class To, class Type>
+concept is_made_for = can_be_made<Type> && (To::takes_addresses || std::is_move_assignable_v<Type>);
 
 // Checks an aggregate for the reasons why its fields cannot be bound.
 template <class Type, class Owner, unsigned Position>
@@ -170,6 +179,8 @@ template <class To, class Type, class Owner, unsigned Position, class... Above>
 consteval auto flaw_of() {
   if constexpr (portable_number<Type> || fixed_enum<Type> || is_among<Type, Above...>) {
     return no_flaw{};
+  } else if constexpr (converted<Type>) {
+    return detail::flaw_of<To, stored_form<Type>, Owner, Position, Above...>();
   } else if constexpr (counted<Type> && all_take_no_byte<typename shape<Type>::parts>) {
     return flaw_at<Owner, Position, Type>{};
   } else if constexpr (is_address<Type> && !To::takes_addresses) {
@@ -179,14 +190,20 @@ consteval auto flaw_of() {
         messages_of<typename shape<Type>::protocol>{});
   } else if constexpr (shaped<Type> && !makes_its_parts<Type> &&
                        !has_empty_parts<typename shape<Type>::parts>) {
-    return flaw_at<Owner, Position, Type>{};
+    using parts = typename shape<Type>::parts;
+    using in_store =
+        decltype(detail::flaw_of_parts<to_store, Owner, Position, Above..., Type>(parts{}));
+    if constexpr (makes_stored_parts<Type> && std::is_same_v<in_store, no_flaw>) {
+      return detail::flaw_of_parts<To, Owner, Position, Above..., Type>(parts{});
+    } else {
+      return flaw_at<Owner, Position, Type>{};
+    }
   } else if constexpr (shaped<Type>) {
     return detail::flaw_of_parts<To, Owner, Position, Above..., Type>(
         typename shape<Type>::parts{});
   } else if constexpr (std::is_pointer_v<Type> || std::is_array_v<Type> || std::is_enum_v<Type>) {
     return flaw_at<Owner, Position, Type>{};
-  } else if constexpr (!std::is_default_constructible_v<Type> &&
-                       !(To::takes_addresses && can_be_made<Type>)) {
+  } else if constexpr (!std::is_default_constructible_v<Type> && !is_made_for<To, Type>) {
     return detail::flaw_without_default<To, Type, Owner, Position, Above...>();
   } else if constexpr (To::takes_addresses && !has_a_name<Type>) {
     return flaw_at<Owner, Position, Type>{};
@@ -220,7 +237,7 @@ namespace wire {
 /// - containers, `std::optional`, `std::variant`, tuples, durations and `std::unique_ptr`
 /// - time points of `std::chrono::system_clock`, and calendar types such as `year_month_day`
 /// - aggregates, and structs adapted for Boost.Hana, of these types
-/// - types with serialization functions for cereal
+/// - classes with a `casty::stored_as`, and types with serialization functions for cereal
 template <class Type>
 concept serializable = std::is_same_v<detail::flaw<Type>, detail::no_flaw>;
 

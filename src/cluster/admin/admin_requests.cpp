@@ -83,6 +83,13 @@ void begin_work_order(admin_call& call) {
   call.reply_with(json_member("listing", json_string(id)));
 }
 
+void begin_history(admin_call& call) {
+  const observe::query asked(call.words[0]);
+  const std::string id = call.node.listings().history(
+      call.now, {asked.text("type"), asked.text("id"), asked.number("after", 0), {}});
+  call.reply_with(json_member("listing", json_string(id)));
+}
+
 constexpr request_row request_rows[] = {
     {"status", 0, [](admin_call& /*call*/) {}},
     {"findings", 0,
@@ -122,6 +129,7 @@ constexpr request_row request_rows[] = {
     {"entities", 1, begin_listing},
     {"erase", 1, begin_erasure},
     {"work", 1, begin_work_order},
+    {"history", 1, begin_history},
     {"entities-page", 1,
      [](admin_call& call) {
        call.reply_with(json_member("page", call.node.listings().take_page(call.words[0])));

@@ -5,8 +5,10 @@
 #include <vector>
 
 #include "casty/cluster/system.hpp"
+#include "cluster/admin/entity_rows.hpp"
 #include "cluster/admin/refusal.hpp"
 #include "cluster/services/entity_erasure.hpp"
+#include "cluster/services/node_services.hpp"
 #include "observe/json_text.hpp"
 #include "observe/query.hpp"
 
@@ -30,31 +32,36 @@ std::string listing_admin::erase(duration now, const std::string& type, const st
 }
 
 std::string listing_admin::order(duration now, work_order asked) {
-  using observe::json_string;
   std::string id = pages_.new_id(now);
-  asked.done = [next = pages_.begin(id, {asked.type})](const journal_status& status,
-                                                       const casty::detail::work_listing& listing) {
-    std::vector<std::string> items;
-    for (const casty::detail::work_item& each : listing.items) {
-      const std::size_t key_at = each.name.find(':') + 1;
-      const std::string name =
-          each.name.substr(0, key_at) + observe::percent_encoded(each.name.substr(key_at));
-      items.push_back(observe::json_object({{"item", json_string(name)},
-                                            {"message", json_string(each.message)},
-                                            {"state", json_string(each.state)},
-                                            {"time_ms", std::to_string(each.time)},
-                                            {"interval_ms", std::to_string(each.interval)},
-                                            {"receiver", json_string(each.receiver)}}));
-    }
-    if (listing.left_out != 0) {
-      items.push_back(observe::json_object({{"left_out", std::to_string(listing.left_out)}}));
-    }
+  asked.done = [store = expect_items(id, asked.type), names = names_of(asked.type)](
+                   const journal_status& status, const casty::detail::work_listing& listing) {
+    store(status, work_rows(listing, names ? *names : observe::known_names()));
+  };
+  start_work_order(node_of(node_), std::move(asked));
+  return id;
+}
+
+std::string listing_admin::history(duration now, history_request asked) {
+  std::string id = pages_.new_id(now);
+  asked.done = [store = expect_items(id, asked.type), names = names_of(asked.type)](
+                   const std::string& entity, const event_page& found) {
+    store(found.status, history_rows(entity, found, names ? *names : observe::known_names()));
+  };
+  start_history(node_of(node_), std::move(asked));
+  return id;
+}
+
+std::shared_ptr<const observe::known_names> listing_admin::names_of(const std::string& type) const {
+  return casty::detail::cluster_services_of(node_of(node_)).hosting.names_of(type);
+}
+
+listing_admin::item_callback listing_admin::expect_items(std::string id, std::string type) {
+  return [next = pages_.begin(std::move(id), {std::move(type)})](
+             const journal_status& status, const std::vector<std::string>& items) {
     next->with_state([&](page& open, bool /*has_worker*/) {
       open = {open.type, true, status, observe::json_array(items)};
     });
   };
-  start_work_order(node_of(node_), std::move(asked));
-  return id;
 }
 
 listing_callback listing_admin::expect_page(std::string id, std::string type) {

@@ -9,6 +9,7 @@
 #include "cluster/admin/admin_jobs.hpp"
 #include "cluster/services/entity_listing.hpp"
 #include "cluster/services/entity_orders.hpp"
+#include "observe/event_text.hpp"
 
 namespace casty::cluster {
 
@@ -21,9 +22,10 @@ class listing_admin {
   [[nodiscard]] std::string begin(duration now, const std::string& type);
   /// Begins an erasure, and returns the id of a listing. Its page has the entity if it has existed.
   [[nodiscard]] std::string erase(duration now, const std::string& type, const std::string& entity);
-  /// Begins a `work_order`, and returns the id of a listing. Its page has items instead of ids. A
-  /// last item may have the number of those that are `left_out`.
+  /// Begins a `work_order`, and returns the id of a listing. Its page has `work_rows`.
   [[nodiscard]] std::string order(duration now, work_order asked);
+  /// The same for `history_rows`.
+  [[nodiscard]] std::string history(duration now, history_request asked);
   /// A JSON object with `entities` and `is_last`; `null` until the page has arrived. Then the
   /// listing continues with the next page.
   ///
@@ -39,6 +41,10 @@ class listing_admin {
     std::string next_cursor = {};
   };
 
+  using item_callback = std::function<void(const journal_status&, const std::vector<std::string>&)>;
+
+  [[nodiscard]] std::shared_ptr<const observe::known_names> names_of(const std::string& type) const;
+  [[nodiscard]] item_callback expect_items(std::string id, std::string type);
   [[nodiscard]] listing_callback expect_page(std::string id, std::string type);
 
   actor_system& node_;

@@ -3,6 +3,7 @@
 /// archive implements it.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <vector>
@@ -23,5 +24,16 @@ using listing_callback = std::function<void(const journal_status& status,
 /// @thread        Any, if the node is a member or tries to become one.
 void start_listing(clustered_actor_system& node, std::string type, std::string cursor,
                    listing_callback done);
+
+struct history_request {
+  std::string type;
+  std::string id;  // or the name in the journal
+  std::uint64_t previous;
+  /// Gets the name in the journal. The last event of the page is 0 if the type has no such entity.
+  std::function<void(const std::string& entity, const event_page& page)> done;
+};
+
+/// Like `start_listing`, for a page of the events of an entity. The entity does not start.
+void start_history(clustered_actor_system& node, history_request request);
 
 }  // namespace casty::cluster

@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "casty/persistence/journal.hpp"
+#include "observe/event_text.hpp"
 #include "runtime/services/measures.hpp"
 
 namespace casty {
@@ -46,8 +47,17 @@ class node_hosting {
   std::function<void(sharding_options& options)> adapt_options;
   std::function<void(const std::string& type)> await_type;
 
+  /// The names of a type's values, which the result keeps alive. Null unless it is hosted here.
+  [[nodiscard]] std::shared_ptr<const observe::known_names> names_of(const std::string& type) {
+    return names.change([&type](auto& types) {
+      const auto found = types.find(type);
+      return found == types.end() ? nullptr : found->second;
+    });
+  }
+
   /// By the name of the type.
   detail::locked<std::map<std::string, std::weak_ptr<sharding::opening_type>, std::less<>>> opening;
+  detail::locked<std::map<std::string, std::shared_ptr<const observe::known_names>>> names;
 
  private:
   std::mutex mutex_;

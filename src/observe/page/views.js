@@ -208,6 +208,28 @@ function placeText(place) {
   return `${where} ${place.is_complete ? "That is this node, and the entity does not run now." : INCOMPLETE}`;
 }
 
+const valueText = (value) => (value ? `${value.type} ${value.bytes ?? JSON.stringify(value.fields) ?? "(too large)"}` : "");
+
+// The state and the events, if the configuration allows that.
+async function entityData(get, type, id) {
+  try {
+    const begun = await get("entity-data", { type, id });
+    let reply = { page: null, error: begun.error };
+    for (let left = 30; left > 0 && !reply.page && !reply.error; --left) {
+      await new Promise((resolve) => setTimeout(resolve, 30));
+      reply = await get("entity-data", { listing: begun.listing });
+    }
+    if (!reply.page) return soft(reply.error ?? "The entity has not replied within a second.");
+    const rows = reply.page.entities;
+    const { records, state, events } = rows.at(-1);
+    if (!records) return soft("It has never stored anything.");
+    return table(["Item", "Value"], [["state", valueText(state)], ...events.map((each) => [`event ${each.sequence}`, valueText(each.event)]),
+      ...rows.filter((each) => each.item).map((each) => [`${each.item} (${each.state})`, valueText(each.content)])].map((row) => row.map(mono)));
+  } catch (failed) {
+    return failed.status ? soft(failed.message) : Promise.reject(failed);
+  }
+}
+
 async function entities(state, get) {
   const { entity_types: types, stored_work: work } = state.overview.activity;
   if (types.length === 0) return card("Entities", "", soft("This program uses no entities."));
@@ -216,7 +238,7 @@ async function entities(state, get) {
   const busiest = (each) => each.busiest.map((hot) => element("div", mono(hot.id), ` ${amount(hot.rate)} a second`));
   return [
     place && card(place.id, place.type, element("p", placeText(place)), place.obstacle && soft(place.obstacle),
-      place.actor && actorTable("Entity", [place.actor], (each) => each.shown_path)),
+      place.actor && actorTable("Entity", [place.actor], (each) => each.shown_path), await entityData(get, type, id)),
     !id && card("Types", "on this node; rates are sampled", table(["Type", "#Running", "#Waiting for an owner", "#Messages a second", "Busiest"],
       types.map((each) => [mono(each.name), whole(each.entities), whole(each.waiting), amount(each.rate), busiest(each)]))),
     !id && work.length > 0 && card("Reminders and deliveries", "in the shards of this node",

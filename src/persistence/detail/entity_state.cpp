@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "casty/core/detail/fencing_token.hpp"
+#include "casty/persistence/detail/entity_kind.hpp"
 #include "casty/persistence/event_sourcing.hpp"
 #include "core/check.hpp"
 #include "runtime/messaging/limited_log.hpp"
@@ -98,10 +99,27 @@ bool entity_state::apply(const stored_value& event, std::uint64_t sequence) {
     live_keys().restore(event);
     return true;
   } else {
-    return entity_->replay(event, sequence) || requests_.restore(event);
+    return replay_of_user(event, sequence) || requests_.restore(event);
   }
   (void)messages().waker().has_level();  // a new cluster may have found the data of an earlier one
   return true;
+}
+
+// Errors of the decoder name the event themselves.
+bool entity_state::replay_of_user(const stored_value& event, std::uint64_t sequence) {
+  try {
+    return entity_->replay(event, sequence);
+  } catch (const error&) {
+    throw;
+  } catch (...) {
+    if (const entity_instance* const instance = entity_->instance()) {
+      log_limited(
+          *system_of(log_.actor()), instance->kind->meter->log, log_level::error,
+          "an event handler has thrown in a recovery, so the entity cannot start",
+          {{"entity", log_.id()}, {"event", event.type.label().name}, {"sequence", sequence}});
+    }
+    throw;
+  }
 }
 
 void entity_state::erase(std::uint64_t sequence) {

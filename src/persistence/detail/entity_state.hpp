@@ -101,6 +101,7 @@ class entity_state {
   void warn_of_many_keys() const;
   [[nodiscard]] task<void> replay();
   [[nodiscard]] bool apply(const stored_value& event, std::uint64_t sequence);
+  [[nodiscard]] bool replay_of_user(const stored_value& event, std::uint64_t sequence);
   void erase(std::uint64_t sequence);
   [[nodiscard]] task<journal_status> store_records_again();
 

@@ -116,15 +116,23 @@ class attempt_queue {
     });
     std::erase_if(waiting_, [this](const std::string& key) { return !calls_.contains(key); });
     wall_ms oldest = time;
+    std::string oldest_entity;
     for (auto& [key, each] : calls_) {
-      oldest = std::min(oldest, each.offer.began);
+      if (each.offer.began < oldest) {
+        oldest = each.offer.began;
+        oldest_entity = each.offer.entity;
+      }
       if (each.thread && time - each.running_since > whole_ms(options().timeout)) {
         report(each, "a call blocks its thread beyond its timeout",
-               "it is not tried again meanwhile");
+               "the performer has not returned, and the call is not tried again meanwhile");
       }
     }
     settings_.meter->open = std::ssize(calls_);
     settings_.meter->oldest_ms = time - oldest;
+    settings_.meter->oldest_entity.change([&](std::string& known) { known = oldest_entity; });
+    system_of(actor())->measures.stuck_work.note(
+        {"", std::string(settings_.function->name)},
+        waiting_.empty() ? "" : "it may wait for a place: the performer runs at_once attempts");
     if (!calls_.empty()) {
       review_later();
     }
@@ -188,8 +196,10 @@ class attempt_queue {
         spawn_own_child(actor(), std::move(attempting), {}, {.dispatcher = dispatcher::blocking}));
   }
 
-  // Only the first trouble of a call.
-  void report(known_call& call, std::string_view text, std::string_view reason) const {
+  // The log has only the first trouble of a call.
+  void report(known_call& call, std::string_view text, const std::string& reason) const {
+    system_of(actor())->measures.stuck_work.note(
+        {settings_.prefix + call.offer.entity, item_of_reminder(call.offer.reminder_key)}, reason);
     if (!std::exchange(call.is_logged, true)) {
       log_limited(*system_of(actor()), settings_.meter->log, log_level::warning, text,
                   {{"entity", settings_.prefix + call.offer.entity},

@@ -84,7 +84,10 @@ class entity_log {
   [[nodiscard]] pending<snapshot_result> load_snapshot() const;
   /// Loads the oldest event that is left.
   [[nodiscard]] pending<event_page> load_oldest() const { return load(0, 1); }
-  [[nodiscard]] pending<event_page> load_next() const { return load(sequence_, events_a_page); }
+  [[nodiscard]] pending<event_page> load_next() const { return load_after(sequence_); }
+  [[nodiscard]] pending<event_page> load_after(std::uint64_t previous) const {
+    return load(previous, events_a_page);
+  }
   /// The state includes all events up to this one.
   void continue_after(std::uint64_t sequence) noexcept;
   [[nodiscard]] bool has_gap_before(const event_page& page) const noexcept;

@@ -82,6 +82,7 @@ void work_turn::report_poison(const stored_message& message, const std::string& 
                               const std::string& reason, bool is_new) const {
   system_services& system = *system_of(actor());
   const stored_message_failed failed{state_->log().id(), message.name, reason};
+  system.measures.stuck_work.note({failed.entity, item}, reason);
   log_limit none;
   if (is_new) {
     (void)system.measures.poison_log.allows(system.now().count());

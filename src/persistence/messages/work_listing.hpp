@@ -10,7 +10,13 @@
 
 namespace casty::detail {
 
-/// Nodes exchange it, like the next struct.
+/// Nodes exchange it, like the next structs.
+struct shown_value {
+  stored_message value = {};  // only its name, if the reply has no room for it
+  std::uint64_t bytes = 0;
+  std::uint64_t sequence = 0;  // of an event
+};
+
 struct work_item {
   /// "reminder:KEY", "call:KEY", "delivery:INDEX" in the outbox, or "incoming:SENDER" for a held
   /// delivery.
@@ -20,6 +26,8 @@ struct work_item {
   wall_ms time = 0;           // of the next attempt; for a delivery, when it was added
   wall_ms interval = 0;       // of a reminder
   std::string receiver = {};  // of a delivery
+  std::string reason = {};    // of its last failure, if the owner remembers that
+  shown_value content = {};   // only for "show"
 };
 
 struct work_listing {
@@ -27,6 +35,13 @@ struct work_listing {
 
   std::vector<work_item> items = {};
   std::uint64_t left_out = 0;
+
+  // Only for "show".
+  std::string entity = {};  // in the journal
+  std::uint64_t records = 0;
+  bool is_blank = false;                 // see `messages_record`
+  shown_value state = {};                // without a name if it is not serializable
+  std::vector<shown_value> events = {};  // the last ones of the user
 };
 
 }  // namespace casty::detail

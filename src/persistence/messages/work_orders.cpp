@@ -1,6 +1,7 @@
 #include "persistence/messages/work_orders.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <functional>
 #include <optional>
@@ -12,6 +13,7 @@
 #include <vector>
 
 #include "casty/runtime/context.hpp"
+#include "persistence/messages/entity_view.hpp"
 #include "persistence/messages/work_listing.hpp"
 #include "runtime/services/system_services.hpp"
 
@@ -100,6 +102,46 @@ void stage_drop(entity_messages& messages, const found_item& item) {
   messages.stage(draft.take_record());
 }
 
+stored_message content_of(const found_item& item) {
+  if (item.reminder != nullptr) {
+    return is_open_call(*item.reminder) ? call_in(*item.reminder).call : item.reminder->message;
+  }
+  return item.delivery != nullptr ? item.delivery->message : stored_message();
+}
+
+void add_reasons(work_listing& listing, const entity_log& log) {
+  const stuck_reasons& reasons = system_of(log.actor())->measures.stuck_work;
+  for (work_item& each : listing.items) {
+    if (each.state != "waiting") {
+      each.reason = reasons.find({log.id(), each.name});
+    }
+    if (each.state != "waiting" && each.state != "failing" && each.reason.empty()) {
+      each.reason = reasons.find({each.receiver, each.message});
+    }
+  }
+}
+
+// Returns the item with this name, also if the listing has no room for it.
+std::optional<found_item> list_items(const message_records& records, const std::string& name,
+                                     std::optional<entity_view>& view, work_listing& listing) {
+  std::optional<found_item> named;
+  for (std::vector<found_item>& kind : items_of(records)) {
+    const std::size_t shown = std::min(kind.size(), work_listing::items_of_a_kind_max);
+    listing.left_out += kind.size() - shown;
+    for (std::size_t at = 0; at < kind.size(); ++at) {
+      named = kind[at].shown.name == name ? std::optional(kind[at]) : named;
+      if (at < shown && view) {
+        const stored_message content = content_of(kind[at]);
+        kind[at].shown.content = view->shown(content.label(), content.view());
+      }
+      if (at < shown) {
+        listing.items.push_back(std::move(kind[at].shown));
+      }
+    }
+  }
+  return named;
+}
+
 call_result result_with(const work_listing& listing) {
   return {.reason = store_message(listing).bytes};
 }
@@ -108,24 +150,21 @@ call_result result_with(const work_listing& listing) {
 
 task<void> carry_out_order(entity_state& state, command_batch& batch, const open_call& call) {
   const std::vector<std::string>& words = call.content.values;
-  if (words.size() != 2 || (words[0] != "list" && words[0] != "retry" && words[0] != "drop")) {
+  constexpr std::array<std::string_view, 4> actions{"list", "show", "retry", "drop"};
+  if (words.size() != 2 || std::ranges::count(actions, words[0]) == 0) {
     call.reply_to.tell({errc::bad_argument, "the owner of the entity lacks this order"});
     co_return;
   }
   entity_messages& messages = state.messages();
   work_listing listing;
-  std::optional<found_item> named;
-  for (std::vector<found_item>& kind : items_of(messages.records())) {
-    const std::size_t shown = std::min(kind.size(), work_listing::items_of_a_kind_max);
-    listing.left_out += kind.size() - shown;
-    for (std::size_t at = 0; at < kind.size(); ++at) {
-      named = kind[at].shown.name == words[1] ? std::optional(kind[at]) : named;
-      if (at < shown) {
-        listing.items.push_back(std::move(kind[at].shown));
-      }
-    }
+  std::optional<entity_view> view;
+  if (words[0] == "show") {
+    auto reading = view.emplace(words[1] == "all").add_state_and_events(state, listing);
+    co_await reading;
   }
-  if (words[0] == "list") {
+  std::optional<found_item> named = list_items(messages.records(), words[1], view, listing);
+  if (words[0] == "list" || view) {
+    add_reasons(listing, state.log());
     call.reply_to.tell(result_with(listing));
     co_return;
   }

@@ -7,8 +7,9 @@
 
 namespace casty::detail {
 
-/// The `values` of the call are "list", "retry" or "drop", and the name of a `work_item`. The
-/// `reason` of its reply is an encoded `work_listing`: of all items, or of the changed one.
+/// The `values` of the call are "list", "show", "retry" or "drop", and the name of a `work_item`.
+/// "show" may have "all" instead: see `entity_view`. The `reason` of its reply is an encoded
+/// `work_listing`: of all items, or of the changed one.
 ///
 /// The entity is current, and its batch is closed.
 [[nodiscard]] task<void> carry_out_order(entity_state& state, command_batch& batch,

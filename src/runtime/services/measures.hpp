@@ -20,6 +20,7 @@
 #include "runtime/services/failure_runs.hpp"
 #include "runtime/services/loss_log.hpp"
 #include "runtime/services/metric_list.hpp"
+#include "runtime/services/stuck_reasons.hpp"
 #include "runtime/services/top_list.hpp"
 #include "runtime/state/worker_stats.hpp"
 
@@ -137,6 +138,7 @@ struct call_meter {
   std::string name;  // constant
   std::atomic<std::int64_t> open = 0;
   std::atomic<std::int64_t> oldest_ms = 0;
+  locked<std::string> oldest_entity;  // its id
   std::atomic<std::uint64_t> failures = 0;
   log_limit log;
 };
@@ -179,6 +181,7 @@ struct system_measures {
   log_limit dead_letter_log;
   log_limit journal_log;
   log_limit poison_log;
+  stuck_reasons stuck_work;
   log_limit refusal_log;                      // of commands beyond a limit of stored messages
   locked<std::set<const void*>> newer_types;  // the labels of stored types that were logged
 
@@ -192,6 +195,7 @@ struct system_measures {
   loss_log dead_letters;
   loss_log actor_failures;
   locked<std::weak_ptr<void>> observer;
+  std::atomic<bool> is_ready_without_observer = false;  // a node with `storage` has started
 
   // The journal with the number `n` is at position `n - 1` of both.
   std::array<std::atomic<const void*>, named_journals_max> named_journals = {};

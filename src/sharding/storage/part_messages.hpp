@@ -49,6 +49,9 @@ enum class part_operation : std::uint8_t {
 
   // About one part, from release 0.5 on. Replies with the `number` of a new marker for projections.
   add_marker = 16,
+  // Replies with at most one record: the events of the request's name above its `number`. The
+  // reply's `number` is that of the last event.
+  history = 17,
 };
 
 /// The arguments of a request, or its results.

@@ -61,6 +61,8 @@ task<part_values> part_operations::run(part_operation operation, part_values arg
       return digest(arguments.number);
     case part_operation::write:
       return write(std::move(arguments.records));
+    case part_operation::history:
+      return history(arguments.names.empty() ? "" : arguments.names.front(), arguments.number);
     case part_operation::last_events:
       return last_events(std::move(arguments.names));
     case part_operation::snapshots:
@@ -203,6 +205,18 @@ task<void> part_operations::fill_to(std::string entity, std::uint64_t sequence) 
       }
     }
   }
+}
+
+task<part_values> part_operations::history(std::string name, std::uint64_t previous) {
+  auto loading = reply_of_journal(begin_load(self_, store_, name, previous, detail::events_a_page));
+  event_page page = co_await loading;
+  record_packer records;
+  if (!page.events.empty()) {
+    streams::stream_record record{
+        .number = page.first - 1, .entity = std::move(name), .values = std::move(page.events)};
+    records.add(record);
+  }
+  co_return part_values{.number = page.last, .records = records.text()};
 }
 
 task<part_values> part_operations::last_events(std::vector<std::string> names) {

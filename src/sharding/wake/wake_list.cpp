@@ -412,6 +412,7 @@ class wake_list {
     } else if (!reply && reply.error() == errc::bad_argument) {
       failed.reason = "the receiver is a singleton, whose id is '" + attempt.delivery.type + "'";
     }
+    system_->measures.stuck_work.note({failed.entity, failed.message}, failed.reason);
     const std::size_t known_poison = courier_.poison();
     begin(
         courier_.end(attempt, is_poison ? courier::ending::poison : courier::ending::not_reached));

@@ -19,9 +19,9 @@ constexpr duration work_order_timeout = duration::seconds(20);
 std::string text_of_failed_order(errc failure) {
   switch (failure) {
     case errc::not_event_sourced:
-      return "only an event-sourced entity has reminders and deliveries";
+      return "only an event-sourced entity has events, reminders and deliveries";
     case errc::start_failed:
-      return "the entity cannot start; see the log of its owner";
+      return "the entity cannot start; see the log of its owner, and: casty journal events ID";
     case errc::schema_mismatch:
       return "the owner runs casty 0.4, or cannot read the events of the entity";
     case errc::bad_argument:

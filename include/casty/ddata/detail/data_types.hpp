@@ -53,6 +53,8 @@ consteval auto key_culprit_of() {
   constexpr bool is_new = !wire::detail::is_among<Type, Above...>;
   if constexpr (has_ambiguous_bytes<Type>) {
     return std::type_identity<Type>{};
+  } else if constexpr (wire::converted<Type>) {
+    return detail::key_culprit_of<wire::stored_form<Type>, Above...>();
   } else if constexpr (is_new && wire::detail::shaped<Type>) {
     return detail::key_culprit_among<Above..., Type>(typename wire::detail::shape<Type>::parts{});
   } else if constexpr (is_new && wire::derived_layout<Type>) {

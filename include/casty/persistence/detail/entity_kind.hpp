@@ -3,10 +3,12 @@
 /// functions of their shell.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,6 +17,7 @@
 #include "casty/persistence/snapshot_policy.hpp"
 #include "casty/persistence/watched.hpp"
 #include "casty/runtime/log.hpp"
+#include "casty/wire/detail/names.hpp"
 
 namespace casty::detail {
 
@@ -28,7 +31,16 @@ struct entity_code {
   const state_codec* codec;  // null: the state is not serializable
   std::size_t messages;      // of the protocol
   std::vector<std::shared_ptr<const performer>> performers;
+  std::span<const wire::detail::named_value> names;  // of the state, events, commands and calls
 };
+
+template <class State, class Events, class Commands, class... Calls>
+inline constexpr std::array<wire::detail::named_value, 0> names_of_entity = {};
+template <class State, class... Events, class... Commands, class... Calls>
+inline constexpr std::array
+    names_of_entity<State, meta::type_list<Events...>, meta::type_list<Commands...>, Calls...>{
+        wire::detail::as_named<State>, wire::detail::as_named<Events>...,
+        wire::detail::as_named<Commands>..., wire::detail::as_named<Calls>...};
 
 /// The entities of one type on one node, or a single actor of `stored_in`.
 ///

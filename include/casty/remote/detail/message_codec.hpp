@@ -1,6 +1,6 @@
 /// @file
 /// Encodes and decodes messages between nodes. In addition to the codec of journals, they may
-/// contain refs and reply_to fields, and types without a default constructor.
+/// contain refs and reply_to fields.
 ///
 /// Includes cereal.
 #pragma once
@@ -49,64 +49,6 @@ struct writer {
   static void write(output_archive& to, const Type& value) { to(value); }
 };
 
-// True if a field can be left out of the initializer of its struct, and be read afterwards.
-template <class Field>
-concept can_be_defaulted = !std::is_const_v<Field> && requires(void (*take)(Field)) { take({}); } &&
-                           std::is_default_constructible_v<Field>;
-
-// The number of fields up to the last one without a default.
-template <class Struct, std::size_t... Positions>
-consteval std::size_t count_required(std::index_sequence<Positions...> /*all*/) {
-  std::size_t count = 0;
-  ((count =
-        can_be_defaulted<
-            std::remove_reference_t<decltype(detail::member<Positions>(std::declval<Struct&>()))>>
-            ? count
-            : Positions + 1),
-   ...);
-  return count;
-}
-
-[[noreturn]] void throw_without_default(std::string_view type, std::uint64_t stored);
-
-template <class Type>
-struct maker {
-  static Type make(input_archive& from) {
-    if constexpr (std::is_default_constructible_v<Type>) {
-      Type value{};
-      from(value);
-      return value;
-    } else {
-      constexpr std::size_t required =
-          detail::count_required<Type>(std::make_index_sequence<member_count<Type>>{});
-      return make_fields(from, std::make_index_sequence<required>{},
-                         std::make_index_sequence<member_count<Type> - required>{});
-    }
-  }
-  // Braces guarantee that the fields are read in order. The further fields get their default member
-  // initializers.
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wmissing-field-initializers"
-  template <std::size_t... Positions, std::size_t... Further>
-  static Type make_fields(input_archive& from, std::index_sequence<Positions...>,
-                          std::index_sequence<Further...>) {
-    constexpr std::size_t required = sizeof...(Positions);
-    from.enter();
-    const std::uint64_t stored = from.read_fields(member_count<Type>);
-    if (stored < required) [[unlikely]] {
-      detail::throw_without_default(name_of<Type>, stored);
-    }
-    Type made{maker<meta::at<members<Type>, Positions>>::make(from)...};
-    ((required + Further < stored ? (void)from(detail::member<required + Further>(made)) : void()),
-     ...);
-    if (stored > member_count<Type>) [[unlikely]] {
-      from.skip_fields(struct_key_of<Type>, member_count<Type>, stored);
-    }
-    from.leave();
-    return made;
-  }
-#pragma GCC diagnostic pop
-};
 template <class Protocol>
 struct maker<actor_ref<Protocol>> {
   static actor_ref<Protocol> make(input_archive& from) {
@@ -158,20 +100,6 @@ void save(output_archive& archive, const reply_to<Reply>& to) {
   } else {
     message.refs().write_reply_to(message, detail::keep_reply_to(to));
   }
-}
-template <class Part>
-  requires(!std::is_default_constructible_v<Part>)
-void load(input_archive& archive, std::optional<Part>& value) {
-  value.reset();
-  if (const bool is_empty = archive.bytes().template read_number<bool>(); !is_empty) {
-    value.emplace(detail::maker<Part>::make(archive));
-  }
-}
-template <class Part, class Allocator>
-  requires(!std::is_default_constructible_v<Part>)
-void load(input_archive& archive, std::vector<Part, Allocator>& values) {
-  values.clear();
-  load_each(archive, [&] { values.push_back(detail::maker<Part>::make(archive)); });
 }
 
 /// Appends `value` to a message that has begun, and ends the message.

@@ -32,6 +32,7 @@ class repeated_request {
 
   const duration deadline;  // from the start of the request
   sender_kind sender = sender_kind::unknown;
+  bool avoids_backlog = false;  // it fails at once while the queue of its sender stands
   request_key key = {};
 };
 

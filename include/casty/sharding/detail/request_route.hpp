@@ -84,7 +84,7 @@ template <class Message>
   return detail::system_of(asker);
 }
 
-/// @param key  A `request_key`, or null.
+/// @param key  A `request_key`; null, or one without a hash, for `exactly_once`.
 template <template <class> class Ask, class Protocol, class Message, class Asker, class Key,
           class... Fields>
 [[nodiscard]] auto ask_repeated(Asker* asker, const request_route& route, const Key& key,
@@ -104,12 +104,13 @@ template <template <class> class Ask, class Protocol, class Message, class Asker
       detail::set_timeout(ask, route.deadline);
       request_key complete;
       if constexpr (std::is_same_v<Key, request_key>) {
-        complete = detail::with_fields(key, request);
+        complete = (key.high | key.low) == 0 ? key : detail::with_fields(key, request);
       }
       std::unique_ptr<repeated_request> sent(
           new typed_request<Protocol, Message>(route.id, std::move(request), route.deadline));
       sent->sender = detail::kind_of_asker(asker);
       sent->key = complete;
+      sent->avoids_backlog = route.type.protocol != nullptr;
       if (shard.actor != nullptr) {
         detail::start_request(shard, std::move(sent));
       } else {

@@ -51,7 +51,9 @@ template <class Type>
       bytes = kind == "pointer" ? sizeof(*value) : 0;
       add(*value);
     }
-  } else if constexpr (kind == "variant") {
+  } else if constexpr (wire::converted<Type>) {
+    add(stored_as<Type>::to_stored(value));
+  } else if constexpr (kind == "variant" && requires { value.index(); }) {
     std::visit(add, value);
   } else if constexpr (kind == "tuple") {
     std::apply(add, value);

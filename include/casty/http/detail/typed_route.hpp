@@ -1,0 +1,140 @@
+/// @file
+/// The typed part of a route: its names, and a function from the bytes of a request to the bytes
+/// of its reply. The rest is compiled once.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+
+#include "casty/persistence/verdict.hpp"
+#include "casty/runtime/system.hpp"
+#include "casty/sharding/detail/shard_region.hpp"
+#include "casty/wire/json.hpp"
+
+namespace casty::detail {
+
+/// One field is set.
+struct http_target {
+  named_type type = {};
+  shard_actors shards = {};
+};
+
+class http_outcomes;
+
+/// Takes the end of an ask to the thread of its gateway, which may have ended.
+///
+/// @thread  Any.
+struct http_answer {
+  void succeed(byte_view reply) const;
+  /// Call it in a handler of the exception.
+  void fail() const;
+
+  std::shared_ptr<http_outcomes> outcomes;
+  std::uint64_t connection;
+};
+
+struct http_call {
+  system_services* system;
+  request_route route;
+  request_key key;
+  http_answer answer;
+};
+
+struct named_schema {
+  std::string_view description;
+  const wire::detail::type_names* names;
+};
+
+struct http_route {
+  using sender = void (*)(wire::input_archive& fields, const http_call& call);
+
+  named_schema request;  // its `reply_to` has the names of the reply
+  bool has_verdict;
+  sender ask_once;
+  sender ask_plainly;  // may be null
+};
+
+template <class Field>
+struct exposed_part {
+  using type = Field;
+};
+template <class Reply>
+struct exposed_part<reply_to<Reply>> {
+  using type = Reply;
+};
+template <class... Fields>
+meta::type_list<typename exposed_part<Fields>::type...> exposed_parts(meta::type_list<Fields...>);
+
+template <class Message>
+auto find_route_complaint() {
+  if constexpr (wire::sendable<Message> && wire::derived_layout<Message>) {
+    return wire::detail::find_json_complaint<Message, decltype(detail::exposed_parts(
+                                                          wire::members<Message>{}))>();
+  } else {
+    return wire::detail::find_json_complaint<Message, meta::type_list<Message>>();
+  }
+}
+template <class Message>
+using route_complaint = typename decltype(detail::find_route_complaint<Message>())::type;
+
+template <class Reply>
+void answer_with(future<Reply> asked, const http_answer& answer) {
+  std::move(asked).then([answer](result<Reply> reply) {
+    try {
+      wire::byte_buffer bytes;
+      wire::encode_stored(bytes, reply.value());
+      answer.succeed(bytes.view());
+    } catch (...) {
+      answer.fail();
+    }
+  });
+}
+
+template <class Protocol, class Message>
+class typed_route {
+ public:
+  template <bool HasPlainAsk>
+  [[nodiscard]] static http_route make() {
+    http_route made{{wire::description_of<Message>, &wire::detail::names_of<Message>::value},
+                    is_verdict<reply_of<Message>>,
+                    &ask<true>,
+                    nullptr};
+    if constexpr (HasPlainAsk) {
+      made.ask_plainly = &ask<false>;
+    }
+    return made;
+  }
+
+ private:
+  struct addressed {
+    Message operator()(any_reply reply) {
+      meta::field_at<reply_at<Message>>(message) = reply_to<reply_of<Message>>(reply);
+      return std::move(message);
+    }
+
+    Message message;
+  };
+
+  template <bool IsRepeated>
+  static void ask(wire::input_archive& fields, const http_call& call) {
+    addressed request{wire::detail::maker<Message>::make(fields)};
+    if constexpr (IsRepeated) {
+      detail::answer_with(
+          detail::ask_repeated<future, Protocol, Message>(call.system, call.route, call.key,
+                                                          request_lambda<addressed>{request}),
+          call.answer);
+    } else {
+      const auto entity = entity_access::in_shard<Protocol>(call.route.shard, call.route.id);
+      detail::answer_with(
+          entity.template ask_from<future, Message>(call.system, request_lambda<addressed>{request})
+              .within(call.route.deadline),
+          call.answer);
+    }
+  }
+};
+
+}  // namespace casty::detail

@@ -1,0 +1,110 @@
+/// @file
+/// `http_gateway`: lets programs in other languages send requests to entities.
+///
+/// Includes cereal.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "casty/http/detail/typed_route.hpp"
+#include "casty/sharding/entity_type.hpp"
+
+namespace casty {
+
+// diagnostic
+/// Diagnostic for `expose` with a message that the entities do not accept.
+template <class Message, class Protocol>
+struct exposed_message_is_not_in_the_protocol;
+// diagnostic
+/// Diagnostic for `expose` with a message that has no reply. Give it a `reply_to<casty::done>`.
+template <class Message>
+struct exposed_message_needs_a_reply_to;
+
+struct http_options {
+  std::uint16_t port = 0;          ///< 0 selects a free one
+  std::string host = "127.0.0.1";  ///< the IP address at which the gateway listens
+  /// A file with the token that requests must contain: 16 or more random characters. Needed unless
+  /// `host` is a loopback address.
+  std::string token_file = {};
+  bool int64_as_text = false;            ///< see `json_options`
+  std::uint32_t connections_max = 1024;  ///< but at most a quarter of `ulimit -n`
+};
+
+struct expose_options {
+  bool requires_key = false;  ///< refuses requests without the header `Idempotency-Key`
+  /// With false, a request is a plain ask, which is not repeated and cannot have a key. Such a
+  /// type is exposed by its `sharded_ref`.
+  bool is_event_sourced = true;
+  duration deadline = duration::seconds(15);  ///< of each ask
+};
+
+/// An HTTP server with one thread. It serves `POST /TYPE/ID/Message` with the fields of the message
+/// as JSON, and `GET /openapi.json`. docs/http.md has the replies and the limits.
+///
+///     casty::http_gateway api(node, {.port = 8080});
+///     api.expose<Deposit, GetBalance>(accounts);
+///
+/// When the system terminates, and at its own end, it answers its open requests first. Destroy it
+/// before its system.
+///
+/// @thread  Any.
+class http_gateway {
+ public:
+  /// @param system  A node, or a `cluster_client`.
+  /// @throws  `casty::error` with bad_argument if an option is invalid, or if the system runs on a
+  ///          platform of the caller. With unavailable if the port or the token cannot be used.
+  explicit http_gateway(actor_system& system, const http_options& options = {});
+  http_gateway(const http_gateway&) = delete;
+  http_gateway& operator=(const http_gateway&) = delete;
+  ~http_gateway();
+
+  /// Makes these requests reachable, and no other message of the protocol. A route has the name of
+  /// its message without namespaces.
+  ///
+  /// @throws  `casty::error` with name_taken if a route exists already, or with bad_argument for a
+  ///          wrong option. Then it has added none.
+  template <class... Requests, class Protocol>
+  void expose(entity_type<Protocol> type, const expose_options& options = {}) {
+    const detail::named_type named = detail::named<Protocol>(type.name());
+    add(type.name(), {route_of<Protocol, Requests>()...}, {.type = named}, options);
+  }
+  template <class... Requests, class Protocol>
+  void expose(const sharded_ref<Protocol>& type, const expose_options& options = {}) {
+    const detail::shard_actors shards = type.shards_;
+    add(detail::type_of_shard(shards->front()), {route_of<Protocol, Requests, true>()...},
+        {.shards = shards}, options);
+  }
+
+  [[nodiscard]] std::uint16_t port() const noexcept;
+  /// The text of `/openapi.json`, in version 3.1. Commit it, because a new name of a field changes
+  /// the API.
+  [[nodiscard]] std::string openapi() const;
+
+ private:
+  struct parts;
+
+  template <class Protocol, class Message, bool HasPlainAsk = false>
+  [[nodiscard]] static detail::http_route route_of() {
+    if constexpr (!accepts<Protocol, Message>) {
+      return exposed_message_is_not_in_the_protocol<Message, Protocol>::see();
+    } else if constexpr (!request<Message>) {
+      return exposed_message_needs_a_reply_to<Message>::see();
+    } else if constexpr (!std::is_void_v<detail::route_complaint<Message>>) {
+      return detail::route_complaint<Message>::see();
+    } else {
+      return detail::typed_route<Protocol, Message>::template make<HasPlainAsk>();
+    }
+  }
+  void add(std::string_view type, const std::vector<detail::http_route>& routes,
+           const detail::http_target& target, const expose_options& options);
+
+  std::unique_ptr<parts> parts_;
+};
+
+}  // namespace casty

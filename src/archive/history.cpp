@@ -1,0 +1,78 @@
+// The actor that reads one page of the events of an entity, at a host of its part.
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "archive/part_client.hpp"
+#include "cluster/services/entity_listing.hpp"
+#include "core/error_detail.hpp"
+#include "runtime/services/system_services.hpp"
+#include "runtime/system/own_actors.hpp"
+
+namespace casty {
+
+namespace archive {
+namespace {
+
+constexpr duration history_timeout = duration::seconds(15);  // for each call; covers a failover
+
+// Without a prefix, the name does not show the id, and so any part may have the entity.
+std::vector<part_call> history_calls(const storage_layout& layout,
+                                     const cluster::history_request& request) {
+  std::vector<part_call> calls;
+  for (const std::string& name : {request.id, layout.name_prefix.value_or("") + request.id}) {
+    const std::optional<std::string_view> id = layout.id_in(name);
+    for (std::uint32_t part = 0; part < layout.parts && !layout.is_data; ++part) {
+      if (layout.name_prefix ? id && layout.part_of(*id) == part : calls.size() < layout.parts) {
+        calls.push_back(
+            part_ref{&layout, part}.call(part_operation::history, {request.previous, {name}}));
+      }
+    }
+  }
+  return calls;
+}
+
+task<behavior<cluster::history_request>> read_and_stop(detail::cell* self,
+                                                       cluster::history_request request) {
+  std::string entity;
+  event_page page;
+  try {
+    part_client client(self, history_timeout);
+    auto describing = client.describe(request.type);
+    const sharding::type_description described = co_await describing;
+    const std::vector<part_call> calls = described.layout.stores_events()
+                                             ? history_calls(described.layout, request)
+                                             : std::vector<part_call>();
+    auto asking = client.call_all(calls);
+    const std::vector<part_values> replies = co_await asking;
+    for (std::size_t at = 0; at < replies.size() && page.last == 0; ++at) {
+      entity = calls[at].values.names.front();
+      page.last = replies[at].number;
+      sharding::for_each_record(replies[at].records, [&page](const streams::stream_record& each) {
+        page.first = each.number + 1;
+        page.events = each.values;
+      });
+    }
+  } catch (const error& failed) {
+    page.status = {failed.code(), std::string(detail::detail_of(failed))};
+  }
+  request.done(entity, page);
+  co_return behaviors::stopped;
+}
+
+}  // namespace
+}  // namespace archive
+
+// A node that terminates drops the request, which ends its listing.
+void cluster::start_history(clustered_actor_system& node, history_request request) {
+  const auto handler = [](actor_context<history_request>& ctx, history_request&& given) {
+    return archive::read_and_stop(detail::ref_access::get(ctx.self()).actor, std::move(given));
+  };
+  const detail::actor_handle actor =
+      detail::spawn_own(detail::services_of(node), behaviors::receive<history_request>(handler));
+  detail::ref_access::make<history_request>(actor).tell(std::move(request));
+}
+
+}  // namespace casty

@@ -1,0 +1,43 @@
+#include "casty/http/gateway.hpp"
+
+#include "http/dispatcher.hpp"
+#include "http/server.hpp"
+
+namespace casty {
+
+struct http_gateway::parts {
+  parts(actor_system& system, const http_options& options)
+      : requests(system, options), listener(system, requests, options) {}
+
+  http::dispatcher requests;
+  http::server listener;
+};
+
+http_gateway::http_gateway(actor_system& system, const http_options& options) {
+  (void)node_of(system);  // throws for a system without a cluster
+  parts_ = std::make_unique<parts>(system, options);
+}
+
+http_gateway::~http_gateway() = default;
+
+std::uint16_t http_gateway::port() const noexcept { return parts_->listener.port(); }
+
+std::string http_gateway::openapi() const { return parts_->requests.openapi(); }
+
+void http_gateway::add(std::string_view type, const std::vector<detail::http_route>& routes,
+                       const detail::http_target& target, const expose_options& options) {
+  detail::check_deadline(options.deadline);
+  if (!options.is_event_sourced && (options.requires_key || target.shards == nullptr)) {
+    throw error(errc::bad_argument,
+                "a type that is not event-sourced has no keys, and is exposed by its sharded_ref");
+  }
+  std::vector<http::route> added;
+  added.reserve(routes.size());
+  for (const detail::http_route& each : routes) {
+    added.push_back({std::string(type), each, target, options,
+                     wire::detail::make_forms(each.request.description, *each.request.names)});
+  }
+  parts_->requests.add(added);
+}
+
+}  // namespace casty

@@ -1,0 +1,44 @@
+/// @file
+/// The exposed requests of a gateway.
+#pragma once
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "casty/http/gateway.hpp"
+#include "wire/form_tree.hpp"
+
+namespace casty::http {
+
+struct route {
+  /// The form of a reply with the status 200, or of `done`.
+  [[nodiscard]] const wire::form& value() const noexcept {
+    return typed.has_verdict ? *reply().parts.front() : reply();
+  }
+  /// Null if the request cannot be rejected.
+  [[nodiscard]] const wire::form* rejection() const noexcept {
+    return typed.has_verdict ? reply().parts.back() : nullptr;
+  }
+  [[nodiscard]] const wire::form& reply() const noexcept {
+    const auto& fields = forms->root()->parts;
+    return *(*std::ranges::find(fields, wire::form_kind::reply, &wire::form::kind))->parts.front();
+  }
+
+  std::string type;
+  detail::http_route typed;
+  detail::http_target target;
+  expose_options options;
+  std::shared_ptr<const wire::form_tree> forms;  // of the request
+};
+
+/// By the names of the type and of the message.
+using route_table = std::map<std::pair<std::string, std::string>, std::shared_ptr<const route>>;
+
+/// OpenAPI 3.1, with one line for each member.
+[[nodiscard]] std::string openapi_of(const route_table& routes, std::string_view title,
+                                     const http_options& options);
+
+}  // namespace casty::http

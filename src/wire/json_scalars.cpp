@@ -1,0 +1,162 @@
+#include "wire/json_scalars.hpp"
+
+#include <algorithm>
+#include <cstddef>
+
+#include "core/utf8.hpp"
+
+namespace casty::wire {
+
+namespace {
+
+constexpr std::string_view base64_digits =
+    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+constexpr std::int64_t nanoseconds_a_second = 1'000'000'000;
+constexpr std::int64_t nanoseconds_a_day = 86'400 * nanoseconds_a_second;
+
+std::string padded(std::int64_t number, std::size_t width) {
+  const std::string digits = std::to_string(number);
+  return std::string(width - digits.size(), '0') + digits;
+}
+
+// '0' stands for any digit.
+bool has_pattern(std::string_view text, std::string_view pattern) {
+  return std::ranges::equal(text, pattern, [](char letter, char wanted) {
+    return wanted == '0' ? letter >= '0' && letter <= '9' : letter == wanted;
+  });
+}
+
+int number_at(std::string_view text, std::size_t first, std::size_t count) {
+  return std::stoi(std::string(text.substr(first, count)));
+}
+
+// The minutes in "HH:MM".
+std::optional<int> minutes_in(std::string_view text) {
+  if (!has_pattern(text, "00:00") || number_at(text, 0, 2) > 23 || number_at(text, 3, 2) > 59) {
+    return std::nullopt;
+  }
+  return (number_at(text, 0, 2) * 60) + number_at(text, 3, 2);
+}
+
+std::optional<int> offset_in(std::string_view zone) {
+  if (!zone.starts_with('+') && !zone.starts_with('-')) {
+    return zone == "Z" || zone == "z" ? std::optional(0) : std::nullopt;
+  }
+  const std::optional<int> minutes = minutes_in(zone.substr(1));
+  return minutes && zone.front() == '-' ? -*minutes : minutes;
+}
+
+}  // namespace
+
+void append_json_text(std::string& to, std::string_view text) {
+  to += '"';
+  while (!text.empty()) {
+    const auto [code, length] = casty::detail::first_character(text);
+    if (length == 0) {
+      to += "\xEF\xBF\xBD";
+    } else if (code == '\n' || code == '"' || code == '\\') {
+      to += {'\\', code == '\n' ? 'n' : text.front()};
+    } else if (casty::detail::is_control(code)) {
+      to += "\\u";
+      for (const unsigned shift : {12U, 8U, 4U, 0U}) {
+        to += "0123456789abcdef"[(code >> shift) & 15U];
+      }
+    } else {
+      to += text.substr(0, length);
+    }
+    text.remove_prefix(std::max<std::size_t>(length, 1));
+  }
+  to += '"';
+}
+
+std::string base64_of(std::string_view bytes) {
+  std::string text;
+  unsigned bits = 0;
+  unsigned count = 0;
+  for (const char each : bytes) {
+    bits = (bits << 8U) | static_cast<unsigned char>(each);
+    for (count += 8; count >= 6; count -= 6) {
+      text += base64_digits[(bits >> (count - 6)) & 63U];
+    }
+  }
+  if (count != 0) {
+    text += base64_digits[(bits << (6 - count)) & 63U];
+  }
+  return text + std::string((4 - (text.size() % 4)) % 4, '=');
+}
+
+std::optional<std::string> bytes_in_base64(std::string_view text) {
+  std::string bytes;
+  unsigned bits = 0;
+  unsigned count = 0;
+  for (const char each : text.substr(0, text.find('='))) {
+    bits = (bits << 6U) | static_cast<unsigned>(base64_digits.find(each) & 63U);
+    if (count += 6; count >= 8) {
+      count -= 8;
+      bytes += static_cast<char>(bits >> count);
+    }
+  }
+  return base64_of(bytes) == text ? std::optional(bytes) : std::nullopt;
+}
+
+std::optional<std::string> date_text(std::chrono::year_month_day date) {
+  const int year = static_cast<int>(date.year());
+  if (!date.ok() || year < 0 || year > 9999) {
+    return std::nullopt;
+  }
+  return padded(year, 4) + '-' + padded(static_cast<unsigned>(date.month()), 2) + '-' +
+         padded(static_cast<unsigned>(date.day()), 2);
+}
+
+std::optional<std::chrono::year_month_day> date_in(std::string_view text) {
+  if (!has_pattern(text, "0000-00-00")) {
+    return std::nullopt;
+  }
+  const auto date =
+      std::chrono::year(number_at(text, 0, 4)) / number_at(text, 5, 2) / number_at(text, 8, 2);
+  return date.ok() ? std::optional(date) : std::nullopt;
+}
+
+std::optional<std::string> time_text(wide_integer nanoseconds) {
+  constexpr std::int64_t days_max = 3'000'000;  // above the year 9999
+  const auto rest = static_cast<std::int64_t>(
+      ((nanoseconds % nanoseconds_a_day) + nanoseconds_a_day) % nanoseconds_a_day);
+  const auto days = static_cast<std::int32_t>(
+      std::clamp<wide_integer>((nanoseconds - rest) / nanoseconds_a_day, -days_max, days_max));
+  const std::optional<std::string> date = date_text(std::chrono::sys_days(std::chrono::days(days)));
+  if (!date) {
+    return std::nullopt;
+  }
+  const std::int64_t seconds = rest / nanoseconds_a_second;
+  std::string fraction = '.' + padded(rest % nanoseconds_a_second, 9);
+  fraction.resize(fraction.find_last_not_of(".0") + 1);
+  return *date + 'T' + padded(seconds / 3600, 2) + ':' + padded(seconds / 60 % 60, 2) + ':' +
+         padded(seconds % 60, 2) + fraction + 'Z';
+}
+
+std::optional<wide_integer> time_in(std::string_view text) {
+  constexpr std::size_t seconds_end = 19;  // of "2027-01-31T12:00:00"
+  if (text.size() <= seconds_end || (text[10] != 'T' && text[10] != 't') ||
+      !has_pattern(text.substr(16, 3), ":00") || number_at(text, 17, 2) > 59) {
+    return std::nullopt;
+  }
+  std::string_view zone = text.substr(seconds_end);
+  std::string fraction = "0";
+  if (zone.starts_with('.')) {
+    fraction = zone.substr(1, zone.find_first_not_of("0123456789", 1) - 1);
+    zone.remove_prefix(fraction.size() + 1);
+  }
+  const auto date = date_in(text.substr(0, 10));
+  const std::optional<int> minutes = minutes_in(text.substr(11, 5));
+  const std::optional<int> offset = offset_in(zone);
+  if (!date || !minutes || !offset || fraction.empty() ||
+      fraction.find_first_not_of('0', 9) != std::string::npos) {
+    return std::nullopt;
+  }
+  fraction.resize(9, '0');
+  const wide_integer days = std::chrono::sys_days(*date).time_since_epoch().count();
+  const wide_integer seconds = ((*minutes - *offset) * 60) + number_at(text, 17, 2);
+  return (days * nanoseconds_a_day) + (seconds * nanoseconds_a_second) + std::stoi(fraction);
+}
+
+}  // namespace casty::wire

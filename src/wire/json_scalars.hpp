@@ -1,0 +1,31 @@
+/// @file
+/// The texts in JSON that stand for one value: strings, bytes, times and dates.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace casty::wire {
+
+__extension__ using wide_integer = __int128;
+
+/// Appends a string of JSON. Bytes that are not UTF-8 become U+FFFD. Characters that control a
+/// terminal are escaped.
+void append_json_text(std::string& to, std::string_view text);
+
+[[nodiscard]] std::string base64_of(std::string_view bytes);
+/// Nothing unless the text is exactly as `base64_of` writes it.
+[[nodiscard]] std::optional<std::string> bytes_in_base64(std::string_view text);
+
+/// "2027-01-31". Nothing for an invalid date, or outside the years 0 to 9999.
+[[nodiscard]] std::optional<std::string> date_text(std::chrono::year_month_day date);
+[[nodiscard]] std::optional<std::chrono::year_month_day> date_in(std::string_view text);
+/// RFC 3339, in UTC. Nothing outside the years 0 to 9999.
+[[nodiscard]] std::optional<std::string> time_text(wide_integer nanoseconds);
+/// The nanoseconds since 1970. Nothing for a leap second, or a more precise time.
+[[nodiscard]] std::optional<wide_integer> time_in(std::string_view text);
+
+}  // namespace casty::wire

@@ -1,0 +1,229 @@
+#include "wire/json_writer.hpp"
+
+#include <array>
+#include <charconv>
+#include <cmath>
+#include <cstddef>
+#include <cstdint>
+
+#include "casty/wire/json.hpp"
+
+namespace casty::wire {
+
+namespace {
+
+constexpr unsigned written_depth_max = 512;
+// Values without bytes, such as `array<nothing,N>`, would take any time.
+constexpr std::size_t values_a_byte_max = 64;
+
+struct opaque_value {};
+
+class json_writer {
+ public:
+  json_writer(byte_view bytes, const json_style& style) noexcept
+      : from_(bytes), style_(style), values_left_(values_a_byte_max * (bytes.size() + 4)) {}
+
+  [[nodiscard]] std::string whole(const form& type) {
+    write(type, 0);
+    if (from_.left() != 0) {
+      from_.throw_bad("bytes are left after the value");
+    }
+    return std::move(json_);
+  }
+
+ private:
+  void write(const form& type, unsigned depth) {
+    if (++depth > written_depth_max || values_left_-- == 0) {
+      throw opaque_value();
+    }
+    switch (type.kind) {
+      case form_kind::list:
+      case form_kind::pairs:
+      case form_kind::object:
+        return write_elements(type, depth);
+      case form_kind::tuple:
+        return write_tuple(type, depth);
+      case form_kind::optional:  // its byte means "is empty", and that of a pointer "has a value"
+      case form_kind::pointer:
+        return from_.read_number<bool>() == (type.kind == form_kind::pointer)
+                   ? write(*type.parts.front(), depth)
+                   : put("null");
+      case form_kind::variant:
+        return write_variant(type, depth);
+      case form_kind::structure:
+        return write_struct(type, depth);
+      default:
+        return write_scalar(type);
+    }
+  }
+
+  void write_scalar(const form& type) {
+    switch (type.kind) {
+      case form_kind::nothing:
+        return put("null");
+      case form_kind::boolean:
+        return put(from_.read_number<bool>() ? "true" : "false");
+      case form_kind::character:
+        return put_text(read_text(1));
+      case form_kind::text:
+        return put_text(read_text(from_.read_count()));
+      case form_kind::bytes:
+        return put_text(base64_of(read_text(from_.read_count())));
+      case form_kind::real:
+        return type.node->size == sizeof(float) ? write_real<float>(type)
+                                                : write_real<double>(type);
+      case form_kind::integer:
+      case form_kind::enumeration:
+      case form_kind::time:
+        return write_integer(type);
+      case form_kind::date:
+        return write_date(type);
+      default:
+        throw opaque_value();
+    }
+  }
+
+  template <class Number>
+  void write_real(const form& type) {
+    const auto number = from_.read_number<Number>();
+    std::array<char, 32> digits = {};
+    const std::string_view text(digits.data(),
+                                std::to_chars(digits.begin(), digits.end(), number).ptr);
+    if (std::isfinite(number)) {
+      put(text);
+    } else if (type.names == nullptr) {
+      put_text(text);
+    } else {
+      put_text(std::isnan(number) ? "NaN" : number > 0 ? "Infinity" : "-Infinity");
+    }
+  }
+
+  void write_integer(const form& type) {
+    const std::uint64_t size = type.node->size;
+    wide_integer number = 0;
+    for (std::uint64_t at = 0; at < size; ++at) {
+      number += wide_integer{from_.read_number<std::uint8_t>()} << (8 * at);
+    }
+    if (const wide_integer count = wide_integer{1} << (8 * size);
+        type.is_signed && 2 * number >= count) {
+      number -= count;
+    }
+    std::optional<std::string> text;
+    if (type.kind == form_kind::time) {
+      text = time_text(number * type.numerator * (1'000'000'000 / type.denominator));
+    } else if (number >= 0 && number < std::ssize(type.words)) {
+      text = type.words[static_cast<std::size_t>(number)];
+    }
+    if (text && !text->empty()) {
+      return put_text(*text);
+    }
+    const std::string digits = number < 0 ? std::to_string(static_cast<std::int64_t>(number))
+                                          : std::to_string(static_cast<std::uint64_t>(number));
+    style_.int64_as_text&& size == 8 ? put_text(digits) : put(digits);
+  }
+
+  // An invalid date has the form of the other calendar types.
+  void write_date(const form& type) {
+    byte_reader ahead = from_;
+    const auto date = detail::calendar_codec<std::chrono::year_month_day>::read(ahead);
+    if (const std::optional<std::string> text = date_text(date)) {
+      from_ = ahead;
+      return put_text(*text);
+    }
+    write_struct(type, 0);
+  }
+
+  void write_elements(const form& type, unsigned depth) {
+    const bool is_object = type.kind == form_kind::object;
+    put(is_object ? "{" : "[");
+    const std::uint64_t count = type.is_array() ? type.node->size : from_.read_count();
+    for (std::uint64_t at = 0; at < count; ++at) {
+      put(at == 0 ? "" : ",");
+      type.kind == form_kind::pairs ? write_tuple(type, depth) : write(*type.parts.front(), depth);
+      if (is_object) {
+        put(":");
+        write(*type.parts.back(), depth);
+      }
+    }
+    put(is_object ? "}" : "]");
+  }
+
+  void write_tuple(const form& type, unsigned depth) {
+    for (const form* const& each : type.parts) {
+      put(&each == &type.parts.front() ? "[" : ",");
+      write(*each, depth);
+    }
+    put("]");
+  }
+
+  void write_variant(const form& type, unsigned depth) {
+    const auto chosen = from_.read_number<std::uint32_t>();
+    if (chosen >= type.parts.size()) {
+      from_.throw_bad("an alternative that the variant does not have");
+    }
+    if (type.words[chosen].empty()) {
+      return write(*type.parts[chosen], depth);
+    }
+    put("{");
+    put_text(type.words[chosen]);
+    put(":");
+    write(*type.parts[chosen], depth);
+    put("}");
+  }
+
+  // A stored request has a `reply_to` without a receiver. A field of a later program has no name.
+  void write_struct(const form& type, unsigned depth) {
+    if (from_.read_varint() != type.parts.size()) {
+      from_.throw_bad("another number of fields than the schema has");
+    }
+    const bool has_names = type.parts.empty() ? type.names != nullptr : !type.words[0].empty();
+    put(has_names ? "{" : "[");
+    const std::size_t begin = json_.size();
+    for (std::size_t at = 0; at < type.parts.size(); ++at) {
+      if (type.parts[at]->kind == form_kind::reply && from_.read_number<std::uint8_t>() == 0) {
+        continue;
+      }
+      put(json_.size() == begin ? "" : ",");
+      if (has_names) {
+        type.words[at].empty() ? put_text(std::to_string(at + 1)) : put_text(type.words[at]);
+        put(":");
+      }
+      write(*type.parts[at], depth);
+    }
+    put(has_names ? "}" : "]");
+  }
+
+  [[nodiscard]] std::string read_text(std::size_t size) {
+    std::string text(size, '\0');
+    from_.read(text.data(), size);
+    return text;
+  }
+  void put(std::string_view json) { json_ += json; }
+  void put_text(std::string_view text) { style_.append_text(json_, text); }
+
+  byte_reader from_;
+  json_style style_;
+  std::size_t values_left_;
+  std::string json_;
+};
+
+}  // namespace
+
+std::optional<std::string> write_json(const form& type, byte_view bytes, const json_style& style) {
+  try {
+    return json_writer(bytes, style).whole(type);
+  } catch (const opaque_value&) {
+    return std::nullopt;
+  }
+}
+
+std::string detail::json_of_bytes(const form_tree& forms, byte_view bytes,
+                                  const json_options& options) {
+  std::optional<std::string> json = write_json(*forms.root(), bytes, {options.int64_as_text});
+  if (!json) {
+    throw error(errc::bad_argument, "a value with so many empty parts has no JSON");
+  }
+  return std::move(*json);
+}
+
+}  // namespace casty::wire

@@ -1,0 +1,118 @@
+#include "wire/lock_names.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <functional>
+#include <iterator>
+#include <set>
+#include <sstream>
+#include <vector>
+
+#include "wire/form_tree.hpp"
+
+namespace casty::wire {
+
+namespace {
+
+using named_form_visitor = std::function<void(const std::string& path, const form& type,
+                                              const std::vector<std::string>& words)>;
+
+// Alternatives without a name of their own cannot change places without a change of the schema.
+std::vector<std::string> locked_words_of(const form& type) {
+  std::vector<std::string> words;
+  for (const std::string_view each : type.words) {
+    const bool is_clear = !each.empty() && std::ranges::count(type.words, each) == 1;
+    std::string& word = words.emplace_back(is_clear ? each : "-");
+    std::erase(word, ' ');
+  }
+  return words;
+}
+
+void visit_named(const form& type, const std::string& path, std::set<const form*>& visited,
+                 const named_form_visitor& visit) {
+  if (!visited.insert(&type).second) {
+    return;
+  }
+  if (!type.words.empty()) {
+    visit(path, type, locked_words_of(type));
+  }
+  for (std::size_t at = 0; at < type.parts.size(); ++at) {
+    visit_named(*type.parts[at], path + (path == "@" ? "" : ".") + std::to_string(at + 1), visited,
+                visit);
+  }
+}
+
+void visit_named(const detail::locked_type& type, const named_form_visitor& visit) {
+  const form_tree forms(type.label.description, type.names);
+  if (std::set<const form*> visited; forms.root() != nullptr) {
+    visit_named(*forms.root(), "@", visited, visit);
+  }
+}
+
+std::string place_in(const form& type, std::size_t at) {
+  return type.kind == form_kind::enumeration ? "value " + std::to_string(at)
+         : type.kind == form_kind::variant   ? "alternative " + std::to_string(at + 1)
+                                             : "field " + std::to_string(at + 1);
+}
+
+judgement judge_words(const form& type, const std::vector<std::string>& words,
+                      std::string_view line) {
+  std::istringstream stream{std::string(line)};
+  const std::vector<std::string> locked(std::istream_iterator<std::string>(stream), {});
+  const std::string owner = " of " + std::string(type.label);
+  if (type.names != nullptr && type.names->required_fields > locked.size()) {
+    return {compatibility::broken, place_in(type, type.names->required_fields - 1) + owner +
+                                       " is new, and has no default"};
+  }
+  judgement found;
+  for (std::size_t at = 0; at < std::max(locked.size(), words.size()); ++at) {
+    const std::string former = at < locked.size() ? locked[at] : "-";
+    const std::string current = at < words.size() ? words[at] : "-";
+    const auto moved = static_cast<std::size_t>(std::ranges::find(words, former) - words.begin());
+    if (current != former && former != "-" && moved != words.size()) {
+      return {compatibility::broken, "'" + former + "' is " + place_in(type, moved) + owner +
+                                         " here, and " + place_in(type, at) + " there"};
+    }
+    if (current != former && found.reason.empty()) {
+      found = {compatibility::compatible,
+               place_in(type, at) + owner + (former == "-" ? " is new" : " was '" + former + "'")};
+    }
+  }
+  return found;
+}
+
+}  // namespace
+
+std::map<std::string, std::string> names_by_path(const detail::locked_type& type) {
+  std::map<std::string, std::string> lines;
+  visit_named(type, [&](const std::string& path, const form& /*named*/, const auto& words) {
+    for (const std::string& each : words) {
+      lines[path] += (&each == &words.front() ? "" : " ") + each;
+    }
+  });
+  return lines;
+}
+
+std::string names_key(const type_label& type) {
+  return std::string(names_prefix) + std::string(type.name) + '/' + std::to_string(type.version) +
+         ' ';
+}
+
+// Two types can have one name. Then the lock has several lines for a path, and the best one counts.
+judgement judge_names(const detail::locked_type& type, const type_label& locked,
+                      const lock_file& lock) {
+  judgement worst;
+  visit_named(type, [&](const std::string& path, const form& named, const auto& words) {
+    std::vector<judgement> candidates;
+    for (auto [line, end] = lock.names.equal_range(names_key(locked) + path); line != end; ++line) {
+      candidates.push_back(judge_words(named, words, line->second));
+    }
+    const auto best = std::ranges::min_element(candidates, {}, &judgement::verdict);
+    if (best != candidates.end() && best->verdict > worst.verdict) {
+      worst = *best;
+    }
+  });
+  return worst;
+}
+
+}  // namespace casty::wire

@@ -1,0 +1,142 @@
+// A node or a client with a gateway. It prints the port, and runs until a signal.
+//
+// usage: gateway_node CONFIG [client] [text] [token=FILE] [host=HOST] [connections=N]
+#include "casty/http/gateway.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <exception>
+#include <iostream>
+#include <map>
+#include <stdexcept>
+#include <string>
+#include <vector>
+
+#include "casty/cluster.hpp"
+#include "casty/config/load.hpp"
+#include "casty/persistence.hpp"
+#include "support/json_types.hpp"
+
+namespace gateway_test {
+
+namespace behaviors = casty::behaviors;
+using namespace json_types;
+using namespace std::chrono_literals;
+
+// clang-format off
+enum class Refusal : std::uint8_t { too_little, closed };
+using Verdict = casty::verdict<Money, Refusal>;
+struct Deposit { Money cents; casty::reply_to<Money> reply_to; };
+struct Withdraw { casty::reply_to<Verdict> reply_to; Money cents; };
+struct GetId { casty::reply_to<std::string> reply_to; };
+struct Quote { Everything order; casty::reply_to<Everything> reply_to; };
+struct Note { std::string text; casty::reply_to<casty::done> reply_to; };
+struct Repeat { std::uint32_t count; casty::reply_to<std::string> reply_to; };
+struct Hidden { casty::reply_to<casty::done> reply_to; };
+struct Mail { std::string text; using reply = casty::done; };
+struct Account : casty::protocol<Deposit, Withdraw, GetId, Quote, Note, Repeat, Hidden,
+                                 casty::answered<Mail>> {};
+struct Booked { Money cents; Speed speed; };
+struct Balance { Money cents; };
+
+struct Wait { std::chrono::milliseconds span; std::optional<std::string> padding;
+              casty::reply_to<bool> reply_to; };
+// clang-format on
+
+constexpr casty::entity_type<Account> accounts("accounts");
+using context = casty::entity_context<Account, Booked>;
+
+casty::entity_behavior<Account> account() {
+  const auto deposit = [](context& ctx, const Balance& s, const Deposit& m) {
+    ctx.persist(Booked{Money(s.cents.cents() + m.cents.cents()), Speed::express});
+    return Money(s.cents.cents() + m.cents.cents());
+  };
+  const auto withdraw = [](context& ctx, const Balance& s, const Withdraw& m) -> Verdict {
+    if (m.cents > s.cents) {
+      return casty::rejected(Refusal::too_little);
+    }
+    ctx.persist(Booked{Money(s.cents.cents() - m.cents.cents()), Speed::normal});
+    return Money(s.cents.cents() - m.cents.cents());
+  };
+  const auto note = [](context& ctx, const Note& m) {
+    if (m.text == "throw") {
+      throw std::runtime_error("a secret of the handler");
+    }
+    ctx.call(Mail{m.text});
+  };
+  return behaviors::entity(
+      Balance{Money(0)}, casty::on_event<Booked>([](const Booked& e) { return Balance{e.cents}; }),
+      casty::on_command<Account>(
+          deposit, withdraw, note, [](context& ctx, const GetId& /*m*/) { return ctx.id(); },
+          [](const Quote& m) { return m.order; },
+          [](const Repeat& m) { return std::string(m.count, 'x'); }, [](const Hidden& /*m*/) {},
+          [](const casty::answered<Mail>& /*m*/) {}),
+      casty::perform<Mail>([](const Mail& /*mail*/, const std::string& /*key*/) {
+        throw std::runtime_error("the mail server is down");
+      }));
+}
+
+casty::behavior<Wait> waiter(const std::string& /*id*/) {
+  return behaviors::receive<Wait>(
+      [](casty::actor_context<Wait>& ctx, Wait m) -> casty::task<casty::behavior<Wait>> {
+        co_await ctx.sleep(m.span);
+        m.reply_to.tell(true);
+        co_return behaviors::same;
+      });
+}
+
+template <class Call>
+void require_refusal(casty::errc code, const Call& call) {
+  try {
+    call();
+  } catch (const casty::error& refused) {
+    if (refused.code() == code) {
+      return;
+    }
+  }
+  throw std::logic_error("a wrong use of the gateway was accepted");
+}
+
+int serve(casty::actor_system& system, const casty::sharded_ref<Wait>& waiters,
+          std::map<std::string, std::string> given) {
+  given.insert({{"host", "127.0.0.1"}, {"connections", "1024"}});
+  casty::http_gateway api(
+      system, {.host = given["host"],
+               .token_file = given["token"],
+               .int64_as_text = given.contains("text"),
+               .connections_max = static_cast<std::uint32_t>(std::stoul(given["connections"]))});
+  api.expose<Deposit, GetId, Quote, Note, Repeat>(accounts);
+  api.expose<Withdraw>(accounts, {.requires_key = true});
+  api.expose<Wait>(waiters, {.is_event_sourced = false, .deadline = 3s});
+  require_refusal(casty::errc::name_taken, [&] { api.expose<Hidden, Deposit>(accounts); });
+  require_refusal(casty::errc::bad_argument,
+                  [&] { api.expose<Hidden>(accounts, {.is_event_sourced = false}); });
+  require_refusal(casty::errc::unavailable,
+                  [&] { const casty::http_gateway second(system, {.port = api.port()}); });
+  std::cout << api.port() << '\n' << std::flush;
+  return system.run_until_signal() ? 0 : 1;
+}
+
+int run(const std::vector<std::string>& words) {
+  std::map<std::string, std::string> given;
+  for (const std::string& each : words) {
+    given[each.substr(0, each.find('='))] = each.substr(each.find('=') + 1);
+  }
+  const auto config = casty::load_config(words.at(0));
+  if (given.contains("client")) {
+    casty::cluster_client client(config);
+    return serve(client, client.sharded<Wait>("waiters").get(), given);
+  }
+  casty::clustered_actor_system node(casty::cluster_options_of(config));
+  node.host(accounts, account(), {.num_shards = 6});
+  return serve(node, node.spawn(behaviors::sharded(waiter, {.num_shards = 3}), "waiters"), given);
+}
+
+}  // namespace gateway_test
+
+int main(int count, char** words) try {
+  return gateway_test::run({words + 1, words + count});
+} catch (const std::exception& failed) {
+  std::cerr << failed.what() << '\n';
+  return 1;
+}
