@@ -69,18 +69,18 @@ void demonstrate(casty::clustered_actor_system& node, pid_t other_process) {
   std::cout << "after the erasure: " << node.ask<GetBalance>(wallets["4711"]).get() << '\n';
 }
 
+// part: a service
 int serve(const casty::cluster_options& options, const Bank& bank, std::uint16_t http_port = 0) {
   casty::clustered_actor_system node(options);
   open_shop(node, bank);
-  // part: a gateway
   casty::http_gateway api(node, {.port = http_port});
   api.expose<Place, Pay, GetStatus>(orders);  // but not Settle
   api.expose<TopUp>(wallets, {.requires_key = true});
   api.expose<GetBalance>(wallets);
-  // end of part
   std::cout << node.address() << "\nhttp://127.0.0.1:" << api.port() << '\n' << std::flush;
   return node.run_until_signal() ? 0 : 1;
 }
+// end of part
 
 std::uint16_t port_in(const std::string& text) {
   const bool is_number = text.size() <= 5 && text.find_first_not_of("0123456789") == text.npos;
