@@ -85,8 +85,8 @@ casty::behavior<Teller> teller(casty::clustered_actor_system& system, Books& boo
   });
 }
 
-// part: runs
 void check(bool is_careful) {
+  // part: the nodes
   const auto program = [=](simulation::node& at, Books& books) {
     if (at.number() == 0) {
       at.system().spawn(bank(at.journal("bank"), is_careful), "bank");
@@ -94,6 +94,8 @@ void check(bool is_careful) {
       at.system().spawn(teller(at.system(), books), "teller").tell(Next{});
     }
   };
+  // end of part
+  // part: the test
   const auto scenario = [](simulation::cluster& c, Books& books) {
     c.sometimes("the bank is down", [&c] { return !c[0].is_up(); });
     c.sometimes("money is there", [&books] { return books.cents > 0; });
@@ -114,9 +116,9 @@ void check(bool is_careful) {
       .faults = {.kinds = {partition, one_way_cut, reset, kill, power_cut, slow_disk}, .every = 2s},
       .twice = true};
   const auto report = simulation::explore<Books>(100, options, program, scenario);
+  // end of part
   std::printf("%u runs, and each deposit was counted once\n", report.runs);
 }
-// end of part
 
 int main() {
   check(true);
