@@ -85,6 +85,16 @@ void connection::check_time() {
   }
 }
 
+bool connection::is_abandoned() {
+  if (phase_ != phase::asking) {
+    return false;
+  }
+  error_code failed;
+  std::array<char, 1> next = {};
+  socket_.receive(boost::asio::buffer(next), tcp_socket::message_peek, failed);
+  return failed && failed != boost::asio::error::would_block;
+}
+
 void connection::close() {
   if (std::exchange(phase_, phase::closed) != phase::closed) {
     error_code ignored;

@@ -59,6 +59,8 @@ class connection : public std::enable_shared_from_this<connection> {
   [[nodiscard]] std::int64_t waited() const noexcept;
   /// Ends a wait that has taken too long.
   void check_time();
+  /// It awaits an ask, and its caller has closed the connection.
+  [[nodiscard]] bool is_abandoned();
   void close();
 
  private:

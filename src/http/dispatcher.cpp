@@ -11,6 +11,7 @@
 #include "core/error_detail.hpp"
 #include "runtime/messaging/limited_log.hpp"
 #include "runtime/services/system_services.hpp"
+#include "wire/json_reader.hpp"
 #include "wire/json_writer.hpp"
 
 namespace casty::http {
@@ -144,7 +145,8 @@ std::optional<response> dispatcher::send(const admitted_request& request, std::s
                                          const detail::http_answer& answer) {
   const route& to = *request.to;
   try {
-    const std::string bytes = wire::detail::bytes_of_json(*to.forms, body.empty() ? "{}" : body);
+    const std::string bytes = wire::read_json(*to.forms->root(), body.empty() ? "{}" : body,
+                                              wire::unnamed_values::refused);
     detail::http_call call{detail::services_of(system_),
                            {request.id, to.options.deadline, {}, to.target.type},
                            request.key,
@@ -173,9 +175,11 @@ std::optional<response> dispatcher::send(const admitted_request& request, std::s
 response dispatcher::failed(const admitted_request& request, const error& failure) {
   const problem found = problem_of_ask(failure.code());
   if (found.status >= 500) {
-    detail::log_limited(*detail::services_of(system_), failure_log_, log_level::warning,
+    detail::log_limited(*detail::services_of(system_),
+                        failure_logs_[{request.to.get(), failure.code()}], log_level::warning,
                         "a request of the gateway has failed",
                         {{"type", request.to->type},
+                         {"id", request.id},
                          {"message", request.to->forms->root()->label},
                          {"status", found.status},
                          {"reason", failure.what()}});

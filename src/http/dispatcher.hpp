@@ -3,6 +3,7 @@
 /// knows no socket.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -36,7 +37,7 @@ struct ask_outcome {
   std::unique_ptr<const error> failure = {};
 };
 
-/// @thread  Any.
+/// @thread  That of the gateway; any for `add` and `openapi`.
 class dispatcher {
  public:
   /// @throws  Like `http_gateway`.
@@ -62,7 +63,7 @@ class dispatcher {
   http_options options_;
   observe::access_rules rules_;
   detail::locked<std::shared_ptr<const route_table>> routes_;
-  detail::log_limit failure_log_;
+  std::map<std::pair<const route*, errc>, detail::log_limit> failure_logs_;
 };
 
 }  // namespace casty::http

@@ -49,7 +49,7 @@ class schema_writer {
   [[nodiscard]] std::string members_of(const form& type) const {
     switch (type.kind) {
       case form_kind::nothing:
-        return R"("type":"null")";
+        return closed_object("", "");
       case form_kind::boolean:
         return R"("type":"boolean")";
       case form_kind::character:

@@ -32,11 +32,12 @@ problem problem_of_ask(errc failure) {
       return {503, code, "the entity cannot take the request now; repeat it later"};
     case errc::unavailable:
     case errc::dead_target:
-    case errc::start_failed:
     case errc::persist_failed:
     case errc::system_terminated:
       return {503, code, "the outcome is unknown; repeat the request with its Idempotency-Key",
               true};
+    case errc::start_failed:
+      return {503, code, "the entity cannot start; casty entity --show has the reason", true};
     case errc::timeout:
       return {504, code, "the outcome is unknown; repeat the request with its Idempotency-Key",
               true};

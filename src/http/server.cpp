@@ -200,7 +200,10 @@ class server::loop final : private connection_host {
         accept();
       }
       for (auto next = connections_.begin(); next != connections_.end();) {
-        std::shared_ptr((next++)->second)->check_time();
+        // A caller may only have ended its input, so its reply is given up only for others.
+        const std::shared_ptr<connection> each = (next++)->second;
+        2 * connections_.size() > connections_max_ && each->is_abandoned() ? each->close()
+                                                                           : each->check_time();
       }
     });
   }

@@ -1,4 +1,5 @@
-// Turns JSON into casty's bytes, in one pass. The form limits the depth, because it has no cycles.
+#include "wire/json_reader.hpp"
+
 #include <algorithm>
 #include <bit>
 #include <charconv>
@@ -16,7 +17,6 @@
 #include <vector>
 
 #include "casty/wire/json.hpp"
-#include "wire/form_tree.hpp"
 #include "wire/json_lexer.hpp"
 #include "wire/json_scalars.hpp"
 
@@ -96,8 +96,8 @@ std::optional<wide_integer> integer_in(std::string_view text) {
 
 class json_reader {
  public:
-  explicit json_reader(std::string_view json) noexcept
-      : from_(json), bytes_max_(free_bytes + (growth_max * json.size())) {}
+  json_reader(std::string_view json, unnamed_values rule) noexcept
+      : from_(json), rule_(rule), bytes_max_(free_bytes + (growth_max * json.size())) {}
 
   [[nodiscard]] std::string whole(const form& type) {
     read(type);
@@ -130,7 +130,8 @@ class json_reader {
   void read_unchecked(const form& type) {
     switch (type.kind) {
       case form_kind::nothing:
-        return from_.expect("null", "null");
+        from_.expect("{", "{}");
+        return from_.expect("}", "{}");
       case form_kind::boolean:
         return read_bool();
       case form_kind::character:
@@ -210,7 +211,8 @@ class json_reader {
     std::optional<wide_integer> number = is_word && size != 8 ? std::nullopt : integer_in(text);
     if (is_enum && is_word && !number) {
       number = position_of(type, text);
-    } else if (is_enum && number >= 0 && number < detail::named_values) {
+    } else if (is_enum && (rule_ == unnamed_values::refused ||
+                           (number >= 0 && number < detail::named_values))) {
       throw json_mistake{"expected " + one_of(type)};
     } else if (type.kind == form_kind::time && is_word && !number) {
       number = count_of_time(type, text);
@@ -355,6 +357,7 @@ class json_reader {
   }
 
   json_lexer from_;
+  unnamed_values rule_;
   std::size_t bytes_max_;
   std::string bytes_;
 };
@@ -362,8 +365,12 @@ class json_reader {
 }  // namespace
 
 std::string detail::bytes_of_json(const form_tree& forms, std::string_view json) {
+  return read_json(*forms.root(), json, unnamed_values::accepted);
+}
+
+std::string read_json(const form& type, std::string_view json, unnamed_values rule) {
   try {
-    return json_reader(json).whole(*forms.root());
+    return json_reader(json, rule).whole(type);
   } catch (const json_mistake& mistake) {
     throw json_error(mistake.pointer, mistake.reason);
   }

@@ -59,8 +59,8 @@ class json_writer {
 
   void write_scalar(const form& type) {
     switch (type.kind) {
-      case form_kind::nothing:
-        return put("null");
+      case form_kind::nothing:  // generated clients cannot send a member that is always null
+        return put(type.names == nullptr ? "null" : "{}");
       case form_kind::boolean:
         return put(from_.read_number<bool>() ? "true" : "false");
       case form_kind::character:

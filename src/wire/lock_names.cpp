@@ -73,6 +73,10 @@ judgement judge_words(const form& type, const std::vector<std::string>& words,
       return {compatibility::broken, "'" + former + "' is " + place_in(type, moved) + owner +
                                          " here, and " + place_in(type, at) + " there"};
     }
+    if (current == "-" && former != "-" && type.kind == form_kind::enumeration) {
+      return {compatibility::broken, "'" + former + "', " + place_in(type, at) + owner +
+                                         ", is removed, or has a value above 127"};
+    }
     if (current != former && found.reason.empty()) {
       found = {compatibility::compatible,
                place_in(type, at) + owner + (former == "-" ? " is new" : " was '" + former + "'")};

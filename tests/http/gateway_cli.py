@@ -83,6 +83,8 @@ class Requests(Case):
         ]:  # fmt: skip
             reply = api.call("/accounts/a/Deposit", body)
             self.assert_problem(reply, 400, pointer=pointer, may_be_applied=False)
+        reply = api.call("/accounts/a/Quote", {"order": {**ORDER, "speed": 200}})
+        self.assert_problem(reply, 400, pointer="/order/speed")
         self.assertEqual(api.call("/accounts/b/GetId"), (200, "b"))
         self.assertIn("does not run", run(CASTY, "entity", "accounts", "a"))
 
@@ -217,6 +219,13 @@ class Limits(Case):
         silent = [self.enterContext(self.api.raw(b"POST")) for _ in range(150)]
         self.assertEqual(int(silent[-1].recv(1000).split()[1]), 503)
         wait_until("it serves", lambda: self.api.call("/accounts/a/GetId")[0] == 200, timeout=5)
+
+    def test_callers_that_have_left_give_their_connections_up(self):
+        self.start_capped("connections=4")
+        sent = head("/waiters/a/Wait", "Content-Length: 14") + b'{"span":60000}'
+        for _ in range(4):
+            self.api.raw(sent).close()
+        wait_until("it serves", lambda: self.api.call("/accounts/a/GetId")[0] == 200, timeout=2.5)
 
     def test_a_caller_beyond_the_busy_connections_is_refused(self):
         self.start_capped("connections=2")

@@ -334,4 +334,19 @@ TEST_CASE("sharding/hosting: a sender refuses new asks while its own queue stand
   });
 }
 
+TEST_CASE("sharding/hosting: snapshots do not store a backlog of requests again and again") {
+  till_kit t;
+  t.world.keeps_entries = false;
+  t.host();
+  for (int round = 0; round < 5; ++round) {
+    for (int each = 0; each < 1000; ++each) {
+      (void)t.kit.system().ask<Book>(tills["a"], Order{.cents = 1});
+    }
+    t.kit.run();
+  }
+
+  CHECK(t.read().cents == 5000);
+  CHECK(t.records().size() < 3 * 5000);
+}
+
 }  // namespace

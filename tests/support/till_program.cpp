@@ -75,7 +75,7 @@ casty::entity_behavior<Till> till(outside& world) {
     if (world.keeps_entries) {
       books.entries.push_back(e);
     }
-    if (e.is == entry_kind::broken) {
+    if (e.is == entry_kind::broken || world.has_broken_events) {
       throw std::runtime_error("a bug in the event handler");
     }
   };

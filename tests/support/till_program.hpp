@@ -95,6 +95,7 @@ struct outside {
   std::function<void(std::int64_t id)> on_outcome = [](std::int64_t /*id*/) {};
   std::int64_t event_factor = 1;  ///< another one stands for a repaired event handler
   bool keeps_entries = true;
+  bool has_broken_events = false;
 
   std::map<std::int64_t, int> runs;     ///< of the handler, by order
   std::map<std::int64_t, int> actions;  ///< of `after_commit`

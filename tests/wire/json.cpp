@@ -116,6 +116,8 @@ TEST_CASE("wire/json: names need no macro") {
   CHECK(to_json(std::pair(Inner::zero, Inner::last)) == R"(["zero","last"])");
   CHECK(to_json(std::pair(Switch::on, from_json<Id>("7"))) == R"(["on",7])");
   CHECK(to_json(from_json<Speed>("300")) == "300");
+  CHECK(to_json(from_json<std::variant<int, std::monostate>>(R"({"nothing": { }})")) ==
+        R"({"nothing":{}})");
   CHECK(to_json(from_json<Adapted>(R"({"count":1})")) == R"({"count":1})");
   CHECK(to_json(Odd::Nested{1}) == R"({"value":1})");
   CHECK(casty::wire::detail::json_of_bytes(casty::wire::detail::forms_of<Odd>(),

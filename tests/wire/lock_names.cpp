@@ -93,6 +93,7 @@ TEST_CASE("wire/lock_names: an enumerator or an alternative that has moved is br
   CHECK(verdict<With<Status>, With<Shifted>>() ==
         "broken: 'paid' is value 2 of Shifted here, and value 1 there");
   CHECK(verdict<With<Status>, With<Extended>>() == "compatible: value 100 of Extended is new");
+  CHECK(verdict<With<Extended>, With<Status>>().starts_with("broken: 'lost', value 100"));
   CHECK(verdict<With<std::variant<Card, Voucher>>, With<std::variant<Voucher, Card>>>().starts_with(
       "broken"));
 }

@@ -214,11 +214,14 @@ void show_live_events(const arguments& asked) {
     if (visit_history(asked, {open_journal(asked)}, noting)) {
       return;
     }
-  } catch (const std::runtime_error&) {  // such as no added journal, or several nodes
-    if (has_begun || !visit_cluster_history(asked, print)) {
-      throw;
+  } catch (const std::runtime_error& failed) {  // such as no added journal, or several nodes
+    if (!has_begun && visit_cluster_history(asked, print)) {
+      return;
     }
-    return;
+    const std::string reason = failed.what();
+    const bool lacks_journal = reason.find("has added no journal") != std::string::npos;
+    throw std::runtime_error((lacks_journal ? "no sharded type has such an entity, and " : "") +
+                             reason);
   }
   if (!visit_cluster_history(asked, print)) {
     throw std::runtime_error("the journal has no such entity; see casty journal entities");

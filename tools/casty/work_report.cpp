@@ -55,13 +55,17 @@ std::string work_table(const boost::json::array& items) {
         content != nullptr && !content->is_null()) {
       contents += work_field(each, "item") + "  " + value_text(*content) + '\n';
     }
-    if (const boost::json::value* const reason = each.as_object().if_contains("reason");
-        reason != nullptr && *reason != "") {
-      contents += work_field(each, "item") + "  last failure: " + work_field(each, "reason") + '\n';
+    const std::string reason =
+        each.as_object().contains("reason") ? work_field(each, "reason") : "";
+    if (!reason.empty() || work_field(each, "state") == "failing") {
+      contents += work_field(each, "item") + "  last failure: " +
+                  (reason.empty() ? "the owner does not remember it; --retry repeats it" : reason) +
+                  '\n';
     }
     const auto interval = boost::json::value_to<std::int64_t>(each.at("interval_ms"));
     const std::string receiver = work_field(each, "receiver");
-    has_deliveries = has_deliveries || !receiver.empty();
+    has_deliveries =
+        has_deliveries || (work_field(each, "state") == "unconfirmed" && reason.empty());
     rows.push_back({work_field(each, "item"), work_field(each, "message"),
                     work_field(each, "state"),
                     utc_time(boost::json::value_to<std::int64_t>(each.at("time_ms"))),

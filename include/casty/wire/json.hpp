@@ -18,7 +18,7 @@ namespace casty {
 
 // diagnostic
 /// Diagnostic for a `Type` that is or contains one of these: a ref, a pointer, a struct that
-/// contains itself, a type with functions for cereal, an optional whose value can be `null`, or a
+/// contains itself, a type with functions for cereal, an optional in an optional, or a
 /// variant in which two alternatives have the same name.
 template <class Type, class Part>
 struct has_no_json_form;
@@ -62,8 +62,7 @@ consteval bool have_distinct_labels(meta::type_list<Parts...> /*alternatives*/) 
 }
 
 template <class Type>
-inline constexpr bool can_be_null =
-    shape<Type>::keyword == "optional" || shape<Type>::keyword == "nothing";
+inline constexpr bool can_be_null = shape<Type>::keyword == "optional";
 template <converted Type>
 inline constexpr bool can_be_null<Type> = can_be_null<stored_form<Type>>;
 

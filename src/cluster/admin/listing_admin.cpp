@@ -35,7 +35,7 @@ std::string listing_admin::order(duration now, work_order asked) {
   std::string id = pages_.new_id(now);
   asked.done = [store = expect_items(id, asked.type), names = names_of(asked.type)](
                    const journal_status& status, const casty::detail::work_listing& listing) {
-    store(status, work_rows(listing, names ? *names : observe::known_names()));
+    store(status, work_rows(listing, names));
   };
   start_work_order(node_of(node_), std::move(asked));
   return id;
@@ -45,14 +45,14 @@ std::string listing_admin::history(duration now, history_request asked) {
   std::string id = pages_.new_id(now);
   asked.done = [store = expect_items(id, asked.type), names = names_of(asked.type)](
                    const std::string& entity, const event_page& found) {
-    store(found.status, history_rows(entity, found, names ? *names : observe::known_names()));
+    store(found.status, history_rows(entity, found, names));
   };
   start_history(node_of(node_), std::move(asked));
   return id;
 }
 
-std::shared_ptr<const observe::known_names> listing_admin::names_of(const std::string& type) const {
-  return casty::detail::cluster_services_of(node_of(node_)).hosting.names_of(type);
+std::vector<wire::detail::named_value> listing_admin::names_of(const std::string& type) const {
+  return casty::detail::cluster_services_of(node_of(node_)).hosting.names_for(type);
 }
 
 listing_admin::item_callback listing_admin::expect_items(std::string id, std::string type) {

@@ -43,7 +43,7 @@ class listing_admin {
 
   using item_callback = std::function<void(const journal_status&, const std::vector<std::string>&)>;
 
-  [[nodiscard]] std::shared_ptr<const observe::known_names> names_of(const std::string& type) const;
+  [[nodiscard]] std::vector<wire::detail::named_value> names_of(const std::string& type) const;
   [[nodiscard]] item_callback expect_items(std::string id, std::string type);
   [[nodiscard]] listing_callback expect_page(std::string id, std::string type);
 

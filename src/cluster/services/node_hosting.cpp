@@ -43,6 +43,14 @@ storage_engine kind_of_storage(std::string_view storage) {
                   R"("sqlite:data/events.db", "postgresql://HOST/DATABASE", or "memory")");
 }
 
+std::vector<wire::detail::named_value> node_hosting::names_for(const std::string& type) const {
+  std::vector<wire::detail::named_value> found;
+  for (const auto& [hosted, own] : names.get()) {
+    found.insert(hosted == type ? found.begin() : found.end(), own->begin(), own->end());
+  }
+  return found;
+}
+
 journal node_hosting::opened_storage() {
   const std::lock_guard lock(mutex_);
   if (opened_) {

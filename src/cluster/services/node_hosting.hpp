@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "casty/persistence/journal.hpp"
 #include "observe/event_text.hpp"
@@ -47,13 +48,8 @@ class node_hosting {
   std::function<void(sharding_options& options)> adapt_options;
   std::function<void(const std::string& type)> await_type;
 
-  /// The names of a type's values, which the result keeps alive. Null unless it is hosted here.
-  [[nodiscard]] std::shared_ptr<const observe::known_names> names_of(const std::string& type) {
-    return names.change([&type](auto& types) {
-      const auto found = types.find(type);
-      return found == types.end() ? nullptr : found->second;
-    });
-  }
+  /// The names of a type's values, and then those of the other hosted types, to which it may send.
+  [[nodiscard]] std::vector<wire::detail::named_value> names_for(const std::string& type) const;
 
   /// By the name of the type.
   detail::locked<std::map<std::string, std::weak_ptr<sharding::opening_type>, std::less<>>> opening;

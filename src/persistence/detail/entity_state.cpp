@@ -11,6 +11,7 @@
 #include "casty/persistence/detail/entity_kind.hpp"
 #include "casty/persistence/event_sourcing.hpp"
 #include "core/check.hpp"
+#include "persistence/current_failure.hpp"
 #include "runtime/messaging/limited_log.hpp"
 #include "runtime/services/system_services.hpp"
 
@@ -105,18 +106,20 @@ bool entity_state::apply(const stored_value& event, std::uint64_t sequence) {
   return true;
 }
 
-// Errors of the decoder name the event themselves.
 bool entity_state::replay_of_user(const stored_value& event, std::uint64_t sequence) {
   try {
     return entity_->replay(event, sequence);
-  } catch (const error&) {
-    throw;
   } catch (...) {
     if (const entity_instance* const instance = entity_->instance()) {
-      log_limited(
-          *system_of(log_.actor()), instance->kind->meter->log, log_level::error,
-          "an event handler has thrown in a recovery, so the entity cannot start",
-          {{"entity", log_.id()}, {"event", event.type.label().name}, {"sequence", sequence}});
+      system_services& system = *system_of(log_.actor());
+      const std::string reason = "event " + std::to_string(sequence) + ", " +
+                                 std::string(event.type.label().name) + ": " +
+                                 current_failure().detail;
+      system.measures.stuck_work.note({instance->kind->meter->type + '/' + instance->id, ""},
+                                      reason);
+      log_limited(system, system.measures.poison_log, log_level::error,
+                  "an event cannot be replayed, so its entity cannot start",
+                  {{"entity", log_.id()}, {"reason", reason}});
     }
     throw;
   }
@@ -219,11 +222,13 @@ void entity_state::committed() {
   }
 }
 
-// Each snapshot stores all keys again, so it waits for as many records.
+// Each snapshot stores all keys and open requests again, so it waits for enough other records.
 bool entity_state::is_snapshot_due(std::size_t unwritten) const noexcept {
   const std::uint64_t interval = entity_->snapshots().events;
   const std::uint64_t events = log_.sequence() - snapshots_.last() + unwritten;
+  constexpr std::uint32_t few_requests = 64;
   return interval != 0 && events >= interval && !log_.is_frozen() &&
+         (requests_stored_again_ <= few_requests || events / 5 >= requests_stored_again_) &&
          (messages_ == nullptr || messages_->allows_snapshot(events)) &&
          (keys_ == nullptr || events >= keys_->size()) && snapshots_.is_worth_saving(*entity_);
 }
@@ -233,6 +238,7 @@ task<journal_status> entity_state::store_records_again() {
   const fencing_token* const token = fencing_token_of(log_.actor()).get();
   std::vector<stored_value> records =
       token == nullptr ? std::vector<stored_value>() : requests_.stored(*token);
+  requests_stored_again_ = static_cast<std::uint32_t>(records.size());
   std::vector<stored_value> parts =
       keys_ == nullptr ? std::vector<stored_value>() : live_keys().stored();
   if (messages_ != nullptr) {

@@ -109,6 +109,7 @@ class entity_state {
   entity_log log_;
   [[no_unique_address]] entity_snapshots snapshots_;
   bool is_changing_ = false;
+  std::uint32_t requests_stored_again_ = 0;  // with the last snapshot
   request_records requests_;
   std::unique_ptr<entity_messages> messages_;
   std::unique_ptr<key_records> keys_;

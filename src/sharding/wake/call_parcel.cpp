@@ -8,8 +8,10 @@
 #include <span>
 #include <utility>
 
+#include "casty/sharding/entity_type.hpp"
 #include "runtime/messaging/identified_requests.hpp"
 #include "runtime/routing/mailbox_marker.hpp"
+#include "runtime/services/system_services.hpp"
 #include "sharding/shard_runner.hpp"
 
 namespace casty::sharding {
@@ -84,9 +86,18 @@ class call_parcel final : public shard_parcel {
         std::string(reinterpret_cast<const char*>(bytes.view().data()), bytes.size()),
         call_->reply_to});
   }
-  void drop(const actor_handle& /*shard*/, dead_letter_reason reason) override {
+  void drop(const actor_handle& shard, dead_letter_reason reason) override {
     const bool cannot_start =
         reason == dead_letter_reason::start_failed || reason == dead_letter_reason::unreadable;
+    if (cannot_start && call_->content.kind == call_kind::order) {
+      const std::string cause =
+          detail::system_of(shard.actor)
+              ->measures.stuck_work.find({detail::type_of_shard(shard) + '/' + entity_, ""});
+      if (!cause.empty()) {
+        return call_->reply_to.tell(
+            {errc::start_failed, "the entity cannot start; its last failure was at " + cause});
+      }
+    }
     call_->fail(cannot_start ? errc::start_failed : errc::unavailable);
   }
 

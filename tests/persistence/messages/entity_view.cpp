@@ -85,4 +85,18 @@ TEST_CASE("persistence/messages/entity_view: a large state does not hide the eve
   });
 }
 
+TEST_CASE("persistence/messages/entity_view: an operator learns why an entity cannot start") {
+  till_cluster t;
+  t.hosted.passivate_after = 1s;
+  t.run([&](cluster& c) {
+    (void)c[0].system().ask<Book>(tills["a"], Order{.cents = 1}).get();
+    c.run_for(10s);
+    t.world.has_broken_events = true;
+
+    const std::string shown = support::work_order(c, "tills", "a", "show", "");
+
+    CHECK(has(shown, "cannot start; its last failure was at event 1, support::tills::Entry: "));
+  });
+}
+
 }  // namespace
