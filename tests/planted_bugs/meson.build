@@ -176,7 +176,7 @@ foreach name, program : planted
   foreach source : program.get('unchanged', [])
     sources += files(source)
   endforeach
-  libraries = [program.get('library', casty_cluster_dep)]
+  libraries = [program.get('library', casty_cluster_dep), 'sharding' in units ? libcrypto : []]
   objects = []
   if program.get('has_bugs_inside', false)
     libraries = [casty_observe_dep, libcrypto, libssl]
