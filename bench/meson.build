@@ -183,6 +183,12 @@ if is_variable('casty_cluster_dep')
       include_directories: private,
       dependencies: cluster_dep,
     ),
+    executable(
+      'bench_service_node',
+      'replication/service_node.cpp',
+      cpp_args: casty_warnings,
+      dependencies: cluster_dep,
+    ),
     executable('bench_store_client', 'replication/store_client.cpp', cpp_args: casty_warnings),
   ]
   test(
@@ -195,6 +201,14 @@ if is_variable('casty_cluster_dep')
     depends: replication_programs,
     suite: 'bench',
     is_parallel: false,  # the profile fast needs idle cores
+    timeout: 300,
+  )
+  test(
+    'bench run service',
+    python,
+    args: [files('run'), 'service', '--build', meson.project_build_root(), '--tiny'],
+    depends: replication_programs,
+    suite: 'bench',
     timeout: 300,
   )
 endif

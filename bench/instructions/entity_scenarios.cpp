@@ -100,6 +100,7 @@ int main(int words, char** arguments) try {
   }
   const std::string scenario = arguments[1];
   const std::int64_t count = std::stoll(arguments[2]);
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): there is no other thread yet
   mallopt(M_ARENA_MAX, 1);  // `mallinfo2` then counts all threads
   casty::clustered_actor_system node({.workers = 1, .log = casty::log_level::error});
   const casty::sharded_ref<Account> shards = open_accounts(node);

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <istream>
 #include <optional>
+#include <random>
 #include <stdexcept>
 #include <string>
 #include <utility>
@@ -26,28 +27,29 @@ inline constexpr std::chrono::seconds silence_max{60};
   return prefix + ':' + std::to_string(number);
 }
 
-/// Writes to the keys in turn. Without a rate, each reply causes the next write.
+/// Writes to the keys in turn, or to random ones. Without a rate, each reply causes the next write.
 struct load_plan {
   std::string prefix;
   std::size_t keys = 0;
   std::size_t in_flight = 0;
   double seconds = 0;        ///< no write begins after this time
   std::uint64_t count = 0;   ///< or after this number of writes
-  std::size_t bytes = 0;     ///< of padding in each event; only for casty
+  std::size_t bytes = 0;     ///< of padding in each event; not for etcd
   std::size_t pipeline = 1;  ///< writes that share a `WAIT`; only for Redis
   std::uint64_t first_key = 0;
   std::uint64_t rate = 0;  ///< writes a second; not for distributed data
+  bool is_random = false;
 };
 
-/// Reads "PREFIX KEYS IN_FLIGHT SECONDS COUNT BYTES PIPELINE FIRST_KEY RATE".
+/// Reads "PREFIX KEYS IN_FLIGHT SECONDS COUNT BYTES PIPELINE FIRST_KEY RATE RANDOM".
 [[nodiscard]] inline load_plan read_plan(std::istream& words) {
   load_plan plan;
   words >> plan.prefix >> plan.keys >> plan.in_flight >> plan.seconds >> plan.count >> plan.bytes >>
-      plan.pipeline >> plan.first_key >> plan.rate;
+      plan.pipeline >> plan.first_key >> plan.rate >> plan.is_random;
   if (!words || plan.keys == 0 || plan.in_flight == 0 || plan.count == 0 || plan.seconds <= 0 ||
       plan.pipeline == 0) {
     throw std::runtime_error(
-        "a load needs PREFIX KEYS IN_FLIGHT SECONDS COUNT BYTES PIPELINE FIRST_KEY RATE");
+        "a load needs PREFIX KEYS IN_FLIGHT SECONDS COUNT BYTES PIPELINE FIRST_KEY RATE RANDOM");
   }
   return plan;
 }
@@ -81,7 +83,8 @@ class load_meter {
   /// Returns the number of the key to write. The time of a late write includes its delay.
   [[nodiscard]] std::size_t begin_write(std::size_t slot) noexcept {
     sent_at_[slot] = plan_.rate == 0 ? last_reply_at_ : due_at(sent_);
-    return (plan_.first_key + sent_++) % plan_.keys;
+    const std::uint64_t in_turn = plan_.first_key + sent_++;
+    return (plan_.is_random ? random_() : in_turn) % plan_.keys;
   }
   void end_write(std::size_t slot, bool is_acknowledged) {
     last_reply_at_ = steady_clock::now();
@@ -125,6 +128,7 @@ class load_meter {
   steady_clock::time_point last_reply_at_ = began_at_;
   std::uint64_t sent_ = 0;
   std::uint64_t failed_ = 0;
+  std::mt19937_64 random_{static_cast<std::uint64_t>(began_at_.time_since_epoch().count())};
 };
 
 }  // namespace bench

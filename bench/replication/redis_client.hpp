@@ -1,6 +1,6 @@
 /// @file
-/// Increments or sets keys of Redis, and waits until a replica has each write. Or publishes to
-/// three subscribers.
+/// Increments or sets keys of Redis, or appends events to them, and waits until a replica has each
+/// write. Or publishes to three subscribers.
 #pragma once
 
 #include <algorithm>
@@ -28,6 +28,7 @@ class redis_client {
         subscribers_(plan.prefix == "topic" ? 3 : 0),
         connections_(address, open_.size() + subscribers_),
         sets_(plan.prefix == "put"),
+        event_(plan.bytes == 0 ? "" : bulk(std::string(plan.bytes, 'x'))),
         wait_lines_(waits_for_disk ? 4 : 1),
         waits_("*3\r\n" + bulk("WAIT") + bulk("1") + bulk("60000")) {
     // `WAIT` stays in front. With `WAITAOF` alone, a replica may report its sync a second late.
@@ -46,6 +47,10 @@ class redis_client {
     }
     if (subscribers_ != 0) {
       connections_.write(connection, "*3\r\n$7\r\nPUBLISH\r\n$5\r\ntopic\r\n$8\r\n12345678\r\n");
+      return;
+    }
+    if (!event_.empty()) {
+      connections_.write(connection, "*3\r\n$5\r\nRPUSH\r\n" + bulk(key) + event_);
       return;
     }
     connections_.write(connection, sets_ ? "*3\r\n$3\r\nSET\r\n" : "*2\r\n$4\r\nINCR\r\n");
@@ -104,6 +109,7 @@ class redis_client {
   std::size_t subscribers_;  // they have the last connections
   connections connections_;
   bool sets_;
+  std::string event_;
   std::size_t wait_lines_;
   std::string waits_;
 };

@@ -35,7 +35,7 @@ class Series:
         self.stored_before = store.stored(load)
         self.written = 0
         # The warm-up creates each key, and starts its entity.
-        self.run(count=load.keys, seconds=Load.seconds, rate=0)
+        self.run(count=load.keys, seconds=Load.seconds, rate=0, is_random=0)
         self.run(seconds=load.seconds / 10)
 
     def run(self, **changes: Any) -> dict[str, Any]:

@@ -41,6 +41,13 @@ def counters(processes: list[Process]) -> collections.Counter[str]:
     return found
 
 
+def thread_times(process: Process) -> collections.Counter[str]:
+    """The processor time of each thread in ns, by its name and number."""
+    return collections.Counter({
+        f"{(thread / 'comm').read_text().strip()} ({thread.name})": sum_of("", thread / "schedstat")
+        for thread in pathlib.Path(f"/proc/{process.popen.pid}/task").iterdir()})
+
+
 @contextlib.contextmanager
 def system_calls(processes: list[Process]) -> Iterator[collections.Counter[str]]:
     """Counts with perf, which slows each call. The result is filled at the end of the block."""

@@ -36,7 +36,7 @@ COUNTERS = {
 }
 RIVALS = ("caf", "sobjectizer", "erlang")
 RIVAL_NAMES = {"caf": "CAF", "sobjectizer": "SObjectizer", "erlang": "Erlang",
-               "redis": "Redis", "etcd": "etcd"}
+               "redis": "Redis", "etcd": "etcd", "postgres": "PostgreSQL"}
 
 
 class Failed(RuntimeError):

@@ -25,6 +25,8 @@ DATA = "Distributed data, beside other stores; the factors state how much faster
 LARGE_DATA = "Much distributed data, in SQLite"
 CATCH_UP = "A new node copies a shard, under load"
 OVERLOAD = "Twice the capacity for 60 s"
+SERVICE = "The job, beside other stores; the factors state how much faster casty is"
+SERVICE_COSTS = "Costs of the job"
 
 
 @dataclasses.dataclass
@@ -236,17 +238,52 @@ def failures():
         yield Goal(FAILURES, what, bench, limit, scale=1e-9, unit="s")
 
 
+def service():
+    rate, milliseconds = {"unit": "/s", "is_rate": True}, {"scale": 1e-6, "unit": "ms"}
+    yield Goal(SERVICE, "three copies, 64 in flight", "service/job", rates={"postgres": 4}, **rate)
+    for share in ("p50", "p99"):
+        yield Goal(SERVICE, f"the same: {share}", f"service/job/{share}", **milliseconds)
+    for share in ("p50", "p99"):
+        yield Goal(SERVICE, f"30 % of that rate: {share}", f"service/paced/{share}", **milliseconds)
+    yield Goal(SERVICE, "one PostgreSQL server, 64 in flight", "service/journal",
+               rates={"postgres": 1.2}, **rate)
+    yield Goal(SERVICE, "one PostgreSQL server, 1 in flight", "service/journal_single",
+               rates={"postgres": 0.5}, **rate)
+    kilobytes, microseconds = {"scale": 1e-3, "unit": "KB"}, {"scale": 1e-3, "unit": "us"}
+    for what, name, goal in (
+        ("processor time of a command", "job/processor_ns", microseconds),
+        ("TCP segments of a command", "job/segments", {"at_most": 0.75, "unit": ""}),
+        ("context switches of a command", "job/switches", {"at_most": 1.4, "unit": ""}),
+        ("bytes to disk of a command", "job/disk_bytes", kilobytes),
+        ("rate with the default workers, over one", "workers", {"at_least": 0.95, "unit": "x"}),
+        ("p99 over p50, at 30 % of the rate", "tail", {"at_most": 3, "unit": "x"}),
+        ("busiest thread of 16 workers", "busiest", {"at_most": 25, "scale": 100, "unit": "%"}),
+        ("first start with 40 events: starts", "first_start", rate),
+        ("first start with 40 events: bytes read", "first_start/read", kilobytes),
+        ("second start: starts", "second_start", rate),
+        ("second start: bytes read", "second_start/read", {"at_most": 20, **kilobytes}),
+        ("memory of a running entity", "memory", {"at_most": 1.5, **kilobytes}),
+        ("rate of a million entities, over 10,000", "million", {"at_least": 0.9, "unit": "x"}),
+        ("5 nodes: processor time of a command", "small/processor_ns", microseconds),
+        ("5 nodes: TCP segments of a command", "small/segments", {"unit": ""}),
+        ("15 nodes: processor time of a command", "large/processor_ns", microseconds),
+        ("15 nodes: TCP segments of a command", "large/segments", {"unit": ""}),
+        ("processor time on 15 nodes, over 5", "growth", {"unit": "x"}),
+    ):
+        yield Goal(SERVICE_COSTS, what, f"service/{name}", **goal)
+
+
 def replication():
     milliseconds = {"scale": 1e-6, "unit": "ms"}
     for what, bench, rates in (
         ("memory: 1 in flight", "memory/single", {"redis": 1}),
-        ("memory: 10,000 entities, 64 in flight", "memory/many", {"redis": 2}),
-        ("memory: one entity, 64 in flight", "memory/busy", {"redis": 3}),
-        ("memory: 10,000 entities, 1,024 in flight", "memory/crowd", {"redis": 2}),
+        ("memory: 10,000 entities, 64 in flight", "memory/many", {"redis": 1}),
+        ("memory: one entity, 64 in flight", "memory/busy", {"redis": 1}),
+        ("memory: 10,000 entities, 1,024 in flight", "memory/crowd", {"redis": 1}),
         ("SQLite: 1 in flight", "sqlite/single", {"redis": 1, "etcd": 2}),
-        ("SQLite: 10,000 entities, 64 in flight", "sqlite/many", {"redis": 2, "etcd": 4}),
-        ("SQLite: one entity, 64 in flight", "sqlite/busy", {"redis": 2, "etcd": 6}),
-        ("SQLite: 10,000 entities, 1,024 in flight", "sqlite/crowd", {"redis": 2}),
+        ("SQLite: 10,000 entities, 64 in flight", "sqlite/many", {"redis": 1, "etcd": 4}),
+        ("SQLite: one entity, 64 in flight", "sqlite/busy", {"redis": 1, "etcd": 6}),
+        ("SQLite: 10,000 entities, 1,024 in flight", "sqlite/crowd", {"redis": 1}),
         ("PostgreSQL, one copy: 10,000 entities, 64 in flight", "postgres/many", {"etcd": 2}),
     ):
         yield Goal(REPLICATED, what, bench, unit="/s", rates=rates, is_rate=True)

@@ -83,7 +83,8 @@ class Verdicts(unittest.TestCase):
     def test_each_goal_stands_once_in_its_table(self):
         known = [(goal.table, goal.what)
                  for goal in (*goals.all_goals(), *goals.cluster(), *goals.failures(),
-                              *goals.replication(), *goals.data(), *goals.catch_up())]
+                              *goals.replication(), *goals.data(), *goals.catch_up(),
+                              *goals.service())]
         self.assertEqual(len(known), len(set(known)))
 
 

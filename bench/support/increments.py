@@ -6,7 +6,6 @@ import dataclasses
 import functools
 import os
 import re
-import resource
 import shutil
 import subprocess
 import sys
@@ -22,9 +21,10 @@ from support.stores import Casty, Etcd, Load, NodeOptions, Redis, Store
 MEDIA = {"memory": False, "sqlite": True}  # whether a write waits for the disk
 LOADS = {
     "single": Load("single", keys=1, in_flight=1),
-    "many": Load("many", keys=10_000, in_flight=64),
-    "busy": Load("busy", keys=1, in_flight=64),
-    "crowd": Load("many", keys=10_000, in_flight=1024),
+    # Redis is fastest with few connections, so these loads give it four.
+    "many": Load("many", keys=10_000, in_flight=64, pipeline=16),
+    "busy": Load("busy", keys=1, in_flight=64, pipeline=16),
+    "crowd": Load("many", keys=10_000, in_flight=1024, pipeline=256),
     "paced": Load("many", keys=10_000, in_flight=64, rate=2000),
 }
 KILLS = {"kill_owner": False, "kill_leading_owner": True}  # whether the owner is the leader
@@ -56,7 +56,7 @@ def installed(program: str) -> tuple[str, str] | None:
         say(f"{program}: not measured, it is not installed")
         return None
     printed = subprocess.run([path, "--version"], capture_output=True, text=True, check=False)
-    version = re.search(r"\d+\.\d+\.\d+", printed.stdout)
+    version = re.search(r"\d+(\.\d+)+", printed.stdout)
     if version is None:
         say(f"{program}: not measured, it does not print its version")
         return None
@@ -72,9 +72,10 @@ def rates(options: argparse.Namespace, rivals: Rivals, medium: str) -> Values:
         return {}
     partial, redis, etcd = functools.partial, rivals["redis"], rivals["etcd"]
     is_on_disk = MEDIA.get(medium, True)
-    with (contextlib.nullcontext("") if medium in MEDIA
-          else postgres_server(options.build, options.scratch)) as conninfo:
-        node = NodeOptions(options.build, options.workers, is_on_disk, conninfo=conninfo)
+    with (contextlib.nullcontext() if medium in MEDIA
+          else postgres_server(options.build, options.scratch)) as server:
+        node = NodeOptions(options.build, options.workers, is_on_disk,
+                           conninfo=server.uri if server else "")
         starts: dict[str, Callable[[Servers], Store]] = {"casty": partial(Casty, options=node)}
         if medium in MEDIA:
             for folder in options.libraries:
@@ -116,9 +117,6 @@ def failovers(options: argparse.Namespace, etcd: tuple[str, str] | None) -> Iter
 
 def take(options: argparse.Namespace) -> tuple[list[Figure], dict[str, Any], list[str], Values]:
     """Returns the same as `run_steps`, and the values of all stores."""
-    # Redis needs a connection for each write in flight.
-    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     rivals = rivals_of(options)
     values, failed = repeat_steps(options, list(failovers(options, rivals["etcd"])))
     for medium in [*MEDIA, *(["postgres"] if postgres_programs(options.build) else [])]:

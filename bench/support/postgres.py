@@ -1,12 +1,29 @@
-"""A private PostgreSQL server with its default settings, for the journal of a cluster."""
+"""Private PostgreSQL servers with their default settings: a journal of casty, or its rival."""
 
 import contextlib
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import tempfile
 from collections.abc import Iterator
+from typing import Any
+
+from support.servers import HOST, free_addresses, port_of
+from support.stores import UNLIMITED, Load, Store
+
+TABLES = """CREATE TABLE accounts(id int PRIMARY KEY, balance bigint);
+CREATE TABLE deposits(id int, sequence bigint, request bigint UNIQUE, note text,
+                      PRIMARY KEY(id, sequence));
+INSERT INTO accounts SELECT generate_series(1, {keys}), 0; ANALYZE"""
+# The unique request makes a repeated deposit count once.
+DEPOSIT = """\\set id random(1, {load.keys})
+\\set request random(1, 4000000000000000000)
+WITH account AS (UPDATE accounts SET balance = balance + 1 WHERE id = :id RETURNING id, balance)
+INSERT INTO deposits SELECT id, balance, :request, repeat('x', {load.padding}) FROM account
+RETURNING sequence;
+"""
 
 
 def postgres_programs(build: pathlib.Path) -> pathlib.Path | None:
@@ -18,25 +35,83 @@ def postgres_programs(build: pathlib.Path) -> pathlib.Path | None:
     return pathlib.Path(found).resolve().parent
 
 
+class Server:
+    """A primary on the loopback interface. A commit also waits for one of its standbys."""
+
+    def __init__(self, programs: pathlib.Path | None, folder: pathlib.Path) -> None:
+        self.programs, self.folder = programs, folder
+        self.user = "postgres" if os.getuid() == 0 else None  # PostgreSQL does not run as root
+        self.running: list[str] = []
+        self.uri = ""
+
+    def run(self, program: str, *arguments: object) -> str:
+        done = subprocess.run([f"{self.programs}/{program}", *map(str, arguments)], user=self.user,
+                              cwd=self.folder, capture_output=True, text=True, check=False)
+        if done.returncode != 0:
+            raise RuntimeError(f"{program}: {done.stderr}")
+        return done.stdout
+
+    def query(self, sql: str) -> str:
+        return self.run("psql", "-X", "-At", "-d", self.uri, "-c", sql).strip()
+
+    def serve(self, name: str) -> str:
+        [address] = free_addresses(1)
+        self.run("pg_ctl", "-D", name, "-w", "-l", f"{name}.log", "-o",
+                 f"-p {port_of(address)} -c listen_addresses={HOST} -c unix_socket_directories=",
+                 "start")
+        self.running.append(name)
+        return f"postgresql://casty@{address}/postgres"
+
+    def start(self, standbys: int) -> None:
+        if self.user:
+            shutil.chown(self.folder, self.user)
+        self.run("initdb", "-D", "primary", "-N", "-U", "casty", "-A", "trust", "-E", "UTF8")
+        self.uri = self.serve("primary")
+        for name in (f"standby{number}" for number in range(standbys)):
+            self.run("pg_basebackup", "-d", self.uri, "-D", name, "-R", "-N", "-c", "fast",
+                     "-C", "-S", name)
+            self.serve(name)
+        if standbys:
+            self.query("ALTER SYSTEM SET synchronous_standby_names = 'ANY 1 (*)'")
+            self.query("SELECT pg_reload_conf()")
+        os.sync()
+
+
 @contextlib.contextmanager
-def postgres_server(build: pathlib.Path, scratch: pathlib.Path) -> Iterator[str]:
-    """Yields the connection string."""
-    programs = postgres_programs(build)
-    user = "postgres" if os.getuid() == 0 else None  # PostgreSQL does not run as root
+def postgres_server(build: pathlib.Path, scratch: pathlib.Path,
+                    standbys: int = 0) -> Iterator[Server]:
     with tempfile.TemporaryDirectory(prefix="casty-bench-", dir=scratch.resolve()) as folder:
-
-        def run(program: str, *arguments: str) -> None:
-            done = subprocess.run([f"{programs}/{program}", "-D", f"{folder}/data", *arguments],
-                                  user=user, cwd="/", capture_output=True, text=True, check=False)
-            if done.returncode != 0:
-                raise RuntimeError(f"{program}: {done.stderr}")
-
-        if user:
-            shutil.chown(folder, user)
-        run("initdb", "-U", "casty", "-A", "trust", "-E", "UTF8")
-        run("pg_ctl", "-w", "-l", f"{folder}/log", "-o",
-            f"-c listen_addresses= -c unix_socket_directories={folder}", "start")
+        server = Server(postgres_programs(build), pathlib.Path(folder))
         try:
-            yield f"host={folder} user=casty dbname=postgres"
+            server.start(standbys)
+            yield server
         finally:
-            run("pg_ctl", "-w", "-m", "immediate", "stop")
+            for name in server.running:
+                server.run("pg_ctl", "-D", name, "-w", "-m", "immediate", "stop")
+
+
+class PlainSql(Store):
+    """A deposit is one prepared statement of pgbench, with a connection for each one in flight."""
+
+    def __init__(self, server: Server, keys: int) -> None:
+        self.server = server
+        server.query(TABLES.format(keys=keys))
+
+    def send(self, *plan: Any) -> dict[str, Any]:
+        load, folder = Load(*plan), self.server.folder
+        (folder / "deposit.sql").write_text(DEPOSIT.format(load=load))
+        # pgbench takes only whole seconds.
+        is_timed = load.count == UNLIMITED and load.seconds >= 1
+        length = ("-T", round(load.seconds)) if is_timed else ("-t", 20)
+        printed = self.server.run(
+            "pgbench", "-n", "-M", "prepared", "-f", "deposit.sql", "-c", load.in_flight, *length,
+            *(("-R", load.rate) if load.rate else ()), "-l", self.server.uri)
+        [log] = folder.glob("pgbench_log*")
+        times = sorted(int(line.split()[2]) * 1000 for line in log.read_text().splitlines())
+        log.unlink()
+        rate = float(re.findall(r"tps = ([\d.]+)", printed)[0])
+        return {"acknowledged": len(times), "failed": 0, "elapsed": len(times) / rate * 1e9,
+                "p50": times[(len(times) - 1) // 2], "p99": times[(len(times) - 1) * 99 // 100]}
+
+    def stored(self, load: Load) -> int:
+        return int(self.server.query("SELECT sum(balance) FROM accounts"))

@@ -28,6 +28,7 @@ class Load:
     pipeline: int = 1
     first_key: int = 0
     rate: int = 0
+    is_random: int = 0
 
 
 class Store(abc.ABC):
@@ -151,6 +152,7 @@ class Redis(Store):
 
     def __init__(self, servers: Servers, program: str, build: pathlib.Path,
                  is_on_disk: bool) -> None:
+        self.servers = servers
         self.primary, *replicas = free_addresses(3)
         for address in (self.primary, *replicas):
             name = f"redis-{port_of(address)}"
@@ -182,9 +184,11 @@ class Redis(Store):
 
     def stored(self, load: Load) -> int:
         keys = [f"{load.prefix}:{number}" for number in range(load.keys)]
-        replies = (self.call(self.primary, "MGET " + " ".join(keys[first : first + 1000]))
+        before, between = ("LLEN ", "\r\nLLEN ") if load.padding else ("MGET ", " ")
+        replies = (self.call(self.primary, before + between.join(keys[first : first + 1000]))
                    for first in range(0, len(keys), 1000))
-        return sum(int(line) for lines in replies for line in lines if line.isdigit())
+        numbers = (line.removeprefix(":") for lines in replies for line in lines)
+        return sum(int(each) for each in numbers if each.isdigit())
 
 
 class Etcd(Store):

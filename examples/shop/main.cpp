@@ -35,7 +35,7 @@ void print_open_orders(casty::clustered_actor_system& node, std::size_t count) {
 }
 
 Bank bank_near(const casty::clustered_actor_system& node) {
-  const std::string address = node.address();
+  const std::string& address = node.address();
   return {address.substr(0, address.rfind(':')), 25530};
 }
 

@@ -131,6 +131,9 @@ void connection::read_more() {
                           });
 }
 
+// NOLINTBEGIN(bugprone-unchecked-optional-access): the parser exists from `begin_request` until
+// `respond`, and the request from `admit_head` on
+
 // The parser leaves an incomplete header or size of a chunk in the buffer.
 void connection::parse() {
   if (phase_ == phase::idle && input_.size() != 0) {
@@ -209,6 +212,8 @@ void connection::respond(const response& given) {
   (void)hold(std::min(held_bytes_, given.body.size()));
   write(&connection::end_response);
 }
+
+// NOLINTEND(bugprone-unchecked-optional-access)
 
 void connection::write(void (connection::*next)()) {
   boost::asio::async_write(

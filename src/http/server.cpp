@@ -281,6 +281,7 @@ server::server(actor_system& system, dispatcher& requests, const http_options& o
   system.log().info("the gateway serves HTTP", {{"host", options.host}, {"port", port()}});
 }
 
+// NOLINTNEXTLINE(bugprone-exception-escape): the loop must not outlive its server
 server::~server() { loop_->stop(); }
 
 std::uint16_t server::port() const noexcept { return loop_->port(); }

@@ -5,6 +5,7 @@
 
 #include "persistence/claim_lister.hpp"
 #include "persistence/grouped_journal.hpp"
+#include "persistence/postgres/open_journal.hpp"
 #include "persistence/postgres/store.hpp"
 
 namespace casty {
@@ -34,7 +35,12 @@ journal postgres_journal(const std::string& conninfo, const postgres_options& gi
   if (options.timeout <= duration()) {
     throw error(errc::bad_argument, "postgres_options.timeout must be positive");
   }
-  return journal(std::make_shared<server_journal>(options.group_max, conninfo, options));
+  return journal(std::make_shared<server_journal>(options.group_max, conninfo, options, false));
+}
+
+journal postgres::open_storage(const std::string& conninfo) {
+  const postgres_options options;
+  return journal(std::make_shared<server_journal>(options.group_max, conninfo, options, true));
 }
 
 }  // namespace casty

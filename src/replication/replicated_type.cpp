@@ -62,8 +62,9 @@ void replicated_type::spawn(clustered_actor_system& node, shard_hooks hooks) {
     settings.store = journal_access::streams_of(store_)->open(type_.name, type_.num_shards);
   }
   detail::system_services* const system = detail::services_of(node);
-  replicator_ = detail::spawn_own(system, replicator::behavior_of(std::move(settings)),
-                                  replicator_name(type_.name));
+  replicator_ =
+      detail::spawn_own(system, replicator::behavior_of(std::move(settings)),
+                        replicator_name(type_.name), {.home = detail::own_home::beside_network});
   detail::register_protocol(detail::protocol_tag<peer_traffic>{});
   detail::publish_actor(system,
                         detail::ref_access::get(actor_ref<peer_traffic>(ref_of(replicator_))),

@@ -78,7 +78,9 @@ detail::own_options entity_options::of_shard_actor() const {
   if (bound.capacity != 0) {
     bound.capacity = std::max(bound.capacity, static_cast<std::uint32_t>(waiting_max));
   }
-  return {.mailbox = bound, .exempt_messages = messages_of<detail::common_shard_messages>::size};
+  return {.mailbox = bound,
+          .exempt_messages = messages_of<detail::common_shard_messages>::size,
+          .home = detail::own_home::of_shard};
 }
 
 }  // namespace casty::sharding

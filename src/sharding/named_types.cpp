@@ -65,7 +65,7 @@ void when_open(system_services* system, const named_type& type, opening_type::co
   }
   const std::shared_ptr<opening_type> begun = services.hosting.opening.change([&](auto& types) {
     const std::shared_ptr<opening_type> known = types[name].lock();
-    std::shared_ptr<opening_type> used = known ? known : std::make_shared<opening_type>();
+    const std::shared_ptr<opening_type> used = known ? known : std::make_shared<opening_type>();
     used->waiting.push_back(std::move(next));
     types[name] = used;
     return known ? nullptr : used;

@@ -16,7 +16,7 @@ namespace {
 
 constexpr duration passivation_retry_delay = duration::milliseconds(20);
 
-bool are_quiet(const parcel_queue& parcels) {
+bool are_quiet(const auto& parcels) {
   return std::ranges::all_of(parcels, &shard_parcel::is_quiet);
 }
 
@@ -56,18 +56,17 @@ shard_entities::entity_table::value_type* shard_entities::find(const std::string
 }
 
 shard_entities::entity_table::value_type* shard_entities::find(const actor_handle& actor) noexcept {
-  const auto id = ids_.find(actor.actor);
-  entity_table::value_type* const found = id == ids_.end() ? nullptr : find(id->second);
-  return found != nullptr && found->second.actor == actor ? found : nullptr;
+  const auto found = by_actor_.find(actor.actor);
+  return found != by_actor_.end() && found->second->second.actor == actor ? found->second : nullptr;
 }
 
 shard_entities::entity& shard_entities::start(const std::string& id) {
   const std::uint64_t run = ++last_run_;
   const actor_handle actor = host_.start_entity(id, run, failed_.take(id));
-  entity& started = entities_[id];
-  started = {.actor = actor, .run = run, .used_in = ++clock_};
-  ids_[actor.actor] = id;
-  return started;
+  entity_table::value_type& started = *entities_.try_emplace(id).first;
+  started.second = {.actor = actor, .run = run, .used_in = ++clock_};
+  by_actor_[actor.actor] = &started;
+  return started.second;
 }
 
 // Null if the entity has no place. Then the parcel waits, or has failed.
@@ -310,7 +309,7 @@ void shard_entities::reset() {
   evicted_ = 0;
   last_found_ = nullptr;
   entities_.clear();
-  ids_.clear();
+  by_actor_.clear();
   ended_.clear();
   failed_.take_waiting(left_over_);
   failed_.clear();
@@ -344,7 +343,7 @@ bool shard_entities::ended(const std::string& id, std::uint64_t run) {
   const entity_state state = found->second.state;
   const bool was_stopped = state == entity_state::passivated ||
                            state == entity_state::interrupted || state == entity_state::abandoned;
-  parcel_queue waiting = std::move(found->second.waiting);
+  std::vector<parcel_ptr> waiting = std::move(found->second.waiting);
   const bool is_passivated =
       found->second.has_asked && are_quiet(waiting) &&
       (state == entity_state::passivated || state == entity_state::interrupted);
@@ -356,9 +355,9 @@ bool shard_entities::ended(const std::string& id, std::uint64_t run) {
                 detail::start_failure_of(found->second.actor));
   }
   // Another entity may use the memory of this one already.
-  if (const auto known = ids_.find(found->second.actor.actor);
-      known != ids_.end() && known->second == id) {
-    ids_.erase(known);
+  if (const auto known = by_actor_.find(found->second.actor.actor);
+      known != by_actor_.end() && known->second == &*found) {
+    by_actor_.erase(known);
   }
   end_eviction(found->second);
   forget_woken(found->second);

@@ -3,6 +3,7 @@
 /// are idle or when the shard moves.
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -146,13 +147,13 @@ class shard_entities {
     actor_handle actor = {};
     std::uint64_t run = 0;
     entity_state state = entity_state::running;
-    bool has_asked = false;      // to be passivated
-    bool is_unreadable = false;  // the reason of `failed_starts`
-    unsigned failed_starts = 0;  // if it has failed because it cannot start
-    bool is_evicted = false;     // it passivates to make a place for another one
-    std::uint64_t used_in = 0;   // `clock_` at its last message
-    std::uint64_t woken_in = 0;  // its key in `woken_`
-    parcel_queue waiting = {};
+    bool has_asked = false;                        // to be passivated
+    bool is_unreadable = false;                    // the reason of `failed_starts`
+    unsigned failed_starts = 0;                    // if it has failed because it cannot start
+    bool is_evicted = false;                       // it passivates to make a place for another one
+    std::uint64_t used_in = 0;                     // `clock_` at its last message
+    std::uint64_t woken_in = 0;                    // its key in `woken_`
+    std::vector<parcel_ptr> waiting = {};          // an empty `parcel_queue` would take 650 bytes
     std::shared_ptr<detail::ask_queue> asks = {};  // with `wait_max`
     detail::place_pool::place place = {};          // with `running_max`
   };
@@ -177,7 +178,7 @@ class shard_entities {
   entity_table entities_;
   std::vector<std::string> postponed_;              // some may have another state by now
   entity_table::value_type* last_found_ = nullptr;  // a burst of messages needs one search
-  std::unordered_map<const detail::cell*, std::string> ids_;
+  boost::unordered_flat_map<const detail::cell*, entity_table::value_type*> by_actor_;
   std::set<std::string> listed_;
   std::unordered_map<std::string, parcel_queue> unlisted_;  // messages for entities to be listed
   std::set<std::string> ended_;                             // still to be removed from the list

@@ -114,7 +114,7 @@ std::string detail::lock_text_of(const locked_program& program) {
     lines.insert(std::string(label.name) + ' ' + fingerprint_text_of(label.description) + ' ' +
                  std::string(label.description) + '\n');
     for (const auto& [path, words] : names_by_path(*each)) {
-      names.insert(names_key(label) + path + ' ' + words + '\n');
+      names.insert(names_key(label).append(path).append(" ").append(words) + '\n');
     }
   }
   for (const locked_sample& each : program.samples) {

@@ -70,16 +70,18 @@ judgement judge_words(const form& type, const std::vector<std::string>& words,
     const std::string current = at < words.size() ? words[at] : "-";
     const auto moved = static_cast<std::size_t>(std::ranges::find(words, former) - words.begin());
     if (current != former && former != "-" && moved != words.size()) {
-      return {compatibility::broken, "'" + former + "' is " + place_in(type, moved) + owner +
-                                         " here, and " + place_in(type, at) + " there"};
+      return {compatibility::broken,
+              ("'" + former + "' is " + place_in(type, moved)).append(owner) + " here, and " +
+                  place_in(type, at) + " there"};
     }
     if (current == "-" && former != "-" && type.kind == form_kind::enumeration) {
-      return {compatibility::broken, "'" + former + "', " + place_in(type, at) + owner +
+      return {compatibility::broken, ("'" + former + "', " + place_in(type, at)).append(owner) +
                                          ", is removed, or has a value above 127"};
     }
     if (current != former && found.reason.empty()) {
-      found = {compatibility::compatible,
-               place_in(type, at) + owner + (former == "-" ? " is new" : " was '" + former + "'")};
+      found = {
+          compatibility::compatible,
+          place_in(type, at).append(owner) + (former == "-" ? " is new" : " was '" + former + "'")};
     }
   }
   return found;

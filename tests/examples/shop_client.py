@@ -43,7 +43,8 @@ class ShopClient(unittest.TestCase):
         def post(message, body):
             link = http.client.HTTPConnection(self.url.removeprefix("http://"), timeout=60)
             self.addCleanup(link.close)
-            link.request("POST", f"/orders/mug/{message}", body, {"Content-Type": "application/json"})
+            link.request("POST", f"/orders/mug/{message}", body,
+                         {"Content-Type": "application/json"})
             reply = link.getresponse()
             return reply.status, reply.read().decode()
 

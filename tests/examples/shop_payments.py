@@ -17,8 +17,8 @@ import tempfile
 import time
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from postgres_server import PostgresServer
-from processes import TIMEOUT, Server, check, run_together, wait_until
+from postgres_server import PostgresServer  # noqa: E402
+from processes import TIMEOUT, Server, check, run_together, wait_until  # noqa: E402
 
 SHOP, CLIENT, POSTGRES = sys.argv[1:]
 BUYERS = 24

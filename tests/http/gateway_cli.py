@@ -20,8 +20,8 @@ import unittest
 from gateways import JSON, Gateway, hosts, settings_of
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from postgres_server import PostgresServer
-from processes import attempt, run, wait_until
+from postgres_server import PostgresServer  # noqa: E402
+from processes import attempt, run, wait_until  # noqa: E402
 
 CASTY, NODE, POSTGRES = sys.argv[1:4]
 MIB = 1 << 20
@@ -126,7 +126,8 @@ class Requests(Case):
             return status, replies.read(int(length or 0))
 
         self.assertEqual([reply() for _ in range(3)], [(200, b'"a"')] * 3)
-        link.sendall(head("/accounts/a/Deposit", "Transfer-Encoding: chunked", "Expect: 100-continue"))
+        link.sendall(head("/accounts/a/Deposit", "Transfer-Encoding: chunked",
+                          "Expect: 100-continue"))
         self.assertEqual(reply(), (100, b""))
         for byte in b'9\r\n{"cents":\r\n2\r\n5}\r\n0\r\n\r\n':
             link.sendall(bytes([byte]))
@@ -291,7 +292,8 @@ class Showing(Case):
         page = wait_until("it arrives", lambda: get(f"listing={begun['listing']}")[1]["page"])
         self.assertEqual(page["entities"][-1]["state"]["fields"], {"cents": 4711})
         link.request("GET", "/metrics")
-        self.assertIn('casty_http_responses_total{status="200"} 1', link.getresponse().read().decode())
+        self.assertIn('casty_http_responses_total{status="200"} 1',
+                      link.getresponse().read().decode())
 
 
 class Kills(Case):
@@ -347,7 +349,8 @@ class Kills(Case):
                 await_progress()
             finally:
                 self.is_open = False
-        sums = [self.gateways[1].call(f"/accounts/{each}/Deposit", {"cents": 0})[1] for each in range(4)]
+        sums = [self.gateways[1].call(f"/accounts/{each}/Deposit", {"cents": 0})[1]
+                for each in range(4)]
         self.assertEqual(sum(sums), sum(each.result() for each in callers))
         print(f"{sum(sums)} deposits")
 

@@ -24,6 +24,7 @@ using namespace json_types;
 using namespace std::chrono_literals;
 
 // clang-format off
+// NOLINTNEXTLINE(readability-identifier-naming): a type of the user
 enum class Refusal : std::uint8_t { too_little, closed };
 using Verdict = casty::verdict<Money, Refusal>;
 struct Deposit { Money cents; casty::reply_to<Money> reply_to; };

@@ -11,7 +11,8 @@ import subprocess
 
 TIMEOUT = 60
 JSON = {"Content-Type": "application/json"}
-hosts = (f"127.{os.getpid() % 100 + 100}.{os.getpid() // 100 % 250}.{n}" for n in itertools.count(1))
+hosts = (f"127.{os.getpid() % 100 + 100}.{os.getpid() // 100 % 250}.{n}"
+         for n in itertools.count(1))
 
 
 def refuse_constant(name):

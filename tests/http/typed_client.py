@@ -16,7 +16,7 @@ from gateways import Gateway, hosts, settings_of
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.append(str(HERE.parent / "support"))
-from processes import check, run
+from processes import check, run  # noqa: E402
 
 PACKAGES = [
     "typescript@5.9.3",
@@ -33,7 +33,8 @@ with tempfile.TemporaryDirectory() as name:
         (folder / "openapi.json").write_text(json.dumps(api.call("/openapi.json", method="GET")[1]))
         (folder / "package.json").write_text('{"type": "module"}')
         shutil.copy(HERE / "client.ts", folder)
-        run("npm", "install", "--no-audit", "--no-fund", "--ignore-scripts", *PACKAGES, folder=folder)
+        run("npm", "install", "--no-audit", "--no-fund", "--ignore-scripts", *PACKAGES,
+            folder=folder)
         run("node", "--input-type=module", "-e", VALIDATE, folder=folder)
         run("npx", "openapi-typescript", "openapi.json", "-o", "api.d.ts", folder=folder)
         run("npx", "tsc", "--strict", "--module", "nodenext", "client.ts", folder=folder)

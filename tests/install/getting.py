@@ -145,7 +145,8 @@ class FetchContent(Project):
         self.assertEqual(own, {"-O3"})
 
     def test_all_sources_are_compiled_and_the_options_leave_parts_out(self):
-        self.configure(["ddata", "http"], "-DCASTY_CLI=ON", "-DCASTY_POSTGRES=ON", "-DCASTY_CLUSTER=ON")
+        self.configure(["ddata", "http"], "-DCASTY_CLI=ON", "-DCASTY_POSTGRES=ON",
+                       "-DCASTY_CLUSTER=ON")
 
         listed = re.findall(r"^\S+\.cpp", (ROOT / "src/sources.txt").read_text(), re.MULTILINE)
         units = [unit for part in [*LIBRARIES, "cli"] for unit in units_of(part)]

@@ -175,6 +175,26 @@ TEST_CASE("persistence/entity: a default snapshot waits for as many bytes as the
   CHECK(replayed_after(t, 800) < 800);
 }
 
+TEST_CASE("persistence/entity: the first write after a long replay saves a default snapshot") {
+  for (const int commands : {15, 16}) {  // each has two records
+    till_kit t;
+    t.world.keeps_entries = false;
+    t.host();
+    for (int left = commands; left > 0; --left) {
+      (void)t.book({.cents = 1});
+    }
+    t.restart();
+    const std::size_t records = t.records().size();
+    (void)t.read();
+    CHECK(t.records().size() == records);
+
+    (void)t.book({.cents = 1});
+
+    CHECK(replayed_after(t, 0) == (commands == 15 ? 16 : 0));
+    CHECK(t.read().cents == commands + 1);
+  }
+}
+
 TEST_CASE("persistence/entity: another version ignores default snapshots, and not explicit ones") {
   for (const bool is_explicit : {false, true}) {
     till_cluster t;

@@ -16,8 +16,8 @@
 
 #include "casty/config/load.hpp"
 #include "casty/core/detail/fencing_token.hpp"
-#include "casty/persistence/detail/request_records.hpp"
 #include "ddata/shard/shard_log.hpp"
+#include "persistence/detail/applied_requests.hpp"
 #include "sharding/storage/journal_claims.hpp"
 #include "stored_node.hpp"
 #include "support/folder.hpp"

@@ -15,8 +15,8 @@ import tempfile
 from release_build import CLUSTER, Release
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "support"))
-from postgres_server import PostgresServer
-from processes import Server, check, run_together, wait_until
+from postgres_server import PostgresServer  # noqa: E402
+from processes import Server, check, run_together, wait_until  # noqa: E402
 
 HOSTED, POSTGRES, MESON, *COMPILER = sys.argv[1:]
 IDS = [f"id-{each}" for each in range(20)]

@@ -43,8 +43,8 @@ BUGS = {
     ],
     "messages that are held back in a passivation are forgotten": [
         (
-            "  parcel_queue waiting = std::move(found->second.waiting);",
-            "  parcel_queue waiting = std::move(found->second.waiting); if (BUG) { waiting.clear(); }",
+            "  std::vector<parcel_ptr> waiting = std::move(found->second.waiting);",
+            "  std::vector<parcel_ptr> waiting = std::move(found->second.waiting); if (BUG) { waiting.clear(); }",
         ),
     ],
     "a shard reopens after a timeout": [

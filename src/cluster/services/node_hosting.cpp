@@ -2,7 +2,7 @@
 
 #include "casty/persistence/sqlite_journal.hpp"
 #ifdef CASTY_HAS_POSTGRES
-#include "casty/persistence/postgres_journal.hpp"
+#include "persistence/postgres/open_journal.hpp"
 #endif
 
 namespace casty::cluster {
@@ -16,7 +16,7 @@ journal open_real(storage_engine engine, const std::string& place) {
     return engine == storage_engine::sqlite ? sqlite_journal(place) : in_memory_journal();
   }
 #ifdef CASTY_HAS_POSTGRES
-  return postgres_journal(place);
+  return postgres::open_storage(place);
 #else
   throw error(errc::bad_argument,
               "this casty was built without PostgreSQL; install libpq, and build it again");

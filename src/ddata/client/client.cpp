@@ -527,7 +527,7 @@ void spawn_client(actor_system& system, client_settings settings,
   };
   port->connect(detail::ref_access::make<client_inputs>(detail::spawn_own(
       detail::services_of(system), behaviors::setup<client_inputs>(std::move(start)),
-      "_data:" + port->settings().type)));
+      "_data:" + port->settings().type, {.home = detail::own_home::beside_network})));
 }
 
 }  // namespace casty::ddata

@@ -57,6 +57,13 @@ class entity_snapshots {
   [[nodiscard]] bool is_worth_saving(const entity_base& entity) const noexcept {
     return bytes_to_pay_ == 0 || cache_label_of(entity) == nullptr;
   }
+  /// Whether a default snapshot would cost less than the next replay. A record may cost a page of
+  /// the file, and a snapshot two writes.
+  [[nodiscard]] bool was_long_replay(const entity_base& entity,
+                                     const entity_log& log) const noexcept {
+    constexpr std::uint64_t records_min = 32;
+    return log.sequence() - last_ >= records_min && cache_label_of(entity) != nullptr;
+  }
   /// Saves the state, which includes the events up to `sequence`. Only logs a failure.
   [[nodiscard]] task<void> save(entity_base& entity, entity_log& log, std::uint64_t sequence);
   void failed(const entity_log& log, std::string_view reason);

@@ -86,6 +86,8 @@ task<void> entity_state::replay() {
     });
   }
   snapshots_.end_replay(begun);
+  early_snapshot_ = snapshots_.was_long_replay(*entity_, log_) ? early_snapshot::after_write
+                                                               : early_snapshot::none;
 }
 
 bool entity_state::apply(const stored_value& event, std::uint64_t sequence) {
@@ -132,6 +134,7 @@ void entity_state::erase(std::uint64_t sequence) {
     keys_->erase();
   }
   snapshots_.erased(sequence);
+  early_snapshot_ = early_snapshot::none;
   messages().erased(sequence);
 }
 
@@ -210,6 +213,9 @@ pending<journal_status> entity_state::append(std::vector<stored_value>& records,
 }
 
 void entity_state::committed() {
+  if (early_snapshot_ == early_snapshot::after_write) {
+    early_snapshot_ = early_snapshot::due;
+  }
   if (messages_ != nullptr) {
     messages_->run_actions();
     if (messages_->erases()) {
@@ -224,7 +230,8 @@ void entity_state::committed() {
 
 // Each snapshot stores all keys and open requests again, so it waits for enough other records.
 bool entity_state::is_snapshot_due(std::size_t unwritten) const noexcept {
-  const std::uint64_t interval = entity_->snapshots().events;
+  const std::uint64_t interval =
+      early_snapshot_ == early_snapshot::due ? 1 : entity_->snapshots().events;
   const std::uint64_t events = log_.sequence() - snapshots_.last() + unwritten;
   constexpr std::uint32_t few_requests = 64;
   return interval != 0 && events >= interval && !log_.is_frozen() &&
@@ -259,6 +266,7 @@ task<journal_status> entity_state::store_records_again() {
 }
 
 task<void> entity_state::save_snapshot() {
+  early_snapshot_ = early_snapshot::none;
   if (snapshots_.is_partial()) {
     snapshots_.leave_out(log_);
     co_return;

@@ -11,7 +11,7 @@
 
 #include "casty/core/detail/deferred_replies.hpp"
 #include "casty/persistence/detail/entity_base.hpp"
-#include "casty/persistence/detail/request_records.hpp"
+#include "persistence/detail/applied_requests.hpp"
 #include "persistence/detail/entity_snapshots.hpp"
 #include "persistence/detail/key_records.hpp"
 #include "persistence/entities/entity_watchers.hpp"
@@ -94,6 +94,9 @@ class entity_state {
   [[nodiscard]] task<bool> delete_erased(std::uint64_t erased_at);
 
  private:
+  // Makes the next start short. It follows a write, so an entity can be read while writes fail.
+  enum class early_snapshot : std::uint8_t { none, after_write, due };
+
   void warn_of_endless_events() const;
   /// Most entities never get a key, so the first call creates the object. Old keys are dropped.
   [[nodiscard]] key_records& live_keys();
@@ -109,6 +112,7 @@ class entity_state {
   entity_log log_;
   [[no_unique_address]] entity_snapshots snapshots_;
   bool is_changing_ = false;
+  early_snapshot early_snapshot_ = early_snapshot::none;
   std::uint32_t requests_stored_again_ = 0;  // with the last snapshot
   request_records requests_;
   std::unique_ptr<entity_messages> messages_;

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "casty/persistence/detail/request_records.hpp"
+#include "persistence/detail/applied_requests.hpp"
 #include "persistence/messages/wake_host.hpp"
 
 namespace casty::detail {

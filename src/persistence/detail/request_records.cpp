@@ -7,6 +7,7 @@
 
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/wire/codec.hpp"
+#include "persistence/detail/applied_requests.hpp"
 
 namespace casty::detail {
 

@@ -95,7 +95,8 @@ class attempt_queue {
     --running_;
     known.state = phase::paused;
     if (known.thread) {
-      idle_threads_.push_back(*std::exchange(known.thread, std::nullopt));
+      idle_threads_.push_back(*known.thread);
+      known.thread.reset();
     }
     if (ended.outcome) {
       settings_.send(known.offer.entity, {{.kind = call_kind::outcome,

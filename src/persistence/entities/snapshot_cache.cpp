@@ -68,7 +68,8 @@ std::uint64_t hash_of_binary(const dl_phdr_info& binary) noexcept {
   std::uint64_t hash = 0;
   for (const ElfW(Phdr) & each : segments) {
     if (each.p_type == PT_LOAD && (each.p_flags & (PF_R | PF_W)) == PF_R) {
-      hash += hash_of_segment(bytes_of_segment(binary, each).data(), each.p_filesz);
+      const std::string_view bytes = bytes_of_segment(binary, each);
+      hash += hash_of_segment(bytes.data(), bytes.size());
     }
   }
   return hash;

@@ -63,7 +63,7 @@ class work_turn {
   [[nodiscard]] task<void> receive(const open_call& call);
   [[nodiscard]] task<void> continue_wake_up(work_queue::wake_up& open);
   [[nodiscard]] task<void> fire(message_readers readers, stored_reminder reminder);
-  [[nodiscard]] task<void> postpone(stored_reminder reminder, std::string reason);
+  [[nodiscard]] task<void> postpone(stored_reminder reminder, const std::string& reason);
   [[nodiscard]] task<void> continue_call(message_readers readers, stored_reminder reminder);
   [[nodiscard]] task<void> take_outcome(const open_call& call);
   [[nodiscard]] task<void> apply_outcome(message_readers readers, stored_reminder outcome);
@@ -200,7 +200,7 @@ task<void> work_turn::fire(message_readers readers, stored_reminder reminder) {
   }
 }
 
-task<void> work_turn::postpone(stored_reminder reminder, std::string reason) {
+task<void> work_turn::postpone(stored_reminder reminder, const std::string& reason) {
   report_poison(reminder.message, item_of_reminder(reminder.key), reason, reminder.retry_at == 0);
   reminder.retry_at =
       time_of_retry(std::max(reminder.due, waker().earliest_failure()), waker().now());
@@ -227,7 +227,7 @@ task<void> work_turn::continue_call(message_readers readers, stored_reminder rem
 task<void> work_turn::take_outcome(const open_call& call) {
   const auto found = records().reminders().find(call.content.mark.sender);
   if (found != records().reminders().end() && is_open_call(found->second)) {
-    stored_reminder outcome{found->first, call.content.message, call_in(found->second).began};
+    const stored_reminder outcome{found->first, call.content.message, call_in(found->second).began};
     auto applying = apply_outcome(
         call.readers.empty() ? state_->entity().commands().reminders : call.readers, outcome);
     co_await applying;

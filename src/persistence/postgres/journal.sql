@@ -113,11 +113,12 @@ CREATE OR REPLACE FUNCTION casty.append_locked(
     ids bigint[];
     results integer[];
   BEGIN
-    FOR asked IN SELECT * FROM unnest(writers, epochs, names, last_known, counts)
-                   AS each(writer, epoch, name, after, added) LOOP
+    FOR asked IN SELECT name, after, added, epoch < (SELECT known.epoch FROM casty.writers AS known
+                                                       WHERE known.name = writer) AS is_replaced
+                   FROM unnest(writers, epochs, names, last_known, counts)
+                     AS each(writer, epoch, name, after, added) LOOP
       found_id := NULL;
-      IF EXISTS (SELECT FROM casty.writers AS known
-                   WHERE known.name = asked.writer AND known.epoch > asked.epoch) THEN
+      IF asked.is_replaced THEN
         results := results || 2;
       ELSE
         UPDATE casty.entities SET last = last + asked.added

@@ -50,19 +50,20 @@ constexpr std::string_view missing_function_state = "42883";
 
 }  // namespace
 
-session::session(std::string conninfo, const postgres_options& options)
+session::session(std::string conninfo, const postgres_options& options, bool shares_new)
     : conninfo_(std::move(conninfo)),
       options_(options),
       limit_(options.timeout),
       fence_(new_fence()) {
   connect();
-  if (layout_ == layout::none) {
+  const bool is_new = layout_ == layout::none;
+  if (is_new) {
     inspect_layout(create_tables(*server_, layout_));
   } else if (layout_ != layout::without_writers) {
     end_sampling(*server_);
   }
   const bool is_shared = layout_ == layout::shared_appends;
-  if (options.concurrent_appends.value_or(is_shared) != is_shared) {
+  if (options.concurrent_appends.value_or(is_shared || (is_new && shares_new)) != is_shared) {
     need_writers();
     layout_ = is_shared ? layout::exclusive_appends : layout::shared_appends;
     switch_layout(*server_, layout_);

@@ -25,7 +25,9 @@ namespace casty::postgres {
 class session {
  public:
   /// Connects, and creates the tables if they are missing.
-  session(std::string conninfo, const postgres_options& options);
+  ///
+  /// @param shares_new  New tables get `concurrent_appends`, unless the options have a choice.
+  session(std::string conninfo, const postgres_options& options, bool shares_new);
 
   /// Calls `work`, which uses the functions below. If a connection of earlier work turns out to be
   /// lost or read-only, it calls `work` once more, with a new one.

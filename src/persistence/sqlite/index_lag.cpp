@@ -17,8 +17,8 @@ constexpr std::size_t due_entities = 256;
 void index_lag::add(std::span<const streams::record_ptr> records) {
   for (const streams::record_ptr& record : records) {
     weight_ += inbox_weight(*record);
-    compacts_ = compacts_ || record->kind == streams::record_kind::snapshot ||
-                record->kind == streams::record_kind::deletion;
+    // The snapshot that a new one replaces can wait for the next purge.
+    compacts_ = compacts_ || record->kind == streams::record_kind::deletion;
     if (has_all_names_) {
       const std::size_t hash = std::hash<std::string_view>()(record->entity);
       const auto place = std::ranges::lower_bound(names_, hash);

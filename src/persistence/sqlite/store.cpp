@@ -163,6 +163,9 @@ void store::prepare_file() {
   check_.start_after(is_new ? limits_.check_interval : limits_.check_delay);
   file_.take_checkpoints();
   file_.execute("BEGIN IMMEDIATE; COMMIT");  // takes the lock, and keeps it
+  if (waits_for_disk_) {
+    log_buffer_.attach(file_);
+  }
 }
 
 bool store::awaits_replacement() noexcept {

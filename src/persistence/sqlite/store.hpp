@@ -17,6 +17,7 @@
 #include "persistence/sqlite/file_check.hpp"
 #include "persistence/sqlite/file_contents.hpp"
 #include "persistence/sqlite/file_purge.hpp"
+#include "persistence/sqlite/log_buffer.hpp"
 #include "persistence/sqlite/log_mark.hpp"
 #include "persistence/sqlite/page_scrubber.hpp"
 #include "persistence/sqlite/stream_file.hpp"
@@ -153,6 +154,7 @@ class store {
   };
 
   page_scrubber scrubber_;  // outlives the connection, which writes when it closes
+  log_buffer log_buffer_;   // likewise
   stream_limits limits_;
   database file_;
   std::optional<log_mark> mark_;  // from the first write to an empty log, with `waits_for_disk`

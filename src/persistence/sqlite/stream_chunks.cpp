@@ -11,6 +11,8 @@ namespace casty::sqlite {
 
 namespace {
 
+constexpr std::size_t spare_bytes_max = std::size_t{1} << 20U;
+
 // With the usual size of the two numbers before the record.
 std::size_t stored_size(const record_chunk::entry& entry) noexcept {
   return entry.bytes.size() + 2;
@@ -56,8 +58,10 @@ void stream_chunks::append(std::int64_t stream, std::uint64_t previous, std::uin
   if (end == previous) {
     return;
   }
-  wire::byte_buffer encoded;
+  wire::byte_buffer encoded = std::move(spare_);
+  encoded.clear();
   std::vector<std::size_t> offsets = {0};
+  offsets.reserve(records.size() + 1);
   for (const streams::record_ptr& record : records) {
     encoder_.append(encoded, *record);
     offsets.push_back(encoded.size());
@@ -81,6 +85,9 @@ void stream_chunks::append(std::int64_t stream, std::uint64_t previous, std::uin
     bytes += stored_size(next);
   }
   write(stream, first, end, tail.entries);
+  if (encoded.size() <= spare_bytes_max) {
+    spare_ = std::move(encoded);
+  }
 }
 
 // A gap looks like compaction. Other copies derive the epochs from their records, so these return.

@@ -63,6 +63,7 @@ class stream_chunks {
   streams::record_encoder& encoder_;
   streams::record_decoder& decoder_;
   std::size_t chunk_bytes_;
+  wire::byte_buffer spare_;  // keeps its capacity for the next `append`
   chunk_cache cache_;
   statement find_;
   statement sizes_;

@@ -517,13 +517,13 @@ open_copy* stream_tables::trim_inbox() {
 }
 
 void stream_tables::write_inbox_row() {
-  wire::byte_buffer content;
+  inbox_row_.clear();
   std::size_t weight = 0;
   for (const std::int64_t stream : changed_) {
     const auto found = copies_.find(stream);
     if (found != copies_.end() && found->second.is_changed) {
       open_copy& copy = found->second;
-      encode_inbox_entry(content, encoder_, stream, copy.written_end, copy.stored.state,
+      encode_inbox_entry(inbox_row_, encoder_, stream, copy.written_end, copy.stored.state,
                          unwritten_records(copy));
       weight += inbox_weight(unwritten_records(copy));
       mark_written(copy, inbox_.next_row());
@@ -531,7 +531,10 @@ void stream_tables::write_inbox_row() {
   }
   changed_.clear();
   if (weight != 0) {
-    inbox_.append(content.view(), weight);
+    inbox_.append(inbox_row_.view(), weight);
+  }
+  if (weight > limits_.step_bytes) {
+    inbox_row_ = {};
   }
 }
 

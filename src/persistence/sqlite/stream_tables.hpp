@@ -166,6 +166,7 @@ class stream_tables {
   std::vector<std::int64_t> erased_;                       // streams
   std::deque<oldest_entry> oldest_;    // by row; also of copies that have moved since
   std::vector<std::int64_t> changed_;  // streams; also those that have moved since
+  wire::byte_buffer inbox_row_;        // keeps its capacity for the next commit
   std::size_t late_weight_ = 0;  // of the records that this transaction has indexed from chunks
   bool has_changes_ = false;
   bool has_deletions_ = false;

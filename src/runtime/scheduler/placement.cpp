@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "runtime/scheduler/migration.hpp"
+#include "runtime/scheduler/network_worker.hpp"
 #include "runtime/scheduler/placement_plan.hpp"
 #include "runtime/scheduler/worker_pool.hpp"
 
@@ -142,7 +143,7 @@ bool placement::wants_split() noexcept {
   }
   if (now - busy_since_ < busy_before_split_ns || now < splits_.next_at ||
       pool_of(worker_->system).workers_wanting_work.load(std::memory_order_relaxed) == 0 ||
-      worker_->runnable().count(2) < 2 || !splits_.is_due(now)) {
+      worker_->runnable().count(2) < 2 || keeps_actors(*worker_) || !splits_.is_due(now)) {
     return false;
   }
   // A short burst of many actors would end before it has paid for its sample.

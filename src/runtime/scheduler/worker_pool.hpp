@@ -60,6 +60,7 @@ struct worker_pool : system_services, worker_loop {
   std::vector<worker*> idle_dedicated_workers;
   std::atomic<std::uint32_t> idle{0};  // changes whenever a worker runs out of work
   std::atomic<std::uint32_t> watching_idle{0};
+  std::atomic<bool> has_shards{false};  // see network_worker.hpp
   // The number of workers that request work. On its own cache line, because all workers read it.
   alignas(64) std::atomic<std::uint32_t> workers_wanting_work{0};
 

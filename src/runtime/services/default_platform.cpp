@@ -38,6 +38,9 @@ constexpr duration turn_max = duration::milliseconds(1);
 constexpr duration interruptions_max = duration::milliseconds(8);
 // The same, while all workers keep parking. After a turn of 5 ms, actors would leave their worker.
 constexpr duration parking_interruptions_max = duration::milliseconds(4);
+// After a rest that was shorter than a turn, the interrupting thread skips so many rests. Each one
+// costs a context switch, and a system call of a worker.
+constexpr unsigned skipped_rests = 16;
 
 }  // namespace
 
@@ -111,11 +114,14 @@ void default_platform::start(worker_loop& loops) {
 
 void default_platform::interrupt_turns() noexcept {
   duration pause = turn_max;
-  while (has_ended_.load(std::memory_order_acquire) == 0) {
+  for (unsigned skips = 0; has_ended_.load(std::memory_order_acquire) == 0;) {
     is_resting_.store(1, std::memory_order_seq_cst);
-    if (awake_.load(std::memory_order_seq_cst) == 0) {
+    if (skips != 0) {
+      --skips;
+    } else if (awake_.load(std::memory_order_seq_cst) == 0) {
       const duration began = now();
       wait(word_of(is_resting_), 1, duration::max());
+      skips = now() - began < turn_max ? skipped_rests : 0;
       if (now() - began > parking_interruptions_max) {
         pause = turn_max;  // rare work causes one interruption, however long the pause is
       }

@@ -35,6 +35,9 @@ class thread_pool {
   std::size_t next_ = 0;
 };
 
+/// The worker on which a top-level actor starts: see network_worker.hpp.
+enum class own_home : std::uint8_t { any, beside_network, of_shard };
+
 struct own_options {
   casty::mailbox mailbox = {};
   /// So many messages at the front of the protocol are accepted by a full mailbox.
@@ -42,6 +45,7 @@ struct own_options {
   casty::dispatcher dispatcher = dispatcher::shared;
   /// Only for a child. Replaces `dispatcher`.
   thread_pool* pool = nullptr;
+  own_home home = own_home::any;
 };
 
 /// Like `spawn_top`.

@@ -8,6 +8,7 @@
 #include "runtime/messaging/bounded_mailbox.hpp"
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
+#include "runtime/scheduler/network_worker.hpp"
 #include "runtime/system/engine.hpp"
 #include "runtime/system/own_actors.hpp"
 #include "runtime/system/spawn_config.hpp"
@@ -301,8 +302,11 @@ actor_handle spawn_own(system_services* system, behavior_base&& first, std::stri
     throw error(errc::system_terminated, "a terminated system cannot spawn actors");
   }
   const spawn_options settled{options.mailbox, dispatcher::shared};
-  return spawn_on(*system, pool_of(*system).next_worker(),
-                  {nullptr, first, name, settled, {}, options.exempt_messages});
+  worker_pool& pool = pool_of(*system);
+  worker& home = options.home == own_home::any        ? pool.next_worker()
+                 : options.home == own_home::of_shard ? home_for_shard(pool)
+                                                      : home_beside_network(pool);
+  return spawn_on(*system, home, {nullptr, first, name, settled, {}, options.exempt_messages});
 }
 
 actor_handle spawn_own_child(cell* parent, behavior_base&& first, std::string_view name,

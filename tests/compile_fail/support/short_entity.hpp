@@ -27,4 +27,4 @@ inline auto mailer() {
   return casty::perform<Mail>([](const Mail&, const std::string&) { return true; });
 }
 inline const auto events = casty::on_event<Added>([](long& sum, Added) { ++sum; });
-inline const auto get = [](long sum, Get) { return sum; };
+inline const auto get = [](long sum, const Get&) { return sum; };

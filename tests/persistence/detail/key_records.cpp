@@ -48,6 +48,7 @@ TEST_CASE("persistence/detail/key_records: a repetition in the same batch shares
   till_cluster t;
   t.run([&](cluster& c) {
     std::vector<casty::future<Verdict>> replies;
+    replies.reserve(12);
     for (unsigned each = 0; each < 12; ++each) {
       replies.push_back(
           c[each % 4].system().ask<Book>(tills["a"].once_for("key"), Order{.cents = 5}));

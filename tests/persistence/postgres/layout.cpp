@@ -8,6 +8,7 @@
 
 #include <doctest/doctest.h>
 
+#include "persistence/postgres/open_journal.hpp"
 #include "support/postgres_journals.hpp"
 #include "support/source_path.hpp"
 
@@ -44,6 +45,19 @@ TEST_CASE("persistence/postgres/layout: both layouts conform, with only the docu
     check_conformance(db.of_teller, {.concurrent_appends = is_concurrent});
 
     CHECK(layout_in(db) == (is_concurrent ? "3" : "2"));
+  }
+}
+
+TEST_CASE("persistence/postgres/layout: storage makes only a new journal concurrent") {
+  for (const bool exists : {false, true}) {
+    database db;
+    if (exists) {
+      run_file(db.conninfo, script);
+    }
+
+    (void)casty::postgres::open_storage(db.conninfo);
+
+    CHECK(layout_in(db) == (exists ? "2" : "3"));
   }
 }
 

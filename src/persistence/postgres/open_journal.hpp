@@ -1,0 +1,15 @@
+/// @file
+/// Opens the journal of `cluster_options::storage` in PostgreSQL.
+#pragma once
+
+#include <string>
+
+#include "casty/persistence/journal.hpp"
+
+namespace casty::postgres {
+
+/// Like `postgres_journal`, but a new journal gets `concurrent_appends`. An existing one keeps its
+/// choice, because programs of an early release may use it.
+[[nodiscard]] journal open_storage(const std::string& conninfo);
+
+}  // namespace casty::postgres
