@@ -58,7 +58,9 @@ struct changer {
     field = key == "clients_max" ? field - 1 : field + 1;  // its default is the limit
     field = key == "level_max" ? 7 : field;
   }
-  void value(std::string_view, double& field, const casty::detail::limits&) { field += 0.125; }
+  void value(std::string_view key, double& field, const casty::detail::limits&) {
+    field += key == "keep_keys_for_seconds" ? 1.125 : 0.125;
+  }
   void value(std::string_view, std::vector<std::string>& field, const casty::detail::limits&) {
     field = {"a:1", "b:2"};
   }
@@ -94,6 +96,7 @@ TEST_CASE("config/dump: every key reads back with its value") {
   changed.cluster.previous_client_secret.reset();
   changed.cluster.log.conninfo.clear();
   changed.cluster.log.password.clear();
+  changed.cluster.storage.reset();
   CHECK(parse_config(text) == changed);
 }
 

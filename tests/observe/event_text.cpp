@@ -88,8 +88,9 @@ TEST_CASE("observe/event_text: each kind of field is decoded by the schema alone
 TEST_CASE("observe/event_text: the names of the program serve for other fields of one version") {
   const std::array names{casty::wire::detail::as_named<Tree>};
   const auto fields = [&](std::uint32_t version, const char* schema, std::string_view bytes) {
-    const std::string json = casty::observe::value_json({"event_text_test::Tree", version, schema},
-                                                        std::as_bytes(std::span(bytes)), names);
+    const std::string_view name = casty::wire::label_of<Tree>.name;
+    const std::string json =
+        casty::observe::value_json({name, version, schema}, std::as_bytes(std::span(bytes)), names);
     const std::size_t begin = json.find("\"fields\":") + 9;
     return json.substr(begin, json.find(",\"bytes\"") - begin);
   };

@@ -30,7 +30,17 @@ OMITTED = {"inline", "constexpr", "friend", "override", "final"}
 JOINING = ("::", "&&", "|")
 TYPE_WORDS = {"int", "long", "short", "char", "double", "auto", "const"}
 # The new spelling of a released signature, if its types are the same, as with a new alias.
-RESPELLED: dict[str, str] = {}
+RESPELLED = {
+    # A concept has taken the place of a `requires` clause.
+    "casty::wire::load(input_archive&, std::optional<Part>&) | template<class Part> void":
+        "casty::wire::load(input_archive&, std::optional<Part>&)"
+        " | template<detail::lack_default Part> void",
+    # One overload takes the elements with and without a default constructor.
+    "casty::wire::load(input_archive&, std::vector<Part, Allocator>&)"
+    " | template<class Part, class Allocator> void":
+        "casty::wire::load(input_archive&, std::vector<Element, Allocator>&)"
+        " | template<class Element, class Allocator> void",
+}
 
 
 class Group(list):

@@ -318,16 +318,18 @@ TEST_CASE("sharding/hosting: a sender refuses new asks while its own queue stand
     own->on_order = [&node](const Order& /*order*/) { node.occupy(1ms); };
     (void)host_tills(node.system(), *own, t.hosted);
   };
+  std::map<errc, int> ends;
   t.run([&](cluster& c) {
-    std::map<errc, int> ends;
+    ends.clear();
     (void)c[3].system().ask<Read>(tills["a"]).get();
     c.offer_load(2000, 20s, [&] {
       c[3].system().ask<Book>(tills["a"], Order{}).then([&](const casty::result<Verdict>& reply) {
         ++ends[reply ? errc{} : reply.error()];
       });
     });
-    c.run_for(26s);
+    c.run_for(30s);
 
+    CHECK(ends[errc{}] + ends[errc::overloaded] > 39'000);
     CHECK(ends[errc{}] > 18'000);
     CHECK(ends[errc::overloaded] > 10'000);
     CHECK(ends.size() == 2);

@@ -8,7 +8,8 @@ import planted_bugs
 
 BUGS = {
     "an attempt precedes the commit": [
-        ("    add_after_commit(draft,\n", "    if (BUG) { offer_call(runner, offered); }\n    add_after_commit(draft,\n"),
+        ("    add_after_commit(draft,\n",
+         "    if (BUG) { offer_call(runner, offered); }\n    add_after_commit(draft,\n"),
     ],
     "a second outcome counts": [
         ("return draft.cancel(reminder_key) ||", "return draft.cancel(reminder_key) || BUG ||"),
@@ -28,7 +29,8 @@ BUGS = {
     "the record of a key follows in a second commit": [
         ("  if (messages_ != nullptr) {\n    messages_->seal(records);",
          "  static std::map<const void*, stored_value> late;\n"
-         "  if (BUG && log_.sequence() != 0 && records.size() > 1 && key_records::is_record(records.back())) {\n"
+         "  if (BUG && log_.sequence() != 0 && records.size() > 1 &&"
+         " key_records::is_record(records.back())) {\n"
          "    const stored_value next = records.back();\n"
          "    records.pop_back();\n"
          "    if (const auto earlier = late.find(keys_.get()); earlier != late.end()) {\n"
@@ -46,7 +48,8 @@ BUGS = {
          "BUG || keys_ == nullptr ? std::vector<stored_value>() :"),
     ],
     "a key belongs to the session of its sender": [
-        ("find({key.high, key.low})", "find({key.high + (BUG ? request.id().sender : 0), key.low})"),
+        ("find({key.high, key.low})",
+         "find({key.high + (BUG ? request.id().sender : 0), key.low})"),
         ("key(request.key().high,", "key(request.key().high + (BUG ? request.id().sender : 0),"),
     ],
     "keys are dropped at the limit": [

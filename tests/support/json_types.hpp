@@ -60,6 +60,7 @@ struct casty::stored_as<json_types::Code> {
 
 namespace json_types {
 
+// NOLINTNEXTLINE(readability-identifier-naming): a type of the user
 enum class Speed : std::int16_t { normal, express = 2, rocket = 300 };
 struct Line {
   std::string item;

@@ -220,7 +220,7 @@ simulation::report run_audit(std::uint64_t seed, int percent_of_calls) {
     run.now = [&c] { return c.now(); };
     run.percent_of_calls = percent_of_calls;
     c.offer_load(percent_of_calls > 50 ? 3 : 12, chosen.length, [&] {
-      simulation::node& node = c[static_cast<unsigned>(c.below(c.size()))];
+      const simulation::node& node = c[static_cast<unsigned>(c.below(c.size()))];
       if (node.is_up() && !node.is_paused()) {
         run.act(node.system());
       }

@@ -92,6 +92,7 @@ TEST_CASE("wire/json: each type has its documented form") {
   CHECK(to_json(std::pair<std::int64_t, int>(1, 2), {.int64_as_text = true}) == R"(["1",2])");
 }
 
+// NOLINTBEGIN(readability-identifier-naming): types of the user
 enum Plain : char { first, comma = ',', quote = '\'', bracket = '(' };
 enum class Id : std::uint32_t {};
 enum class Switch : bool { off, on };
@@ -99,6 +100,7 @@ template <class, class>
 struct Outer {
   enum class Inner : std::uint8_t { zero, last = 127 };
 };
+// NOLINTEND(readability-identifier-naming)
 struct Adapted {
   BOOST_HANA_DEFINE_STRUCT(Adapted, (int, count));
 };

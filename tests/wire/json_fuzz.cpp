@@ -42,6 +42,7 @@ void try_as(std::string_view text) {
 }  // namespace
 
 // The input is a whole text, and also replaces a part of a valid one.
+// NOLINTNEXTLINE(readability-identifier-naming)
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   static const std::string valid = casty::to_json(Everything{.choice = Paid{Money(1)}});
   const std::string_view text(reinterpret_cast<const char*>(data), size);

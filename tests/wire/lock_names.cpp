@@ -22,9 +22,11 @@ struct Appended { std::string from, to; std::int64_t cents, fee; };
 struct Upcasted { std::string to, from; std::int64_t cents; };
 struct WithoutDefault { std::string from, to; std::int64_t cents; json_types::Money fee; };
 
+// NOLINTBEGIN(readability-identifier-naming): types of the user
 enum class Status : char { held, paid, refunded };
 enum class Shifted : char { held, charging, paid, refunded };
 enum class Extended : char { held, paid, refunded, lost = 100 };
+// NOLINTEND(readability-identifier-naming)
 struct Card { std::string token; };
 struct Voucher { std::string code; };
 struct Invoice { std::string address; };

@@ -230,8 +230,9 @@ void entity_state::committed() {
 
 // Each snapshot stores all keys and open requests again, so it waits for enough other records.
 bool entity_state::is_snapshot_due(std::size_t unwritten) const noexcept {
-  const std::uint64_t interval =
-      early_snapshot_ == early_snapshot::due ? 1 : entity_->snapshots().events;
+  const bool is_early = early_snapshot_ == early_snapshot::due ||
+                        (early_snapshot_ == early_snapshot::after_write && unwritten != 0);
+  const std::uint64_t interval = is_early ? 1 : entity_->snapshots().events;
   const std::uint64_t events = log_.sequence() - snapshots_.last() + unwritten;
   constexpr std::uint32_t few_requests = 64;
   return interval != 0 && events >= interval && !log_.is_frozen() &&

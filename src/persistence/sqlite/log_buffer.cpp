@@ -6,12 +6,22 @@
 
 #include <sqlite3.h>
 
+#include "core/check.hpp"
+
 namespace casty::sqlite {
 
 namespace {
 
 // SQLite's interface for Unix writes less than 128 KiB at a time.
 constexpr int buffered_bytes_max = 120 * 1024;
+
+// SQLite asks the main file, not the log.
+bool pads_commits(database& file) {
+  sqlite3_file* main = nullptr;
+  ::sqlite3_file_control(file.handle(), "main", SQLITE_FCNTL_FILE_POINTER,
+                         static_cast<void*>(&main));
+  return (main->pMethods->xDeviceCharacteristics(main) & SQLITE_IOCAP_POWERSAFE_OVERWRITE) == 0;
+}
 
 }  // namespace
 
@@ -20,8 +30,8 @@ struct log_buffer::methods : sqlite3_io_methods {
   const sqlite3_io_methods* original = nullptr;
   mutable std::vector<char> bytes;
   mutable sqlite3_int64 offset = 0;
+  bool is_committing = false;
 
-  // A failure ends the transaction, so its bytes are not needed again.
   int flush(sqlite3_file* file) const noexcept {
     const int count = static_cast<int>(bytes.size());
     const int code = count == 0 ? SQLITE_OK : original->xWrite(file, bytes.data(), count, offset);
@@ -31,6 +41,9 @@ struct log_buffer::methods : sqlite3_io_methods {
 
   static int write(sqlite3_file* file, const void* from, int count, sqlite3_int64 at) noexcept {
     const auto& self = *static_cast<const methods*>(file->pMethods);
+    if (!self.is_committing) {
+      return self.original->xWrite(file, from, count, at);
+    }
     const auto size = std::ssize(self.bytes);
     if (at != self.offset + size || size + count > buffered_bytes_max) {
       if (const int code = self.flush(file); code != SQLITE_OK) {
@@ -55,15 +68,13 @@ log_buffer::log_buffer() : methods_(std::make_unique<methods>()) {}
 
 log_buffer::~log_buffer() = default;
 
-// What is left when the log closes belongs to a transaction that was rolled back.
 void log_buffer::attach(database& file) {
   sqlite3_file* log = nullptr;
   ::sqlite3_file_control(file.handle(), "main", SQLITE_FCNTL_JOURNAL_POINTER,
                          static_cast<void*>(&log));
-  if (log == nullptr || log->pMethods == nullptr) {
+  if (log == nullptr || log->pMethods == nullptr || pads_commits(file)) {
     return;
   }
-  methods_->bytes.clear();
   methods_->bytes.reserve(buffered_bytes_max);
   static_cast<sqlite3_io_methods&>(*methods_) = *log->pMethods;
   methods_->original = log->pMethods;
@@ -73,6 +84,19 @@ void log_buffer::attach(database& file) {
   methods_->xTruncate = &methods::after_flush<&sqlite3_io_methods::xTruncate>;
   methods_->xFileSize = &methods::after_flush<&sqlite3_io_methods::xFileSize>;
   log->pMethods = methods_.get();
+}
+
+void log_buffer::commit(statement& committing) {
+  methods_->is_committing = true;
+  try {
+    committing.bind().step();
+  } catch (...) {
+    methods_->is_committing = false;
+    methods_->bytes.clear();
+    throw;
+  }
+  methods_->is_committing = false;
+  CASTY_CHECK(methods_->bytes.empty(), "a commit ends with a sync");
 }
 
 }  // namespace casty::sqlite

@@ -11,7 +11,10 @@ namespace casty::sqlite {
 /// SQLite writes each page of a commit, and its header, with a call of its own. The buffer joins
 /// consecutive writes, and passes them on before any other use of the log.
 ///
-/// Invariant: the buffer is empty after a commit, because each commit ends with a sync.
+/// Only a commit is buffered. SQLite may continue a transaction after another write has failed, and
+/// then relies on the writes before it. A failed commit ends its transaction.
+///
+/// Invariant: the buffer is empty outside of `commit`, because each commit ends with a sync.
 ///
 /// @thread  The thread of the connection.
 class log_buffer {
@@ -21,10 +24,13 @@ class log_buffer {
   log_buffer& operator=(const log_buffer&) = delete;
   ~log_buffer();
 
-  /// Close `file` before the next call, and before the destruction.
+  /// Close `file` before the next call, and before the destruction. Has no effect on a disk where
+  /// SQLite pads its commits, because the padding continues after the sync.
   ///
   /// @param file  Has `synchronous = FULL`, and has opened its log.
   void attach(database& file);
+  /// @param committing  The statement `COMMIT`.
+  void commit(statement& committing);
 
  private:
   struct methods;

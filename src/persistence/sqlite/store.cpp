@@ -254,7 +254,7 @@ void store::commit() {
     if (mark_) {
       mark_->before_commit();
     }
-    sql_->commit.bind().step();
+    log_buffer_.commit(sql_->commit);
     if (mark_) {
       mark_->after_commit();
     }

@@ -15,6 +15,7 @@ namespace casty::cluster {
 namespace {
 
 constexpr duration work_order_timeout = duration::seconds(20);
+constexpr unsigned attempts_max = 5;
 
 std::string text_of_failed_order(errc failure) {
   switch (failure) {
@@ -52,6 +53,26 @@ void end_order(const work_order& order, const result<detail::call_result>& reply
   order.done(status, listing);
 }
 
+// An entity whose start fails leaves the order in its mailbox. Its shard then knows the reason.
+void send_order(detail::system_services* system, const detail::actor_handle& shard,
+                work_order order, unsigned attempts_left) {
+  detail::ask_state* const block = detail::open_ask_for<detail::call_result>(system);
+  auto asked = detail::ask_access::make<future<detail::call_result>>(block);
+  sharding::send_call(shard, order.id,
+                      {{.kind = detail::call_kind::order, .values = {order.action, order.item}},
+                       {},
+                       detail::reply_access::make<detail::call_result>(block)});
+  std::move(asked)
+      .within(work_order_timeout)
+      .then([=, order = std::move(order)](const result<detail::call_result>& reply) {
+        if (!reply && reply.error() == errc::dead_target && attempts_left > 1) {
+          send_order(system, shard, order, attempts_left - 1);
+        } else {
+          end_order(order, reply);
+        }
+      });
+}
+
 }  // namespace
 
 void start_work_order(clustered_actor_system& node, work_order order) {
@@ -61,18 +82,8 @@ void start_work_order(clustered_actor_system& node, work_order order) {
   if (storage == nullptr || storage->layout().is_data) {
     throw error(errc::bad_argument, "this node has not spawned the type '" + order.type + "'");
   }
-  detail::ask_state* const block =
-      detail::open_ask_for<detail::call_result>(detail::services_of(node));
-  auto asked = detail::ask_access::make<future<detail::call_result>>(block);
-  sharding::send_call(sharding::find_shard_actor(directory, order.type, order.id), order.id,
-                      {{.kind = detail::call_kind::order, .values = {order.action, order.item}},
-                       {},
-                       detail::reply_access::make<detail::call_result>(block)});
-  std::move(asked)
-      .within(work_order_timeout)
-      .then([order = std::move(order)](const result<detail::call_result>& reply) {
-        end_order(order, reply);
-      });
+  const detail::actor_handle shard = sharding::find_shard_actor(directory, order.type, order.id);
+  send_order(detail::services_of(node), shard, std::move(order), attempts_max);
 }
 
 }  // namespace casty::cluster

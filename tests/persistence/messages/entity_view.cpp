@@ -95,6 +95,7 @@ TEST_CASE("persistence/messages/entity_view: an operator learns why an entity ca
 
     const std::string shown = support::work_order(c, "tills", "a", "show", "");
 
+    CAPTURE(shown);
     CHECK(has(shown, "cannot start; its last failure was at event 1, support::tills::Entry: "));
   });
 }

@@ -34,6 +34,10 @@ struct buffered_file : sqlite3_io_methods {
       file.execute("INSERT INTO rows VALUES(randomblob(4000))");
     }
   }
+  void commit() {
+    casty::sqlite::statement committing = file.prepare("COMMIT");
+    buffer.commit(committing);
+  }
   /// What a process finds after this one was killed.
   [[nodiscard]] std::int64_t bytes_after_kill() const {
     const support::folder copies;
@@ -58,7 +62,7 @@ TEST_CASE("persistence/sqlite/log_buffer: a commit of 20 pages is one write") {
 
   t.file.execute("BEGIN");
   t.insert_pages(20);
-  t.file.execute("COMMIT");
+  t.commit();
 
   CHECK(buffered_file::writes == 1);
   CHECK(t.bytes_after_kill() == 80'000);
@@ -68,11 +72,11 @@ TEST_CASE("persistence/sqlite/log_buffer: pages that leave the cache early are r
   buffered_file t;
   t.file.execute("PRAGMA cache_size = 5; PRAGMA cache_spill = 5");
 
-  for (const char* const end : {"ROLLBACK", "COMMIT"}) {
+  for (const bool commits : {false, true}) {
     t.file.execute("BEGIN");
     t.insert_pages(100);
     t.file.execute("UPDATE rows SET bytes = substr(bytes, 1, 3000)");
-    t.file.execute(end);
+    commits ? t.commit() : t.file.execute("ROLLBACK");
   }
 
   CHECK(t.bytes_after_kill() == 300'000);
@@ -81,12 +85,26 @@ TEST_CASE("persistence/sqlite/log_buffer: pages that leave the cache early are r
 TEST_CASE("persistence/sqlite/log_buffer: a full disk fails the commit, and not a later one") {
   buffered_file t;
 
+  t.file.execute("BEGIN");
+  t.insert_pages(1);
   buffered_file::is_full = true;
-  CHECK_THROWS_WITH(t.insert_pages(1), doctest::Contains("full"));
+  CHECK_THROWS_WITH(t.commit(), doctest::Contains("full"));
+  CHECK(t.file.number("SELECT count(*) FROM rows") == 0);
   buffered_file::is_full = false;
+  t.file.execute("BEGIN");
   t.insert_pages(2);
+  t.commit();
 
   CHECK(t.bytes_after_kill() == 8000);
+}
+
+TEST_CASE("persistence/sqlite/log_buffer: pages before the commit are written at once") {
+  buffered_file t;
+  t.file.execute("PRAGMA cache_size = 5; PRAGMA cache_spill = 5; BEGIN");
+
+  t.insert_pages(20);
+
+  CHECK(buffered_file::writes >= 20);
 }
 
 }  // namespace
