@@ -1,10 +1,11 @@
 // A service as the tutorial writes it, and its client. `bench/run service` starts both.
 //
-//   bench_service_node host ADDRESS STORAGE WORKERS SEED...
+//   bench_service_node host ADDRESS STORAGE WORKERS RUNNING SEED...
 //   bench_service_node client WORKERS SEED...
 //
-// WORKERS is 0 for the default. Each line of the input gets a line of JSON. A host replies with the
-// state of its shards. The commands of a client are:
+// WORKERS is 0 for the default. So is RUNNING, the number of entities that a host keeps for an
+// hour. Each line of the input gets a line of JSON. A host replies with the state of its shards.
+// The commands of a client are:
 //
 //   load PLAN          runs a `load_plan`
 //   read PREFIX KEYS   the sum of these balances
@@ -64,11 +65,15 @@ void host(const std::vector<std::string>& words) {
   const std::string port = words.at(1).substr(colon + 1);
   casty::clustered_actor_system node({.host = words.at(1).substr(0, colon),
                                       .port = static_cast<std::uint16_t>(number_in(port)),
-                                      .seed_nodes = {words.begin() + 4, words.end()},
+                                      .seed_nodes = {words.begin() + 5, words.end()},
                                       .data_dir = "cluster-" + port,
                                       .workers = number_in(words.at(3)),
                                       .storage = words.at(2)});
-  node.host(accounts, account());
+  casty::entity_options options;
+  if (const unsigned running = number_in(words.at(4)); running != 0) {
+    options = {.passivate_after = std::chrono::hours(1), .running_max = running};
+  }
+  node.host(accounts, account(), options);
 
   for (std::string line; std::getline(std::cin, line);) {
     const casty::metrics_snapshot now = casty::metrics_of(node);
@@ -173,13 +178,13 @@ void client(const std::vector<std::string>& words) {
 
 int main(int count, char** arguments) try {
   const std::vector<std::string> words(arguments + 1, arguments + count);
-  if (words.size() >= 5 && words[0] == "host") {
+  if (words.size() >= 6 && words[0] == "host") {
     host(words);
   } else if (words.size() >= 3 && words[0] == "client") {
     client(words);
   } else {
     throw std::runtime_error(
-        "arguments: host ADDRESS STORAGE WORKERS SEED... | client WORKERS SEED...");
+        "arguments: host ADDRESS STORAGE WORKERS RUNNING SEED... | client WORKERS SEED...");
   }
   return 0;
 } catch (const std::exception& failed) {

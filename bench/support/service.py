@@ -31,6 +31,7 @@ class Setup:
     storage: str = ""  # a file for each host, unless it is set
     hosts: int = 3
     workers: int = 0
+    running: int = 0  # entities that a host keeps, in place of the default
     libraries: pathlib.Path | None = None  # in place of those of the build
 
 
@@ -49,7 +50,7 @@ class Service(Store):
         self.hosts = [
             self.servers.start(f"host-{port_of(address)}", *self.command, "host", address,
                                setup.storage or f"sqlite:{port_of(address)}.db", setup.workers,
-                               *seeds)
+                               setup.running, *seeds)
             for address in self.addresses]
         for each in self.hosts:
             each.ask("status")
@@ -225,31 +226,38 @@ def memory(session: Session) -> Values:
 
 
 def million(session: Session) -> Values:
-    keys, large = session.sized(1_000_000), session.service()
-    large.fill(keys, keys)
-    small, shares = session.series(session.service()), []
-    for _ in range(session.options.repeat):
-        figures = large.run(dataclasses.replace(session.job, keys=keys))
-        shares.append(small.measure()[""] * figures["acknowledged"] / figures["elapsed"])
-    return {"casty": {"service/million": shares}}
+    keys, measured = session.sized(1_000_000), {}
+    small = session.series(session.service())
+    for name, running in (("million", keys), ("million_starting", 0)):
+        with Session(session.options) as own:
+            large, shares = own.service(running=running), []
+            large.fill(keys, keys)
+            for _ in range(session.options.repeat):
+                figures = large.run(dataclasses.replace(session.job, keys=keys))
+                shares.append(small.measure()[""] * figures["acknowledged"] / figures["elapsed"])
+        measured[f"service/{name}"] = shares
+    return {"casty": measured}
 
 
 def growth(session: Session) -> Values:
-    """Each host has the same number of commands in flight."""
+    """Each host has 32 commands in flight. In the third load, it has 8 for each of its peers."""
     sizes = {"small": 3, "large": 4} if session.options.tiny else {"small": 5, "large": 15}
-    values = session.alternate("growth", {
-        name: session.series(session.service(storage="memory", hosts=hosts, workers=1),
-                             in_flight=32 * hosts) for name, hosts in sizes.items()})
+    loads = {name: (hosts, 32) for name, hosts in sizes.items()}
+    loads["deep"] = (sizes["large"], 8 * (sizes["large"] - 1))
+    series = {name: session.series(session.service(storage="memory", hosts=hosts, workers=1),
+                                   in_flight=each * hosts) for name, (hosts, each) in loads.items()}
+    values = session.alternate("growth", series)
     measured = {f"service/{name}/{cost}": values[name][f"service/growth/{cost}"]
-                for name in sizes for cost in ("processor_ns", "segments")}
-    measured["service/growth"] = ratios(measured["service/large/processor_ns"],
-                                        measured["service/small/processor_ns"])
+                for name in series for cost in ("processor_ns", "segments")}
+    for name, row in (("large", "growth"), ("deep", "deep/growth")):
+        measured[f"service/{row}"] = ratios(measured[f"service/{name}/processor_ns"],
+                                            measured["service/small/processor_ns"])
     return {"casty": measured}
 
 
 PARTS = (job, journal, threads, starts, memory, million, growth)
 UNITS = {"/(read|memory|disk_bytes)$": "B",
-         "/(segments|switches|stolen|workers|tail|busiest|million|growth)$": ""}
+         "/(segments|switches|stolen|workers|tail|busiest|million|million_starting|growth)$": ""}
 
 
 def take(options: argparse.Namespace) -> tuple[list[Figure], dict[str, Any], list[str], Values]:

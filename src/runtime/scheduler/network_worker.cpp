@@ -9,9 +9,6 @@ namespace casty::detail {
 
 namespace {
 
-// A machine with so many workers can spare one for the network. Then a handler that blocks delays
-// neither the replicator nor most shards.
-constexpr std::size_t many_workers = 4;
 // Longer than a burst of commands, and than the time slices of other processes.
 constexpr std::int64_t load_window_ns = 100'000'000;
 
@@ -24,6 +21,12 @@ struct load_reading {
 constinit thread_local load_reading last_reading;
 constinit thread_local bool was_busy = false;
 
+// The workers on which no shard starts. A larger machine can spare one for the network, and then
+// one for the replicators. A handler that blocks delays neither of them, nor most shards.
+[[nodiscard]] unsigned reserved_workers(const worker_pool& pool) noexcept {
+  return pool.workers.size() >= 8 ? 2 : pool.workers.size() >= 4 ? 1 : 0;
+}
+
 [[nodiscard]] load_reading reading_of(const worker& own) noexcept {
   timespec used{};
   ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
@@ -35,7 +38,10 @@ constinit thread_local bool was_busy = false;
 
 // The simulation has no driver. It spreads all actors, so that tests see more orders.
 worker& home_beside_network(worker_pool& pool) noexcept {
-  return pool.platform.scheduler->has_io_driver() ? *pool.workers.front() : pool.next_worker();
+  if (!pool.platform.scheduler->has_io_driver()) {
+    return pool.next_worker();
+  }
+  return *pool.workers[reserved_workers(pool) == 2 ? 1 : 0];
 }
 
 worker& home_for_shard(worker_pool& pool) noexcept {
@@ -43,11 +49,21 @@ worker& home_for_shard(worker_pool& pool) noexcept {
     return pool.next_worker();
   }
   pool.has_shards.store(true, std::memory_order_relaxed);
-  if (pool.workers.size() < many_workers) {
+  const unsigned reserved = reserved_workers(pool);
+  if (reserved == 0) {
     return *pool.workers.front();
   }
-  worker& next = pool.next_worker();
-  return next.number == 0 ? pool.next_worker() : next;
+  worker* next = &pool.next_worker();
+  for (unsigned skipped = 0; skipped < reserved && next->number < reserved; ++skipped) {
+    next = &pool.next_worker();
+  }
+  return *next;
+}
+
+bool runs_replicators(const worker& own) noexcept {
+  const worker_pool& pool = pool_of(own.system);
+  return own.number == 1 && reserved_workers(pool) == 2 &&
+         pool.has_shards.load(std::memory_order_relaxed);
 }
 
 bool keeps_actors(const worker& giver) noexcept {

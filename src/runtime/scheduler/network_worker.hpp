@@ -14,6 +14,9 @@ namespace casty::detail {
 [[nodiscard]] worker& home_beside_network(worker_pool& pool) noexcept;
 /// The worker on which the next shard actor starts, and so its entities.
 [[nodiscard]] worker& home_for_shard(worker_pool& pool) noexcept;
+/// Whether this is the worker that a large machine spares for replicators. They do not follow their
+/// messages to the network's worker, which would become the limit of the node.
+[[nodiscard]] bool runs_replicators(const worker& own) noexcept;
 /// Whether this worker ignores requests for work. Actors still leave it after a long turn.
 ///
 /// @thread  The worker's.

@@ -112,7 +112,7 @@ std::uint64_t placement::new_crossings() const noexcept {
 
 bool placement::wants_join() noexcept {
   const std::uint64_t crossings = new_crossings();
-  if (crossings < crossings_min || runs_network(*worker_)) {
+  if (crossings < crossings_min || runs_network(*worker_) || runs_replicators(*worker_)) {
     return false;
   }
   counted_crossings_ += crossings;

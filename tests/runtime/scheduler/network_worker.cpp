@@ -76,7 +76,7 @@ TEST_CASE(
 
 TEST_CASE(
     "runtime/scheduler/network_worker: shards start on the first worker, unless there are 4") {
-  for (const unsigned workers : {2U, 3U, 4U}) {
+  for (const unsigned workers : {2U, 3U, 4U, 8U}) {
     computing_node t(workers);
     casty::detail::worker_pool& pool = casty::detail::pool_of(*casty::detail::services_of(t.node));
 
@@ -86,7 +86,9 @@ TEST_CASE(
     }
 
     CHECK(homes[0] == (workers < 4 ? 12 : 0));
-    CHECK(casty::detail::home_beside_network(pool).number == 0);
+    CHECK((homes[1] != 0) == (workers == 4));
+    CHECK(casty::detail::home_beside_network(pool).number == (workers < 8 ? 0 : 1));
+    CHECK(casty::detail::runs_replicators(*pool.workers[1]) == (workers == 8));
   }
 }
 
