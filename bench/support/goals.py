@@ -264,7 +264,7 @@ def service():
         ("second start: bytes read", "second_start/read", {"at_most": 20, **kilobytes}),
         ("memory of a running entity", "memory", {"at_most": 1.5, **kilobytes}),
         ("rate of a million entities, over 10,000", "million", {"at_least": 0.9, "unit": "x"}),
-        ("the same, if 300,000 may run", "million_starting", {"unit": "x"}),
+        ("the same, if 300,000 may run", "crowded", {"unit": "x"}),
         ("5 nodes: processor time of a command", "small/processor_ns", microseconds),
         ("5 nodes: TCP segments of a command", "small/segments", {"unit": ""}),
         ("15 nodes: processor time of a command", "large/processor_ns", microseconds),

@@ -225,18 +225,23 @@ def memory(session: Session) -> Values:
     return {"casty": {"service/memory": [grown / added]}}
 
 
+def rates_with_million(session: Session, running: int) -> list[float]:
+    """The small service starts last, because its entities would passivate meanwhile."""
+    keys, large = session.sized(1_000_000), session.service(running=running)
+    large.fill(keys, keys)
+    small, shares = session.series(session.service()), []
+    for _ in range(session.options.repeat):
+        figures = large.run(dataclasses.replace(session.job, keys=keys))
+        shares.append(small.measure()[""] * figures["acknowledged"] / figures["elapsed"])
+    return shares
+
+
 def million(session: Session) -> Values:
-    keys, measured = session.sized(1_000_000), {}
-    small = session.series(session.service())
-    for name, running in (("million", keys), ("million_starting", 0)):
-        with Session(session.options) as own:
-            large, shares = own.service(running=running), []
-            large.fill(keys, keys)
-            for _ in range(session.options.repeat):
-                figures = large.run(dataclasses.replace(session.job, keys=keys))
-                shares.append(small.measure()[""] * figures["acknowledged"] / figures["elapsed"])
-        measured[f"service/{name}"] = shares
-    return {"casty": measured}
+    return {"casty": {"service/million": rates_with_million(session, 1_000_000)}}
+
+
+def crowded(session: Session) -> Values:
+    return {"casty": {"service/crowded": rates_with_million(session, 0)}}
 
 
 def growth(session: Session) -> Values:
@@ -255,9 +260,9 @@ def growth(session: Session) -> Values:
     return {"casty": measured}
 
 
-PARTS = (job, journal, threads, starts, memory, million, growth)
+PARTS = (job, journal, threads, starts, memory, million, crowded, growth)
 UNITS = {"/(read|memory|disk_bytes)$": "B",
-         "/(segments|switches|stolen|workers|tail|busiest|million|million_starting|growth)$": ""}
+         "/(segments|switches|stolen|workers|tail|busiest|million|crowded|growth)$": ""}
 
 
 def take(options: argparse.Namespace) -> tuple[list[Figure], dict[str, Any], list[str], Values]:
