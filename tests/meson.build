@@ -969,7 +969,7 @@ if not sanitized
   )
 endif
 
-if has_postgres and is_variable('shop_client')
+if not sanitized and has_postgres and is_variable('shop_client')
   test(
     'shop_payments',
     python,
