@@ -9,8 +9,8 @@ namespace casty::sqlite {
 
 namespace {
 
-// Limits the rows that one step writes, and the memory of a summary. With fewer, the rows of a large
-// stream rarely share a page: see `bench/run service --filter million`.
+// Limits the rows that one step writes, and the memory of a summary. With fewer, the rows of a
+// large stream rarely share a page: see `bench/run service --filter million`.
 constexpr std::size_t due_entities = 1024;
 
 }  // namespace
