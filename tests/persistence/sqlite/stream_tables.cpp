@@ -274,12 +274,14 @@ TEST_CASE_FIXTURE(
     open_tables,
     "persistence/sqlite/stream_tables: events of very few or many entities do not wait") {
   write(events_in_turn(0, 0, 400, 2));
-  write(events_in_turn(1, 0, 400, 400));
+  write(events_in_turn(1, 0, 1024, 1024));
+  write(events_in_turn(2, 0, 1023, 1023));
 
   commit();
 
   CHECK(copy(0).stored.indexed == 400);
-  CHECK(copy(1).stored.indexed == 400);
+  CHECK(copy(1).stored.indexed == 1024);
+  CHECK(copy(2).stored.indexed == 0);
 }
 
 TEST_CASE_FIXTURE(
