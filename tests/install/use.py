@@ -90,13 +90,15 @@ def install(meson, build_root, work, environment):
     files = list(prefix.rglob("casty-core.pc"))
     if len(files) != 1:
         sys.exit(f"{prefix}: holds {len(files)} casty-core.pc")
-    # The .pc file names the final prefix: name the staging folder instead, as a package's builder would.
-    lines = files[0].read_text().splitlines()
-    home = next(line for line in lines if line.startswith("prefix=")).removeprefix("prefix=")
-    if not home.startswith(str(prefix)):
-        check_default_paths(home, files[0].parent.relative_to(prefix))
-        lines = [f"prefix={prefix}{home}" if line.startswith("prefix=") else line for line in lines]
-        files[0].write_text("\n".join(lines) + "\n")
+    # A .pc file names the final prefix, where an older casty may be. Name the staging folder instead,
+    # as a package's builder would.
+    for file in files[0].parent.glob("casty-*.pc"):
+        lines = file.read_text().splitlines()
+        home = next(line for line in lines if line.startswith("prefix=")).removeprefix("prefix=")
+        if not home.startswith(str(prefix)):
+            check_default_paths(home, file.parent.relative_to(prefix))
+            lines = [f"prefix={prefix}{home}" if line.startswith("prefix=") else line for line in lines]
+            file.write_text("\n".join(lines) + "\n")
     return {
         **environment,
         # Unlike PKG_CONFIG_PATH, it replaces the default folders.
