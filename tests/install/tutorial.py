@@ -101,7 +101,8 @@ class Reader:
     def enter(self, terminal, prompt, text):
         program = self.terminals.get(terminal)
         if prompt == "$":
-            assert not program or program.wait(TIMEOUT_SECONDS) == -9, "the node was not killed"
+            has_stopped = not program or program.stdin.closed  # by Ctrl-D
+            assert has_stopped or program.wait(TIMEOUT_SECONDS) == -9, "the node was not killed"
             self.terminals[terminal] = subprocess.Popen(
                 shlex.split(text), stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0
             )
