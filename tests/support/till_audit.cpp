@@ -221,8 +221,15 @@ simulation::report run_audit(std::uint64_t seed, int percent_of_calls) {
     run.percent_of_calls = percent_of_calls;
     c.offer_load(percent_of_calls > 50 ? 3 : 12, chosen.length, [&] {
       const simulation::node& node = c[static_cast<unsigned>(c.below(c.size()))];
-      if (node.is_up() && !node.is_paused()) {
-        run.act(node.system());
+      try {
+        if (node.is_up() && !node.is_paused()) {
+          run.act(node.system());
+        }
+      } catch (const casty::error& failed) {
+        // After a long pause, a node learns of its removal, and terminates.
+        if (failed.code() != casty::errc::system_terminated) {
+          throw;
+        }
       }
     });
     c.run_for(20s);
