@@ -66,22 +66,23 @@ judgement judge_words(const form& type, const std::vector<std::string>& words,
   }
   judgement found;
   for (std::size_t at = 0; at < std::max(locked.size(), words.size()); ++at) {
-    const std::string former = at < locked.size() ? locked[at] : "-";
-    const std::string current = at < words.size() ? words[at] : "-";
-    const auto moved = static_cast<std::size_t>(std::ranges::find(words, former) - words.begin());
-    if (current != former && former != "-" && moved != words.size()) {
+    const std::string old_name = at < locked.size() ? locked[at] : "-";
+    const std::string new_name = at < words.size() ? words[at] : "-";
+    const auto new_place =
+        static_cast<std::size_t>(std::ranges::find(words, old_name) - words.begin());
+    if (new_name != old_name && old_name != "-" && new_place != words.size()) {
       return {compatibility::broken,
-              ("'" + former + "' is " + place_in(type, moved)).append(owner) + " here, and " +
+              ("'" + old_name + "' is " + place_in(type, new_place)).append(owner) + " here, and " +
                   place_in(type, at) + " there"};
     }
-    if (current == "-" && former != "-" && type.kind == form_kind::enumeration) {
-      return {compatibility::broken, ("'" + former + "', " + place_in(type, at)).append(owner) +
+    if (new_name == "-" && old_name != "-" && type.kind == form_kind::enumeration) {
+      return {compatibility::broken, ("'" + old_name + "', " + place_in(type, at)).append(owner) +
                                          ", is removed, or has a value above 127"};
     }
-    if (current != former && found.reason.empty()) {
-      found = {
-          compatibility::compatible,
-          place_in(type, at).append(owner) + (former == "-" ? " is new" : " was '" + former + "'")};
+    if (new_name != old_name && found.reason.empty()) {
+      found = {compatibility::compatible,
+               place_in(type, at).append(owner) +
+                   (old_name == "-" ? " is new" : " was '" + old_name + "'")};
     }
   }
   return found;

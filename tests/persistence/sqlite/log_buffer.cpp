@@ -38,7 +38,7 @@ struct buffered_file : sqlite3_io_methods {
     casty::sqlite::statement committing = file.prepare("COMMIT");
     buffer.commit(committing);
   }
-  /// What a process finds after this one was killed.
+  /// The size of the rows that a process would find if this one were killed now.
   [[nodiscard]] std::int64_t bytes_after_kill() const {
     const support::folder copies;
     for (const std::string name : {"a.db", "a.db-wal"}) {
