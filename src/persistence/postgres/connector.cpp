@@ -24,10 +24,6 @@ namespace {
       std::min<std::int64_t>(((timeout.count() - 1) / 1'000'000'000) + 1, INT_MAX / 1000));
 }
 
-struct option_deleter {
-  void operator()(PQconninfoOption* parsed) const noexcept { ::PQconninfoFree(parsed); }
-};
-
 constexpr std::string_view mistyped_conninfo =
     "the connection string is not valid: write 'host=... dbname=...' or a postgresql:// URI, with "
     "%40 for @ and %2F for / in a password; it is not shown here, as it may contain one";
@@ -35,8 +31,8 @@ constexpr std::string_view mistyped_conninfo =
 // libpq quotes what it cannot use. In `postgresql://user:p@ss@host` or `user:p/ss@host` this is a
 // part of the password, which libpq takes for a host, a port or a database.
 [[nodiscard]] bool may_quote_password(const std::string& conninfo) {
-  const std::unique_ptr<PQconninfoOption, option_deleter> parsed(
-      ::PQconninfoParse(conninfo.c_str(), nullptr));
+  const std::unique_ptr<PQconninfoOption, decltype(&::PQconninfoFree)> parsed(
+      ::PQconninfoParse(conninfo.c_str(), nullptr), &::PQconninfoFree);
   if (parsed == nullptr) {
     throw error(errc::bad_argument, mistyped_conninfo);
   }

@@ -193,6 +193,8 @@ std::vector<write_result> run_writes(session& database, type_table& types,
   write_round round(types);
   std::unordered_set<std::string_view> entities;
   std::size_t appends = 0;
+  bool is_exclusive = false;
+  bool deletes = false;
   for (const write_request& each : requests) {
     if (const std::size_t bytes = bytes_of(each); bytes > write_bytes_max) {
       throw failure(errc::bad_argument,
@@ -206,15 +208,11 @@ std::vector<write_result> run_writes(session& database, type_table& types,
     }
     std::visit([&](const auto* request) { round.add(*request); }, each);
     appends += std::holds_alternative<const detail::append_request*>(each) ? 1U : 0U;
+    deletes = deletes || std::holds_alternative<const detail::delete_request*>(each);
+    // The cut of an export must not get a position between two events of one write.
+    is_exclusive = is_exclusive || entity_of(each).starts_with(detail::status_prefix);
   }
   sql += round.statements(database);
-  // The cut of an export must not get a position between two events of one write.
-  const bool is_exclusive = std::ranges::any_of(requests, [](const write_request& each) {
-    return entity_of(each).starts_with(detail::status_prefix);
-  });
-  const bool deletes = std::ranges::any_of(requests, [](const write_request& each) {
-    return std::holds_alternative<const detail::delete_request*>(each);
-  });
   const work_length length = deletes ? work_length::lengthy : work_length::brief;
   return results_in(database.append(sql, is_exclusive, length), appends);
 }

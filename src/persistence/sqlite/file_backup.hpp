@@ -27,8 +27,6 @@ class file_backup {
  public:
   /// @throws  With bad_argument if `path` exists.
   file_backup(database& source, const std::string& path);
-  file_backup(const file_backup&) = delete;
-  file_backup& operator=(const file_backup&) = delete;
   ~file_backup();
 
   /// Copies about so many bytes. Call it between transactions. True if the copy is complete.

@@ -29,29 +29,26 @@ constexpr std::array checked_trees = {
     checked_tree{"sqlite_sequence", "rowid"},
     checked_tree{"types", "id", "description, 0, 0, 0, name"},
     checked_tree{"types", "name, version, description"},
-    checked_tree{"entities",
-                 "id",
-                 "name, last, 0, 0, 0",
-                 {},
-                 "id IS (SELECT id FROM entities AS twin WHERE twin.name = entities.name)"},
-    checked_tree{"entities",
-                 "name",
-                 "0, 0, 0, 0, 0",
-                 {},
-                 "name IS (SELECT name FROM entities AS twin WHERE twin.id = entities.id)"},
+    checked_tree{
+        .table = "entities",
+        .key = "id",
+        .columns = "name, last, 0, 0, 0",
+        .has_twin = "id IS (SELECT id FROM entities AS twin WHERE twin.name = entities.name)"},
+    checked_tree{
+        .table = "entities",
+        .key = "name",
+        .has_twin = "name IS (SELECT name FROM entities AS twin WHERE twin.id = entities.id)"},
     checked_tree{"snapshots", "entity, sequence", value_columns},
-    checked_tree{"events",
-                 "entity, sequence",
-                 "0, 0, 0, 0, 0",
-                 {},
-                 "(entity, sequence) IS (SELECT entity, sequence FROM events AS twin "
-                 "WHERE twin.position = events.position)"},
-    checked_tree{"events",
-                 "position",
-                 value_columns,
-                 {},
-                 "position IS (SELECT position FROM events AS twin "
-                 "WHERE twin.entity = events.entity AND twin.sequence = events.sequence)"},
+    checked_tree{.table = "events",
+                 .key = "entity, sequence",
+                 .has_twin = "(entity, sequence) IS (SELECT entity, sequence FROM events AS twin "
+                             "WHERE twin.position = events.position)"},
+    checked_tree{.table = "events",
+                 .key = "position",
+                 .columns = value_columns,
+                 .has_twin =
+                     "position IS (SELECT position FROM events AS twin "
+                     "WHERE twin.entity = events.entity AND twin.sequence = events.sequence)"},
     checked_tree{"stream_catalog", "id", "content, checksum, id, 0, ''", stream_table::catalog},
     checked_tree{"stream_inbox", "id", "content, checksum, id, 0, ''", stream_table::inbox},
     checked_tree{"index_sums", "stream"},
@@ -61,12 +58,11 @@ constexpr std::array checked_trees = {
                  stream_table::runs},
     checked_tree{"stream_chunks", "stream, last", "content, checksum, stream, last, ''",
                  stream_table::chunks},
-    checked_tree{"stream_chunks",
-                 "rowid",
-                 "0, 0, 0, 0, 0",
-                 {},
-                 "rowid IS (SELECT rowid FROM stream_chunks AS twin WHERE "
-                 "twin.stream = stream_chunks.stream AND twin.last = stream_chunks.last)"},
+    checked_tree{.table = "stream_chunks",
+                 .key = "rowid",
+                 .has_twin =
+                     "rowid IS (SELECT rowid FROM stream_chunks AS twin WHERE "
+                     "twin.stream = stream_chunks.stream AND twin.last = stream_chunks.last)"},
 };
 
 constexpr std::size_t check_step_bytes = std::size_t{128} << 10U;

@@ -1,6 +1,5 @@
 #include "persistence/sqlite/log_buffer.hpp"
 
-#include <cstddef>
 #include <iterator>
 #include <vector>
 

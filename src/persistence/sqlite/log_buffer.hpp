@@ -20,8 +20,6 @@ namespace casty::sqlite {
 class log_buffer {
  public:
   log_buffer();
-  log_buffer(const log_buffer&) = delete;
-  log_buffer& operator=(const log_buffer&) = delete;
   ~log_buffer();
 
   /// Close `file` before the next call, and before the destruction. Has no effect on a disk where

@@ -25,8 +25,6 @@ namespace casty::sqlite {
 class page_scrubber {
  public:
   page_scrubber();
-  page_scrubber(const page_scrubber&) = delete;
-  page_scrubber& operator=(const page_scrubber&) = delete;
   ~page_scrubber();
 
   /// Also turns `secure_delete` on. Close `file` before the next call, and before the destruction.

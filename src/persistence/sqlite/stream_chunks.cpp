@@ -273,8 +273,7 @@ void stream_chunks::write(std::int64_t stream, std::uint64_t previous, std::uint
   content.append_varint(previous);
   for (const record_chunk::entry& each : entries) {
     content.append_varint(each.index - std::exchange(previous, each.index));
-    content.append_varint(each.bytes.size());
-    content.append(each.bytes.data(), each.bytes.size());
+    streams::append_sized(content, each.bytes);
   }
   put_.bind(stream, detail::stored_bound(last),
             row_checksum({stream_table::chunks, stream, last}, content.view()), content.view())

@@ -203,9 +203,7 @@ streams::store_description stream_file::run(const describe_store& request) {
           streams::other_num_shards(request.type, found->stored.num_shards, request.num_shards)};
     }
     deletes_erased_rows_ = true;
-    streams::store_description description;
-    description.id = found->stored.id;
-    description.list = found->stored.list;
+    streams::store_description description{.id = found->stored.id, .list = found->stored.list};
     for (const auto& [shard, copy] : found->copies) {
       description.copies[shard] = copy->stored.state;
       if (copy->is_damaged) {

@@ -59,8 +59,6 @@ struct copy_request {
 class stream_file {
  public:
   stream_file(database& file, const stream_limits& limits);
-  stream_file(const stream_file&) = delete;
-  stream_file& operator=(const stream_file&) = delete;
   ~stream_file();
 
   /// Call it when the file is ready. The operations report damage in the tables of streams.

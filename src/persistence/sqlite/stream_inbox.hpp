@@ -7,7 +7,6 @@
 #include <deque>
 #include <functional>
 #include <span>
-#include <vector>
 
 #include "persistence/sqlite/stream_catalog.hpp"
 

@@ -12,10 +12,6 @@ namespace casty::sqlite {
 
 namespace {
 
-void put_text(wire::byte_buffer& to, std::string_view text) {
-  to.append_varint(text.size());
-  to.append(text.data(), text.size());
-}
 std::string take_text(wire::byte_reader& from) {
   std::string text(from.read_count(), '\0');
   from.read(text.data(), text.size());
@@ -104,11 +100,11 @@ copy_row take_copy(wire::byte_reader& from) {
 void put_catalog_row(wire::byte_buffer& to, const catalog_row& row) {
   to.append_varint(row.index());
   if (const auto* type = std::get_if<stored_type>(&row)) {
-    put_text(to, type->label().name);
+    streams::append_sized(to, type->label().name);
     to.append_varint(type->label().version);
-    put_text(to, type->label().description);
+    streams::append_sized(to, type->label().description);
   } else if (const auto* store = std::get_if<store_row>(&row)) {
-    put_text(to, store->type);
+    streams::append_sized(to, store->type);
     to.append_varint(store->id);
     to.append_varint(store->num_shards);
     to.append_varint(store->list.version);
@@ -121,7 +117,7 @@ void put_catalog_row(wire::byte_buffer& to, const catalog_row& row) {
     put_copy(to, history->copy);
   } else if (const auto* details = std::get_if<details_row>(&row)) {
     put_id(to, details->store);
-    put_text(to, details->details);
+    streams::append_sized(to, details->details);
   }
 }
 
@@ -326,7 +322,7 @@ void encode(wire::byte_buffer& to, const event_run& run) {
 event_run decode_run(byte_view content) { return take_whole(content, take_run); }
 
 void encode(wire::byte_buffer& to, const entity_row& entity) {
-  put_text(to, entity.next);
+  streams::append_sized(to, entity.next);
   to.append_varint(entity.last);
   put_place(to, entity.deletion);
   put_list(to, entity.snapshots, put_place);
@@ -335,13 +331,8 @@ void encode(wire::byte_buffer& to, const entity_row& entity) {
 
 entity_row decode_entity(byte_view content) {
   return take_whole<entity_row>(content, [](wire::byte_reader& from) {
-    entity_row entity;
-    entity.next = take_text(from);
-    entity.last = from.read_varint();
-    entity.deletion = take_place(from);
-    entity.snapshots = take_list(from, take_place);
-    entity.newest = take_run(from);
-    return entity;
+    return entity_row{take_text(from), from.read_varint(), take_place(from),
+                      take_list(from, take_place), take_run(from)};
   });
 }
 

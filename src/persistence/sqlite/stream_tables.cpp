@@ -79,16 +79,15 @@ void stream_tables::restore(std::int64_t id, catalog_row row) {
 }
 
 void stream_tables::restore(std::int64_t row, const inbox_entry& entry) {
-  const auto found = copies_.find(entry.stream);
-  if (found == copies_.end() || row < found->second.stored.next_inbox_row) {
+  open_copy* const copy = find_stream(entry.stream);
+  if (copy == nullptr || row < copy->stored.next_inbox_row) {
     return;  // erased, set aside, or moved
   }
-  open_copy& copy = found->second;
-  if (entry.change.previous != copy.stored.state.end) {
+  if (entry.change.previous != copy->stored.state.end) {
     throw_damaged(stream_table::inbox, "records that do not continue their stream");
   }
-  append_in_memory(copy, entry.change);
-  mark_written(copy, row);
+  append_in_memory(*copy, entry.change);
+  mark_written(*copy, row);
 }
 
 stream_tables::open_store& stream_tables::store_at(std::int64_t id) {
@@ -467,17 +466,16 @@ void stream_tables::finish_transaction() {
 std::size_t stream_tables::move_large_changes() {
   std::size_t row_weight = 0;
   for (const std::int64_t stream : changed_) {
-    const auto found = copies_.find(stream);
-    if (found == copies_.end() || !found->second.is_changed) {
+    open_copy* const copy = find_stream(stream);
+    if (copy == nullptr || !copy->is_changed) {
       continue;
     }
-    open_copy& copy = found->second;
-    const std::size_t weight = inbox_weight(unwritten_records(copy));
+    const std::size_t weight = inbox_weight(unwritten_records(*copy));
     const bool lacks_index =
-        copy.stored.indexed < visible_chunks_end(copy) && copy.lag.is_urgent(limits_);
-    if (copy.inbox_weight + (lacks_index ? copy.lag.weight() : 0) >= limits_.stream_weight ||
+        copy->stored.indexed < visible_chunks_end(*copy) && copy->lag.is_urgent(limits_);
+    if (copy->inbox_weight + (lacks_index ? copy->lag.weight() : 0) >= limits_.stream_weight ||
         row_weight + weight > limits_.inbox_weight) {
-      move(copy, indexing::when_due);
+      move(*copy, indexing::when_due);
     } else {
       row_weight += weight;
     }
@@ -520,13 +518,11 @@ void stream_tables::write_inbox_row() {
   inbox_row_.clear();
   std::size_t weight = 0;
   for (const std::int64_t stream : changed_) {
-    const auto found = copies_.find(stream);
-    if (found != copies_.end() && found->second.is_changed) {
-      open_copy& copy = found->second;
-      encode_inbox_entry(inbox_row_, encoder_, stream, copy.written_end, copy.stored.state,
-                         unwritten_records(copy));
-      weight += inbox_weight(unwritten_records(copy));
-      mark_written(copy, inbox_.next_row());
+    if (open_copy* const copy = find_stream(stream); copy != nullptr && copy->is_changed) {
+      encode_inbox_entry(inbox_row_, encoder_, stream, copy->written_end, copy->stored.state,
+                         unwritten_records(*copy));
+      weight += inbox_weight(unwritten_records(*copy));
+      mark_written(*copy, inbox_.next_row());
     }
   }
   changed_.clear();

@@ -134,10 +134,6 @@ journal_status check_changes(const store_write& write, std::uint32_t num_shards,
 }
 
 void apply_to_state(copy_state& state, const stream_change& change) {
-  if (change.kind == change_kind::erase) {
-    state = {};
-    return;
-  }
   if (change.kind == change_kind::truncate) {
     state.end = std::min(state.end, change.end);
     std::erase_if(state.epochs,

@@ -18,7 +18,7 @@ using state_finder = std::function<const copy_state*(std::uint32_t shard, std::u
 [[nodiscard]] journal_status check_changes(const store_write& write, std::uint32_t num_shards,
                                            const state_finder& state_of);
 
-/// Makes an append, truncation or erasure that `check_changes` has accepted.
+/// Makes an append or a truncation that `check_changes` has accepted.
 void apply_to_state(copy_state& state, const stream_change& change);
 /// The state of a damaged copy after `take_back`. It may lack records, so it must not pass for the
 /// stream of an intact copy that returns later. Another first epoch makes it a different history.

@@ -57,9 +57,7 @@ store_description kept_streams::describe(store_id new_id, std::uint32_t num_shar
       status.failed()) {
     return {.status = std::move(status)};
   }
-  store_description description;
-  description.id = id_;
-  description.list = list_;
+  store_description description{.id = id_, .list = list_};
   for (const auto& [shard, kept] : copies_) {
     description.copies.emplace(shard, kept.state());
   }

@@ -12,11 +12,6 @@
 
 namespace casty::streams {
 
-/// Of a record with events.
-[[nodiscard]] inline std::uint64_t last_sequence(const stream_record& record) noexcept {
-  return record.number + record.values.size();
-}
-
 /// For `stream_store::read`.
 class record_page_builder {
  public:

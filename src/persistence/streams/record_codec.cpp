@@ -3,25 +3,10 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <memory>
-#include <string>
-#include <string_view>
-#include <utility>
 
 namespace casty::streams {
 
 namespace {
-
-void append_text(wire::byte_buffer& to, std::string_view text) {
-  to.append_varint(text.size());
-  to.append(text.data(), text.size());
-}
-
-template <class Bytes>
-void read_sized(wire::byte_reader& from, Bytes& bytes) {
-  bytes.resize(from.read_count());
-  from.read(bytes.data(), bytes.size());
-}
 
 std::uint32_t read_small_number(wire::byte_reader& from) {
   const std::uint64_t number = from.read_varint();
@@ -46,12 +31,11 @@ void record_encoder::append(wire::byte_buffer& to, const stream_record& record) 
   to.append_varint(record.index);
   to.append_varint(record.number);
   to.append_varint(record.keep);
-  append_text(to, record.entity);
+  append_sized(to, record.entity);
   to.append_varint(record.values.size());
   for (const stored_value& each : record.values) {
     append_type(to, each.type);
-    to.append_varint(each.bytes.size());
-    to.append(each.bytes.data(), each.bytes.size());
+    append_sized(to, each.bytes);
   }
 }
 
@@ -68,9 +52,9 @@ void record_encoder::append_type(wire::byte_buffer& to, const stored_type& type)
   const auto known = std::ranges::find(types_, type);
   to.append_varint(static_cast<std::uint64_t>(known - types_.begin()));
   if (known == types_.end()) {
-    append_text(to, type.label().name);
+    append_sized(to, type.label().name);
     to.append_varint(type.label().version);
-    append_text(to, type.label().description);
+    append_sized(to, type.label().description);
     types_.push_back(type);
   }
 }

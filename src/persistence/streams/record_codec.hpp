@@ -11,6 +11,19 @@
 
 namespace casty::streams {
 
+/// Appends the size of a text or a sequence of bytes, and then its content.
+template <class Bytes>
+void append_sized(wire::byte_buffer& to, const Bytes& bytes) {
+  to.append_varint(bytes.size());
+  to.append(bytes.data(), bytes.size());
+}
+/// The reverse of `append_sized`. It reuses the memory of `bytes`.
+template <class Bytes>
+void read_sized(wire::byte_reader& from, Bytes& bytes) {
+  bytes.resize(from.read_count());
+  from.read(bytes.data(), bytes.size());
+}
+
 /// True if the numbers of a record fit its kind. The decoder refuses other records.
 [[nodiscard]] bool is_possible(const stream_record& record);
 

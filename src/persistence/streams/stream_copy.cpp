@@ -38,10 +38,6 @@ const stream_record& stream_copy::record_at(std::size_t slot, stream_record& buf
 }
 
 void stream_copy::apply(const stream_change& change) {
-  if (change.kind == change_kind::erase) {
-    *this = {};
-    return;
-  }
   apply_to_state(state_, change);
   if (change.kind == change_kind::truncate) {
     slots_.erase(slots_.begin() + static_cast<std::ptrdiff_t>(slots_up_to(state_.end)),

@@ -27,7 +27,7 @@ class stream_copy {
  public:
   [[nodiscard]] const copy_state& state() const noexcept { return state_; }
 
-  /// Makes a change that `check_changes` has accepted.
+  /// Makes an append or a truncation that `check_changes` has accepted.
   void apply(const stream_change& change);
 
   [[nodiscard]] stream_page read(std::uint64_t previous, std::size_t bytes_max) const;
