@@ -3,7 +3,6 @@
 /// while the shard has no primary.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <map>
 

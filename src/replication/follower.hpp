@@ -27,8 +27,6 @@ class follower {
       : context_(&context), stream_(stream), member_(member) {}
   follower(const follower&) = delete;
   follower& operator=(const follower&) = delete;
-  follower(follower&&) = delete;
-  follower& operator=(follower&&) = delete;
   ~follower() { return_pages(pages_); }
 
   [[nodiscard]] member_id member() const noexcept { return member_; }
@@ -38,7 +36,6 @@ class follower {
   /// Whether a record needs this copy to be confirmed.
   [[nodiscard]] bool is_awaited() const noexcept { return is_required_ || is_joining_; }
   [[nodiscard]] bool is_streaming() const noexcept { return step_ == step::streaming; }
-  [[nodiscard]] bool has_diverged() const noexcept { return step_ == step::diverged; }
   /// An awaited copy has been behind the primary's own one for `lag_max`.
   [[nodiscard]] bool is_lagging() const noexcept { return lag_ticks_ > lag_ticks_max(); }
   /// The copy has not acknowledged anything for `lag_max`, although it should have.

@@ -1,7 +1,6 @@
 #include "replication/notes.hpp"
 
 #include <cstddef>
-#include <memory>
 #include <span>
 #include <string>
 #include <type_traits>
@@ -54,10 +53,7 @@ class field_writer {
   void write(const stream_position& position) { (*this)(position.epoch, position.index); }
   void write(const copy_state& copy) { (*this)(copy.epochs, copy.end, copy.confirmed); }
   void write(const streams::record_ptr& record) { records_->append(*to_, *record); }
-  void write(const std::string& bytes) {
-    to_->append_varint(bytes.size());
-    to_->append(bytes.data(), bytes.size());
-  }
+  void write(const std::string& bytes) { streams::append_sized(*to_, bytes); }
   void write(const journal_status& status) {
     (*this)(static_cast<std::uint64_t>(status.failure), status.detail);
   }
@@ -108,10 +104,7 @@ class field_reader {
     }
     read(status.detail);
   }
-  void read(std::string& bytes) {
-    bytes.resize(from_->read_count());
-    from_->read(bytes.data(), bytes.size());
-  }
+  void read(std::string& bytes) { streams::read_sized(*from_, bytes); }
   void read(std::vector<positioned_event>& events) {
     for (std::size_t left = from_->read_count(); left != 0; --left) {
       const streams::record_ptr record = records_->read(*from_);

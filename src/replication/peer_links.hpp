@@ -4,7 +4,6 @@
 /// Notes may be lost with a link, or while a lookup fails. Their senders repeat them.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>

@@ -26,10 +26,6 @@ class primary {
  public:
   /// Appends the first record of the epoch.
   primary(stream_context& context, local_copy& own, shard_epoch stream);
-  primary(const primary&) = delete;
-  primary& operator=(const primary&) = delete;
-  primary(primary&&) = delete;
-  primary& operator=(primary&&) = delete;
   ~primary();
 
   [[nodiscard]] std::uint64_t epoch() const noexcept { return stream_.epoch; }

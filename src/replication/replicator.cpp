@@ -239,10 +239,9 @@ void replicator::peer_lost(const actor_ref<peer_traffic>& peer) {
 }
 
 void replicator::receive(const peer_message& message) {
-  if (message.cluster_id != context_.view->cluster_id || message.to != context_.view->self) {
-    return;
+  if (message.cluster_id == context_.view->cluster_id && message.to == context_.view->self) {
+    receive(message.from, message.store, message.notes, false);
   }
-  receive(message.from, message.store, message.notes, false);
 }
 
 // NOLINTNEXTLINE(misc-no-recursion): a page contains no pieces

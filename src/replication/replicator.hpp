@@ -3,7 +3,6 @@
 /// outbox of their rules, with one write to the store and one message to each peer for all shards.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -46,9 +45,6 @@ class replicator final : stream_host {
   replicator(const replicator_context& ctx, replicator_settings settings);
   replicator(const replicator&) = delete;
   replicator& operator=(const replicator&) = delete;
-  replicator(replicator&&) = delete;
-  replicator& operator=(replicator&&) = delete;
-  ~replicator() = default;
 
   [[nodiscard]] static behavior<replicator_messages> behavior_of(replicator_settings settings);
 

@@ -8,7 +8,6 @@
 #include <deque>
 #include <iterator>
 #include <utility>
-#include <vector>
 
 #include "core/check.hpp"
 #include "persistence/streams/stream_record.hpp"

@@ -1,6 +1,5 @@
 #include "replication/wait_reporter.hpp"
 
-#include <cstddef>
 #include <string>
 #include <utility>
 

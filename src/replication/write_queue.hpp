@@ -34,8 +34,6 @@ class write_queue {
       : context_(&context), stream_(stream), tail_(&tail) {}
   write_queue(const write_queue&) = delete;
   write_queue& operator=(const write_queue&) = delete;
-  write_queue(write_queue&&) = delete;
-  write_queue& operator=(write_queue&&) = delete;
   /// The open writes fail. Their outcome is unknown.
   ~write_queue();
 
