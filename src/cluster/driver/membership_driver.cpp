@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <tuple>
 #include <utility>
-#include <variant>
 
 #include "casty/core/error.hpp"
 #include "cluster/driver/raft_engine.hpp"
@@ -19,6 +18,11 @@ namespace {
 constexpr std::uint64_t missed_commands_max = std::uint64_t{1} << 20U;
 // A healthy disk stores a term much sooner.
 constexpr duration relay_delay = duration::milliseconds(200);
+
+consensus::message_lane lane_of_size(std::size_t bytes) noexcept {
+  return bytes <= control_bytes_max ? consensus::message_lane::control
+                                    : consensus::message_lane::bulk;
+}
 
 auto fields(const log_changed& status) {
   return std::tie(status.term, status.leader, status.acts_until, status.last_term,
@@ -159,9 +163,7 @@ void membership_driver::handle(membership_output& output) {
   for (const membership_message& each : output.messages) {
     std::vector<std::byte> bytes = encode(each);
     bytes.insert(bytes.begin(), std::byte{static_cast<std::uint8_t>(message_kind::membership)});
-    const bool is_small = bytes.size() <= control_bytes_max;
-    host_.send(each.to, is_small ? consensus::message_lane::control : consensus::message_lane::bulk,
-               bytes);
+    host_.send(each.to, lane_of_size(bytes.size()), bytes);
   }
   if (output.has_new_members || output.has_new_state || !output.events.empty()) {
     host_.state_changed();
@@ -266,10 +268,7 @@ void membership_driver::relay() {
     message.append_number(static_cast<std::uint8_t>(message_kind::command));
     message.append_number(core_->cluster_id());
     message.append(command->data(), command->size());
-    host_.send(leader->node.address,
-               message.size() <= control_bytes_max ? consensus::message_lane::control
-                                                   : consensus::message_lane::bulk,
-               message.view());
+    host_.send(leader->node.address, lane_of_size(message.size()), message.view());
   }
 }
 
@@ -399,25 +398,20 @@ void membership_driver::receive(const std::string& from, byte_view message) {
     }
     notify_if_outdated(received.from);
     wait_ ? end_wait(wait_->receive(received)) : step(std::move(received));
-    return;
-  }
-  if (kind == message_kind::outdated) {
+  } else if (kind == message_kind::outdated) {
     continue_after(reader.read_number<std::uint64_t>());
-    return;
-  }
-  if (kind == message_kind::command) {
+  } else if (kind == message_kind::command) {
     const auto cluster_id = reader.read_number<std::uint64_t>();
     take_relayed(from, cluster_id, message.subspan(reader.position()));
-    return;
-  }
-  if (kind != message_kind::log) {
+  } else if (kind == message_kind::log) {
+    const log_message_header header{.cluster_id = reader.read_number<std::uint64_t>(),
+                                    .sender = reader.read_number<consensus::log_id>(),
+                                    .receiver = reader.read_number<consensus::log_id>()};
+    if (!wait_) {
+      engine_->receive(from, header, message.subspan(reader.position()));
+    }
+  } else {
     throw error(errc::corrupt, "a message of an unknown kind");
-  }
-  const log_message_header header{.cluster_id = reader.read_number<std::uint64_t>(),
-                                  .sender = reader.read_number<consensus::log_id>(),
-                                  .receiver = reader.read_number<consensus::log_id>()};
-  if (!wait_) {
-    engine_->receive(from, header, message.subspan(reader.position()));
   }
 }
 

@@ -45,7 +45,6 @@ class membership_driver final : private log_engine_host {
   membership_driver(membership_driver_settings settings, membership_host& host);
   membership_driver(const membership_driver&) = delete;
   membership_driver& operator=(const membership_driver&) = delete;
-  ~membership_driver() = default;
 
   /// Continues with the stored log, if there is one. Otherwise it forms a cluster, or joins one.
   ///

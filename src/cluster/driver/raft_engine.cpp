@@ -159,11 +159,8 @@ void raft_engine::learn_addresses(const std::vector<consensus::entry>& entries) 
 
 // A node has one log at a time. So a peer that invents logs does not fill the memory.
 void raft_engine::learn_address(consensus::log_id log, const std::string& address) {
-  if (const auto known = addresses_.find(log);
-      known == addresses_.end() || known->second != address) {
-    if (known == addresses_.end() && addresses_.size() >= addresses_max) {
-      return;
-    }
+  const auto known = addresses_.find(log);
+  if (known == addresses_.end() ? addresses_.size() < addresses_max : known->second != address) {
     std::erase_if(addresses_, [&](const auto& each) { return each.second == address; });
     addresses_[log] = address;
   }

@@ -28,7 +28,6 @@ class store_discovery final : private consensus::agreed_log_events {
   store_discovery(first_state if_new, const former_cluster* former);
   store_discovery(const store_discovery&) = delete;
   store_discovery& operator=(const store_discovery&) = delete;
-  ~store_discovery() = default;
 
   [[nodiscard]] const consensus::store_request& request() const noexcept { return request_; }
   /// Takes the reply to `request`.

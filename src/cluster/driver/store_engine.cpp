@@ -40,16 +40,15 @@ void store_engine::discover() {
 
 void store_engine::continue_discovery(const consensus::store_reply& reply) {
   const cluster_state* found = nullptr;
+  bool has_failed = !reply.failure.empty();
   try {
-    found = reply.failure.empty() ? discovery_->receive(reply) : nullptr;
+    found = has_failed ? nullptr : discovery_->receive(reply);
   } catch (const error& failed) {
     failed_kind_ = std::variant_npos;
     set_failure(failed.what());
-    discovery_->begin_again();
-    timer_ = host_.after(discovery_retry_interval, [this] { discover(); });
-    return;
+    has_failed = true;
   }
-  if (!reply.failure.empty()) {
+  if (has_failed) {
     discovery_->begin_again();
     timer_ = host_.after(discovery_retry_interval, [this] { discover(); });
   } else if (found == nullptr) {

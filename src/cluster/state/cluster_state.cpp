@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <ranges>
 #include <utility>
 
 #include "casty/core/error.hpp"
@@ -34,6 +35,10 @@ bool is_within_limits(const node_description& node) noexcept {
          std::ranges::all_of(node.roles, [](const std::string& role) {
            return role.size() <= cluster_state::name_bytes_max;
          });
+}
+
+change_result applied_if(bool has_changed) noexcept {
+  return has_changed ? change_result::applied : change_result::unchanged;
 }
 
 }  // namespace
@@ -142,13 +147,11 @@ struct cluster_state::application {
   }
 
   change_result apply(const remove_members& removed) {
-    change_result result = change_result::unchanged;
+    bool has_removed = false;
     for (const member_id id : removed.members) {
-      if (remove(id)) {
-        result = change_result::applied;
-      }
+      has_removed |= remove(id);
     }
-    return result;
+    return applied_if(has_removed);
   }
 
   static change_result apply(const unused_change& /*unused*/) { return change_result::unchanged; }
@@ -210,16 +213,12 @@ struct cluster_state::application {
 
   change_result apply(assign_shards assigned) {
     skip_outsiders(assigned.type, assigned.changes, 0);
-    return cluster::apply(state.shards, state.index, new_epoch(), assigned)
-               ? change_result::applied
-               : change_result::unchanged;
+    return applied_if(cluster::apply(state.shards, state.index, new_epoch(), assigned));
   }
 
   change_result apply(release_shards released) {
     skip_outsiders(released.type, released.changes, proposer);
-    return cluster::apply(state.shards, state.index, new_epoch(), proposer, released)
-               ? change_result::applied
-               : change_result::unchanged;
+    return applied_if(cluster::apply(state.shards, state.index, new_epoch(), proposer, released));
   }
 
   change_result apply(const raise_epochs& raised) {
@@ -229,20 +228,18 @@ struct cluster_state::application {
     if (new_epoch() < raised.floor) {
       state.epoch_base = raised.floor - state.index;
     }
-    (void)cluster::apply(state.shards, state.index, new_epoch(), raised);
+    cluster::apply(state.shards, state.index, new_epoch(), raised);
     return change_result::applied;
   }
 
   change_result apply(const host_first& first) {
-    return cluster::apply(state.shards, state.index, proposer, first) ? change_result::applied
-                                                                      : change_result::unchanged;
+    return applied_if(cluster::apply(state.shards, state.index, proposer, first));
   }
 
   template <class... Arguments>
   change_result apply_to_copies(const Arguments&... arguments) {
     const copy_command current{state.copies, state.shards, state.index, new_epoch(), proposer};
-    return cluster::apply(current, arguments...) ? change_result::applied
-                                                 : change_result::unchanged;
+    return applied_if(cluster::apply(current, arguments...));
   }
 
   // An earlier change of the command may have removed the proposer.
@@ -412,19 +409,13 @@ std::vector<cluster_event> cluster_state::advance_to(cluster_state later) {
 }
 
 std::vector<member_id> cluster_state::member_ids() const {
-  std::vector<member_id> ids;
-  ids.reserve(content_.members.size());
-  for (const auto& [id, each] : content_.members) {
-    ids.push_back(id);
-  }
-  return ids;
+  const auto ids = std::views::keys(content_.members);
+  return {ids.begin(), ids.end()};
 }
 
 std::vector<member_id> cluster_state::sender_ids() const {
   std::vector<member_id> ids = member_ids();
-  for (const auto& [id, each] : content_.clients.rows) {
-    ids.push_back(id);
-  }
+  std::ranges::copy(std::views::keys(content_.clients.rows), std::back_inserter(ids));
   std::ranges::sort(ids);
   return ids;
 }

@@ -43,20 +43,18 @@ struct gossip_pace {
 /// For machines with idle cores: entities reply again within 3 s of a failure.
 [[nodiscard]] inline cluster_timing fast_timing() noexcept {
   using std::chrono::milliseconds;
-  cluster_timing fast;
-  fast.election_timeout = milliseconds(300);
-  fast.voter_heartbeat = milliseconds(50);
-  fast.learner_heartbeat = milliseconds(200);
-  fast.leader_lease_margin = milliseconds(50);
-  fast.member_lease = milliseconds(800);
-  fast.member_lease_margin = milliseconds(50);
-  fast.heartbeat = milliseconds(100);
-  fast.acceptable_pause = milliseconds(400);
-  fast.first_interval = milliseconds(100);
-  fast.deviation_min = milliseconds(20);
-  fast.removal_delay = milliseconds(250);
-  fast.renewal_timeout = milliseconds(800);
-  return fast;
+  return {.election_timeout = milliseconds(300),
+          .voter_heartbeat = milliseconds(50),
+          .learner_heartbeat = milliseconds(200),
+          .leader_lease_margin = milliseconds(50),
+          .member_lease = milliseconds(800),
+          .member_lease_margin = milliseconds(50),
+          .heartbeat = milliseconds(100),
+          .acceptable_pause = milliseconds(400),
+          .first_interval = milliseconds(100),
+          .deviation_min = milliseconds(20),
+          .removal_delay = milliseconds(250),
+          .renewal_timeout = milliseconds(800)};
 }
 
 /// False for values with which no cluster works, for example from a damaged message.

@@ -4,6 +4,8 @@
 #include <cstddef>
 #include <tuple>
 
+#include "casty/wire/schema.hpp"
+
 namespace casty::cluster {
 
 namespace {
@@ -13,15 +15,6 @@ std::uint64_t mix_bits(std::uint64_t bits) noexcept {
   bits = (bits ^ (bits >> 30U)) * 0xBF58476D1CE4E5B9U;
   bits = (bits ^ (bits >> 27U)) * 0x94D049BB133111EBU;
   return bits ^ (bits >> 31U);
-}
-
-// FNV-1a over the name, mixed with the number.
-std::uint64_t hash_of_shard(std::string_view type, std::uint32_t shard) noexcept {
-  std::uint64_t hash = 0xCBF29CE484222325U;
-  for (const char each : type) {
-    hash = (hash ^ static_cast<unsigned char>(each)) * 0x100000001B3U;
-  }
-  return mix_bits(hash + shard);
 }
 
 struct ranked_store {
@@ -46,7 +39,7 @@ std::vector<store_row> eligible_stores(const cluster_state& state, const replica
 // `mix_bits` is a permutation, so two stores never have the same hash.
 std::vector<store_id> rank_stores(std::span<const store_row> stores, std::string_view type,
                                   std::uint32_t shard) {
-  const std::uint64_t salt = hash_of_shard(type, shard);
+  const std::uint64_t salt = mix_bits(wire::fingerprint_of_text(type) + shard);
   std::vector<ranked_store> ranked;
   ranked.reserve(stores.size());
   for (const store_row& each : stores) {
@@ -61,11 +54,8 @@ std::vector<store_id> rank_stores(std::span<const store_row> stores, std::string
   }
   std::ranges::sort(
       ranked, {}, [](const ranked_store& each) { return std::tie(each.place_in_zone, each.hash); });
-  std::vector<store_id> ids;
-  ids.reserve(ranked.size());
-  for (const ranked_store& each : ranked) {
-    ids.push_back(each.row->id);
-  }
+  std::vector<store_id> ids(ranked.size());
+  std::ranges::transform(ranked, ids.begin(), &store_row::id, &ranked_store::row);
   return ids;
 }
 

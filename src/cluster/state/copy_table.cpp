@@ -96,11 +96,8 @@ bool may_replace_set(const replicated_type& type, const shard_row& owned, member
 }
 
 std::vector<store_id> ascending_ids(const std::vector<named_store>& stores) {
-  std::vector<store_id> ids;
-  ids.reserve(stores.size());
-  for (const named_store& each : stores) {
-    ids.push_back(each.id);
-  }
+  std::vector<store_id> ids(stores.size());
+  std::ranges::transform(stores, ids.begin(), &named_store::id);
   std::ranges::sort(ids);
   ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
   return ids;

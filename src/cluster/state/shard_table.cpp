@@ -26,10 +26,10 @@ std::size_t count_shards(const shard_table& table) noexcept {
   return count;
 }
 
-template <class MayChange>
+// Changes only the shards whose owner is `former`; 0: those without an owner.
 bool change_owners(shard_table& table, std::uint64_t index, std::uint64_t epoch,
                    const std::string& name, const std::vector<owner_change>& changes,
-                   const MayChange& may_change) {
+                   member_id former) {
   const auto found = table.find(name);
   if (found == table.end()) {
     return false;
@@ -37,7 +37,7 @@ bool change_owners(shard_table& table, std::uint64_t index, std::uint64_t epoch,
   shard_type& type = found->second;
   for (const owner_change& each : changes) {
     if (each.shard < type.rows.size() && contains(type.hosts, each.owner) &&
-        type.rows[each.shard].epoch == each.epoch && may_change(type.rows[each.shard])) {
+        type.rows[each.shard].epoch == each.epoch && type.rows[each.shard].owner == former) {
       type.rows[each.shard] = {.epoch = epoch, .owner = each.owner};
       type.changed_at = index;
     }
@@ -95,21 +95,19 @@ bool apply(shard_table& table, std::uint64_t index, member_id proposer, const us
 
 bool apply(shard_table& table, std::uint64_t index, std::uint64_t epoch,
            const assign_shards& assigned) {
-  return change_owners(table, index, epoch, assigned.type, assigned.changes,
-                       [](const shard_row& row) { return row.owner == 0; });
+  return change_owners(table, index, epoch, assigned.type, assigned.changes, 0);
 }
 
 bool apply(shard_table& table, std::uint64_t index, std::uint64_t epoch, member_id proposer,
            const release_shards& released) {
-  return change_owners(table, index, epoch, released.type, released.changes,
-                       [&](const shard_row& row) { return row.owner == proposer; });
+  return change_owners(table, index, epoch, released.type, released.changes, proposer);
 }
 
-bool apply(shard_table& table, std::uint64_t index, std::uint64_t epoch,
+void apply(shard_table& table, std::uint64_t index, std::uint64_t epoch,
            const raise_epochs& raised) {
   const auto found = table.find(raised.type);
   if (found == table.end()) {
-    return false;
+    return;
   }
   for (shard_row& row : found->second.rows) {
     if (row.owner != 0 && row.epoch < raised.floor) {
@@ -117,7 +115,6 @@ bool apply(shard_table& table, std::uint64_t index, std::uint64_t epoch,
       found->second.changed_at = index;
     }
   }
-  return found->second.changed_at == index;
 }
 
 bool apply(shard_table& table, std::uint64_t index, member_id proposer, const host_first& first) {

@@ -111,13 +111,13 @@ inline constexpr std::uint64_t epoch_max = (std::uint64_t{1} << 44U) - 1;
 [[nodiscard]] bool apply(shard_table& table, std::uint64_t index, member_id proposer,
                          const use_shards& used);
 /// @param epoch  Of the new owners.
-/// @returns      Whether any row has changed. Also applies to the next two functions.
+/// @returns      Whether any row has changed. Also applies to the next function.
 [[nodiscard]] bool apply(shard_table& table, std::uint64_t index, std::uint64_t epoch,
                          const assign_shards& assigned);
 [[nodiscard]] bool apply(shard_table& table, std::uint64_t index, std::uint64_t epoch,
                          member_id proposer, const release_shards& released);
-[[nodiscard]] bool apply(shard_table& table, std::uint64_t index, std::uint64_t epoch,
-                         const raise_epochs& raised);
+void apply(shard_table& table, std::uint64_t index, std::uint64_t epoch,
+           const raise_epochs& raised);
 /// @returns  Whether the proposer has become a host.
 [[nodiscard]] bool apply(shard_table& table, std::uint64_t index, member_id proposer,
                          const host_first& first);
