@@ -13,6 +13,7 @@
 #include "ddata/client/client.hpp"
 #include "ddata/client/surveyor.hpp"
 #include "ddata/format/messages.hpp"
+#include "ddata/shard/data_metrics.hpp"
 #include "ddata/shard/data_shard.hpp"
 #include "ddata/shard/shard_layout.hpp"
 #include "persistence/admission.hpp"
@@ -69,6 +70,13 @@ detail::shard_protocol protocol_of_shards(bool is_replicated) noexcept {
   return protocol;
 }
 
+void start_client(actor_system& system, const ddata::client_settings& settings) {
+  enlist(detail::services_of(system)->measures.sources, settings.port);
+  enlist(detail::services_of(system)->measures.sources, settings.metrics);
+  ddata::spawn_client(system, settings);
+  ddata::spawn_surveyor(system, settings);
+}
+
 std::shared_ptr<ddata::client_port> open_object(clustered_actor_system& node,
                                                 const cluster::node_services& services,
                                                 const std::string& name,
@@ -113,11 +121,7 @@ std::shared_ptr<ddata::client_port> open_object(clustered_actor_system& node,
                                ? std::nullopt
                                : std::optional(ddata::layout_event(*settings, running_shards))},
       services);
-  enlist(system->measures.sources, port);
-  enlist(system->measures.sources, settings->metrics);
-  ddata::spawn_client(node, {port, shard_actors, &services},
-                      {settings->metrics, &settings->metrics->subscribers()});
-  ddata::spawn_surveyor(node, {port, shard_actors, &services}, settings->metrics);
+  start_client(node, {port, shard_actors, &services, settings->metrics});
   return port;
 }
 
@@ -134,7 +138,6 @@ class no_copies final : public cluster::copy_observer {
 std::shared_ptr<ddata::client_port> open_remote_object(cluster_client& client,
                                                        const std::string& name,
                                                        const cluster::remote_type& found) {
-  detail::system_services* const system = detail::services_of(client);
   const cluster::node_services& services = detail::cluster_services_of(client);
   const bool is_replicated = found.definition.protocol != protocol_of_shards(false).name;
   const detail::shard_actors shard_actors =
@@ -145,19 +148,14 @@ std::shared_ptr<ddata::client_port> open_remote_object(cluster_client& client,
   // The checks above also apply to an open object: a later cluster may define it differently.
   return std::static_pointer_cast<ddata::client_port>(services.data.find_or_open(name, [&] {
     services.copies.open(name, {}, std::make_shared<no_copies>());
-    ddata::port_settings settings{};
-    settings.type = name;
-    settings.address = client.address();
-    settings.num_shards = found.definition.num_shards;
-    settings.allows_claims = !found.rules || found.rules->min_acks != 0U;
-    settings.home = system->first_inbox;
+    ddata::port_settings settings{.type = name,
+                                  .address = client.address(),
+                                  .num_shards = found.definition.num_shards,
+                                  .allows_claims = !found.rules || found.rules->min_acks != 0U,
+                                  .home = detail::services_of(client)->first_inbox};
     auto port = std::make_shared<ddata::client_port>(std::move(settings), services);
-    enlist(system->measures.sources, port);
     const auto metrics = std::make_shared<ddata::data_metrics>(name, services);
-    enlist(system->measures.sources, metrics);
-    ddata::spawn_client(client, {port, shard_actors, &services},
-                        {metrics, &metrics->subscribers()});
-    ddata::spawn_surveyor(client, {port, shard_actors, &services}, metrics);
+    start_client(client, {port, shard_actors, &services, metrics});
     return port;
   }));
 }

@@ -3,7 +3,6 @@
 /// shard. It has no I/O.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <functional>

@@ -9,6 +9,7 @@
 #include "ddata/client/client_claims.hpp"
 #include "ddata/client/definition_gates.hpp"
 #include "ddata/client/operation_result.hpp"
+#include "ddata/shard/data_metrics.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/system/own_actors.hpp"
@@ -56,24 +57,20 @@ struct client_inputs : protocol<client_wakeup, batch_replied, probe_replied, wat
 
 class client {
  public:
-  client(const actor_context<client_inputs>& ctx, client_settings settings,
-         std::shared_ptr<subscriber_meter> meter)
+  client(const actor_context<client_inputs>& ctx, client_settings settings)
       : ctx_(ctx),
         system_(detail::services_of(ctx.system())),
         settings_(std::move(settings)),
         lanes_(settings_.port->settings().num_shards),
         gates_(lanes_),
         claims_(lanes_, ctx.system().log()),
-        meter_(std::move(meter)),
-        subscriptions_(ctx.system(), ctx.self(), lanes_, gates_, *meter_) {
+        subscriptions_(ctx.system(), ctx.self(), lanes_, gates_, settings_.metrics->subscribers()) {
     for (std::uint32_t shard = 0; shard < lanes_.size(); ++shard) {
       entities_.push_back(settings_.entity_of(shard));
     }
   }
   client(const client&) = delete;
   client& operator=(const client&) = delete;
-  client(client&&) = delete;
-  client& operator=(client&&) = delete;
   ~client() {
     settings_.port->close();
     if (!system_->is_killed) {
@@ -306,19 +303,17 @@ class client {
       content.fail(
           phase_ == cluster::data_phase::running ? errc::unavailable : errc::system_terminated,
           "this node has left its cluster");
-    } else if (next.claim != nullptr) {
-      wake_at(now_ + content.target->timeout);
-      if (next.claim->subscriber.actor.actor == nullptr) {
-        claims_.submit(std::move(next), now_);
-      } else {
-        content.deadline = now_ + content.target->timeout;
-        subscriptions_.submit(std::move(content), next.claim->subscriber);
-      }
-    } else {
-      content.deadline = now_ + content.target->timeout;
-      wake_at(content.deadline);
+      return;
+    }
+    content.deadline = now_ + content.target->timeout;
+    wake_at(content.deadline);
+    if (next.claim == nullptr) {
       content.target->keys == nullptr ? lanes_.add(std::move(content))
                                       : gates_.pass(std::move(content));
+    } else if (next.claim->subscriber.actor.actor == nullptr) {
+      claims_.submit(std::move(next), now_);
+    } else {
+      subscriptions_.submit(std::move(content), next.claim->subscriber);
     }
   }
 
@@ -471,7 +466,6 @@ class client {
   batch_lanes lanes_;
   definition_gates gates_;
   client_claims claims_;
-  std::shared_ptr<subscriber_meter> meter_;
   client_subscriptions subscriptions_;
   const batch_lanes::filter is_needed_ = [this](const operation& unsent) {
     return claims_.is_needed(unsent);
@@ -494,6 +488,16 @@ class client {
   std::vector<std::uint32_t> changed_;
 };
 
+template <class... Messages>
+behavior<client_inputs> client_behavior(const std::shared_ptr<client>& self,
+                                        protocol<Messages...> /*inputs*/) {
+  return behaviors::receive<client_inputs>([self](Messages&& message) {
+    self->receive(message);
+    self->plan_claims();
+    return behaviors::same;
+  }...);
+}
+
 }  // namespace
 
 entity_ref<data_protocol> client_settings::entity_of(std::uint32_t shard) const {
@@ -501,29 +505,12 @@ entity_ref<data_protocol> client_settings::entity_of(std::uint32_t shard) const 
                                                         '_' + std::to_string(shard));
 }
 
-void spawn_client(actor_system& system, client_settings settings,
-                  std::shared_ptr<subscriber_meter> meter) {
+void spawn_client(actor_system& system, client_settings settings) {
   const std::shared_ptr<client_port> port = settings.port;
   // The port also closes if the system terminates before the actor has started.
   settings.port = {port.get(), [port](client_port* /*same*/) { port->close(); }};
-  auto start = [settings = std::move(settings),
-                meter = std::move(meter)](actor_context<client_inputs>& ctx) {
-    const auto self = std::make_shared<client>(ctx, settings, meter);
-    const auto receiver = [self]<class Message>(Message* /*type*/) {
-      return [self](Message&& message) {
-        self->receive(message);
-        self->plan_claims();
-        return behaviors::same;
-      };
-    };
-    return behaviors::receive<client_inputs>(receiver(static_cast<client_wakeup*>(nullptr)),
-                                             receiver(static_cast<client_tick*>(nullptr)),
-                                             receiver(static_cast<claims_due*>(nullptr)),
-                                             receiver(static_cast<batch_replied*>(nullptr)),
-                                             receiver(static_cast<probe_replied*>(nullptr)),
-                                             receiver(static_cast<follow_replied*>(nullptr)),
-                                             receiver(static_cast<subscriber_stopped*>(nullptr)),
-                                             receiver(static_cast<watch_replied*>(nullptr)));
+  auto start = [settings = std::move(settings)](actor_context<client_inputs>& ctx) {
+    return client_behavior(std::make_shared<client>(ctx, settings), client_inputs{});
   };
   port->connect(detail::ref_access::make<client_inputs>(detail::spawn_own(
       detail::services_of(system), behaviors::setup<client_inputs>(std::move(start)),

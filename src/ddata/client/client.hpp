@@ -13,7 +13,7 @@
 
 namespace casty::ddata {
 
-struct subscriber_meter;
+class data_metrics;
 
 struct client_settings {
   [[nodiscard]] entity_ref<data_protocol> entity_of(std::uint32_t shard) const;
@@ -21,10 +21,10 @@ struct client_settings {
   std::shared_ptr<client_port> port;
   detail::shard_actors shard_actors;
   const cluster::node_services* services;
+  std::shared_ptr<data_metrics> metrics;
 };
 
 /// Spawns the client, and connects the port with it. The port closes when the client ends.
-void spawn_client(actor_system& system, client_settings settings,
-                  std::shared_ptr<subscriber_meter> meter);
+void spawn_client(actor_system& system, client_settings settings);
 
 }  // namespace casty::ddata

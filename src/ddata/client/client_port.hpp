@@ -4,7 +4,6 @@
 
 #include <array>
 #include <atomic>
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -59,14 +58,14 @@ struct port_settings {
   detail::worker_inbox* home;
 
   // As they were requested, for a second call of `distributed`.
-  bool is_in_memory;
-  std::weak_ptr<event_journal> journal;
-  replication_options replication;
-  std::string role;
+  bool is_in_memory = false;
+  std::weak_ptr<event_journal> journal = {};
+  replication_options replication = {};
+  std::string role = {};
 
   // For an import.
-  std::string entity_prefix;
-  std::optional<stored_value> layout;  // only in a shared journal
+  std::string entity_prefix = {};
+  std::optional<stored_value> layout = {};  // only in a shared journal
 };
 
 /// Collects operations, and wakes the client for the first one. That message is behind the client's

@@ -2,6 +2,7 @@
 #include "casty/ddata/detail/data_handle.hpp"
 
 #include <algorithm>
+#include <array>
 #include <string>
 #include <utility>
 
@@ -20,43 +21,35 @@ using ddata::op_code;
 constexpr std::size_t key_bytes_max = std::size_t{64} << 10U;
 constexpr std::size_t value_bytes_max = std::size_t{1} << 20U;
 
+// By `data_call`. Claims and subscriptions choose their codes themselves.
+constexpr auto op_codes = [] {
+  using ddata::code_of;
+  std::array<op_code, code_of(data_call::arrive) + 1> codes{};
+  codes.fill(op_code::peek);
+  codes[code_of(data_call::increment)] = op_code::counter_add;
+  codes[code_of(data_call::decrement)] = op_code::counter_subtract;
+  codes[code_of(data_call::get)] = op_code::get;
+  codes[code_of(data_call::put)] = op_code::put;
+  codes[code_of(data_call::add)] = op_code::put;
+  codes[code_of(data_call::contains)] = op_code::contains;
+  codes[code_of(data_call::erase)] = op_code::erase;
+  codes[code_of(data_call::remove)] = op_code::erase;
+  codes[code_of(data_call::compare_and_set)] = op_code::compare_and_set;
+  codes[code_of(data_call::size)] = op_code::size;
+  codes[code_of(data_call::pages)] = op_code::page;
+  codes[code_of(data_call::destroy)] = op_code::destroy;
+  codes[code_of(data_call::enqueue)] = op_code::enqueue;
+  codes[code_of(data_call::expire)] = op_code::expire;
+  codes[code_of(data_call::fail_first)] = op_code::fail_first;
+  codes[code_of(data_call::retry_failed)] = op_code::retry_failed;
+  codes[code_of(data_call::publish)] = op_code::publish;
+  return codes;
+}();
+
 op_code op_code_of(data_call function, data_kind kind) noexcept {
-  switch (function) {
-    case data_call::increment:
-      return op_code::counter_add;
-    case data_call::decrement:
-      return op_code::counter_subtract;
-    case data_call::get:
-      return kind == data_kind::counter ? op_code::counter_get : op_code::get;
-    case data_call::put:
-    case data_call::add:
-      return op_code::put;
-    case data_call::contains:
-      return op_code::contains;
-    case data_call::erase:
-    case data_call::remove:
-      return op_code::erase;
-    case data_call::compare_and_set:
-      return op_code::compare_and_set;
-    case data_call::size:
-      return op_code::size;
-    case data_call::pages:
-      return op_code::page;
-    case data_call::destroy:
-      return op_code::destroy;
-    case data_call::enqueue:
-      return op_code::enqueue;
-    case data_call::expire:
-      return op_code::expire;
-    case data_call::fail_first:
-      return op_code::fail_first;
-    case data_call::retry_failed:
-      return op_code::retry_failed;
-    case data_call::publish:
-      return op_code::publish;
-    default:
-      return op_code::peek;
-  }
+  return function == data_call::get && kind == data_kind::counter
+             ? op_code::counter_get
+             : op_codes[ddata::code_of(function)];
 }
 
 // Holds the encoded key and values of one operation. Serialization functions of users may call
@@ -76,8 +69,6 @@ class encoded_arguments {
   }
   encoded_arguments(const encoded_arguments&) = delete;
   encoded_arguments& operator=(const encoded_arguments&) = delete;
-  encoded_arguments(encoded_arguments&&) = delete;
-  encoded_arguments& operator=(encoded_arguments&&) = delete;
   ~encoded_arguments() {
     if (is_small()) {
       spare() = std::move(buffer_);

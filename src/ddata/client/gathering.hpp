@@ -2,7 +2,6 @@
 /// An operation that visits several shards: `size`, `pages` or `destroy` of a map or set.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>

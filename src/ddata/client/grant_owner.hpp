@@ -21,8 +21,6 @@ class grant_owner : public std::enable_shared_from_this<grant_owner> {
   explicit grant_owner(structure_ptr target) noexcept;
   grant_owner(const grant_owner&) = delete;
   grant_owner& operator=(const grant_owner&) = delete;
-  grant_owner(grant_owner&&) = delete;
-  grant_owner& operator=(grant_owner&&) = delete;
   ~grant_owner();
 
   /// Submits a claim, and returns its future.

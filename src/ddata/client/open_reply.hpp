@@ -22,8 +22,6 @@ class open_reply {
   open_reply() noexcept = default;
   /// Takes the only reference of the ask, whose operations are a `data_reply`.
   explicit open_reply(detail::ask_state* ask) noexcept : ask_(ask) {}
-  open_reply(const open_reply&) = delete;
-  open_reply& operator=(const open_reply&) = delete;
   open_reply(open_reply&& other) noexcept { swap(other); }
   open_reply& operator=(open_reply&& other) noexcept {
     swap(other);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "core/retry_schedule.hpp"
 #include "ddata/client/listing.hpp"
 #include "ddata/client/survey.hpp"
+#include "ddata/shard/data_metrics.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/system/own_actors.hpp"
 #include "sharding/entity_places.hpp"
@@ -38,9 +40,8 @@ struct surveyor_inputs : protocol<survey_request, shard_replied, retries_due, st
 
 class surveyor {
  public:
-  surveyor(const actor_context<surveyor_inputs>& ctx, client_settings settings,
-           std::shared_ptr<data_metrics> metrics)
-      : ctx_(ctx), settings_(std::move(settings)), metrics_(std::move(metrics)) {
+  surveyor(const actor_context<surveyor_inputs>& ctx, client_settings settings)
+      : ctx_(ctx), settings_(std::move(settings)) {
     ctx_.timers().once("starts", starts_due{}, start_interval);
   }
 
@@ -77,7 +78,7 @@ class surveyor {
       return;
     }
     const std::vector<std::string> owners = sharding::owners_of(settings_.services->shards, type());
-    const std::vector<bool> started = metrics_->started(owners.size());
+    const std::vector<bool> started = settings_.metrics->started(owners.size());
     for (std::uint32_t shard = 0; shard < owners.size(); ++shard) {
       if (owners[shard] == self->second && !started[shard] && starting_.insert(shard).second) {
         ask(shard, request_kind::list, {.rows_max = 0}, duration::seconds(60),
@@ -193,27 +194,24 @@ class surveyor {
 
   actor_context<surveyor_inputs> ctx_;
   client_settings settings_;
-  std::shared_ptr<data_metrics> metrics_;
   std::vector<page_part> retries_;
   std::set<std::uint32_t> starting_;
 };
 
+template <class... Messages>
+behavior<surveyor_inputs> surveyor_behavior(const std::shared_ptr<surveyor>& self,
+                                            protocol<Messages...> /*inputs*/) {
+  return behaviors::receive<surveyor_inputs>([self](Messages&& message) {
+    self->receive(message);
+    return behaviors::same;
+  }...);
+}
+
 }  // namespace
 
-void spawn_surveyor(actor_system& system, const client_settings& settings,
-                    const std::shared_ptr<data_metrics>& metrics) {
-  auto start = [settings, metrics](actor_context<surveyor_inputs>& ctx) {
-    const auto self = std::make_shared<surveyor>(ctx, settings, metrics);
-    const auto receiver = [self]<class Message>(Message* /*type*/) {
-      return [self](Message&& message) {
-        self->receive(message);
-        return behaviors::same;
-      };
-    };
-    return behaviors::receive<surveyor_inputs>(receiver(static_cast<survey_request*>(nullptr)),
-                                               receiver(static_cast<shard_replied*>(nullptr)),
-                                               receiver(static_cast<retries_due*>(nullptr)),
-                                               receiver(static_cast<starts_due*>(nullptr)));
+void spawn_surveyor(actor_system& system, const client_settings& settings) {
+  auto start = [settings](actor_context<surveyor_inputs>& ctx) {
+    return surveyor_behavior(std::make_shared<surveyor>(ctx, settings), surveyor_inputs{});
   };
   settings.port->connect_surveyor(detail::ref_access::make<surveyor_inputs>(detail::spawn_own(
       detail::services_of(system), behaviors::setup<surveyor_inputs>(std::move(start)),

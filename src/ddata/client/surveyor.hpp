@@ -6,15 +6,11 @@
 /// remove their expired entries.
 #pragma once
 
-#include <memory>
-
 #include "ddata/client/client.hpp"
-#include "ddata/shard/data_metrics.hpp"
 
 namespace casty::ddata {
 
 /// Spawns the surveyor, and connects the port with it.
-void spawn_surveyor(actor_system& system, const client_settings& settings,
-                    const std::shared_ptr<data_metrics>& metrics);
+void spawn_surveyor(actor_system& system, const client_settings& settings);
 
 }  // namespace casty::ddata

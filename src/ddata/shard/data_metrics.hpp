@@ -52,8 +52,6 @@ class metered_shard {
                 std::shared_ptr<const detail::shard_token> token);
   metered_shard(const metered_shard&) = delete;
   metered_shard& operator=(const metered_shard&) = delete;
-  metered_shard(metered_shard&&) = delete;
-  metered_shard& operator=(metered_shard&&) = delete;
   ~metered_shard();
 
   /// Each change of the claims or of the feed must run within this call.

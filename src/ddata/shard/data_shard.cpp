@@ -332,24 +332,20 @@ class data_shard {
     if ((is_same && !current_->has_removed_sessions) || members.self != token_->member) {
       return {};
     }
-    std::vector<std::pair<session_id, bool>> changed;  // with whether the session ends
+    std::vector<session_id> ended;
     current_->has_removed_sessions = false;
     for (const auto& [id, session] : current_->state.sessions()) {
       if (const std::optional<duration> end = members.end_of(id.cluster_id, id.member)) {
         const bool has_ended = sessions().now() >= *end;
         current_->has_removed_sessions |= !has_ended;
         if (has_ended || !session.is_removed) {
-          changed.emplace_back(id, has_ended);
+          current_->watches.erase(id);
+          current_->followers.remove(id);
+          current_->state.remove_session(id, current_->ticket_epoch, current_->log.changes());
         }
-      }
-    }
-    std::vector<session_id> ended;
-    for (const auto& [id, has_ended] : changed) {
-      current_->watches.erase(id);
-      current_->followers.remove(id);
-      current_->state.remove_session(id, current_->ticket_epoch, current_->log.changes());
-      if (has_ended) {
-        ended.push_back(id);
+        if (has_ended) {
+          ended.push_back(id);
+        }
       }
     }
     return ended;

@@ -43,7 +43,7 @@ void key_tables::apply(const record& operation, const terms_fields& terms, std::
     change_counter(operation, replies);
   } else if (code == op_code::counter_get) {
     reply_with(replies, reply_code::done,
-               find_counter() ? static_cast<std::uint64_t>(*counter_) : 0);
+               find_counter() ? static_cast<std::uint64_t>(counter_->second) : 0);
   } else if (code == op_code::destroy) {
     reply_with(replies, reply_code::done, destroy() ? 1 : 0);
   } else if (find_part(replies)) {
@@ -75,8 +75,7 @@ void key_tables::advance_to(duration now) {
 bool key_tables::find_counter() {
   if (counter_ == nullptr) {
     if (const auto found = counters_.find(selection_.id); found != counters_.end()) {
-      counter_id_ = &found->first;
-      counter_ = &found->second;
+      counter_ = &*found;
     }
   }
   return counter_ != nullptr;
@@ -87,13 +86,13 @@ void key_tables::expire(std::string_view key, std::string& replies) {
   if (found != nullptr) {
     lifetimes_.set(*part_id_, found->first, deadline_);
   } else if (find_counter()) {
-    lifetimes_.set(*counter_id_, *counter_id_, deadline_);
+    lifetimes_.set(counter_->first, counter_->first, deadline_);
   }
   reply_with(replies, reply_code::done, found != nullptr || counter_ != nullptr ? 1 : 0);
 }
 
 void key_tables::change_counter(const record& operation, std::string& replies) {
-  const std::int64_t former = find_counter() ? *counter_ : 0;
+  const std::int64_t former = find_counter() ? counter_->second : 0;
   const std::int64_t amount = unzigzag(operation.number);
   const bool adds = operation.code == code_of(op_code::counter_add);
   std::int64_t next = 0;
@@ -105,14 +104,12 @@ void key_tables::change_counter(const record& operation, std::string& replies) {
     return;
   }
   if (counter_ == nullptr) {
-    auto& [id, value] = *counters_.emplace(selection_.id, 0).first;
-    counter_id_ = &id;
-    counter_ = &value;
+    counter_ = &*counters_.emplace(selection_.id, 0).first;
     bytes_ += selection_.id.size() + entry_overhead;
   }
-  *counter_ = next;
-  if (deadline_ != duration() && lifetimes_.deadline_of(*counter_id_) == duration()) {
-    lifetimes_.set(*counter_id_, *counter_id_, deadline_);
+  counter_->second = next;
+  if (deadline_ != duration() && lifetimes_.deadline_of(counter_->first) == duration()) {
+    lifetimes_.set(counter_->first, counter_->first, deadline_);
   }
   reply_with(replies, reply_code::done, static_cast<std::uint64_t>(next));
 }

@@ -44,6 +44,7 @@ class key_tables {
   void list(std::vector<listed_structure>& to, const list_range& range) const;
 
  private:
+  using counter_table = std::map<std::string, std::int64_t, std::less<>>;
   using entry_table = std::map<std::string, data_value, std::less<>>;
   using entry = entry_table::value_type;
   /// The keys of a map or set that are in this shard.
@@ -77,7 +78,7 @@ class key_tables {
 
   value_labels* labels_;
   feed* feed_;
-  std::map<std::string, std::int64_t, std::less<>> counters_;
+  counter_table counters_;
   std::map<std::string, map_part, std::less<>> parts_;
   lifetimes lifetimes_;
   duration now_;
@@ -86,11 +87,9 @@ class key_tables {
   selection_fields selection_;
   duration deadline_;  // from the terms of the current operation; 0: none
   // Of the selection; null until an operation has found them.
-  std::int64_t* counter_ = nullptr;
+  counter_table::value_type* counter_ = nullptr;
   map_part* part_ = nullptr;
-  // Their keys in the tables.
-  const std::string* counter_id_ = nullptr;
-  const std::string* part_id_ = nullptr;
+  const std::string* part_id_ = nullptr;  // its key in `parts_`
 };
 
 }  // namespace casty::ddata

@@ -42,9 +42,6 @@ class shard_state {
   shard_state() = default;
   shard_state(const shard_state&) = delete;
   shard_state& operator=(const shard_state&) = delete;
-  shard_state(shard_state&&) = delete;
-  shard_state& operator=(shard_state&&) = delete;
-  ~shard_state() = default;
 
   /// Sets the time of the following changes, and ends all deadlines up to it. The time is stored
   /// only if a deadline ends, or before a change that may set one.
@@ -66,7 +63,8 @@ class shard_state {
   /// @throws         `casty::error` with corrupt or unknown_type, without any effect.
   [[nodiscard]] bool apply(const batch_view& batch, std::uint64_t epoch, std::string& replies,
                            std::string& changes);
-  /// Ends the waiters and subscriptions of a session, and refuses its batches.
+  /// Ends the waiters and subscriptions of a session, and refuses its batches. The session stays in
+  /// `sessions`.
   void remove_session(const session_id& session, std::uint64_t epoch, std::string& changes);
   /// Ends its grants and reservations, too.
   void end_session(const session_id& session, std::uint64_t epoch, std::string& changes);
