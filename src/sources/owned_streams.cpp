@@ -53,7 +53,7 @@ bool break_streams_below(const actor_handle& top, std::string_view reason) {
   bool has_broken = false;
   for (const std::weak_ptr<source_side>& each : found) {
     if (const std::shared_ptr<source_side> side = each.lock()) {
-      has_broken |= side->interrupt(reason);
+      has_broken |= side->interrupt(errc::unavailable, reason);
     }
   }
   return has_broken;

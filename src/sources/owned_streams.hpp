@@ -21,8 +21,6 @@ class owned_stream {
   owned_stream(const actor_handle& opener, source_side& side);
   owned_stream(const owned_stream&) = delete;
   owned_stream& operator=(const owned_stream&) = delete;
-  owned_stream(owned_stream&&) = delete;
-  owned_stream& operator=(owned_stream&&) = delete;
   ~owned_stream();
 
   using table = std::multimap<std::pair<const cell*, std::uint32_t>, source_side*>;

@@ -59,14 +59,7 @@ class reader_side final : public source_side {
     return current_.count == 0 ? element_place() : element_place{current_.reply.get(), at_++};
   }
 
-  void release() noexcept override {
-    std::unique_lock lock(mutex());
-    if (is_open()) {
-      finish(errc::already_taken, "the reader was destroyed");
-      lock.unlock();
-      request_stop(actor());
-    }
-  }
+  void release() noexcept override { interrupt(errc::already_taken, "the reader was destroyed"); }
 
  private:
   struct batch {

@@ -64,12 +64,12 @@ void source_side::spawn(behavior_maker make, std::string_view name) {
   }
 }
 
-bool source_side::interrupt(std::string_view reason) {
+bool source_side::interrupt(errc code, std::string_view reason) {
   std::unique_lock lock(mutex_);
   if (!is_open()) {
     return false;
   }
-  finish(errc::unavailable, reason);
+  finish(code, reason);
   lock.unlock();
   request_stop(actor_);
   return true;

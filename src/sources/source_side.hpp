@@ -26,8 +26,6 @@ class source_side : public std::enable_shared_from_this<source_side> {
   source_side(system_services& system, source_counts& counts) noexcept;
   source_side(const source_side&) = delete;
   source_side& operator=(const source_side&) = delete;
-  source_side(source_side&&) = delete;
-  source_side& operator=(source_side&&) = delete;
   virtual ~source_side() = default;
 
   /// Spawns the actor. Its path begins with the path of the caller, so waits can name the caller.
@@ -41,8 +39,8 @@ class source_side : public std::enable_shared_from_this<source_side> {
   virtual void release() noexcept = 0;
   /// Comes before `release`. The rest of the stream keeps no actor from stopping.
   void disown() noexcept { owner_.reset(); }
-  /// Breaks the stream with unavailable. False if the side was not open.
-  bool interrupt(std::string_view reason);
+  /// Breaks the stream, and stops the actor. False if the side was not open.
+  bool interrupt(errc code, std::string_view reason);
   /// The actor has stopped, and the side is not open any more.
   virtual void on_stop() noexcept {}
 
