@@ -1,7 +1,6 @@
 #include "persistence/messages/entity_calls.hpp"
 
 #include <string>
-#include <utility>
 
 #include "core/error_detail.hpp"
 #include "persistence/messages/stored_work.hpp"

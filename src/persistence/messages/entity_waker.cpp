@@ -75,8 +75,6 @@ class timer_waker final : public entity_waker {
  public:
   timer_waker(const entity_log& log, message_records& records, std::size_t commands) noexcept
       : entity_waker(log, records), commands_(commands) {}
-  timer_waker(const timer_waker&) = delete;
-  timer_waker& operator=(const timer_waker&) = delete;
   // A later behavior of the actor has no handler for the timer.
   ~timer_waker() override {
     (void)cancel_timer(log().actor(), own_timer_key);

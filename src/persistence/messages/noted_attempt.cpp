@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <memory>
 
 #include "casty/persistence/events.hpp"
 #include "runtime/services/system_services.hpp"

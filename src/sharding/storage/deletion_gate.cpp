@@ -16,6 +16,7 @@
 #include "runtime/system/own_actors.hpp"
 #include "sharding/storage/projection_marks.hpp"
 #include "sharding/storage/shard_access.hpp"
+#include "sharding/storage/taken_by.hpp"
 #include "sharding/storage/type_projections.hpp"
 
 namespace casty::sharding {
@@ -51,7 +52,7 @@ class deletion_gate {
         type_(std::move(type)),
         part_(part) {}
 
-  void add(deletion_request&& request) {
+  void take(deletion_request&& request) {
     auto& deletions = open_batch().deletions;
     if (deletions.size() < waiting_deletions_max || deletions.contains(request.entity)) {
       deletions[std::move(request.entity)] = {request.token, request.epoch, request.sequence};
@@ -62,7 +63,7 @@ class deletion_gate {
   }
 
   // A repeated erasure does not prolong the wait for projections.
-  void add(erasure_request&& request) {
+  void take(erasure_request&& request) {
     const auto [found, is_new] = erasures_.try_emplace(request.id, erasure{.since = now()});
     erasure& known = found->second;
     if (request.erased_at != known.erased_at) {
@@ -80,7 +81,7 @@ class deletion_gate {
     }
   }
 
-  void add(const subscriptions_ended& ended) {
+  void take(const subscriptions_ended& ended) {
     is_unsubscribing_ = false;
     subscription_problem_ = ended.status.detail;
     for (const std::string& id : ended.ids) {
@@ -343,16 +344,9 @@ actor_ref<deletion_requests> spawn_deletion_gate(std::shared_ptr<type_storage> t
   detail::system_services* const system = detail::services_of(type->node());
   auto start = [type = std::move(type), part](context& ctx) {
     const auto gate = std::make_shared<deletion_gate>(ctx, type, part);
-    const auto adder = [gate]<class Message>(Message* /*type*/) {
-      return [gate](Message&& message) {
-        gate->add(std::move(message));
-        return behaviors::same;
-      };
-    };
     return behaviors::receive<gate_inputs>(
-        adder(static_cast<deletion_request*>(nullptr)),
-        adder(static_cast<erasure_request*>(nullptr)),
-        adder(static_cast<subscriptions_ended*>(nullptr)),
+        taken_by<deletion_request>(gate), taken_by<erasure_request>(gate),
+        taken_by<subscriptions_ended>(gate),
         [gate](context& /*ctx*/, round_due /*due*/) { return gate->run_round(); });
   };
   return detail::ref_access::make<gate_inputs>(

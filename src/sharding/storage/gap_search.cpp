@@ -25,10 +25,7 @@ gap_search::gap_search(detail::cell* self, journal store, const storage_layout& 
       previous_(layout.is_singleton ? "" : prefix_) {}
 
 task<std::vector<event_gap>> gap_search::next() {
-  auto listing =
-      reply_of_journal(detail::request_journal<entity_page>(self_, [&](reply_to<entity_page> done) {
-        store_->entities(previous_, searched_at_once, std::move(done));
-      }));
+  auto listing = list_names(self_, store_, previous_, searched_at_once);
   entity_page names = co_await listing;
   previous_ = names.entities.empty() ? previous_ : names.entities.back();
   has_ended_ = names.entities.empty() || previous_.substr(0, prefix_.size()) > prefix_;

@@ -27,6 +27,30 @@ template <class Reply>
   co_return std::move(*reply);
 }
 
+/// Calls `begin` with the `reply_to`, before it returns. The task throws like `reply_of_journal`.
+template <class Reply, class Begin>
+[[nodiscard]] task<Reply> checked_call(detail::cell* self, Begin begin) {
+  return reply_of_journal(detail::request_journal<Reply>(self, std::move(begin)));
+}
+
+[[nodiscard]] inline task<entity_page> list_names(detail::cell* self, const journal& store,
+                                                  std::string_view previous,
+                                                  std::size_t count_max) {
+  return checked_call<entity_page>(self, [&](reply_to<entity_page> done) {
+    store->entities(previous, count_max, std::move(done));
+  });
+}
+
+/// Reads its arguments only before it returns.
+[[nodiscard]] inline task<void> write_snapshot(detail::cell* self, const journal& store,
+                                               std::string_view entity, stored_snapshot snapshot,
+                                               std::uint32_t keep) {
+  auto saving = checked_call<journal_status>(self, [&](reply_to<journal_status> done) {
+    store->save_snapshot(entity, std::move(snapshot), keep, std::move(done));
+  });
+  (void)co_await saving;
+}
+
 [[nodiscard]] inline pending<event_page> begin_load(detail::cell* self, const journal& store,
                                                     std::string_view entity, std::uint64_t previous,
                                                     std::size_t count_max) {

@@ -10,6 +10,7 @@
 #include "persistence/streams/stream_store.hpp"
 #include "runtime/system/own_actors.hpp"
 #include "sharding/storage/journal_keeper.hpp"
+#include "sharding/storage/taken_by.hpp"
 
 namespace casty::sharding {
 
@@ -38,24 +39,24 @@ class gate {
     }
   }
 
-  void forward(detail::admission_request&& request) {
+  void take(detail::admission_request&& request) {
     const known_keeper& keeper = keeper_of(request.journal);
     keeper.actor.tell(std::move(request));
   }
 
-  void joined() {
+  void take(member_joined /*joined*/) {
     if (settings_.checked) {
       keeper_of(*settings_.checked).actor.tell(journal_review{});
       publish();
     }
   }
 
-  void changed(const keeper_changed& changed) {
+  void take(const keeper_changed& changed) {
     reports_[changed.number] = changed.report;
     publish();
   }
 
-  void changed(const closure_changed& changed) {
+  void take(const closure_changed& changed) {
     closure_ = changed.reason;
     publish();
   }
@@ -164,22 +165,8 @@ detail::actor_handle spawn_gate(actor_system& system, gate_settings settings) {
   auto start = [settings = std::move(settings)](actor_context<gate_messages>& ctx) {
     const auto state = std::make_shared<gate>(ctx, settings);
     return behaviors::receive<gate_messages>(
-        [state](detail::admission_request&& request) {
-          state->forward(std::move(request));
-          return behaviors::same;
-        },
-        [state](member_joined /*joined*/) {
-          state->joined();
-          return behaviors::same;
-        },
-        [state](const closure_changed& changed) {
-          state->changed(changed);
-          return behaviors::same;
-        },
-        [state](const keeper_changed& changed) {
-          state->changed(changed);
-          return behaviors::same;
-        });
+        taken_by<detail::admission_request>(state), taken_by<member_joined>(state),
+        taken_by<closure_changed>(state), taken_by<keeper_changed>(state));
   };
   return detail::spawn_own(detail::services_of(system),
                            behaviors::setup<gate_messages>(std::move(start)));

@@ -1,7 +1,6 @@
 #include "sharding/storage/log_places.hpp"
 
 #include <algorithm>
-#include <string>
 #include <utility>
 
 #include "casty/runtime/context.hpp"

@@ -80,19 +80,15 @@ task<part_values> part_operations::run(part_operation operation, part_values arg
 
 task<part_values> part_operations::list(std::string previous, std::uint64_t count_max) {
   auto listing =
-      reply_of_journal(detail::request_journal<entity_page>(self_, [&](reply_to<entity_page> done) {
-        store_->entities(previous, std::clamp<std::size_t>(count_max, 1, part_page_max),
-                         std::move(done));
-      }));
+      list_names(self_, store_, previous, std::clamp<std::size_t>(count_max, 1, part_page_max));
   entity_page page = co_await listing;
   co_return part_values{.names = std::move(page.entities)};
 }
 
 task<event_stream_page> part_operations::read_page(std::uint64_t previous) const {
-  return reply_of_journal(
-      detail::request_journal<event_stream_page>(self_, [&](reply_to<event_stream_page> done) {
-        store_->read(previous, part_page_max, std::move(done));
-      }));
+  return checked_call<event_stream_page>(self_, [&](reply_to<event_stream_page> done) {
+    store_->read(previous, part_page_max, std::move(done));
+  });
 }
 
 task<part_values> part_operations::read(std::uint64_t previous) {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <atomic>
 #include <cstddef>
-#include <exception>
 #include <string>
 #include <utility>
 #include <vector>
@@ -120,8 +119,8 @@ class part_projector {
   task<duration> step() {
     const std::uint64_t epoch = token_->epoch;
     if (access_->has(storage_limit::unread) && owns_part_in(epoch)) {
-      auto asking = reply_of_journal(detail::request_journal<journal_status>(
-          self_, [this](reply_to<journal_status> done) { access_->read_status(std::move(done)); }));
+      auto asking = checked_call<journal_status>(
+          self_, [this](reply_to<journal_status> done) { access_->read_status(std::move(done)); });
       (void)co_await asking;
     }
     if (may_run_in(epoch) && !has_valid_position()) {
@@ -140,10 +139,9 @@ class part_projector {
       co_await making;
     }
     const std::size_t count_max = model_.page_size();
-    auto reading = reply_of_journal(
-        detail::request_journal<event_stream_page>(self_, [&](reply_to<event_stream_page> done) {
-          (*access_->store())->read(model_.handled().position, count_max, std::move(done));
-        }));
+    auto reading = checked_call<event_stream_page>(self_, [&](reply_to<event_stream_page> done) {
+      (*access_->store())->read(model_.handled().position, count_max, std::move(done));
+    });
     const event_stream_page page = co_await reading;
     if (!offset_.stored() && (!page.events.empty() || begins_anew_) && has_valid_position()) {
       auto beginning = save_first_offset(!page.events.empty());

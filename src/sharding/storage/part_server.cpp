@@ -12,6 +12,7 @@
 #include "sharding/storage/part_operations.hpp"
 #include "sharding/storage/projection_marks.hpp"
 #include "sharding/storage/shard_access.hpp"
+#include "sharding/storage/taken_by.hpp"
 #include "sharding/storage/type_projections.hpp"
 
 namespace casty::sharding {
@@ -29,8 +30,8 @@ std::uint64_t count_steady(const std::vector<token_ptr>& tokens) {
 }
 
 task<part_values> refresh_shards(detail::cell* self, std::shared_ptr<type_storage> type) {
-  auto reading = reply_of_journal(detail::request_journal<journal_status>(
-      self, [&](reply_to<journal_status> done) { type->read_status(nullptr, std::move(done)); }));
+  auto reading = checked_call<journal_status>(
+      self, [&](reply_to<journal_status> done) { type->read_status(nullptr, std::move(done)); });
   (void)co_await reading;
   co_return part_values{count_steady(type->tokens())};
 }
@@ -41,10 +42,9 @@ task<void> order_data(detail::cell* self, std::shared_ptr<type_storage> type,
   if (object == nullptr) {
     throw error(errc::unavailable, "the node has not opened the data yet");
   }
-  auto ordering = reply_of_journal(
-      detail::request_journal<journal_status>(self, [&](const reply_to<journal_status>& done) {
-        object->order(std::move(order), [done](const journal_status& ended) { done.tell(ended); });
-      }));
+  auto ordering = checked_call<journal_status>(self, [&](const reply_to<journal_status>& done) {
+    object->order(std::move(order), [done](const journal_status& ended) { done.tell(ended); });
+  });
   (void)co_await ordering;
 }
 
@@ -85,7 +85,7 @@ class part_server {
   part_server(const actor_context<server_messages>& ctx, std::shared_ptr<type_storage> type)
       : ctx_(ctx), type_(std::move(type)) {}
 
-  void handle(part_request&& request) {
+  void take(part_request&& request) {
     part_values results;
     switch (part_operation{request.operation}) {
       case part_operation::describe: {
@@ -116,13 +116,15 @@ class part_server {
     request.reply_to.tell({.values = std::move(results)});
   }
 
+  void take(hold_expired /*expired*/) { end_hold(); }
+
+ private:
   void end_hold() {
     for (const token_ptr& each : std::exchange(held_, {})) {
       access_of(*each).hold(false);
     }
   }
 
- private:
   void begin_hold(std::uint64_t number) {
     end_hold();
     hold_ = number;
@@ -154,15 +156,8 @@ detail::actor_handle spawn_part_server(actor_system& system, std::shared_ptr<typ
   const std::string name = part_server_name(type->layout().type);
   auto start = [type = std::move(type)](actor_context<server_messages>& ctx) {
     const auto server = std::make_shared<part_server>(ctx, type);
-    return behaviors::receive<server_messages>(
-        [server](part_request&& request) {
-          server->handle(std::move(request));
-          return behaviors::same;
-        },
-        [server](hold_expired /*expired*/) {
-          server->end_hold();
-          return behaviors::same;
-        });
+    return behaviors::receive<server_messages>(taken_by<part_request>(server),
+                                               taken_by<hold_expired>(server));
   };
   const detail::actor_handle server = detail::spawn_own(
       detail::services_of(system), behaviors::setup<server_messages>(std::move(start)), name);

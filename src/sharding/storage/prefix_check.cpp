@@ -1,7 +1,6 @@
 #include "sharding/storage/prefix_check.hpp"
 
 #include <cstddef>
-#include <utility>
 
 #include "sharding/storage/journal_calls.hpp"
 #include "sharding/storage/storage_layout.hpp"
@@ -19,17 +18,6 @@ struct casty::schema<casty::sharding::prefix_mark> {
 
 namespace casty::sharding {
 
-namespace {
-
-task<entity_page> names_after(detail::cell* self, const journal& store, std::string_view previous,
-                              std::size_t count_max) {
-  return reply_of_journal(detail::request_journal<entity_page>(self, [&](reply_to<entity_page> to) {
-    store->entities(previous, count_max, std::move(to));
-  }));
-}
-
-}  // namespace
-
 std::string prefix_refusal(const std::string& type, std::string_view stored_name) {
   constexpr std::size_t shown_bytes_max = 64;
   if (stored_name.empty() || stored_name.starts_with(type + '/') ||
@@ -44,13 +32,13 @@ std::string prefix_refusal(const std::string& type, std::string_view stored_name
 task<std::string> check_prefix_in_stream(detail::cell* self, journal store, std::string type) {
   constexpr std::size_t page_names = 64;
   const std::string prefix = type + '/';
-  auto looking = names_after(self, store, prefix, 1);
+  auto looking = list_names(self, store, prefix, 1);
   entity_page page = co_await looking;
   if (!page.entities.empty() && page.entities.front().starts_with(prefix)) {
     co_return "";
   }
   for (std::string previous;; previous = page.entities.back()) {
-    auto listing = names_after(self, store, previous, page_names);
+    auto listing = list_names(self, store, previous, page_names);
     page = co_await listing;
     if (page.entities.empty()) {
       co_return "";
@@ -77,11 +65,9 @@ task<std::string> check_prefix_in_journal(detail::cell* self, journal store, std
       co_return refusal;
     }
   }
-  auto saving = reply_of_journal(
-      detail::request_journal<journal_status>(self, [&](reply_to<journal_status> to) {
-        store->save_snapshot(mark, {1, stored_value::of(prefix_mark())}, 1, std::move(to));
-      }));
-  (void)co_await saving;
+  const stored_snapshot marked{1, stored_value::of(prefix_mark())};
+  auto saving = write_snapshot(self, store, mark, marked, 1);
+  co_await saving;
   co_return "";
 }
 

@@ -11,15 +11,6 @@ stored_snapshot retirement_after(std::uint64_t retirement) {
   return {retirement + 1, stored_value::of(projection_list())};
 }
 
-task<void> projection_marks::save(std::string entity, stored_snapshot snapshot,
-                                  std::uint32_t keep) const {
-  auto saving = reply_of_journal(
-      detail::request_journal<journal_status>(self_, [&](reply_to<journal_status> done) {
-        store_->save_snapshot(entity, std::move(snapshot), keep, std::move(done));
-      }));
-  (void)co_await saving;
-}
-
 task<std::pair<projection_list, std::uint64_t>> projection_marks::load_list() const {
   auto loading =
       reply_of_journal(begin_snapshot_load(self_, store_, layout_->projection_list_entity(part_)));
@@ -32,7 +23,8 @@ task<std::pair<projection_list, std::uint64_t>> projection_marks::load_list() co
 }
 
 task<void> projection_marks::save_list(const projection_list& list, std::uint64_t number) const {
-  return save(layout_->projection_list_entity(part_), {number, stored_value::of(list)}, 1);
+  return write_snapshot(self_, store_, layout_->projection_list_entity(part_),
+                        {number, stored_value::of(list)}, 1);
 }
 
 // Release 0.4 decodes each event with the prefix of a status. Other nodes may add markers, too.
@@ -40,10 +32,9 @@ task<std::uint64_t> projection_marks::add_marker() const {
   const std::string entity = layout_->marker_entity(part_);
   auto loading = reply_of_journal(begin_load(self_, store_, entity, 0, 1));
   const event_page page = co_await loading;
-  auto adding = reply_of_journal(
-      detail::request_journal<journal_status>(self_, [&](reply_to<journal_status> done) {
-        store_->persist(entity, page.last, std::vector(1, stored_status({})), std::move(done));
-      }));
+  auto adding = checked_call<journal_status>(self_, [&](reply_to<journal_status> done) {
+    store_->persist(entity, page.last, std::vector(1, stored_status({})), std::move(done));
+  });
   (void)co_await adding;
   if (page.last != 0) {
     store_->delete_to(entity, page.last, ignored);
@@ -67,11 +58,13 @@ task<std::uint64_t> projection_marks::retirement_of(std::string name) const {
 
 task<void> projection_marks::advance_retirement(const std::string& name,
                                                 std::uint64_t retirement) const {
-  return save(layout_->retirement_entity(name, part_), retirement_after(retirement), 1);
+  return write_snapshot(self_, store_, layout_->retirement_entity(name, part_),
+                        retirement_after(retirement), 1);
 }
 
 task<void> projection_marks::end_retirement(const std::string& name) const {
-  return save(layout_->retirement_entity(name, part_), retirement_after(0), 0);
+  return write_snapshot(self_, store_, layout_->retirement_entity(name, part_), retirement_after(0),
+                        0);
 }
 
 }  // namespace casty::sharding

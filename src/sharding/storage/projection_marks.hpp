@@ -58,9 +58,6 @@ class projection_marks {
   [[nodiscard]] task<void> end_retirement(const std::string& name) const;
 
  private:
-  [[nodiscard]] task<void> save(std::string entity, stored_snapshot snapshot,
-                                std::uint32_t keep) const;
-
   detail::cell* self_;
   journal store_;
   const storage_layout* layout_;

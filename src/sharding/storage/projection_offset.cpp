@@ -35,24 +35,21 @@ task<void> projection_offset::load(std::uint64_t import_id) {
     marker_ = state.marker;
   } else {
     auto deleting = write(0, 0, 0);
-    (void)co_await deleting;
+    co_await deleting;
   }
 }
 
 task<void> projection_offset::save(std::uint64_t position, std::uint64_t marker) {
   auto saving = write(position, marker, 1);
-  (void)co_await saving;
+  co_await saving;
   stored_ = position;
   marker_ = marker;
 }
 
-task<journal_status> projection_offset::write(std::uint64_t position, std::uint64_t marker,
-                                              std::uint32_t keep) const {
+task<void> projection_offset::write(std::uint64_t position, std::uint64_t marker,
+                                    std::uint32_t keep) const {
   const offset_state state{origin_.import_id, origin_.loss_epoch, marker};
-  return reply_of_journal(
-      detail::request_journal<journal_status>(self_, [&](reply_to<journal_status> done) {
-        store_->save_snapshot(entity_, {position, stored_value::of(state)}, keep, std::move(done));
-      }));
+  return write_snapshot(self_, store_, entity_, {position, stored_value::of(state)}, keep);
 }
 
 }  // namespace casty::sharding

@@ -44,8 +44,8 @@ class projection_offset {
   [[nodiscard]] std::uint64_t marker() const noexcept { return marker_; }
 
  private:
-  [[nodiscard]] task<journal_status> write(std::uint64_t position, std::uint64_t marker,
-                                           std::uint32_t keep) const;
+  [[nodiscard]] task<void> write(std::uint64_t position, std::uint64_t marker,
+                                 std::uint32_t keep) const;
 
   detail::cell* self_;
   journal store_;

@@ -18,10 +18,7 @@ namespace {
 class shared_storage : public shard_storage {
  public:
   shared_storage(start_guard guard, detail::shard_type_options type, std::optional<journal> store)
-      : services_(guard.services),
-        guard_(std::move(guard)),
-        type_(std::move(type)),
-        store_(std::move(store)) {}
+      : guard_(std::move(guard)), type_(std::move(type)), store_(std::move(store)) {}
 
   void describe(storage_layout& layout) const override {
     const auto nodes = static_cast<std::uint32_t>(type_.pinned_to.size());
@@ -33,7 +30,7 @@ class shared_storage : public shard_storage {
     }
   }
   void spawn(clustered_actor_system& node, const replication::shard_hooks& /*hooks*/) override {
-    gate_ = spawn_gate(node, {type_.name, services_, type_.pinned_to.empty(),
+    gate_ = spawn_gate(node, {type_.name, guard_.services, type_.pinned_to.empty(),
                               type_.checks_journal ? store_ : std::nullopt, guard_, store_});
   }
   void connect() override {}
@@ -55,7 +52,7 @@ class shared_storage : public shard_storage {
     return nullptr;
   }
   void release(std::uint32_t shard, std::uint64_t epoch, std::uint64_t to) const override {
-    services_->shards.release(type_.name, shard, epoch, to);
+    guard_.services->shards.release(type_.name, shard, epoch, to);
   }
 
   [[nodiscard]] const std::optional<journal>& shared_journal() const noexcept override {
@@ -80,7 +77,6 @@ class shared_storage : public shard_storage {
   }
 
  private:
-  const cluster::node_services* services_;
   start_guard guard_;
   detail::shard_type_options type_;
   std::optional<journal> store_;

@@ -10,11 +10,12 @@
 #include <utility>
 #include <vector>
 
-#include "core/error_detail.hpp"
+#include "persistence/current_failure.hpp"
 #include "runtime/system/own_actors.hpp"
 #include "sharding/storage/journal_calls.hpp"
 #include "sharding/storage/prefix_check.hpp"
 #include "sharding/storage/shard_access.hpp"
+#include "sharding/storage/taken_by.hpp"
 
 namespace casty::sharding {
 
@@ -33,7 +34,7 @@ class status_reader {
   status_reader(const actor_context<status_messages>& ctx, std::shared_ptr<type_storage> type)
       : ctx_(ctx), self_(detail::ref_access::get(ctx.self()).actor), type_(std::move(type)) {}
 
-  void add(status_request&& request) {
+  void take(status_request&& request) {
     if (requests_.empty()) {
       ctx_.self().tell(requests_due{});
     }
@@ -99,10 +100,8 @@ class status_reader {
         for (const shard_access* const access : each.second) {
           access->apply(status);
         }
-      } catch (const error& failed) {
-        failure = {failed.code(), std::string(detail::detail_of(failed))};
-      } catch (const std::exception& failed) {
-        failure = {errc::unavailable, failed.what()};
+      } catch (const std::exception&) {
+        failure = detail::current_failure();
       }
       loads.pop_front();
     }
@@ -166,10 +165,7 @@ detail::actor_handle spawn_status_reader(actor_system& system, std::shared_ptr<t
   auto start = [type = std::move(type)](context& ctx) {
     const auto reader = std::make_shared<status_reader>(ctx, type);
     return behaviors::receive<status_messages>(
-        [reader](status_request&& request) {
-          reader->add(std::move(request));
-          return behaviors::same;
-        },
+        taken_by<status_request>(reader),
         [reader](context& /*ctx*/, requests_due /*due*/) { return reader->serve(); },
         [reader](context& /*ctx*/, status_due /*due*/) { return reader->review(); });
   };

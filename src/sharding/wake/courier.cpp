@@ -42,13 +42,6 @@ void courier::drop(const std::string& sender, const detail::delivery_number& num
   }
 }
 
-courier::attempt courier::take_waiting(receiver& from) {
-  attempt first = std::move(from.waiting.front());
-  from.waiting.pop_front();
-  waiting_bytes_ -= detail::bytes_of(first.delivery);
-  return first;
-}
-
 std::optional<courier::attempt> courier::end(const attempt& ended, ending kind) {
   const delivery_key key(ended.sender, ended.delivery.number);
   const bool is_dropped = known_.erase(key) == 0;
@@ -59,8 +52,11 @@ std::optional<courier::attempt> courier::end(const attempt& ended, ending kind) 
   }
   const auto to = receivers_.find({ended.delivery.type, ended.delivery.id});
   CASTY_CHECK(to != receivers_.end() && to->second.open != 0, "an attempt that ends was open");
-  if (!to->second.waiting.empty()) {
-    return take_waiting(to->second);
+  if (std::list<attempt>& waiting = to->second.waiting; !waiting.empty()) {
+    attempt next = std::move(waiting.front());
+    waiting.pop_front();
+    waiting_bytes_ -= detail::bytes_of(next.delivery);
+    return next;
   }
   if (--to->second.open == 0) {
     receivers_.erase(to);

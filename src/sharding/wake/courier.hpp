@@ -46,8 +46,6 @@ class courier {
     std::list<attempt> waiting = {};
   };
 
-  [[nodiscard]] attempt take_waiting(receiver& from);
-
   std::map<std::pair<std::string, std::string>, receiver> receivers_;
   std::set<delivery_key> known_;  // open or waiting
   std::set<delivery_key> poison_;

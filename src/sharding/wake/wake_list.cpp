@@ -17,6 +17,7 @@
 #include "sharding/shard_runner.hpp"
 #include "sharding/storage/journal_calls.hpp"
 #include "sharding/storage/shard_access.hpp"
+#include "sharding/storage/taken_by.hpp"
 #include "sharding/wake/call_parcel.hpp"
 #include "sharding/wake/wake_entries.hpp"
 #include "sharding/wake/wake_places.hpp"
@@ -246,11 +247,10 @@ class wake_list {
     auto loading = reply_of_journal(begin_load(self(), journal_, entity, 0, 1));
     const event_page page = co_await loading;
     if (page.events.empty()) {
-      auto storing = reply_of_journal(
-          detail::request_journal<journal_status>(self(), [&](reply_to<journal_status> done) {
-            journal_->persist(entity, 0, {stored_value::of(wake_layout{layout().num_shards})},
-                              std::move(done));
-          }));
+      auto storing = checked_call<journal_status>(self(), [&](reply_to<journal_status> done) {
+        journal_->persist(entity, 0, {stored_value::of(wake_layout{layout().num_shards})},
+                          std::move(done));
+      });
       (void)co_await storing;
     } else if (const std::uint32_t stored = decode_own<wake_layout>(page.events.front()).num_shards;
                stored != layout().num_shards) {
@@ -479,14 +479,6 @@ class wake_list {
   bool is_review_queued_ = false;
   bool is_failing_ = false;
 };
-
-template <class Message>
-auto taken_by(std::shared_ptr<wake_list> list) {
-  return [list = std::move(list)](Message&& message) {
-    list->take(std::move(message));
-    return behaviors::same;
-  };
-}
 
 }  // namespace
 
