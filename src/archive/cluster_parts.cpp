@@ -187,7 +187,9 @@ part_reply cluster_parts::shortfall_in(const std::vector<part_reply>& replies) c
   return {};
 }
 
-task<void> cluster_parts::notify_owners() {
+task<void> cluster_parts::change_and_notify(status_change change) {
+  auto changing = change_statuses(std::move(change));
+  co_await changing;
   auto trying = client_->try_all(calls_to_hosts(part_operation::refresh), duration::seconds(2));
   (void)co_await trying;
 }

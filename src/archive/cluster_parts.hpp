@@ -7,7 +7,6 @@
 #include <functional>
 #include <map>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "archive/part_client.hpp"
@@ -49,8 +48,9 @@ class cluster_parts {
                                                       std::uint64_t number = 0) const;
   /// The failure, unless the replies to such calls have counted all shards.
   [[nodiscard]] part_reply shortfall_in(const std::vector<part_reply>& replies) const;
-  /// Lets the owners read their status now, if they reply. Otherwise they do so within a second.
-  [[nodiscard]] task<void> notify_owners();
+  /// Calls `change_statuses`. Then lets the owners read their status now, if they reply. Otherwise
+  /// they do so within a second.
+  [[nodiscard]] task<void> change_and_notify(status_change change);
   /// Returns when the owner of each shard has read its status.
   [[nodiscard]] task<void> await_owners();
 

@@ -15,7 +15,6 @@
 #include "core/error_detail.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
 #include "runtime/services/system_services.hpp"
-#include "runtime/system/own_actors.hpp"
 #include "sharding/entity_places.hpp"
 #include "sharding/wake/call_parcel.hpp"
 
@@ -244,23 +243,12 @@ future<bool> erase_on(detail::system_services* node, std::string type, const std
 }  // namespace archive
 
 void cluster::start_erasure(detail::system_services* node, erasure_order order) {
-  const auto handler = [](actor_context<erasure_order>& ctx, erasure_order&& received) {
-    return archive::erase_and_stop(detail::ref_access::get(ctx.self()).actor, std::move(received));
-  };
-  const detail::actor_handle actor =
-      detail::spawn_own(node, behaviors::receive<erasure_order>(handler));
-  detail::ref_access::make<erasure_order>(actor).tell(std::move(order));
+  archive::spawn_for_order(node, archive::erase_and_stop).tell(std::move(order));
 }
 
 void cluster::end_subscriptions(detail::system_services* node, subscribers_order order) {
-  const auto handler = [](actor_context<subscribers_order>& ctx, subscribers_order&& received) {
-    return archive::unsubscribe_and_stop(detail::ref_access::get(ctx.self()).actor,
-                                         std::move(received));
-  };
   try {
-    const detail::actor_handle actor =
-        detail::spawn_own(node, behaviors::receive<subscribers_order>(handler));
-    detail::ref_access::make<subscribers_order>(actor).tell(std::move(order));
+    archive::spawn_for_order(node, archive::unsubscribe_and_stop).tell(std::move(order));
   } catch (const error&) {
     return;  // the node terminates
   }

@@ -219,11 +219,8 @@ task<void> exporter::copy_to(archive_writer& archive) {
   auto copying = copier.copy_events(sources_, cut_);
   co_await copying;
   for (export_source& each : sources_) {
-    const std::uint64_t counted = archive.digests().entities.count;
     auto completing = copier.copy_entities(each);
     co_await completing;
-    each.has_entities = archive.digests().entities.count != counted;
-    each.lacks_events = copier.take_gap();
   }
   for (const storage_layout& type : manifest_.types) {
     const auto has_events = [&](const export_source& each) {
@@ -392,15 +389,13 @@ task<void> exporter::clean_up() {
   if (self_.member == 0) {
     co_return;
   }
-  auto ending = parts_.change_statuses([this](std::size_t part, part_status& status) {
+  auto ending = parts_.change_and_notify([this](std::size_t part, part_status& status) {
     if (status.export_id == id_) {
       status.export_id = 0;
       status.is_closed = status.is_closed && !closed_parts_.contains(part);
     }
   });
   co_await ending;
-  auto notifying = parts_.notify_owners();
-  co_await notifying;
 }
 
 task<void> resume_shards(part_client& client) {
@@ -410,14 +405,12 @@ task<void> resume_shards(part_client& client) {
            client.services().shards.find(type) != nullptr;
   });
   co_await describing;
-  auto opening = parts.change_statuses([&](std::size_t /*part*/, part_status& status) {
+  auto opening = parts.change_and_notify([&](std::size_t /*part*/, part_status& status) {
     refuse_other_export(client, status);
     status.export_id = 0;
     status.is_closed = false;
   });
   co_await opening;
-  auto notifying = parts.notify_owners();
-  co_await notifying;
 }
 
 }  // namespace casty::archive

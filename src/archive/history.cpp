@@ -9,7 +9,6 @@
 #include "cluster/services/entity_listing.hpp"
 #include "core/error_detail.hpp"
 #include "runtime/services/system_services.hpp"
-#include "runtime/system/own_actors.hpp"
 
 namespace casty {
 
@@ -67,12 +66,8 @@ task<behavior<cluster::history_request>> read_and_stop(detail::cell* self,
 
 // A node that terminates drops the request, which ends its listing.
 void cluster::start_history(clustered_actor_system& node, history_request request) {
-  const auto handler = [](actor_context<history_request>& ctx, history_request&& given) {
-    return archive::read_and_stop(detail::ref_access::get(ctx.self()).actor, std::move(given));
-  };
-  const detail::actor_handle actor =
-      detail::spawn_own(detail::services_of(node), behaviors::receive<history_request>(handler));
-  detail::ref_access::make<history_request>(actor).tell(std::move(request));
+  archive::spawn_for_order(detail::services_of(node), archive::read_and_stop)
+      .tell(std::move(request));
 }
 
 }  // namespace casty

@@ -67,9 +67,7 @@ import_plan::import_plan(const import_routes& routes) : routes_(&routes) {
 void import_plan::enqueue(cursor&& next) {
   if (next.rows.empty()) {
     const std::size_t count = std::max<std::size_t>(8, routed_at_once / routes_->sources().size());
-    for (entity_row& each : next.source->file->entities(next.from, count)) {
-      next.rows.push_back(std::move(each));
-    }
+    std::ranges::move(next.source->file->entities(next.from, count), std::back_inserter(next.rows));
   }
   if (!next.rows.empty() && next.rows.front().name.starts_with(next.source->label)) {
     std::string name = next.rows.front().name.substr(next.source->label.size());

@@ -61,10 +61,8 @@ task<archive_summary> importer::run(std::vector<std::string> paths) {
     co_await copying;
   }
   options_.on_progress({"opening the shards"});
-  auto opening = parts_.change_statuses(std::bind_front(&importer::open, this));
+  auto opening = parts_.change_and_notify(std::bind_front(&importer::open, this));
   co_await opening;
-  auto notifying = parts_.notify_owners();
-  co_await notifying;
   co_return summary_;
 }
 

@@ -1,7 +1,6 @@
 // The actor that reads one page of the ids of a type: part by part, in the order of their bytes.
 #include <charconv>
 #include <cstddef>
-#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -14,7 +13,6 @@
 #include "cluster/services/entity_listing.hpp"
 #include "core/error_detail.hpp"
 #include "runtime/services/system_services.hpp"
-#include "runtime/system/own_actors.hpp"
 
 namespace casty {
 
@@ -159,18 +157,14 @@ task<behavior<list_ids>> list_and_stop(detail::cell* self, list_ids request) {
 void cluster::start_listing(clustered_actor_system& node, std::string type, std::string cursor,
                             listing_callback done) {
   using archive::list_ids;
-  const auto handler = [](actor_context<list_ids>& ctx, list_ids&& request) {
-    return archive::list_and_stop(detail::ref_access::get(ctx.self()).actor, std::move(request));
-  };
-  detail::actor_handle actor;
+  std::optional<actor_ref<list_ids>> actor;
   try {
-    actor = detail::spawn_own(detail::services_of(node), behaviors::receive<list_ids>(handler));
+    actor = archive::spawn_for_order(detail::services_of(node), archive::list_and_stop);
   } catch (const error& failed) {
     done({failed.code(), std::string(detail::detail_of(failed))}, {}, {});
     return;
   }
-  detail::ref_access::make<list_ids>(actor).tell(
-      list_ids{std::move(type), std::move(cursor), std::move(done)});
+  actor->tell(list_ids{std::move(type), std::move(cursor), std::move(done)});
 }
 
 future<id_page> detail::list_entity_ids(const shard_actors& shards, const id_cursor& cursor) {

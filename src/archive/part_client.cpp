@@ -56,11 +56,11 @@ task<void> part_client::survey() {
       !older.empty()) {
     throw error(errc::unavailable, older + " runs an earlier release of casty; update all nodes");
   }
-  auto asking = sharding::reply_of_journal(
-      detail::request_journal<survey_reply>(self_, [this](const reply_to<survey_reply>& done) {
+  auto asking =
+      sharding::checked_call<survey_reply>(self_, [this](const reply_to<survey_reply>& done) {
         services_->shards.survey(
             [done](cluster::placed_types types) { done.tell({.types = std::move(types)}); });
-      }));
+      });
   survey_reply reply = co_await asking;
   places_ = std::move(reply.types);
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/retry_schedule.hpp"
+#include "runtime/system/own_actors.hpp"
 #include "sharding/storage/part_messages.hpp"
 #include "sharding/storage/type_storage.hpp"
 
@@ -98,6 +99,19 @@ class part_client {
   cluster::placed_types places_;
   std::map<server_key, actor_ref<sharding::part_traffic>> servers_;
 };
+
+/// Spawns an actor for one order. `run` gets its cell, for a `part_client`, and stops it.
+///
+/// @throws  `casty::error` with system_terminated.
+template <class Order>
+[[nodiscard]] actor_ref<Order> spawn_for_order(detail::system_services* node,
+                                               task<behavior<Order>> (*run)(detail::cell*, Order)) {
+  const auto handler = [run](actor_context<Order>& ctx, Order&& order) {
+    return run(detail::ref_access::get(ctx.self()).actor, std::move(order));
+  };
+  return detail::ref_access::make<Order>(
+      detail::spawn_own(node, behaviors::receive<Order>(handler)));
+}
 
 [[nodiscard]] inline part_reply unavailable_part(std::string reason) {
   return {static_cast<std::uint8_t>(errc::unavailable), std::move(reason)};

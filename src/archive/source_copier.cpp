@@ -1,6 +1,5 @@
 #include "archive/source_copier.hpp"
 
-#include <algorithm>
 #include <cstddef>
 #include <map>
 
@@ -76,7 +75,7 @@ task<void> source_copier::copy_events(std::span<export_source> sources, std::uin
 }
 
 // No journal lists the empty name.
-task<void> source_copier::copy_entities(export_source source) {
+task<void> source_copier::copy_entities(export_source& source) {
   std::vector<std::string> names(1);
   while (!names.empty()) {
     std::string previous = names.back();
@@ -89,7 +88,7 @@ task<void> source_copier::copy_entities(export_source source) {
 }
 
 // Deletions are read first. So each snapshot covers the events that are known to be deleted.
-task<void> source_copier::copy_named(export_source source, std::vector<std::string> names) {
+task<void> source_copier::copy_named(export_source& source, std::vector<std::string> names) {
   std::map<std::string, std::uint64_t> deleted;  // of the entities that are not finished
   const auto take_deletion = [&](const streams::stream_record& deletion) {
     deleted.at(deletion.entity) = deletion.number;
@@ -130,7 +129,7 @@ task<void> source_copier::copy_named(export_source source, std::vector<std::stri
   }
 }
 
-void source_copier::take_entity(const export_source& source, const std::string& name,
+void source_copier::take_entity(export_source& source, const std::string& name,
                                 std::optional<stored_snapshot> snapshot, std::uint64_t deleted) {
   name_.assign(source.label).append(name);
   const event_range range = archive_->range_of(name_);
@@ -142,8 +141,10 @@ void source_copier::take_entity(const export_source& source, const std::string& 
                                        "' has continued after a loss; export again");
   }
   const std::uint64_t saved = snapshot ? snapshot->sequence : 0;
-  has_gap_ = has_gap_ || (deleted != 0 && snapshot && !detail::is_erased_event(snapshot->state) &&
-                          !sharding::parse_own_name(name));
+  source.has_entities = true;
+  source.lacks_events = source.lacks_events ||
+                        (deleted != 0 && snapshot && !detail::is_erased_event(snapshot->state) &&
+                         !sharding::parse_own_name(name));
   if (range.last == 0 && (saved == deleted || !snapshot)) {
     archive_->restart_at(name_, deleted);
   } else if (saved > range.last && range.deleted == 0 && deleted <= range.last) {

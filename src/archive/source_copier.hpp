@@ -37,17 +37,16 @@ class source_copier {
       : client_(&client), archive_(&to), on_progress_(std::move(on_progress)) {}
 
   [[nodiscard]] task<void> copy_events(std::span<export_source> sources, std::uint64_t cut);
-  /// Adds the snapshots, and the entities whose events are all deleted.
-  [[nodiscard]] task<void> copy_entities(export_source source);
-  /// See `export_source::lacks_events`; for the entities since the last call.
-  [[nodiscard]] bool take_gap() noexcept { return std::exchange(has_gap_, false); }
+  /// Adds the snapshots, and the entities whose events are all deleted. Sets `has_entities` and
+  /// `lacks_events`.
+  [[nodiscard]] task<void> copy_entities(export_source& source);
   /// The first entity that has a state from after the cut.
   [[nodiscard]] const std::optional<std::string>& late_entity() const noexcept { return late_; }
 
  private:
   void take_event(export_source& source, const streams::stream_record& event, std::uint64_t cut);
-  [[nodiscard]] task<void> copy_named(export_source source, std::vector<std::string> names);
-  void take_entity(const export_source& source, const std::string& name,
+  [[nodiscard]] task<void> copy_named(export_source& source, std::vector<std::string> names);
+  void take_entity(export_source& source, const std::string& name,
                    std::optional<stored_snapshot> snapshot, std::uint64_t deleted);
 
   part_client* client_;
@@ -55,7 +54,6 @@ class source_copier {
   progress_hook on_progress_;
   std::string name_;  // keeps its memory
   std::optional<std::string> late_;
-  bool has_gap_ = false;
 };
 
 }  // namespace casty::archive

@@ -1,6 +1,5 @@
 // The actor of an export or an import. It has a dedicated thread, because it blocks on its file.
 #include <cstdint>
-#include <exception>
 #include <string>
 #include <string_view>
 #include <utility>
