@@ -7,6 +7,7 @@
 
 #include "casty/core/error.hpp"
 #include "cluster/admin/refusal.hpp"
+#include "cluster/services/list_text.hpp"
 #include "cluster/state/shard_ranges.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "observe/json_text.hpp"
@@ -78,13 +79,7 @@ std::string_view text_of(member_status status) noexcept {
   return "";
 }
 
-std::string listed(const std::vector<std::string>& texts) {
-  std::string result;
-  for (const std::string& each : texts) {
-    result += (result.empty() ? "" : ", ") + each;
-  }
-  return result;
-}
+std::string json_journal_id(std::uint64_t id) { return json_string(journal_id_text(id)); }
 
 std::string store_text(const std::string& failure) {
   return "The store of the agreed log cannot be used: " + failure +
@@ -102,7 +97,7 @@ std::string idle_contact_text(const std::string& contact) {
 std::string restart_wait_text(const std::vector<std::string>& seeds) {
   return "This node was the last one to stop, so its data_dir may be an older copy. It waits until "
          "more than half of its seed_nodes have replied. Missing: " +
-         listed(seeds) +
+         list_text(seeds) +
          ". Start one of them. If they are gone for good, use casty cluster take-over.";
 }
 
@@ -123,9 +118,9 @@ void admin::state_changed(duration now) {
   const auto& members = core->state()->members();
   std::erase_if(observations_, [&](const auto& each) { return !members.contains(each.first); });
   for (const auto& [id, each] : members) {
-    const auto [known, is_new] =
-        observations_.try_emplace(id, observation{each.status, now, each.is_reachable, now});
-    observation& seen = known->second;
+    observation& seen =
+        observations_.try_emplace(id, observation{each.status, now, each.is_reachable, now})
+            .first->second;
     if (std::exchange(seen.status, each.status) != each.status) {
       seen.status_since = now;
     }
@@ -177,12 +172,11 @@ std::string admin::status(duration now) const {
   for (const observe::finding& each : noted.findings) {
     notes.push_back(each.text);
   }
-  std::vector<std::string> waiting;
-  for (const obstacle& each : obstacles(now)) {
-    waiting.push_back(json_object({{"reason", json_string(each.reason)},
-                                   {"text", json_string(each.text)},
-                                   {"nodes", json_strings(each.nodes)}}));
-  }
+  const std::string waiting = json_list(obstacles(now), [](const obstacle& each) {
+    return json_object({{"reason", json_string(each.reason)},
+                        {"text", json_string(each.text)},
+                        {"nodes", json_strings(each.nodes)}});
+  });
   return json_object(
       {{"version", std::string(admin_version)},
        {"node", json_string(settings_.address)},
@@ -203,7 +197,7 @@ std::string admin::status(duration now) const {
        {"backups", copies_.describe_backups()},
        {"transfer", transfers_.describe_last()},
        {"is_transferring", json_bool(transfers_.is_busy())},
-       {"waiting", json_array(waiting)}});
+       {"waiting", waiting}});
 }
 
 std::string admin::describe(duration now, const member& described) const {
@@ -211,8 +205,7 @@ std::string admin::describe(duration now, const member& described) const {
   const observation seen = known == observations_.end()
                                ? observation{.status_since = now, .reachable_since = now}
                                : known->second;
-  const bool votes = std::ranges::find(driver_.core()->log().voters, described.node.log_id) !=
-                     driver_.core()->log().voters.end();
+  const bool votes = std::ranges::count(driver_.core()->log().voters, described.node.log_id) != 0;
   return json_object({{"id", std::to_string(described.id)},
                       {"address", json_string(described.node.address)},
                       {"roles", json_strings(described.node.roles)},
@@ -228,7 +221,7 @@ std::string admin::describe(duration now, const member& described) const {
 std::vector<std::string> admin::describe_shards() const {
   const cluster_state& state = *driver_.core()->state();
   const shard_strategies* const strategies = &shards_.strategies();
-  const std::map<member_id, std::vector<shard_move>> moves = plan_moves(state, strategies);
+  std::map<member_id, std::vector<shard_move>> moves = plan_moves(state, strategies);
   std::vector<std::string> types;
   for (const auto& [name, type] : state.get().shards) {
     const auto owned_by = [&](member_id owner) {
@@ -237,23 +230,16 @@ std::vector<std::string> admin::describe_shards() const {
     std::vector<std::string> hosts;
     bool is_replaced = false;
     for (const member_id id : type.hosts) {
-      const auto planned = moves.find(id);
-      const auto moving = planned == moves.end()
-                              ? std::ptrdiff_t{0}
-                              : std::ranges::count(planned->second, name, &shard_move::type);
+      const auto moving = std::ranges::count(moves[id], name, &shard_move::type);
       const std::string reason = moving == 0 ? "" : reason_of_moves(state, strategies, name, id);
       const journal_record record = journals_.record_of(name, id);
       is_replaced = is_replaced || !record.successors.empty();
-      std::vector<std::string> journal_ids;
-      for (const std::uint64_t each : record.journal_ids) {
-        journal_ids.push_back(journal_id_text(each));
-      }
       hosts.push_back(json_object({{"address", json_string(state.find(id)->node.address)},
                                    {"shards", owned_by(id)},
                                    {"shard_numbers", json_string(shard_ranges(type, id))},
                                    {"moving", std::to_string(moving)},
                                    {"reason", json_string(reason)},
-                                   {"journals", json_strings(journal_ids)}}));
+                                   {"journals", json_list(record.journal_ids, json_journal_id)}}));
     }
     types.push_back(
         json_object({{"type", json_string(name)},
@@ -305,7 +291,7 @@ std::vector<admin::obstacle> admin::membership_obstacles(duration now) const {
         advice += " --without " + each;
       }
       found.push_back({"missing_founders",
-                       "No cluster forms before all founders run. Missing: " + listed(missing) +
+                       "No cluster forms before all founders run. Missing: " + list_text(missing) +
                            ". If they are gone for good, use " + advice,
                        std::move(missing)});
     }
@@ -341,7 +327,7 @@ std::vector<admin::obstacle> admin::obstacles(duration now) const {
                !missing.empty()) {
       found.push_back({"missing_hosts",
                        "Shards of '" + name + "' wait for the members to which they are pinned: " +
-                           listed(missing) + ".",
+                           list_text(missing) + ".",
                        missing});
     }
     if (const std::string problem = journals_.problem_of(name); !problem.empty()) {
@@ -350,7 +336,7 @@ std::vector<admin::obstacle> admin::obstacles(duration now) const {
     if (const std::vector<std::string> slow = copies_.slow_stores(name); !slow.empty()) {
       found.push_back(
           {"slow_store",
-           "The store of '" + name + "' on " + listed(slow) +
+           "The store of '" + name + "' on " + list_text(slow) +
                " is slow or hangs. Other copies serve its shards where they can. Check that disk.",
            slow});
     }
@@ -400,7 +386,7 @@ admin::obstacle admin::missing_leader(duration now) const {
   }
   return {lost_majority,
           "The cluster has no leader: " + std::to_string(needed) + " of " +
-              std::to_string(voters.size()) + " voters must run. Missing: " + listed(named) +
+              std::to_string(voters.size()) + " voters must run. Missing: " + list_text(named) +
               ". If they are gone for good, use casty cluster take-over.",
           missing};
 }
@@ -480,7 +466,7 @@ void admin::form(std::vector<std::string> excluded) {
     const auto found = std::ranges::find_if(
         missing, [&](const std::string& founder) { return net::is_same_address(founder, each); });
     if (found == missing.end()) {
-      refuse(each + " is not a missing founder. Missing: " + listed(missing));
+      refuse(each + " is not a missing founder. Missing: " + list_text(missing));
     }
     each = *found;
   }

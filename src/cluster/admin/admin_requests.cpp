@@ -21,10 +21,9 @@ using observe::json_string;
 
 // A request, while the node carries it out.
 struct admin_call {
-  // Each member is a name, and a value in JSON. Without this call, the reply is the status.
-  template <class... Members>
-  void reply_with(const Members&... members) {
-    reply = observe::json_object({{"version", std::string(admin_version)}, members...});
+  // The value is in JSON. Without a reply of its own, a request gets the status.
+  void reply_with(std::string_view name, const std::string& value) {
+    reply = observe::json_object({{"version", std::string(admin_version)}, {name, value}});
   }
 
   admin& node;
@@ -32,7 +31,6 @@ struct admin_call {
   std::span<const std::string> words;  // the arguments
   std::string reply = {};
 };
-using json_member = std::pair<std::string_view, std::string>;
 
 struct request_row {
   std::string_view name;
@@ -44,8 +42,9 @@ constexpr std::size_t some_words = SIZE_MAX;
 
 void plan_recovery(admin_call& call) {
   const copy_admin::recovery planned = call.node.copies().plan_recovery(call.words);
-  call.reply_with(json_member("shard_numbers", json_string(planned.shard_numbers)),
-                  json_member("consequences", json_string(planned.consequences)));
+  call.reply = observe::json_object({{"version", std::string(admin_version)},
+                                     {"shard_numbers", json_string(planned.shard_numbers)},
+                                     {"consequences", json_string(planned.consequences)}});
 }
 
 template <operator_order::verb Action>
@@ -59,20 +58,21 @@ void begin_transfer(admin_call& call) {
   if (!was_running) {
     transfers.begin(call.now, call.words[0]);
   }
-  call.reply_with(json_member("was_running", observe::json_bool(was_running)),
-                  json_member("transfer", transfers.describe_last()));
+  call.reply = observe::json_object({{"version", std::string(admin_version)},
+                                     {"was_running", observe::json_bool(was_running)},
+                                     {"transfer", transfers.describe_last()}});
 }
 
 void begin_listing(admin_call& call) {
   const observe::query asked(call.words[0]);
   const std::string id = call.node.listings().begin(call.now, asked.text("type"));
-  call.reply_with(json_member("listing", json_string(id)));
+  call.reply_with("listing", json_string(id));
 }
 
 void begin_erasure(admin_call& call) {
   const observe::query asked(call.words[0]);
   const std::string id = call.node.listings().erase(call.now, asked.text("type"), asked.text("id"));
-  call.reply_with(json_member("listing", json_string(id)));
+  call.reply_with("listing", json_string(id));
 }
 
 void begin_work_order(admin_call& call) {
@@ -80,26 +80,22 @@ void begin_work_order(admin_call& call) {
   const std::string id = call.node.listings().order(
       call.now,
       {asked.text("type"), asked.text("id"), asked.text("action"), asked.text("item"), {}});
-  call.reply_with(json_member("listing", json_string(id)));
+  call.reply_with("listing", json_string(id));
 }
 
 void begin_history(admin_call& call) {
   const observe::query asked(call.words[0]);
   const std::string id = call.node.listings().history(
       call.now, {asked.text("type"), asked.text("id"), asked.number("after", 0), {}});
-  call.reply_with(json_member("listing", json_string(id)));
+  call.reply_with("listing", json_string(id));
 }
 
 constexpr request_row request_rows[] = {
     {"status", 0, [](admin_call& /*call*/) {}},
     {"findings", 0,
-     [](admin_call& call) {
-       call.reply_with(json_member("findings", call.node.describe_findings(call.now)));
-     }},
+     [](admin_call& call) { call.reply_with("findings", call.node.describe_findings(call.now)); }},
     {"clients", 0,
-     [](admin_call& call) {
-       call.reply_with(json_member("clients", call.node.describe_clients()));
-     }},
+     [](admin_call& call) { call.reply_with("clients", call.node.describe_clients()); }},
     {"leave", 0, [](admin_call& call) { call.node.leave(); }},
     {"remove", 1, [](admin_call& call) { call.node.remove(call.words[0]); }},
     {"form", some_words,
@@ -115,16 +111,13 @@ constexpr request_row request_rows[] = {
     {"cancel-drain", 0, [](admin_call& call) { call.node.copies().drain(false); }, true},
     {"backup", 2,
      [](admin_call& call) { call.node.copies().backup(call.words[0], call.words[1]); }},
-    {"data", 0,
-     [](admin_call& call) { call.reply_with(json_member("survey", call.node.data().begin())); }},
+    {"data", 0, [](admin_call& call) { call.reply_with("survey", call.node.data().begin()); }},
     {"data", 1,
-     [](admin_call& call) {
-       call.reply_with(json_member("data", call.node.data().result_of(call.words[0])));
-     }},
+     [](admin_call& call) { call.reply_with("data", call.node.data().result_of(call.words[0])); }},
     {"transfer", 1, begin_transfer},
     {"transfer-state", 1,
      [](admin_call& call) {
-       call.reply_with(json_member("transfer", call.node.transfers().describe(call.words[0])));
+       call.reply_with("transfer", call.node.transfers().describe(call.words[0]));
      }},
     {"entities", 1, begin_listing},
     {"erase", 1, begin_erasure},
@@ -132,7 +125,7 @@ constexpr request_row request_rows[] = {
     {"history", 1, begin_history},
     {"entities-page", 1,
      [](admin_call& call) {
-       call.reply_with(json_member("page", call.node.listings().take_page(call.words[0])));
+       call.reply_with("page", call.node.listings().take_page(call.words[0]));
      }},
 };
 

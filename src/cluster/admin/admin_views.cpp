@@ -7,10 +7,14 @@
 
 #include "cluster/admin/admin.hpp"
 #include "cluster/admin/refusal.hpp"
+#include "cluster/services/list_text.hpp"
 #include "consensus/voter_changes.hpp"
 #include "observe/json_text.hpp"
 
 namespace casty::cluster {
+
+using observe::json_object;
+using observe::json_string;
 
 namespace {
 
@@ -145,15 +149,13 @@ void admin::add_peers(observe::node_report& report, duration now) const {
   const std::map<std::string, duration> missing = missing_.read(now);
   report.metrics.add({"cluster_missing_members", "Failed members that nobody has replaced."}, {},
                      missing.size());
-  std::string addresses;
-  for (const auto& [address, removed_at] : missing) {
-    addresses += (addresses.empty() ? "" : ", ") + address;
-  }
-  if (!addresses.empty()) {
+  const std::string lost = list_text(missing, [](const auto& each) { return each.first; });
+  if (!lost.empty()) {
     report.findings.push_back(
-        {"missing_member", "The cluster has lost " + std::exchange(addresses, {}) +
+        {"missing_member", "The cluster has lost " + lost +
                                ". Start the node again, check its network, or add another one."});
   }
+  std::string addresses;
   for (const auto& [id, each] : driver_.core()->state()->members()) {
     if (each.status == member_status::up && each.is_reachable &&
         settings_.has_bad_link(each.node.address)) {
@@ -168,24 +170,18 @@ void admin::add_peers(observe::node_report& report, duration now) const {
 }
 
 std::string admin::describe_missing(duration now) const {
-  std::vector<std::string> described;
-  for (const auto& [address, removed_at] : missing_.read(now)) {
-    described.push_back(observe::json_object(
-        {{"address", observe::json_string(address)},
-         {"seconds", std::to_string((now - removed_at).count() / duration::seconds(1).count())}}));
-  }
-  return observe::json_array(described);
+  return json_list(missing_.read(now), [now](const auto& each) {
+    const auto& [address, removed_at] = each;
+    return json_object(
+        {{"address", json_string(address)},
+         {"seconds", std::to_string((now - removed_at).count() / duration::seconds(1).count())}});
+  });
 }
 
 std::string admin::describe_findings(duration now) const {
-  const observe::node_report made = report(now);
-  std::vector<std::string> described;
-  described.reserve(made.findings.size());
-  for (const observe::finding& each : made.findings) {
-    described.push_back(observe::json_object(
-        {{"kind", observe::json_string(each.kind)}, {"text", observe::json_string(each.text)}}));
-  }
-  return observe::json_array(described);
+  return json_list(report(now).findings, [](const observe::finding& each) {
+    return json_object({{"kind", json_string(each.kind)}, {"text", json_string(each.text)}});
+  });
 }
 
 observe::node_report admin::report(duration now) const {
@@ -255,17 +251,15 @@ std::string admin::describe_clients() const {
   if (core == nullptr || core->self() == 0) {
     refuse("this node is not a member of a cluster; see casty cluster members");
   }
-  std::vector<std::string> described;
-  for (const auto& [id, each] : core->state()->get().clients.rows) {
-    described.push_back(
-        observe::json_object({{"id", std::to_string(id)},
-                              {"label", observe::json_string(each.label)},
-                              {"host", observe::json_string(each.host)},
-                              {"started_at", std::to_string(each.started_us / 1'000'000)},
-                              {"session", std::to_string(each.session)},
-                              {"address", observe::json_string(each.address)}}));
-  }
-  return observe::json_array(described);
+  return json_list(core->state()->get().clients.rows, [](const auto& each) {
+    const auto& [id, client] = each;
+    return json_object({{"id", std::to_string(id)},
+                        {"label", json_string(client.label)},
+                        {"host", json_string(client.host)},
+                        {"started_at", std::to_string(client.started_us / 1'000'000)},
+                        {"session", std::to_string(client.session)},
+                        {"address", json_string(client.address)}});
+  });
 }
 
 }  // namespace casty::cluster

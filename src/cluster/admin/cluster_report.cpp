@@ -7,6 +7,7 @@
 
 #include "cluster/membership/levels.hpp"
 #include "cluster/services/cluster_clock.hpp"
+#include "cluster/services/list_text.hpp"
 
 namespace casty::cluster {
 
@@ -14,10 +15,6 @@ namespace {
 
 // A shorter lag is normal after a failover.
 constexpr std::int64_t reported_lag_seconds_min = 5;
-
-std::string shards_text(std::size_t count) {
-  return std::to_string(count) + (count == 1 ? " shard" : " shards");
-}
 
 void add_members(observe::node_report& report, const cluster_state& state) {
   std::map<member_status, std::size_t> counts;

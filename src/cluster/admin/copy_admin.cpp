@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <charconv>
 #include <cstddef>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <string_view>
@@ -13,13 +12,13 @@
 #include "cluster/admin/copy_status.hpp"
 #include "cluster/admin/refusal.hpp"
 #include "cluster/services/kept_histories.hpp"
+#include "cluster/services/list_text.hpp"
 #include "cluster/state/copy_placement.hpp"
 #include "cluster/state/shard_ranges.hpp"
 #include "observe/json_text.hpp"
 
 namespace casty::cluster {
 
-using observe::json_array;
 using observe::json_bool;
 using observe::json_object;
 using observe::json_string;
@@ -79,12 +78,8 @@ std::string consequences_of(const std::string& name, const replicated_type& type
       }
     }
   }
-  std::string absent;
-  for (const std::string& each : addresses) {
-    absent += (absent.empty() ? " (" : ", ") + each;
-  }
-  const std::string loss =
-      "Events that only absent stores" + absent + (absent.empty() ? "" : ")") + " have are lost.";
+  const std::string absent = addresses.empty() ? "" : " (" + list_text(addresses) + ")";
+  const std::string loss = "Events that only absent stores" + absent + " have are lost.";
   if (ends_replication) {
     return "No member has a store of '" + name + "', so the type is not replicated any more. " +
            loss;
@@ -96,16 +91,6 @@ std::string consequences_of(const std::string& name, const replicated_type& type
 
 }  // namespace
 
-struct copy_admin::backup_outcome {
-  [[nodiscard]] std::optional<std::string> get() {
-    const std::lock_guard lock(mutex);
-    return failure;
-  }
-
-  std::mutex mutex;
-  std::optional<std::string> failure;  // none: not ended; empty: the backup is complete
-};
-
 // Ends a backup also if the replicator stops before it has a result.
 class copy_admin::backup_promise {
  public:
@@ -115,10 +100,11 @@ class copy_admin::backup_promise {
   ~backup_promise() { end("the store was closed before the backup was complete"); }
 
   void end(std::string failure) {
-    const std::lock_guard lock(outcome_->mutex);
-    if (!outcome_->failure) {
-      outcome_->failure = std::move(failure);
-    }
+    outcome_->change([&](std::optional<std::string>& first) {
+      if (!first) {
+        first = std::move(failure);
+      }
+    });
   }
 
  private:
@@ -259,17 +245,15 @@ void copy_admin::backup(const std::string& type_word, const std::string& path_wo
 }
 
 std::string copy_admin::describe_backups() const {
-  std::vector<std::string> described;
-  described.reserve(backups_.size());
-  for (const auto& [type, each] : backups_) {
-    const std::optional<std::string> failure = each.outcome->get();
-    described.push_back(json_object({{"type", json_string(type)},
-                                     {"number", std::to_string(each.number)},
-                                     {"path", json_string(each.path)},
-                                     {"has_ended", json_bool(failure.has_value())},
-                                     {"failure", json_string(failure.value_or(""))}}));
-  }
-  return json_array(described);
+  return json_list(backups_, [](const auto& each) {
+    const auto& [type, started] = each;
+    const std::optional<std::string> failure = started.outcome->get();
+    return json_object({{"type", json_string(type)},
+                        {"number", std::to_string(started.number)},
+                        {"path", json_string(started.path)},
+                        {"has_ended", json_bool(failure.has_value())},
+                        {"failure", json_string(failure.value_or(""))}});
+  });
 }
 
 std::string copy_admin::describe(const std::string& type) const {
@@ -286,12 +270,10 @@ std::string copy_admin::catch_up_of(const std::string& type) const {
   if (copies == nullptr) {
     return {};
   }
-  std::string text;
-  for (const auto& [id, shards] : lacking_copies(*host_.state(), type)) {
-    text += (text.empty() ? "" : ", ") + find_store(*copies, id)->address +
-            " still gets its copies of " + std::to_string(shards) +
-            (shards == 1 ? " shard" : " shards");
-  }
+  const std::string text = list_text(lacking_copies(*host_.state(), type), [&](const auto& each) {
+    const auto& [id, shards] = each;
+    return find_store(*copies, id)->address + " still gets its copies of " + shards_text(shards);
+  });
   return text.empty() ? text : text + "; stop no other node until then";
 }
 

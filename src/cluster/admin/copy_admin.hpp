@@ -5,13 +5,15 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
-#include "cluster/admin/cluster_report.hpp"
 #include "cluster/services/node_copies.hpp"
 #include "cluster/state/cluster_service.hpp"
+#include "observe/node_source.hpp"
+#include "runtime/services/measures.hpp"
 
 namespace casty::cluster {
 
@@ -61,7 +63,8 @@ class copy_admin {
   [[nodiscard]] const copy_reports& reports() const noexcept { return copies_.reports(); }
 
  private:
-  struct backup_outcome;
+  // The failure. None: the backup has not ended; empty: it is complete.
+  using backup_outcome = detail::locked<std::optional<std::string>>;
   class backup_promise;
   struct started_backup {
     std::uint64_t number = 0;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "cluster/services/kept_histories.hpp"
+#include "cluster/services/list_text.hpp"
 #include "cluster/state/copy_placement.hpp"
 #include "cluster/state/shard_ranges.hpp"
 #include "observe/json_text.hpp"
@@ -42,24 +43,21 @@ std::string describe_stores(const cluster_state& state, const std::string& name)
   std::vector<store_row> stores = type.stores;
   std::ranges::sort(stores, {},
                     [](const store_row& each) { return std::tie(each.address, each.id); });
-  std::vector<std::string> described;
-  described.reserve(stores.size());
-  for (const store_row& each : stores) {
+  return json_list(stores, [&](const store_row& each) {
     const std::vector<shard_row>& owners = state.get().shards.at(name).rows;
     const auto owned =
         each.member == 0 ? 0 : std::ranges::count(owners, each.member, &shard_row::owner);
     const std::string obstacle = each.is_draining ? drain_obstacle(state, name, each.id) : "";
-    described.push_back(json_object({{"id", json_store_id(each.id)},
-                                     {"address", json_string(each.address)},
-                                     {"zone", json_string(each.zone)},
-                                     {"is_present", json_bool(each.member != 0)},
-                                     {"is_durable", json_bool(each.is_durable)},
-                                     {"is_draining", json_bool(each.is_draining)},
-                                     {"copies", std::to_string(copies[each.id])},
-                                     {"shards", std::to_string(owned)},
-                                     {"drain_obstacle", json_string(obstacle)}}));
-  }
-  return json_array(described);
+    return json_object({{"id", json_store_id(each.id)},
+                        {"address", json_string(each.address)},
+                        {"zone", json_string(each.zone)},
+                        {"is_present", json_bool(each.member != 0)},
+                        {"is_durable", json_bool(each.is_durable)},
+                        {"is_draining", json_bool(each.is_draining)},
+                        {"copies", std::to_string(copies[each.id])},
+                        {"shards", std::to_string(owned)},
+                        {"drain_obstacle", json_string(obstacle)}});
+  });
 }
 
 // Shards with the same set are listed together.
@@ -68,18 +66,11 @@ std::string describe_sets(const replicated_type& type) {
   for (std::uint32_t shard = 0; shard < type.rows.size(); ++shard) {
     shards[type.rows[shard].in_sync].push_back(shard);
   }
-  std::vector<std::string> described;
-  described.reserve(shards.size());
-  for (const auto& [set, numbers] : shards) {
-    std::vector<std::string> ids;
-    ids.reserve(set.size());
-    for (const store_id id : set) {
-      ids.push_back(json_store_id(id));
-    }
-    described.push_back(json_object(
-        {{"stores", json_array(ids)}, {"shard_numbers", json_string(ranges_text(numbers))}}));
-  }
-  return json_array(described);
+  return json_list(shards, [](const auto& each) {
+    const auto& [set, numbers] = each;
+    return json_object({{"stores", json_list(set, json_store_id)},
+                        {"shard_numbers", json_string(ranges_text(numbers))}});
+  });
 }
 
 std::string describe_lags(const replicated_type& type, const std::vector<shard_report>& reports) {
@@ -104,14 +95,12 @@ std::string describe_waiting(const std::vector<shard_report>& reports) {
       shards[{each.waits_for, each.needs_recover}].push_back(each.shard);
     }
   }
-  std::vector<std::string> described;
-  described.reserve(shards.size());
-  for (const auto& [reason, numbers] : shards) {
-    described.push_back(json_object({{"shard_numbers", json_string(ranges_text(numbers))},
-                                     {"reason", json_string(reason.first)},
-                                     {"needs_recover", json_bool(reason.second)}}));
-  }
-  return json_array(described);
+  return json_list(shards, [](const auto& each) {
+    const auto& [reason, numbers] = each;
+    return json_object({{"shard_numbers", json_string(ranges_text(numbers))},
+                        {"reason", json_string(reason.first)},
+                        {"needs_recover", json_bool(reason.second)}});
+  });
 }
 
 // The hosts that still count, although they have no open store.
@@ -129,26 +118,22 @@ std::string describe_absent_hosts(const replicated_type& type, const store_recor
       hosts.erase(each.address);
     }
   }
-  std::vector<std::string> described;
-  described.reserve(hosts.size());
-  for (const auto& [address, status] : hosts) {
-    described.push_back(json_object(
-        {{"address", json_string(address)}, {"has_left", json_bool(status == host_status::left)}}));
-  }
-  return json_array(described);
+  return json_list(hosts, [](const auto& each) {
+    const auto& [address, status] = each;
+    return json_object(
+        {{"address", json_string(address)}, {"has_left", json_bool(status == host_status::left)}});
+  });
 }
 
 std::string describe_histories(const std::map<std::uint64_t, kept_history>& histories) {
-  std::vector<std::string> described;
-  described.reserve(histories.size());
-  for (const auto& [number, each] : histories) {
-    described.push_back(json_object({{"history", json_string(std::to_string(number))},
-                                     {"shard_numbers", json_string(ranges_text(each.shards))},
-                                     {"records", std::to_string(each.records)},
-                                     {"hosts", observe::json_strings(each.hosts)},
-                                     {"stops_shards", json_bool(each.stops_shards)}}));
-  }
-  return json_array(described);
+  return json_list(histories, [](const auto& each) {
+    const auto& [number, kept] = each;
+    return json_object({{"history", json_string(std::to_string(number))},
+                        {"shard_numbers", json_string(ranges_text(kept.shards))},
+                        {"records", std::to_string(kept.records)},
+                        {"hosts", observe::json_strings(kept.hosts)},
+                        {"stops_shards", json_bool(kept.stops_shards)}});
+  });
 }
 
 }  // namespace

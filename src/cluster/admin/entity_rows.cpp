@@ -2,6 +2,7 @@
 
 #include <cstddef>
 
+#include "cluster/services/list_text.hpp"
 #include "observe/json_text.hpp"
 #include "observe/query.hpp"
 
@@ -21,17 +22,15 @@ std::string shown_json(const casty::detail::shown_value& shown, observe::known_n
 }
 
 std::string entity_row(const casty::detail::work_listing& listing, observe::known_names names) {
-  std::vector<std::string> events;
-  events.reserve(listing.events.size());
-  for (const casty::detail::shown_value& each : listing.events) {
-    events.push_back(observe::json_object(
-        {{"sequence", std::to_string(each.sequence)}, {"event", shown_json(each, names)}}));
-  }
+  const std::string events = json_list(listing.events, [&](const casty::detail::shown_value& each) {
+    return observe::json_object(
+        {{"sequence", std::to_string(each.sequence)}, {"event", shown_json(each, names)}});
+  });
   return observe::json_object({{"entity", observe::json_string(listing.entity)},
                                {"records", std::to_string(listing.records)},
                                {"is_blank", observe::json_bool(listing.is_blank)},
                                {"state", shown_json(listing.state, names)},
-                               {"events", observe::json_array(events)}});
+                               {"events", events}});
 }
 
 }  // namespace

@@ -35,7 +35,7 @@ std::string listing_admin::order(duration now, work_order asked) {
   std::string id = pages_.new_id(now);
   asked.done = [store = expect_items(id, asked.type), names = names_of(asked.type)](
                    const journal_status& status, const casty::detail::work_listing& listing) {
-    store(status, work_rows(listing, names));
+    store(status, work_rows(listing, names), "");
   };
   start_work_order(node_of(node_), std::move(asked));
   return id;
@@ -45,7 +45,7 @@ std::string listing_admin::history(duration now, history_request asked) {
   std::string id = pages_.new_id(now);
   asked.done = [store = expect_items(id, asked.type), names = names_of(asked.type)](
                    const std::string& entity, const event_page& found) {
-    store(found.status, history_rows(entity, found, names));
+    store(found.status, history_rows(entity, found, names), "");
   };
   start_history(node_of(node_), std::move(asked));
   return id;
@@ -55,25 +55,24 @@ std::vector<wire::detail::named_value> listing_admin::names_of(const std::string
   return casty::detail::cluster_services_of(node_of(node_)).hosting.names_for(type);
 }
 
-listing_admin::item_callback listing_admin::expect_items(std::string id, std::string type) {
+listing_callback listing_admin::expect_items(std::string id, std::string type) {
   return [next = pages_.begin(std::move(id), {std::move(type)})](
-             const journal_status& status, const std::vector<std::string>& items) {
+             const journal_status& status, const std::vector<std::string>& items,
+             std::string next_cursor) {
     next->with_state([&](page& open, bool /*has_worker*/) {
-      open = {open.type, true, status, observe::json_array(items)};
+      open = {open.type, true, status, observe::json_array(items), std::move(next_cursor)};
     });
   };
 }
 
 listing_callback listing_admin::expect_page(std::string id, std::string type) {
-  return [next = pages_.begin(std::move(id), {std::move(type)})](
+  return [store = expect_items(std::move(id), std::move(type))](
              const journal_status& status, std::vector<std::string> ids, std::string next_cursor) {
     for (std::string& each : ids) {
       each = observe::json_object({{"id", observe::json_string(each)},
                                    {"key", observe::json_string(observe::percent_encoded(each))}});
     }
-    next->with_state([&](page& open, bool /*has_worker*/) {
-      open = {open.type, true, status, observe::json_array(ids), std::move(next_cursor)};
-    });
+    store(status, std::move(ids), std::move(next_cursor));
   };
 }
 

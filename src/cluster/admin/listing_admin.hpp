@@ -41,10 +41,9 @@ class listing_admin {
     std::string next_cursor = {};
   };
 
-  using item_callback = std::function<void(const journal_status&, const std::vector<std::string>&)>;
-
   [[nodiscard]] std::vector<wire::detail::named_value> names_of(const std::string& type) const;
-  [[nodiscard]] item_callback expect_items(std::string id, std::string type);
+  /// The callback takes items in JSON, in place of ids.
+  [[nodiscard]] listing_callback expect_items(std::string id, std::string type);
   [[nodiscard]] listing_callback expect_page(std::string id, std::string type);
 
   actor_system& node_;

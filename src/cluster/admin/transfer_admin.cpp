@@ -1,7 +1,6 @@
 #include "cluster/admin/transfer_admin.hpp"
 
 #include <cstddef>
-#include <optional>
 #include <utility>
 #include <vector>
 

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "cluster/driver/membership_driver.hpp"
-#include "cluster/state/described_member.hpp"
 #include "core/check.hpp"
 #include "runtime/services/system_services.hpp"
 
@@ -26,28 +25,13 @@ client_host::client_host(actor_system& system, remote::node& node, remote::node_
       node_(node),
       platform_(platform),
       transport_(platform.transport()),
-      events_(system, false),
+      events_(system, transport_, *this, false),
       session_(system.log(), node, transport_, *this, options.seed_nodes, options.label),
       copies_(system.log(), transport_, *this, {}),
       losses_(system.log(), transport_, *this, copies_, system.event_stream()),
       journals_(system.log(), transport_, *this),
       sessions_(transport_, *this),
       shards_(system.log(), transport_, {}, *this, copies_, journals_) {}
-
-std::vector<cluster_member> client_host::members() const {
-  const std::lock_guard lock(mutex_);
-  return members_;
-}
-
-std::uint64_t client_host::subscribe(detail::member_subscriber subscriber,
-                                     const detail::actor_handle& actor) {
-  const member_events::subscription added = events_.subscribe(std::move(subscriber), actor);
-  transport_.post([this, token = added.token] {
-    events_.begin(token, state() == nullptr ? std::vector<cluster_event>()
-                                            : cluster_state(first_state{}).advance_to(*state()));
-  });
-  return added.number;
-}
 
 void client_host::await_session(duration timeout) {
   std::optional<error> failure;
@@ -108,13 +92,7 @@ void client_host::find(type_lookup lookup) {
 }
 
 void client_host::state_changed(const std::vector<cluster_event>& events) {
-  {
-    const std::lock_guard lock(mutex_);
-    members_.clear();
-    for (const auto& [id, each] : state()->members()) {
-      members_.push_back(describe(each));
-    }
-  }
+  events_.set_members(state());
   for (cluster_service* const each : services_) {
     each->state_changed(*state(), self());
   }
@@ -159,10 +137,7 @@ void client_host::lease_changed(bool is_valid) {
 }
 
 void client_host::session_ended(const cluster_state& last, const std::string& reason) {
-  {
-    const std::lock_guard lock(mutex_);
-    members_.clear();
-  }
+  events_.set_members(nullptr);
   for (cluster_service* const each : services_) {
     each->lease_extended({});
     each->member_ended({.is_terminating = has_left()});

@@ -4,7 +4,6 @@
 
 #include <array>
 #include <cstdint>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -31,9 +30,7 @@ class client_host final : private service_host,
 
   // Like the functions of `node_membership`, from any thread.
   [[nodiscard]] const node_services& services() const noexcept { return named_services_; }
-  [[nodiscard]] std::vector<cluster_member> members() const;
-  [[nodiscard]] std::uint64_t subscribe(detail::member_subscriber subscriber,
-                                        const detail::actor_handle& actor);
+  [[nodiscard]] member_events& events() noexcept { return events_; }
 
   // The next two functions wait, on a thread of the program.
 
@@ -71,8 +68,6 @@ class client_host final : private service_host,
   remote::node& node_;
   remote::node_platform& platform_;
   net::transport& transport_;
-  mutable std::mutex mutex_;
-  std::vector<cluster_member> members_;
   member_events events_;
   client_session session_;
   node_copies copies_;

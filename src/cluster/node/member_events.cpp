@@ -21,8 +21,12 @@ struct member_notice {
 // A member is announced when it is up. Before, it receives the log and sends no heartbeats, so its
 // reachability has no meaning for users.
 std::optional<detail::member_change> change_of(const member_event& event) {
+  if (event.subject.status == member_status::joining &&
+      (event.kind == member_event_kind::unreachable ||
+       event.kind == member_event_kind::reachable)) {
+    return std::nullopt;
+  }
   const cluster_member subject = describe(event.subject);
-  const bool is_announced = event.subject.status != member_status::joining;
   switch (event.kind) {
     case member_event_kind::up:
       return member_up{subject};
@@ -33,15 +37,9 @@ std::optional<detail::member_change> change_of(const member_event& event) {
     case member_event_kind::leads:
       return leader_changed{subject};
     case member_event_kind::unreachable:
-      if (is_announced) {
-        return unreachable_member{subject};
-      }
-      break;
+      return unreachable_member{subject};
     case member_event_kind::reachable:
-      if (is_announced) {
-        return reachable_member{subject};
-      }
-      break;
+      return reachable_member{subject};
   }
   return std::nullopt;
 }
@@ -71,8 +69,8 @@ void publish_to_all(event_stream events, const detail::member_change& change) {
 
 }  // namespace
 
-member_events::subscription member_events::subscribe(detail::member_subscriber subscriber,
-                                                     const detail::actor_handle& actor) {
+event_stream::subscription member_events::subscribe(detail::member_subscriber subscriber,
+                                                    const detail::actor_handle& actor) {
   struct filter {
     detail::member_subscriber subscriber;
     std::uint64_t token;
@@ -91,18 +89,40 @@ member_events::subscription member_events::subscribe(detail::member_subscriber s
       [](void* closure) noexcept { delete static_cast<filter*>(closure); }};
   const std::uint64_t token = ++last_token_;
   const void* const key = detail::identity_of<member_notice>();
-  return {detail::subscribe(detail::services_of(system_), key, operations,
-                            new filter{std::move(subscriber), token}, actor),
-          token};
+  const event_stream::subscription number =
+      detail::subscribe(detail::services_of(system_), key, operations,
+                        new filter{std::move(subscriber), token}, actor);
+  transport_.post([this, token] { begin(token); });
+  return number;
 }
 
-void member_events::begin(std::uint64_t token, const std::vector<cluster_event>& state) {
+// It runs between two steps of the membership or the session, when all events of the state are
+// published.
+void member_events::begin(std::uint64_t token) {
+  const std::vector<cluster_event> state =
+      host_.state() == nullptr ? std::vector<cluster_event>()
+                               : cluster_state(first_state{}).advance_to(*host_.state());
   event_stream events = system_.event_stream();
   events.publish(member_notice{.receiver = token});
   for (const cluster_event& each : state) {
     if (const std::optional<detail::member_change> change =
             change_of(std::get<member_event>(each))) {
       events.publish(member_notice{.receiver = token, .change = &*change});
+    }
+  }
+}
+
+std::vector<cluster_member> member_events::members() const {
+  const std::lock_guard lock(mutex_);
+  return members_;
+}
+
+void member_events::set_members(const cluster_state* state) {
+  const std::lock_guard lock(mutex_);
+  members_.clear();
+  if (state != nullptr) {
+    for (const auto& [id, each] : state->members()) {
+      members_.push_back(describe(each));
     }
   }
 }

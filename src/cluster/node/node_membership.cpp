@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "casty/runtime/events.hpp"
-#include "cluster/state/described_member.hpp"
+#include "cluster/services/list_text.hpp"
 #include "consensus/sqlite_storage.hpp"
 #include "net/transport/blocking_thread.hpp"
 #include "persistence/folders.hpp"
@@ -66,7 +66,6 @@ node_membership::node_membership(actor_system& system, remote::node& node,
       volume_(volume),
       address_(settings.address),
       own_timing_(settings.first.timing),
-      events_(system),
       services_({.core = [this] { return driver_.core(); },
                  .has_left = [this] { return driver_.has_left(); },
                  .request_change =
@@ -77,6 +76,7 @@ node_membership::node_membership(actor_system& system, remote::node& node,
                  .request = std::bind_front(&membership_driver::request, &driver_),
                  .keep_debts = std::bind_front(&membership_driver::keep_debts, &driver_),
                  .kept_debts = std::bind_front(&membership_driver::kept_debts, &driver_)}),
+      events_(system, transport, services_, true),
       clock_(system.log(), *detail::services_of(system), transport, services_,
              std::bind_front(&membership_driver::request, &driver_)),
       barriers_(system.log(), transport, services_),
@@ -173,14 +173,10 @@ void node_membership::keep_split_log() {
 }
 
 void node_membership::split_found(const std::vector<std::string>& rivals) {
-  std::string addresses;
-  for (const std::string& each : rivals) {
-    addresses += (addresses.empty() ? "" : ", ") + each;
-  }
   system_.log().error(
       "two clusters have the same id, because a data_dir was restored or cloned; locks and "
       "singletons may have existed twice. The smaller cluster now joins the other one",
-      {{"other_members", addresses}});
+      {{"other_members", list_text(rivals)}});
 }
 
 void node_membership::log_written() {
@@ -197,20 +193,10 @@ void node_membership::log_written() {
   }
 }
 
-std::vector<cluster_member> node_membership::members() const {
-  const std::lock_guard lock(mutex_);
-  return members_;
-}
-
 std::vector<std::string> node_membership::missing_founders() const {
   return driver_.core() == nullptr || !driver_.awaited_seeds().empty()
              ? std::vector<std::string>()
              : driver_.core()->missing_founders();
-}
-
-void node_membership::set_members(std::vector<cluster_member> members) {
-  const std::lock_guard lock(mutex_);
-  members_ = std::move(members);
 }
 
 // Looks up one name after the other, and then all again.
@@ -276,17 +262,14 @@ void node_membership::send(const std::string& address, consensus::message_lane l
 }
 
 void node_membership::state_changed() {
-  std::vector<cluster_member> members;
-  if (const cluster_state* const state = services_.state(); state != nullptr) {
-    if (members_.empty()) {  // only this thread changes them
+  const cluster_state* const state = services_.state();
+  if (state != nullptr) {
+    if (!events_.has_members()) {
       check_timing(state->get().timing);
     }
     check_single_seed(*state);
-    for (const auto& [id, each] : state->members()) {
-      members.push_back(describe(each));
-    }
   }
-  set_members(std::move(members));
+  events_.set_members(state);
   admin_.state_changed(now());
   services_.state_changed();
 }
@@ -326,32 +309,18 @@ void node_membership::happened(const cluster_event& event) {
   if (changed == nullptr) {
     return;
   }
-  const cluster_member subject = describe(changed->subject);
+  const node_description& subject = changed->subject.node;
   if (changed->kind == member_event_kind::removed) {
     node_.node_left(subject.address);
     admin_.member_removed(now(), changed->subject);
-  }
-  // A member that leaves gracefully sends `goodbye` when its actors have stopped.
-  if (changed->kind == member_event_kind::removed &&
-      changed->subject.status != member_status::leaving) {
-    node_.node_removed(subject.address,
-                       changed->subject.node.incarnation / incarnations_per_process);
-  }
-  if (changed->kind == member_event_kind::up) {
+    // A member that leaves gracefully sends `goodbye` when its actors have stopped.
+    if (changed->subject.status != member_status::leaving) {
+      node_.node_removed(subject.address, subject.incarnation / incarnations_per_process);
+    }
+  } else if (changed->kind == member_event_kind::up) {
     node_.node_joined(subject.address);
   }
   events_.publish(*changed);
-}
-
-// The task runs between two steps of the driver, when all events of the state are published.
-std::uint64_t node_membership::subscribe(detail::member_subscriber subscriber,
-                                         const detail::actor_handle& actor) {
-  const member_events::subscription added = events_.subscribe(std::move(subscriber), actor);
-  transport_.post([this, token = added.token] {
-    const membership* const core = driver_.core();
-    events_.begin(token, core == nullptr ? std::vector<cluster_event>() : core->state_as_events());
-  });
-  return added.number;
 }
 
 void node_membership::lease_changed(local_event changed) {
@@ -380,10 +349,7 @@ void node_membership::too_large(const char* content, std::size_t bytes, std::siz
 }
 
 void node_membership::level_missing(const missing_level& missing) {
-  std::string addresses;
-  for (const std::string& each : missing.addresses) {
-    addresses += (addresses.empty() ? "" : ", ") + each;
-  }
+  const std::string addresses = list_text(missing.addresses);
   if (missing.is_admission) {
     system_.log().warning(
         "a node is not admitted, because the cluster uses a feature of a later release of casty, "
@@ -425,8 +391,8 @@ void node_membership::refs_ended(const std::string& address) {
 }
 
 void node_membership::ended(const ending& reason) {
-  const bool was_member = !members().empty();
-  set_members({});
+  const bool was_member = events_.has_members();
+  events_.set_members(nullptr);
   services_.member_ended({.has_given_up = reason.reason == end_reason::gave_up,
                           .is_terminating = is_terminating_,
                           .was_split = reason.reason == end_reason::split});

@@ -6,7 +6,6 @@
 #include <cstddef>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -41,8 +40,6 @@ class node_membership final : private membership_host, private remote::cluster_m
                   membership_driver_settings settings, seed_names seeds, std::string data_dir,
                   consensus::log_volume* volume, std::string zone,
                   std::optional<duration> started_after);
-  node_membership(const node_membership&) = delete;
-  node_membership& operator=(const node_membership&) = delete;
   ~node_membership();
 
   /// Forms or joins a cluster. Before this call, the node only does remoting.
@@ -51,13 +48,8 @@ class node_membership final : private membership_host, private remote::cluster_m
   /// @throws   `casty::error` with unavailable, from `data_dir`.
   bool start();
 
-  /// See `clustered_actor_system::subscribe_members`.
   /// @thread  Any.
-  [[nodiscard]] std::uint64_t subscribe(detail::member_subscriber subscriber,
-                                        const detail::actor_handle& actor);
-  /// By the order of their ids; none while this node is not a member.
-  /// @thread  Any.
-  [[nodiscard]] std::vector<cluster_member> members() const;
+  [[nodiscard]] member_events& events() noexcept { return events_; }
   /// Founders for which this node waits.
   [[nodiscard]] std::vector<std::string> missing_founders() const;
   /// See `admin::blockage`.
@@ -67,11 +59,7 @@ class node_membership final : private membership_host, private remote::cluster_m
   [[nodiscard]] bool is_forming() const noexcept { return driver_.is_forming(); }
 
   /// @thread  Any.
-  void arrive(const std::string& barrier, const node_barriers::caller& arriving) {
-    barriers_.arrive(barrier, arriving);
-  }
-  /// @thread  Any.
-  [[nodiscard]] node_shards& shards() noexcept { return shards_; }
+  [[nodiscard]] node_barriers& barriers() noexcept { return barriers_; }
   /// @thread  Any.
   [[nodiscard]] const node_services& services() const noexcept { return named_services_; }
   /// Replies to a request of the program `casty`.
@@ -127,7 +115,6 @@ class node_membership final : private membership_host, private remote::cluster_m
   void refs_ended(const std::string& address) override;
   void respelled(const std::string& called, const std::string& advertised) override;
 
-  void set_members(std::vector<cluster_member> members);
   void check_timing(const cluster_timing& agreed);
   void check_single_seed(const cluster_state& state);
   void log_written();
@@ -153,12 +140,9 @@ class node_membership final : private membership_host, private remote::cluster_m
   std::unique_ptr<net::operation> maintenance_timer_;
   std::unique_ptr<net::operation> seed_lookup_;
 
-  mutable std::mutex mutex_;
-  std::vector<cluster_member> members_;
-
   std::unique_ptr<log_thread> log_thread_;
-  member_events events_;
   attached_services services_;
+  member_events events_;
   cluster_clock clock_;
   std::optional<shared_services> receptionist_;  // from `start` on
   node_barriers barriers_;

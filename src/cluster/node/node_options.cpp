@@ -21,6 +21,12 @@ namespace {
 // A recorded handshake allows to check guesses. With 128 random bits, nobody finds the secret.
 constexpr std::size_t secret_bytes_min = 16;
 
+void reject_if(bool is_wrong, const std::string& text) {
+  if (is_wrong) {
+    throw error(errc::bad_argument, text);
+  }
+}
+
 // Throws if `config` has a section [cluster] that these options ignore.
 void check_config(const cluster_options& options) {
   if (options.config.get() == nullptr) {
@@ -31,23 +37,17 @@ void check_config(const cluster_options& options) {
   const bool has_own = options.host != defaults.host || options.port != defaults.port ||
                        !options.advertise.empty() || !options.secret.empty() || options.tls ||
                        is_member(options) || given.storage == options.storage;
-  if (!has_own && given != cluster_defaults(given.profile)) {
-    throw error(errc::bad_argument,
-                "these options ignore [cluster] of their configuration; begin with "
-                "cluster_options_of(config)");
-  }
+  reject_if(!has_own && given != cluster_defaults(given.profile),
+            "these options ignore [cluster] of their configuration; begin with "
+            "cluster_options_of(config)");
 }
 
 void check_address(const std::string& option, const std::string& address) {
-  if (address.find_first_of(", \t") != std::string::npos) {
-    throw error(errc::bad_argument, "'" + address + "' in " + option +
-                                        " contains a comma or a space; a string holds one "
-                                        "HOST:PORT");
-  }
-  if (net::is_client_address(address)) {
-    throw error(errc::bad_argument,
-                "'" + address + "' in " + option + " is the address of a client");
-  }
+  reject_if(address.find_first_of(", \t") != std::string::npos,
+            "'" + address + "' in " + option +
+                " contains a comma or a space; a string holds one HOST:PORT");
+  reject_if(net::is_client_address(address),
+            "'" + address + "' in " + option + " is the address of a client");
   (void)net::parts_of(address);
 }
 
@@ -56,35 +56,24 @@ void check_client_access(const cluster_options& options) {
   const auto is_of_members = [&](const std::string& each) {
     return !each.empty() && (each == options.secret || each == options.previous_secret);
   };
-  if (options.clients_max > clients_of_a_cluster_max) {
-    throw error(errc::bad_argument, "clients_max is " + std::to_string(options.clients_max) +
-                                        "; the limit is " +
-                                        std::to_string(clients_of_a_cluster_max));
-  }
-  if (secret.empty() && !options.previous_client_secret.empty()) {
-    throw error(errc::bad_argument, "previous_client_secret has no effect without client_secret");
-  }
-  if (!secret.empty() && options.secret.empty() && !options.tls) {
-    throw error(errc::bad_argument,
-                "client_secret needs secret or tls; otherwise anybody can join as a member");
-  }
-  if (is_of_members(secret) || is_of_members(options.previous_client_secret)) {
-    throw error(errc::bad_argument,
-                "client_secret must differ from secret; otherwise a client can join as a member");
-  }
-  if (!secret.empty() && secret.size() < secret_bytes_min && !net::is_loopback(options.host)) {
-    throw error(errc::bad_argument, "client_secret has " + std::to_string(secret.size()) +
-                                        " bytes; it needs at least " +
-                                        std::to_string(secret_bytes_min) + " random ones");
-  }
+  reject_if(options.clients_max > clients_of_a_cluster_max,
+            "clients_max is " + std::to_string(options.clients_max) + "; the limit is " +
+                std::to_string(clients_of_a_cluster_max));
+  reject_if(secret.empty() && !options.previous_client_secret.empty(),
+            "previous_client_secret has no effect without client_secret");
+  reject_if(!secret.empty() && options.secret.empty() && !options.tls,
+            "client_secret needs secret or tls; otherwise anybody can join as a member");
+  reject_if(is_of_members(secret) || is_of_members(options.previous_client_secret),
+            "client_secret must differ from secret; otherwise a client can join as a member");
+  reject_if(!secret.empty() && secret.size() < secret_bytes_min && !net::is_loopback(options.host),
+            "client_secret has " + std::to_string(secret.size()) + " bytes; it needs at least " +
+                std::to_string(secret_bytes_min) + " random ones");
 }
 
 void check_level_max(std::uint32_t level) {
-  if (level < lowest_level_max || level > current_level) {
-    throw error(errc::bad_argument, "level_max is " + std::to_string(level) + "; it must be from " +
-                                        std::to_string(lowest_level_max) + " to " +
-                                        std::to_string(current_level));
-  }
+  reject_if(level < lowest_level_max || level > current_level,
+            "level_max is " + std::to_string(level) + "; it must be from " +
+                std::to_string(lowest_level_max) + " to " + std::to_string(current_level));
 }
 
 bool ignores_credentials(const client_options& options, const cluster_settings& given) {
@@ -101,38 +90,27 @@ bool is_member(const cluster_options& options) {
 }
 
 void check_options(const cluster_options& options) {
-  if (options.name.empty()) {
-    throw error(errc::bad_argument, "a cluster without a name");
-  }
-  if (options.advertise.empty() && (options.host == "0.0.0.0" || options.host == "::")) {
-    throw error(errc::bad_argument, options.host +
-                                        " is every address of the machine: advertise the one by "
-                                        "which others know the node");
-  }
-  if (!net::is_loopback(options.host) && options.secret.empty() && !options.tls &&
-      !options.insecure) {
-    throw error(errc::bad_argument, options.host +
-                                        " can be reached by others: give the node a secret or "
-                                        "certificates, or set insecure");
-  }
-  if (!net::is_loopback(options.host) && !options.secret.empty() &&
-      options.secret.size() < secret_bytes_min) {
-    throw error(errc::bad_argument, "the secret has " + std::to_string(options.secret.size()) +
-                                        " bytes; " + options.host +
-                                        " can be reached by others, so it needs at least " +
-                                        std::to_string(secret_bytes_min) + " random ones");
-  }
-  if (options.secret.empty() && !options.previous_secret.empty()) {
-    throw error(errc::bad_argument, "previous_secret has no effect without secret");
-  }
-  if (options.zone.size() > zone_bytes_max) {
-    throw error(errc::bad_argument, "zone has " + std::to_string(options.zone.size()) +
-                                        " bytes; choose a name of at most " +
-                                        std::to_string(zone_bytes_max));
-  }
-  if (options.started_after <= duration()) {
-    throw error(errc::bad_argument, "started_after must be positive");
-  }
+  reject_if(options.name.empty(), "a cluster without a name");
+  reject_if(
+      options.advertise.empty() && (options.host == "0.0.0.0" || options.host == "::"),
+      options.host +
+          " is every address of the machine: advertise the one by which others know the node");
+  reject_if(!net::is_loopback(options.host) && options.secret.empty() && !options.tls &&
+                !options.insecure,
+            options.host +
+                " can be reached by others: give the node a secret or "
+                "certificates, or set insecure");
+  reject_if(!net::is_loopback(options.host) && !options.secret.empty() &&
+                options.secret.size() < secret_bytes_min,
+            "the secret has " + std::to_string(options.secret.size()) + " bytes; " + options.host +
+                " can be reached by others, so it needs at least " +
+                std::to_string(secret_bytes_min) + " random ones");
+  reject_if(options.secret.empty() && !options.previous_secret.empty(),
+            "previous_secret has no effect without secret");
+  reject_if(options.zone.size() > zone_bytes_max,
+            "zone has " + std::to_string(options.zone.size()) +
+                " bytes; choose a name of at most " + std::to_string(zone_bytes_max));
+  reject_if(options.started_after <= duration(), "started_after must be positive");
   for (const std::string& each : options.seed_nodes) {
     check_address("seed_nodes", each);
   }
@@ -149,26 +127,21 @@ void check_options(const cluster_options& options) {
 }
 
 cluster_options node_options_of(const client_options& options) {
-  if (options.name.empty() || options.seed_nodes.empty()) {
-    throw error(errc::bad_argument, "a client needs the name of its cluster, and seed_nodes");
-  }
+  reject_if(options.name.empty() || options.seed_nodes.empty(),
+            "a client needs the name of its cluster, and seed_nodes");
   for (const std::string& each : options.seed_nodes) {
     check_address("seed_nodes", each);
   }
-  if (options.label.size() > cluster_state::name_bytes_max) {
-    throw error(errc::bad_argument, "label has " + std::to_string(options.label.size()) +
-                                        " bytes; the limit is " +
-                                        std::to_string(cluster_state::name_bytes_max));
-  }
+  reject_if(options.label.size() > cluster_state::name_bytes_max,
+            "label has " + std::to_string(options.label.size()) + " bytes; the limit is " +
+                std::to_string(cluster_state::name_bytes_max));
   if (const configuration* const given = options.config.get();
       given != nullptr && ignores_credentials(options, given->cluster)) {
     throw error(errc::bad_argument,
                 "these options ignore the credentials in their configuration; begin with "
                 "client_options_of(config)");
   }
-  if (options.requests_max == 0) {
-    throw error(errc::bad_argument, "requests_max must be positive");
-  }
+  reject_if(options.requests_max == 0, "requests_max must be positive");
   return {.name = options.name,
           .address_map = options.address_map,
           .secret = options.secret,

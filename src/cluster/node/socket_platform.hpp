@@ -7,7 +7,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <string_view>
 
 #include "casty/cluster/system.hpp"
 #include "consensus/log_store.hpp"

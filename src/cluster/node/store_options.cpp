@@ -8,6 +8,7 @@
 
 #include "casty/config/settings.hpp"
 #include "casty/core/error.hpp"
+#include "cluster/services/list_text.hpp"
 #include "consensus/etcd/etcd_store.hpp"
 #include "consensus/postgres/postgres_store.hpp"
 #include "core/error_detail.hpp"
@@ -89,42 +90,34 @@ class option_mistakes {
 };
 
 void check_unused_options(const cluster_options& options, option_mistakes& mistakes) {
-  struct option {
-    std::string_view name;
-    bool is_ignored;
-  };
   const agreed_log_settings& log = options.agreed_log;
   const bool is_etcd = log.engine == agreed_log_engine::etcd;
   const bool is_postgres = log.engine == agreed_log_engine::postgres;
   const std::string store = is_etcd ? "etcd" : "postgres";
   std::vector<std::string_view> ignored;
-  for (const option& each : {
-           option{"seed_nodes", has_store(options) && !options.seed_nodes.empty()},
-           option{"data_dir", has_store(options) && !options.data_dir.empty()},
-           option{"member_lease_seconds", !has_store(options) && log.member_lease_seconds != 0},
-           option{"conninfo", !is_postgres && !log.conninfo.empty()},
-           option{"endpoints", !is_etcd && !log.endpoints.empty()},
-           option{"prefix", !is_etcd && log.prefix != agreed_log_settings().prefix},
-           option{"user", !is_etcd && !log.user.empty()},
-           option{"password", !is_etcd && !log.password.empty()},
-           option{"password_file", !is_etcd && !log.password_file.empty()},
-           option{"ca", !is_etcd && !log.ca.empty()},
-           option{"certificate", !is_etcd && !log.certificate.empty()},
-           option{"key", !is_etcd && !log.key.empty()},
-       }) {
-    if (each.is_ignored) {
-      ignored.push_back(each.name);
+  const auto check = [&](std::string_view name, bool is_ignored) {
+    if (is_ignored) {
+      ignored.push_back(name);
     }
-  }
-  std::string names;
-  for (const std::string_view each : ignored) {
-    names += (names.empty() ? "" : ", ") + std::string(each);
-  }
+  };
+  check("seed_nodes", has_store(options) && !options.seed_nodes.empty());
+  check("data_dir", has_store(options) && !options.data_dir.empty());
+  check("member_lease_seconds", !has_store(options) && log.member_lease_seconds != 0);
+  check("conninfo", !is_postgres && !log.conninfo.empty());
+  check("endpoints", !is_etcd && !log.endpoints.empty());
+  check("prefix", !is_etcd && log.prefix != agreed_log_settings().prefix);
+  check("user", !is_etcd && !log.user.empty());
+  check("password", !is_etcd && !log.password.empty());
+  check("password_file", !is_etcd && !log.password_file.empty());
+  check("ca", !is_etcd && !log.ca.empty());
+  check("certificate", !is_etcd && !log.certificate.empty());
+  check("key", !is_etcd && !log.key.empty());
   const bool is_one = ignored.size() == 1;
   mistakes.add_if(!ignored.empty(),
-                  names + (is_one ? " has" : " have") + " no effect with the engine '" +
-                      (has_store(options) ? store : "raft") + "' of the agreed log; remove " +
-                      (is_one ? "it" : "them") + ", or choose another engine",
+                  list_text(ignored) + (is_one ? " has" : " have") +
+                      " no effect with the engine '" + (has_store(options) ? store : "raft") +
+                      "' of the agreed log; remove " + (is_one ? "it" : "them") +
+                      ", or choose another engine",
                   ignored);
 }
 
@@ -134,21 +127,21 @@ void check_store_options(const cluster_options& options) {
   option_mistakes mistakes(options);
   check_unused_options(options, mistakes);
   const agreed_log_settings& log = options.agreed_log;
+  const bool is_etcd = log.engine == agreed_log_engine::etcd;
   mistakes.add_if(!std::isfinite(log.member_lease_seconds) || log.member_lease_seconds < 0,
                   "member_lease_seconds must be from 0 to 300");
   mistakes.add_if(log.engine == agreed_log_engine::postgres && log.conninfo.empty(),
                   "the engine 'postgres' needs conninfo, such as \"host=db dbname=bank\"",
                   {"engine"});
-  mistakes.add_if(log.engine == agreed_log_engine::etcd && log.endpoints.empty(),
+  mistakes.add_if(is_etcd && log.endpoints.empty(),
                   "the engine 'etcd' needs endpoints, such as \"http://127.0.0.1:2379\"",
                   {"engine"});
   mistakes.add_if(
-      log.engine == agreed_log_engine::etcd && options.name.find('/') != std::string::npos,
+      is_etcd && options.name.find('/') != std::string::npos,
       "the name '" + options.name + "' is a part of the keys in etcd; leave out the '/'");
   mistakes.add_if(!log.password.empty() && !log.password_file.empty(),
                   "password and password_file are both set; remove one of them",
                   {"password", "password_file"});
-  const bool is_etcd = log.engine == agreed_log_engine::etcd;
   mistakes.add_if(
       is_etcd && log.user.empty() != (log.password.empty() && log.password_file.empty()),
       "etcd needs user together with password or password_file",

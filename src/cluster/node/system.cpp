@@ -252,6 +252,9 @@ struct clustered_actor_system::parts {
   [[nodiscard]] const cluster::node_services& services() const noexcept {
     return client != nullptr ? client->services() : membership->services();
   }
+  [[nodiscard]] cluster::member_events& events() noexcept {
+    return client != nullptr ? client->events() : membership->events();
+  }
 
   void start_membership() {
     if (!membership->start()) {
@@ -335,7 +338,7 @@ struct clustered_actor_system::parts {
       platform->wait_until([] { return false; }, duration::seconds(2));
     }
     const duration since = platform->transport().now();
-    const bool has_entities = has_cluster && membership->shards().is_used();
+    const bool has_entities = has_cluster && !services().shards.type_names().empty();
     if (has_entities) {
       finish_requests(since);
     }
@@ -430,8 +433,13 @@ void clustered_actor_system::wait_for_members(const cluster_options& options) {
            static_cast<std::ptrdiff_t>(options.required_quorum);
   };
   bool is_complete = false;
+  parts_->platform->wait_until([&] { return is_complete = has_quorum(); }, options.start_timeout);
+  if (is_complete) {
+    return;
+  }
   std::string missing;
-  const auto note_obstacles = [&] {
+  const auto note_obstacles = [&] {  // on the network's thread
+    missing.clear();
     for (const std::string& each : parts_->membership->missing_founders()) {
       missing += (missing.empty() ? "; not reached: " : ", ") + each;
     }
@@ -442,22 +450,14 @@ void clustered_actor_system::wait_for_members(const cluster_options& options) {
     if (const std::string blocked = parts_->membership->blockage(); !blocked.empty()) {
       missing += ". " + blocked;
     }
+    return true;
   };
-  parts_->platform->wait_until([&] { return is_complete = has_quorum(); }, options.start_timeout);
-  if (!is_complete) {
-    parts_->platform->wait_until(
-        [&] {  // on the network's thread
-          missing.clear();
-          note_obstacles();
-          return true;
-        },
-        duration::seconds(1));
-    const std::size_t present = members().size();
-    end();
-    throw error(errc::unavailable, std::to_string(present) + " of required_quorum = " +
-                                       std::to_string(options.required_quorum) +
-                                       " members are up after start_timeout" + missing);
-  }
+  parts_->platform->wait_until(note_obstacles, duration::seconds(1));
+  const std::size_t present = members().size();
+  end();
+  throw error(errc::unavailable, std::to_string(present) + " of required_quorum = " +
+                                     std::to_string(options.required_quorum) +
+                                     " members are up after start_timeout" + missing);
 }
 
 void clustered_actor_system::started() { parts_->node.program_started(); }
@@ -468,13 +468,12 @@ journal clustered_actor_system::storage() {
 }
 
 std::vector<cluster_member> clustered_actor_system::members() const {
-  return parts_->client != nullptr ? parts_->client->members() : parts_->membership->members();
+  return parts_->events().members();
 }
 
 std::uint64_t clustered_actor_system::add_member_subscriber(detail::member_subscriber subscriber,
                                                             const detail::actor_handle& actor) {
-  return parts_->client != nullptr ? parts_->client->subscribe(std::move(subscriber), actor)
-                                   : parts_->membership->subscribe(std::move(subscriber), actor);
+  return parts_->events().subscribe(std::move(subscriber), actor);
 }
 
 template <>
@@ -504,11 +503,11 @@ future<barrier_passed> clustered_actor_system::barrier(std::string_view name, st
   detail::describe_request(
       ask, ' ' + detail::quoted_name(name) + " for " + std::to_string(parties) + " parties");
   const duration now = parts_->platform->transport().now();
-  parts_->started_membership().arrive(std::string(name),
-                                      {.asker = detail::reply_access::make<barrier_passed>(ask),
-                                       .ask = ask,
-                                       .parties = parties,
-                                       .deadline = now + timeout});
+  parts_->started_membership().barriers().arrive(
+      std::string(name), {.asker = detail::reply_access::make<barrier_passed>(ask),
+                          .ask = ask,
+                          .parties = parties,
+                          .deadline = now + timeout});
   return std::move(passed).within(duration::max());
 }
 

@@ -5,7 +5,7 @@
 /// clock would end them early for the shards that it owns.
 #pragma once
 
-#include <cstdint>
+#include <cstddef>
 #include <functional>
 #include <map>
 #include <memory>

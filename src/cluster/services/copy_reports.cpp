@@ -143,12 +143,7 @@ bool copy_reports::record_changed(member_id writer, const std::string& key,
   if (!key.starts_with(copies_key_prefix)) {
     return false;
   }
-  const std::string type = key.substr(copies_key_prefix.size());
-  if (value != nullptr) {
-    others_[type][writer] = record_value<record>(value);
-  } else if (others_[type].erase(writer); others_[type].empty()) {
-    others_.erase(type);
-  }
+  update_record(others_, {key.substr(copies_key_prefix.size()), writer}, value);
   return true;
 }
 
@@ -165,12 +160,8 @@ const copy_reports::record* copy_reports::find(const std::string& type, member_i
     const auto found = own_.find(type);
     return found == own_.end() ? nullptr : &found->second;
   }
-  const auto records = others_.find(type);
-  if (records == others_.end()) {
-    return nullptr;
-  }
-  const auto found = records->second.find(writer);
-  return found == records->second.end() ? nullptr : &found->second;
+  const auto found = others_.find(std::tie(type, writer));
+  return found == others_.end() ? nullptr : &found->second;
 }
 
 // A report from before the recovery of a shard must not lead to a second recovery.

@@ -4,9 +4,11 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "cluster/services/copy_directory.hpp"
@@ -64,7 +66,7 @@ class copy_reports {
   service_host& host_;
   const member_answers* answers_;
   std::map<std::string, record> own_;
-  std::map<std::string, std::map<member_id, record>> others_;
+  std::map<std::tuple<std::string, member_id>, record, std::less<>> others_;  // by type and writer
 };
 
 }  // namespace casty::cluster

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "cluster/services/list_text.hpp"
+
 namespace casty::cluster {
 
 std::map<std::uint64_t, kept_history> histories_of(const cluster_state& state,
@@ -42,8 +44,7 @@ bool has_last_history(const cluster_state& state, const std::string& type,
 std::string fork_text(const std::string& type, std::uint64_t number, const kept_history& history) {
   const std::string name = std::to_string(number);
   return history.hosts.front() + " has set aside the history " + name + " of " +
-         std::to_string(history.shards.size()) +
-         (history.shards.size() == 1 ? " shard" : " shards") +
+         shards_text(history.shards.size()) +
          ", with acknowledged events that the running shards lack; casty cluster shards lists it. "
          "To switch to it, run: casty cluster recover " +
          type + " --keep " + name + ". To delete it: casty cluster discard " + type + ' ' + name;

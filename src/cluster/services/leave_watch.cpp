@@ -6,6 +6,7 @@
 #include "cluster/membership/joint_stop.hpp"
 #include "cluster/services/copy_owners.hpp"
 #include "cluster/services/kept_histories.hpp"
+#include "cluster/services/shard_allocator.hpp"
 #include "cluster/state/copy_placement.hpp"
 
 namespace casty::cluster {
@@ -43,10 +44,7 @@ bool owns_last_copy(const cluster_state& state, const std::string& name, member_
 
 // A handler may block the worker of that shard, which then cannot ask for more time.
 bool owns_movable_shard(const cluster_state& state, member_id self) {
-  const auto stays = [&](member_id id) {
-    const member* const host = state.find(id);
-    return host != nullptr && host->status == member_status::up && host->is_reachable;
-  };
+  const auto stays = [&](member_id id) { return can_receive(state, id); };
   return std::ranges::any_of(state.get().shards, [&](const auto& each) {
     const shard_type& type = each.second;
     return type.definition.pinned_to.empty() && std::ranges::any_of(type.hosts, stays) &&

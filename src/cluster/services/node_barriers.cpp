@@ -53,23 +53,24 @@ void node_barriers::add_caller(const std::string& name, caller arriving) {
   if (reached.at == stage::withdrawing) {
     reached.next.push_back(std::move(arriving));
   } else if (!reached.callers.empty() && reached.callers.front().parties != arriving.parties) {
-    refuse(name, arriving, reached.callers.front().parties);
+    log_.warning("others wait at this barrier for another number of parties",
+                 {{"barrier", name},
+                  {"parties", arriving.parties},
+                  {"others", reached.callers.front().parties}});
+    detail::reply_access::fail(arriving.asker, errc::bad_argument);
   } else {
     reached.callers.push_back(std::move(arriving));
   }
 }
 
-void node_barriers::refuse(const std::string& name, const caller& refused, std::uint32_t parties) {
-  log_.warning("others wait at this barrier for another number of parties",
-               {{"barrier", name}, {"parties", refused.parties}, {"others", parties}});
-  detail::reply_access::fail(refused.asker, errc::bad_argument);
-}
-
 // Changes are proposed last, because a proposal can end another change at once, and so modify
 // `barriers_`.
 void node_barriers::update() {
-  if (host_.has_left()) {
-    fail_all();
+  if (host_.has_left()) {  // this node will not be a member again
+    member_ended({});
+    for (const auto& [name, reached] : std::exchange(barriers_, {})) {
+      fail(reached.callers, errc::unavailable);
+    }
   }
   const duration now = transport_.now();
   std::vector<std::pair<std::string, change>> wanted;
@@ -173,14 +174,6 @@ void node_barriers::member_ended(const member_ending& /*ending*/) {
       fail(each.second.callers, errc::unavailable);
       begin_again(each);
     }
-  }
-}
-
-// This node will not be a member again.
-void node_barriers::fail_all() {
-  member_ended({});
-  for (const auto& [name, reached] : std::exchange(barriers_, {})) {
-    fail(reached.callers, errc::unavailable);
   }
 }
 

@@ -54,12 +54,10 @@ class node_barriers final : public cluster_service {
 
   void add_caller(const std::string& name, caller arriving);
   void update();
-  void fail_all();
   [[nodiscard]] bool advance(duration now, named_barrier& named,
                              std::vector<std::pair<std::string, change>>& wanted);
   void settle(named_barrier& named, change_result result);
   void begin_again(named_barrier& named);
-  void refuse(const std::string& name, const caller& refused, std::uint32_t parties);
 
   logger log_;
   net::transport& transport_;

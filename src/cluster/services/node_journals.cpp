@@ -65,22 +65,12 @@ bool node_journals::record_changed(member_id writer, const std::string& key,
   std::unique_lock lock(mutex_);
   if (key == level_key) {
     update_levels();
-  } else if (key == given_up_key && value == nullptr) {
-    given_up_.erase(writer);
   } else if (key == given_up_key) {
-    given_up_[writer] = record_value<std::vector<std::uint64_t>>(value);
+    update_record(given_up_, writer, value);
   } else if (key.starts_with(projections_key_prefix)) {
-    auto& records = types_[key.substr(projections_key_prefix.size())].projections;
-    records.erase(writer);
-    if (value != nullptr) {
-      records.emplace(writer, record_value<projection_record>(value));
-    }
+    update_record(types_[key.substr(projections_key_prefix.size())].projections, writer, value);
   } else if (key.starts_with(holds_key_prefix)) {
-    auto& records = types_[key.substr(holds_key_prefix.size())].holds;
-    records.erase(writer);
-    if (value != nullptr) {
-      records.emplace(writer, record_value<deletion_holds>(value));
-    }
+    update_record(types_[key.substr(holds_key_prefix.size())].holds, writer, value);
   } else if (key.starts_with(pinned_key_prefix)) {
     lock.unlock();
     add_pinned_files(key.substr(pinned_key_prefix.size()),

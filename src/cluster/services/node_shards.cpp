@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <exception>
-#include <optional>
 #include <variant>
 
 #include "casty/core/error.hpp"

@@ -119,11 +119,6 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
 
   [[nodiscard]] std::vector<spawned_type> spawned_types() const;
   [[nodiscard]] const shard_strategies& strategies() const noexcept { return strategies_; }
-  /// @thread  Any.
-  [[nodiscard]] bool is_used() {
-    const std::lock_guard lock(mutex_);
-    return !observers_.empty();
-  }
 
   /// @param failure  Of the log store; empty if it works. Errors of asks name it after a lapse.
   void store_changed(const std::string& failure);

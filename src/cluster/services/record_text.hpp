@@ -36,4 +36,14 @@ template <class Value>
   }
 }
 
+/// Keeps the value of a record in a map, or erases it if `text` is null.
+template <class Map>
+void update_record(Map& records, const typename Map::key_type& key, const std::string* text) {
+  if (text == nullptr) {
+    records.erase(key);
+  } else {
+    records[key] = record_value<typename Map::mapped_type>(text);
+  }
+}
+
 }  // namespace casty::cluster

@@ -24,11 +24,6 @@ constexpr std::size_t moves_of_a_leaving_owner = 1000;  // its time is limited
 
 using counts = std::map<member_id, std::size_t>;
 
-bool can_receive(const cluster_state& state, member_id id) {
-  const member* const found = state.find(id);
-  return found != nullptr && found->status == member_status::up && found->is_reachable;
-}
-
 const std::string& version_of(const cluster_state& state, member_id id) {
   return state.find(id)->node.version;
 }
@@ -257,7 +252,7 @@ class plan {
 
 std::map<member_id, std::vector<shard_move>> with_replicated_moves(
     const cluster_state& state, move_scope scope,
-    std::map<member_id, std::vector<shard_move>> moves = {}) {
+    std::map<member_id, std::vector<shard_move>> moves) {
   if (!state.get().copies.empty()) {
     plan_replicated_moves(state, scope, count_all(state), moves);
   }
@@ -265,6 +260,11 @@ std::map<member_id, std::vector<shard_move>> with_replicated_moves(
 }
 
 }  // namespace
+
+bool can_receive(const cluster_state& state, member_id id) {
+  const member* const found = state.find(id);
+  return found != nullptr && found->status == member_status::up && found->is_reachable;
+}
 
 std::map<member_id, std::vector<shard_move>> plan_moves(const cluster_state& state,
                                                         const shard_strategies* strategies) {

@@ -16,6 +16,9 @@ namespace casty::cluster {
 
 using shard_strategies = std::map<std::string, shard_strategy>;
 
+/// Whether a member is up and reachable, so that it can receive shards.
+[[nodiscard]] bool can_receive(const cluster_state& state, member_id id);
+
 /// Moves that would make the numbers of shards even: first for each type, then in total. A pure
 /// function of the state, so a new leader continues where the last one has stopped. While members
 /// of several versions are up, shards leave only members that leave. For replicated types, see

@@ -31,7 +31,6 @@ class shared_services final : public cluster_service, public detail::service_sha
                   write_record write);
   shared_services(const shared_services&) = delete;
   shared_services& operator=(const shared_services&) = delete;
-  ~shared_services() = default;
 
   // On the network's thread.
 
