@@ -3,7 +3,6 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "http/route_table.hpp"
 #include "observe/query.hpp"
@@ -15,18 +14,13 @@ namespace {
 
 using wire::form;
 using wire::form_kind;
+using wire::in_quotes;
 
 constexpr std::string_view problem_schema =
     R"({"type":"object","required":["status","code","detail","may_be_applied"],"properties":{)"
     R"("status":{"type":"integer"},"code":{"type":"string"},"detail":{"type":"string"},)"
     R"("pointer":{"type":"string"},"may_be_applied":{"type":"boolean"}}})";
 constexpr std::string_view problem_ref = R"({"$ref":"#/components/schemas/Problem"})";
-
-std::string in_quotes(std::string_view text) {
-  std::string json;
-  wire::append_json_text(json, text);
-  return json;
-}
 
 void append_item(std::string& list, const std::string& item) {
   list += (list.empty() ? "" : ",") + item;

@@ -7,14 +7,10 @@
 namespace casty::http {
 
 response response_of(const problem& found) {
-  std::string body = R"({"status":)" + std::to_string(found.status) + R"(,"code":)";
-  wire::append_json_text(body, found.code);
-  body += R"(,"detail":)";
-  wire::append_json_text(body, found.detail);
-  if (found.pointer) {
-    body += R"(,"pointer":)";
-    wire::append_json_text(body, *found.pointer);
-  }
+  std::string body = R"({"status":)" + std::to_string(found.status);
+  body += R"(,"code":)" + wire::in_quotes(found.code);
+  body += R"(,"detail":)" + wire::in_quotes(found.detail);
+  body += found.pointer ? R"(,"pointer":)" + wire::in_quotes(*found.pointer) : "";
   body += found.reason.empty() ? "" : R"(,"reason":)" + found.reason;
   body += found.may_be_applied ? R"(,"may_be_applied":true})" : R"(,"may_be_applied":false})";
   return {found.status, std::move(body)};

@@ -8,19 +8,6 @@
 
 namespace casty::observe {
 
-namespace {
-
-std::string hexadecimal(byte_view bytes) {
-  std::string text;
-  for (const std::byte each : bytes) {
-    const auto byte = std::to_integer<unsigned>(each);
-    text += {"0123456789abcdef"[byte >> 4U], "0123456789abcdef"[byte & 15U]};
-  }
-  return text;
-}
-
-}  // namespace
-
 std::optional<std::string> decode_by_schema(std::string_view schema, byte_view bytes,
                                             const wire::detail::type_names* names) {
   const wire::form_tree forms(schema, names);
@@ -45,7 +32,7 @@ std::string value_json(const wire::type_label& type, byte_view bytes, known_name
   return json_object({{"type", json_string(type.name)},
                       {"schema", json_string(type.description)},
                       {"fields", fields.value_or("null")},
-                      {"bytes", fields ? "null" : json_string(hexadecimal(bytes))},
+                      {"bytes", fields ? "null" : json_string(wire::hex_of(bytes))},
                       {"damage", json_string(damage)}});
 }
 

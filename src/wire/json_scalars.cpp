@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 
 #include "core/utf8.hpp"
 
@@ -67,6 +68,21 @@ void append_json_text(std::string& to, std::string_view text) {
     text.remove_prefix(std::max<std::size_t>(length, 1));
   }
   to += '"';
+}
+
+std::string in_quotes(std::string_view text) {
+  std::string json;
+  append_json_text(json, text);
+  return json;
+}
+
+std::string hex_of(byte_view bytes) {
+  std::string text;
+  for (const std::byte each : bytes) {
+    const auto byte = std::to_integer<unsigned>(each);
+    text += {"0123456789abcdef"[byte >> 4U], "0123456789abcdef"[byte & 15U]};
+  }
+  return text;
 }
 
 std::string base64_of(std::string_view bytes) {

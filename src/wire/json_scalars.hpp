@@ -3,10 +3,11 @@
 #pragma once
 
 #include <chrono>
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
+
+#include "casty/wire/bytes.hpp"
 
 namespace casty::wire {
 
@@ -15,7 +16,11 @@ __extension__ using wide_integer = __int128;
 /// Appends a string of JSON. Bytes that are not UTF-8 become U+FFFD. Characters that control a
 /// terminal are escaped.
 void append_json_text(std::string& to, std::string_view text);
+/// Returns such a string.
+[[nodiscard]] std::string in_quotes(std::string_view text);
 
+/// Two digits for each byte, in lower case.
+[[nodiscard]] std::string hex_of(byte_view bytes);
 [[nodiscard]] std::string base64_of(std::string_view bytes);
 /// Nothing unless the text is exactly as `base64_of` writes it.
 [[nodiscard]] std::optional<std::string> bytes_in_base64(std::string_view text);

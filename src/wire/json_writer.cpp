@@ -52,13 +52,6 @@ class json_writer {
         return write_variant(type, depth);
       case form_kind::structure:
         return write_struct(type, depth);
-      default:
-        return write_scalar(type);
-    }
-  }
-
-  void write_scalar(const form& type) {
-    switch (type.kind) {
       case form_kind::nothing:  // generated clients cannot send a member that is always null
         return put(type.names == nullptr ? "null" : "{}");
       case form_kind::boolean:

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "casty/core/error.hpp"
+#include "wire/json_scalars.hpp"
 #include "wire/lock_names.hpp"
 #include "wire/schema_tree.hpp"
 
@@ -71,14 +72,7 @@ bool add_line(lock_file& file, std::string_view line) {
 
 }  // namespace
 
-std::string digits_of(byte_view bytes) {
-  std::string text = "0x";
-  for (const std::byte each : bytes) {
-    text += hex_digits[std::to_integer<std::size_t>(each) >> 4U];
-    text += hex_digits[std::to_integer<std::size_t>(each) & 15U];
-  }
-  return text;
-}
+std::string digits_of(byte_view bytes) { return "0x" + hex_of(bytes); }
 
 lock_file lock_file::parse(std::string_view text) {
   constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
@@ -113,9 +107,7 @@ std::string detail::lock_text_of(const locked_program& program) {
     const type_label& label = each->label;
     lines.insert(std::string(label.name) + ' ' + fingerprint_text_of(label.description) + ' ' +
                  std::string(label.description) + '\n');
-    for (const auto& [path, words] : names_by_path(*each)) {
-      names.insert(names_key(label).append(path).append(" ").append(words) + '\n');
-    }
+    names.merge(name_lines_of(*each));
   }
   for (const locked_sample& each : program.samples) {
     lines.insert(std::string(sample_prefix) + std::string(each.description) + ' ' +

@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <functional>
 #include <iterator>
-#include <set>
 #include <sstream>
 #include <vector>
 
@@ -88,21 +87,24 @@ judgement judge_words(const form& type, const std::vector<std::string>& words,
   return found;
 }
 
-}  // namespace
-
-std::map<std::string, std::string> names_by_path(const detail::locked_type& type) {
-  std::map<std::string, std::string> lines;
-  visit_named(type, [&](const std::string& path, const form& /*named*/, const auto& words) {
-    for (const std::string& each : words) {
-      lines[path] += (&each == &words.front() ? "" : " ") + each;
-    }
-  });
-  return lines;
-}
-
+// The beginning of the lines of a type's names.
 std::string names_key(const type_label& type) {
   return std::string(names_prefix) + std::string(type.name) + '/' + std::to_string(type.version) +
          ' ';
+}
+
+}  // namespace
+
+std::set<std::string> name_lines_of(const detail::locked_type& type) {
+  std::set<std::string> lines;
+  visit_named(type, [&](const std::string& path, const form& /*named*/, const auto& words) {
+    std::string line = names_key(type.label) + path;
+    for (const std::string& each : words) {
+      line += ' ' + each;
+    }
+    lines.insert(line + '\n');
+  });
+  return lines;
 }
 
 // Two types can have one name. Then the lock has several lines for a path, and the best one counts.
@@ -114,9 +116,8 @@ judgement judge_names(const detail::locked_type& type, const type_label& locked,
     for (auto [line, end] = lock.names.equal_range(names_key(locked) + path); line != end; ++line) {
       candidates.push_back(judge_words(named, words, line->second));
     }
-    const auto best = std::ranges::min_element(candidates, {}, &judgement::verdict);
-    if (best != candidates.end() && best->verdict > worst.verdict) {
-      worst = *best;
+    if (!candidates.empty()) {
+      worst.keep_worse(std::ranges::min(candidates, {}, &judgement::verdict));
     }
   });
   return worst;

@@ -2,21 +2,26 @@
 /// The names in a lock. Schemas lack them, so only they show that a value has changed its meaning.
 #pragma once
 
-#include <map>
+#include <set>
 #include <string>
 
 #include "wire/lock_file.hpp"
 
 namespace casty::wire {
 
-/// The words of each struct, enum and variant in a type, by its path: "@" is the type itself, and
-/// "@2.1" the first part of its second field. The words have a space between them, and are in the
-/// order of the positions or values. "-" stands for one without a name.
-[[nodiscard]] std::map<std::string, std::string> names_by_path(const detail::locked_type& type);
-/// The beginning of the lines of a type's names.
-[[nodiscard]] std::string names_key(const type_label& type);
+/// The lines with the words of each struct, enum and variant in a type. Each has a path: "@" is the
+/// type itself, and "@2.1" the first part of its second field. The words have a space between them,
+/// and are in the order of the positions or values. "-" stands for one without a name.
+[[nodiscard]] std::set<std::string> name_lines_of(const detail::locked_type& type);
 
 struct judgement {
+  /// Of equal verdicts, the first one stays.
+  void keep_worse(const judgement& other) {
+    if (other.verdict > verdict) {
+      *this = other;
+    }
+  }
+
   compatibility verdict = compatibility::same;
   std::string reason;
 };

@@ -124,20 +124,15 @@ judgement judge(const detail::locked_program& program, const locked_type& type,
   };
   const bool is_locked = std::ranges::any_of(lock.types, is_same);
   judgement worst;
-  const auto add = [&worst](judgement found) {
-    if (found.verdict > worst.verdict) {
-      worst = std::move(found);
-    }
-  };
   for (const type_label& each : lock.types) {
     if (is_locked ? !is_same(each) : !reads_name(program, type, each.name)) {
       continue;
     }
     if (!is_locked) {
-      add(type.is_stored ? judge_stored(type, each) : judge_sent(type, each));
+      worst.keep_worse(type.is_stored ? judge_stored(type, each) : judge_sent(type, each));
     }
     if (const locked_type* const reader = is_locked ? &type : reader_of(type, each)) {
-      add(judge_names(*reader, each, lock));
+      worst.keep_worse(judge_names(*reader, each, lock));
     }
   }
   if (!is_locked && worst.verdict == compatibility::same) {
@@ -165,26 +160,21 @@ std::string_view to_string(compatibility verdict) noexcept {
 std::vector<lock_finding> detail::check_lock(const locked_program& program, std::string_view lock) {
   const lock_file file = lock_file::parse(lock);
   std::map<std::string_view, judgement> by_name;
-  const auto add = [&](std::string_view name, judgement found) {
-    if (judgement& known = by_name[name]; found.verdict > known.verdict) {
-      known = std::move(found);
-    }
-  };
   for (const locked_type* const each : program.types) {
-    add(each->label.name, judge(program, *each, file));
+    by_name[each->label.name].keep_worse(judge(program, *each, file));
   }
   for (const type_label& locked : file.types) {
     const auto reads = [&](const locked_type* each) {
       return reads_name(program, *each, locked.name);
     };
     if (std::ranges::none_of(program.types, reads)) {
-      add(locked.name, {compatibility::broken, "the type is removed"});
+      by_name[locked.name].keep_worse({compatibility::broken, "the type is removed"});
     }
   }
   for (const locked_sample& each : program.samples) {
     const auto locked = file.samples.find(each.description);
     if (locked != file.samples.end() && locked->second != digits_of(each.bytes)) {
-      add(each.description.substr(0, each.description.rfind('/')),
+      by_name[each.description.substr(0, each.description.rfind('/'))].keep_worse(
           {compatibility::broken, "its sample has other bytes, but the same version"});
     }
   }

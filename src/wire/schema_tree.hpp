@@ -46,9 +46,6 @@ class schema_tree {
   explicit schema_tree(std::string_view description);
   schema_tree(const schema_tree&) = delete;
   schema_tree& operator=(const schema_tree&) = delete;
-  schema_tree(schema_tree&&) = delete;
-  schema_tree& operator=(schema_tree&&) = delete;
-  ~schema_tree() = default;
 
   /// Null if the description is invalid, cut, or nested deeper than `nesting_max`.
   [[nodiscard]] const schema_node* root() const noexcept { return root_; }

@@ -7,18 +7,15 @@ namespace casty::wire::detail {
 
 namespace {
 
-sorted_tables*& newest_sorter() noexcept {
-  thread_local sorted_tables* newest = nullptr;
-  return newest;
-}
+thread_local sorted_tables* newest_sorter = nullptr;
 
 }  // namespace
 
-sorted_tables::sorted_tables() noexcept : outer_(std::exchange(newest_sorter(), this)) {}
+sorted_tables::sorted_tables() noexcept : outer_(std::exchange(newest_sorter, this)) {}
 
-sorted_tables::~sorted_tables() { newest_sorter() = outer_; }
+sorted_tables::~sorted_tables() { newest_sorter = outer_; }
 
-sorted_tables* sorted_tables::current() noexcept { return newest_sorter(); }
+sorted_tables* sorted_tables::current() noexcept { return newest_sorter; }
 
 void sorted_tables::sort(std::vector<element>& elements) {
   has_sorted_ = true;

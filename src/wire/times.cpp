@@ -2,7 +2,6 @@
 
 #include <array>
 #include <limits>
-#include <utility>
 
 #include "casty/core/error.hpp"
 #include "wire/field_plan.hpp"

@@ -12,6 +12,7 @@
 #undef json
 
 #include "casty/core/error.hpp"
+#include "wire/json_scalars.hpp"
 
 namespace casty::consensus {
 
@@ -28,15 +29,6 @@ constexpr int logins_max = 3;
 constexpr std::size_t password_bytes_max = 4096;
 constexpr std::size_t shown_reply_bytes_max = 200;
 
-std::string to_base64(std::string_view bytes) {
-  std::string text(((bytes.size() + 2) / 3 * 4) + 1, '\0');
-  const int size = EVP_EncodeBlock(reinterpret_cast<unsigned char*>(text.data()),
-                                   reinterpret_cast<const unsigned char*>(bytes.data()),
-                                   static_cast<int>(bytes.size()));
-  text.resize(static_cast<std::size_t>(size));
-  return text;
-}
-
 std::string from_base64(std::string_view text) {
   std::string bytes(text.size(), '\0');
   const int size = EVP_DecodeBlock(reinterpret_cast<unsigned char*>(bytes.data()),
@@ -51,17 +43,17 @@ std::string from_base64(std::string_view text) {
 }
 
 json::object json_of(const etcd_transaction::condition& condition) {
-  json::object compared{{"key", to_base64(condition.key)}, {"result", "EQUAL"}};
+  json::object compared{{"key", wire::base64_of(condition.key)}, {"result", "EQUAL"}};
   compared["target"] = condition.value ? "VALUE" : "CREATE";
   compared[condition.value ? "value" : "create_revision"] =
-      condition.value ? to_base64(*condition.value) : "0";
+      condition.value ? wire::base64_of(*condition.value) : "0";
   return compared;
 }
 
 json::object json_of(const etcd_transaction::step& step) {
   using kind = etcd_transaction::step::kind;
-  json::object arguments{{"key", to_base64(step.key)}};
-  arguments[step.type == kind::put ? "value" : "range_end"] = to_base64(step.argument);
+  json::object arguments{{"key", wire::base64_of(step.key)}};
+  arguments[step.type == kind::put ? "value" : "range_end"] = wire::base64_of(step.argument);
   const char* const change = step.type == kind::put ? "request_put" : "request_delete_range";
   json::object operation;
   operation[step.type == kind::read ? "request_range" : change] = std::move(arguments);

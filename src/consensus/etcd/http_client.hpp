@@ -40,8 +40,6 @@ class http_client {
   using headers = std::vector<std::string>;  // each is NAME: VALUE
 
   explicit http_client(http_tls_files files);
-  http_client(const http_client&) = delete;
-  http_client& operator=(const http_client&) = delete;
   ~http_client();
 
   /// Reads the files, and checks that the certificate of the server has the name of the host.
