@@ -1,14 +1,13 @@
 #include "http/dispatcher.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cctype>
-#include <charconv>
 #include <cstddef>
 #include <span>
 #include <utility>
 
 #include "core/error_detail.hpp"
+#include "observe/query.hpp"
 #include "runtime/messaging/limited_log.hpp"
 #include "runtime/services/system_services.hpp"
 #include "wire/json_reader.hpp"
@@ -20,22 +19,6 @@ namespace {
 
 [[noreturn]] void refuse_request(std::string detail) {
   throw problem{400, "bad_request", std::move(detail)};
-}
-
-std::string percent_decoded(std::string_view text) {
-  std::string decoded;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    auto byte = static_cast<unsigned char>(text[at]);
-    if (byte == '%') {
-      const std::string_view digits = text.substr(at + 1, 2);
-      if (std::from_chars(digits.begin(), digits.end(), byte, 16).ptr - digits.begin() != 2) {
-        refuse_request("two hexadecimal digits must follow each % in the path");
-      }
-      at += 2;
-    }
-    decoded += static_cast<char>(byte);
-  }
-  return decoded;
 }
 
 // Browsers cannot send this type to another site without asking that site first.
@@ -111,6 +94,9 @@ std::variant<admitted_request, response> dispatcher::admit(const request_head& h
     return checked(head, path);
   } catch (const problem& found) {
     return found.status == 405 ? method_refusal("POST") : response_of(found);
+  } catch (const observe::query_failure&) {
+    return response_of(
+        {400, "bad_request", "two hexadecimal digits must follow each % in the path"});
   }
 }
 
@@ -120,8 +106,8 @@ admitted_request dispatcher::checked(const request_head& head, std::string_view 
   const std::size_t id_at = path.find('/', 1) + 1;
   const std::size_t message_at = path.rfind('/') + 1;
   const auto found = path.starts_with('/') && std::ranges::count(path, '/') == 3
-                         ? routes->find({percent_decoded(path.substr(1, id_at - 2)),
-                                         percent_decoded(path.substr(message_at))})
+                         ? routes->find({observe::percent_decoded(path.substr(1, id_at - 2)),
+                                         observe::percent_decoded(path.substr(message_at))})
                          : routes->end();
   if (found == routes->end()) {
     throw problem{404, "no_route", "a route is /TYPE/ID/Message; /openapi.json lists them"};
@@ -132,7 +118,7 @@ admitted_request dispatcher::checked(const request_head& head, std::string_view 
   if (!is_json_type(head.content_type)) {
     throw problem{415, "bad_content_type", "send Content-Type: application/json"};
   }
-  std::string id = percent_decoded(path.substr(id_at, message_at - id_at - 1));
+  std::string id = observe::percent_decoded(path.substr(id_at, message_at - id_at - 1));
   try {
     id.empty() ? refuse_request("the id is empty") : detail::check_entity_id(id);
   } catch (const error& refused) {

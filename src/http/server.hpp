@@ -15,8 +15,6 @@ class server {
   /// @param requests  Outlives the server.
   /// @throws  Like `http_gateway`.
   server(actor_system& system, dispatcher& requests, const http_options& options);
-  server(const server&) = delete;
-  server& operator=(const server&) = delete;
   /// Waits for up to 5 s until the open requests are answered.
   ~server();
 

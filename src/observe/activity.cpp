@@ -66,17 +66,15 @@ class interval {
 
 // The busy time grows when a round ends, so the age of the current one is added.
 std::string workers_json(detail::worker_pool& system, const interval& span) {
-  std::vector<std::string> rows;
-  for (const auto& each : system.workers) {
+  return json_array(system.workers, [&](const auto& each) {
     const metric_labels labels{{"worker", std::to_string(each->number)}};
     const double load = span.rate("casty_worker_busy_seconds_total", labels) +
                         span.rate("casty_worker_delay_seconds", labels);
     const std::optional<actor_row> blocker = blocker_of(*each);
-    rows.push_back(json_object({{"number", std::to_string(each->number)},
-                                {"load", json_number(std::clamp(load, 0.0, 1.0))},
-                                {"running", blocker ? json_of(*blocker) : "null"}}));
-  }
-  return json_array(rows);
+    return json_object({{"number", std::to_string(each->number)},
+                        {"load", json_number(std::clamp(load, 0.0, 1.0))},
+                        {"running", blocker ? json_of(*blocker) : "null"}});
+  });
 }
 
 std::string messages_json(const interval& span) {
@@ -98,48 +96,39 @@ std::string messages_json(const interval& span) {
     types.emplace_back(own_load, own_rate, "(casty's own)");
   }
   std::ranges::sort(types, std::greater());
-  types.resize(std::min(types.size(), ranked_max));
-  std::vector<std::string> rows;
-  rows.reserve(types.size());
-  for (const auto& [load, rate, name] : types) {
-    rows.push_back(json_object(
-        {{"name", json_string(name)}, {"rate", json_number(rate)}, {"load", json_number(load)}}));
-  }
-  return json_array(rows);
+  return json_array(at_most(ranked_max, types), [](const auto& each) {
+    const auto& [load, rate, name] = each;
+    return json_object(
+        {{"name", json_string(name)}, {"rate", json_number(rate)}, {"load", json_number(load)}});
+  });
 }
 
 std::string actors_json(detail::worker_pool& system, std::int64_t now) {
   const auto ranking = system.measures.busiest.read(now);
-  std::vector<std::string> rows;
-  for (std::size_t at = 0; at < std::min(ranking.items.size(), ranked_max); ++at) {
-    const auto& [sampled, time] = ranking.items[at];
+  return json_array(at_most(ranked_max, ranking.items), [&](const auto& each) {
+    const auto& [sampled, time] = each;
     const double load = std::min(static_cast<double>(time) / 1e9 / ranking.seconds, 1.0);
-    rows.push_back(json_object({{"shown_path", json_string(shown_path_of(system, sampled.actor))},
-                                {"message", json_string(detail::name_of_label(sampled.message))},
-                                {"load", json_number(load)}}));
-  }
-  return json_array(rows);
+    return json_object({{"shown_path", json_string(shown_path_of(system, sampled.actor))},
+                        {"message", json_string(detail::name_of_label(sampled.message))},
+                        {"load", json_number(load)}});
+  });
 }
 
 std::string entity_types_json(const detail::system_measures& measures, std::int64_t now) {
-  std::vector<std::string> rows;
-  for (const auto& each : living(measures.entity_types)) {
+  return json_array(living(measures.entity_types), [now](const auto& each) {
     const auto ranking = each->busiest.read(now);
     const auto rate_of = [&](std::uint64_t count) {
       return json_number(static_cast<double>(count) / ranking.seconds);
     };
-    std::vector<std::string> busiest;
-    for (std::size_t at = 0; at < std::min<std::size_t>(ranking.items.size(), 3); ++at) {
-      busiest.push_back(json_object({{"id", json_string(ranking.items[at].key)},
-                                     {"rate", rate_of(ranking.items[at].weight)}}));
-    }
-    rows.push_back(json_object({{"name", json_string(each->type)},
-                                {"entities", std::to_string(each->running)},
-                                {"waiting", std::to_string(each->waiting)},
-                                {"rate", rate_of(ranking.total)},
-                                {"busiest", json_array(busiest)}}));
-  }
-  return json_array(rows);
+    const std::string busiest = json_array(at_most(3, ranking.items), [&](const auto& entity) {
+      return json_object({{"id", json_string(entity.key)}, {"rate", rate_of(entity.weight)}});
+    });
+    return json_object({{"name", json_string(each->type)},
+                        {"entities", std::to_string(each->running)},
+                        {"waiting", std::to_string(each->waiting)},
+                        {"rate", rate_of(ranking.total)},
+                        {"busiest", busiest}});
+  });
 }
 
 // Only the types that have any.
@@ -160,16 +149,14 @@ std::string stored_work_json(const detail::system_measures& measures) {
 }
 
 std::string json_of(const detail::loss_log& log, std::int64_t now) {
-  std::vector<std::string> rows;
-  for (const auto& each : log.entries()) {
+  return json_array(log.entries(), [now](const auto& each) {
     const std::int64_t age = std::max<std::int64_t>(now - each->last_at, 0);
-    rows.push_back(json_object({{"actor", json_string(each->actor)},
-                                {"message", json_string(each->message)},
-                                {"reason", json_string(each->reason)},
-                                {"count", std::to_string(each->count)},
-                                {"seconds_ago", json_number(static_cast<double>(age) / 1e9)}}));
-  }
-  return json_array(rows);
+    return json_object({{"actor", json_string(each->actor)},
+                        {"message", json_string(each->message)},
+                        {"reason", json_string(each->reason)},
+                        {"count", std::to_string(each->count)},
+                        {"seconds_ago", json_number(static_cast<double>(age) / 1e9)}});
+  });
 }
 
 }  // namespace

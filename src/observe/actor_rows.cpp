@@ -82,13 +82,8 @@ std::string json_of(const actor_row& row) {
                       {"is_in_cycle", json_bool(row.is_in_cycle)}});
 }
 
-std::string json_of(const std::vector<actor_row>& rows) {
-  std::vector<std::string> values;
-  values.reserve(rows.size());
-  for (const actor_row& each : rows) {
-    values.push_back(json_of(each));
-  }
-  return json_array(values);
+std::string json_of(std::span<const actor_row> rows) {
+  return json_array(rows, [](const actor_row& each) { return json_of(each); });
 }
 
 std::optional<std::string> name_of(detail::worker& worker, const cell& actor) {

@@ -2,8 +2,10 @@
 /// Describes living actors, on their workers or from outside.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -36,7 +38,13 @@ struct actor_row {
 };
 
 [[nodiscard]] std::string json_of(const actor_row& row);
-[[nodiscard]] std::string json_of(const std::vector<actor_row>& rows);
+[[nodiscard]] std::string json_of(std::span<const actor_row> rows);
+
+/// The first `count` items, or all if there are fewer.
+template <class Item>
+[[nodiscard]] std::span<const Item> at_most(std::size_t count, const std::vector<Item>& items) {
+  return std::span(items).first(std::min(items.size(), count));
+}
 
 // On the worker of the actor.
 

@@ -96,8 +96,7 @@ actor_survey survey_actors(detail::worker_pool& system, const census_taker& take
     }
     return true;
   };
-  const bool is_complete = take(system, visit).is_complete;
-  survey.is_complete = is_complete;
+  survey.is_complete = take(system, visit).is_complete;
   for (std::size_t at = 0; at < readers.size(); ++at) {
     if (const auto found = keys.find(readers[at]); found != keys.end()) {
       survey.waiting[at].awaited.receiver = found->second;

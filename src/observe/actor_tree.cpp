@@ -70,14 +70,12 @@ class tree_builder {
   bool visit(detail::worker& worker, const cell& actor, std::uint64_t mailbox) {
     const std::string& parent = parents_.of_child(actor);
     const std::uint64_t level = level_below(parent);
-    const bool is_named =
-        actor.rare != nullptr && actor.rare->path != nullptr && actor.rare->path->name_length != 0;
-    const auto name = [&] {
-      return is_named ? std::string(actor.rare->path->name())
-                      : '$' + std::to_string(number_of(&actor));
-    };
     if (level == 0) {
-      const std::string path = parent + '/' + name();
+      const detail::path_step* const step = actor.rare == nullptr ? nullptr : actor.rare->path;
+      const bool is_named = step != nullptr && step->name_length != 0;
+      const std::string path =
+          parent + '/' +
+          (is_named ? std::string(step->name()) : '$' + std::to_string(number_of(&actor)));
       if (path == root_) {
         is_found_ = true;
         top_.push_back(row_of(worker, actor, mailbox));
@@ -114,17 +112,16 @@ class tree_builder {
     mark_cycles(rows_, survey);
     mark_cycles(top_, survey);
     sort_by_name(rows_);
-    std::vector<std::string> groups;
-    groups.reserve(groups_.size());
-    for (const auto& [key, count] : groups_) {
-      groups.push_back(json_object({{"parent", json_string(key.first)},
-                                    {"name", json_string(key.second)},
-                                    {"count", std::to_string(count)}}));
-    }
+    const std::string groups = json_array(groups_, [](const auto& each) {
+      const auto& [key, count] = each;
+      return json_object({{"parent", json_string(key.first)},
+                          {"name", json_string(key.second)},
+                          {"count", std::to_string(count)}});
+    });
     return json_object({{"path", json_string(root_)},
                         {"root", top_.empty() ? "null" : json_of(top_.front())},
                         {"actors", json_of(rows_)},
-                        {"groups", json_array(groups)},
+                        {"groups", groups},
                         {"running", json_of(running)},
                         {"is_complete", json_bool(census.is_complete)}});
   }

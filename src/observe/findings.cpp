@@ -27,6 +27,11 @@ std::string ago_text(std::int64_t nanoseconds) {
   return nanoseconds < second_ns ? "just now" : std::to_string(nanoseconds / second_ns) + " s ago";
 }
 
+std::string run_text(const detail::failure_run& run, std::int64_t now) {
+  return seconds_text(std::max(run.last_at - run.first_at, second_ns / 10)) + ", the last time " +
+         ago_text(now - run.last_at) + ": " + run.reason;
+}
+
 std::int64_t waited_ns(const actor_row& row) {
   return static_cast<std::int64_t>(row.seconds.value_or(0) * 1e9);
 }
@@ -87,32 +92,22 @@ void add_slow_journal(std::vector<finding>& to, const detail::system_measures& m
 void add_restart_loops(std::vector<finding>& to, const detail::system_measures& measures,
                        std::int64_t now) {
   constexpr std::uint64_t failures_min = 3;
-  struct failing_actor {
-    std::string path;
-    std::string last_reason;
-    std::int64_t last_at = 0;
-    std::int64_t first_at = 0;
-    std::uint64_t count = 0;
-  };
-  std::vector<failing_actor> actors;
+  std::vector<detail::failure_run> actors;
   for (const auto& each : measures.actor_failures.entries()) {
     if (now - each->last_at >= 2 * remembered_ns) {  // a back-off may last for 30 s
       continue;
     }
-    auto known = std::ranges::find(actors, each->actor, &failing_actor::path);
+    auto known = std::ranges::find(actors, each->actor, &detail::failure_run::subject);
     if (known == actors.end()) {
-      known = actors.insert(known, {each->actor, each->reason, each->last_at, each->first_at});
+      known = actors.insert(known, {each->actor, each->reason, each->first_at, each->last_at});
     }
     known->first_at = std::min(known->first_at, each->first_at);
     known->count += each->count;
   }
-  std::erase_if(actors, [](const failing_actor& each) { return each.count < failures_min; });
-  actors.resize(std::min(actors.size(), findings_a_kind_max));
-  for (const failing_actor& each : actors) {
-    to.push_back({"restart_loop",
-                  each.path + " keeps failing: " + std::to_string(each.count) + " times in " +
-                      seconds_text(std::max(each.last_at - each.first_at, second_ns / 10)) +
-                      ", the last time " + ago_text(now - each.last_at) + ": " + each.last_reason});
+  std::erase_if(actors, [](const detail::failure_run& each) { return each.count < failures_min; });
+  for (const detail::failure_run& each : at_most(findings_a_kind_max, actors)) {
+    to.push_back({"restart_loop", each.subject + " keeps failing: " + std::to_string(each.count) +
+                                      " times in " + run_text(each, now)});
   }
 }
 
@@ -125,12 +120,8 @@ void add_failure_runs(std::vector<finding>& to, const std::string& kind,
     return each.count < 2 || now - each.last_at >= remembered_ns;
   });
   std::ranges::sort(runs, std::greater(), &detail::failure_run::last_at);
-  runs.resize(std::min(runs.size(), findings_a_kind_max));
-  for (const detail::failure_run& each : runs) {
-    to.push_back({kind, describe(each.subject) + " repeatedly within " +
-                            seconds_text(std::max(each.last_at - each.first_at, second_ns / 10)) +
-                            ", the last time " + ago_text(now - each.last_at) + ": " +
-                            each.reason});
+  for (const detail::failure_run& each : at_most(findings_a_kind_max, runs)) {
+    to.push_back({kind, describe(each.subject) + " repeatedly within " + run_text(each, now)});
   }
 }
 
@@ -169,8 +160,7 @@ void add_slow_entity(std::vector<finding>& to, const actor_survey& survey) {
 }
 
 void add_long_mailboxes(std::vector<finding>& to, const actor_survey& survey) {
-  for (std::size_t at = 0; at < std::min(survey.mailboxes.size(), findings_a_kind_max); ++at) {
-    const actor_row& row = survey.mailboxes[at];
+  for (const actor_row& row : at_most(findings_a_kind_max, survey.mailboxes)) {
     if (row.mailbox >= long_queue) {
       to.push_back({"long_mailbox",
                     row.shown_path() + " has " +
@@ -246,8 +236,7 @@ void add_old_calls(std::vector<finding>& to, const detail::hosted_meter& type) {
 void add_busy_actors(std::vector<finding>& to, detail::worker_pool& system,
                      const std::vector<std::string>& blocking, std::int64_t now) {
   const auto ranking = system.measures.busiest.read(now);
-  for (std::size_t at = 0; at < std::min(ranking.items.size(), findings_a_kind_max); ++at) {
-    const auto& [sampled, time] = ranking.items[at];
+  for (const auto& [sampled, time] : at_most(findings_a_kind_max, ranking.items)) {
     const double share = static_cast<double>(time) / 1e9 / ranking.seconds;
     const detail::worker_inbox* const home = detail::load(sampled.actor.actor->owner);
     const bool is_shared =
@@ -271,8 +260,8 @@ void finder::add_cycles(std::vector<finding>& to, const actor_survey& survey,
   std::erase_if(cycles_, [&](const auto& each) { return now - each.second >= remembered_ns; });
   for (const std::vector<actor_row>& cycle : survey.cycles) {
     std::string text;
-    for (std::size_t at = 0; at < std::min(cycle.size(), named_max); ++at) {
-      text += (at == 0 ? "" : "; ") + cycle[at].shown_path() + " awaits " + cycle[at].awaited.text;
+    for (const actor_row& each : at_most(named_max, cycle)) {
+      text += (text.empty() ? "" : "; ") + each.shown_path() + " awaits " + each.awaited.text;
     }
     text += cycle.size() > named_max ? "; and so on" : "";
     if (cycles_.size() < findings_a_kind_max || cycles_.contains(text)) {

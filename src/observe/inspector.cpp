@@ -175,8 +175,6 @@ std::string inspector::overview() {
         findings, [](const finding& each) { return each.kind != "blocked_handler"; });
     findings.insert(place, reported->findings.begin(), reported->findings.end());
   }
-  const std::vector<actor_row>& waiting = surveyed->actors.waiting;
-  const auto shown = static_cast<std::ptrdiff_t>(std::min(waiting.size(), waiting_rows_max));
   const std::optional<finding> unready = check_ready();
   const std::int64_t now = pool_.now().count();
   reading current{metrics_of(system_), now};
@@ -187,7 +185,7 @@ std::string inspector::overview() {
        {"not_ready", json_of(unready)},
        {"activity", activity_json(pool_, last_reading_, current)},
        {"mailboxes", observe::json_of(surveyed->actors.mailboxes)},
-       {"waiting", observe::json_of(std::vector(waiting.begin(), waiting.begin() + shown))},
+       {"waiting", observe::json_of(at_most(waiting_rows_max, surveyed->actors.waiting))},
        {"is_complete", json_bool(surveyed->actors.is_complete)}});
   last_reading_ = std::move(current);
   return last_overview_;

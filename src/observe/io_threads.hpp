@@ -18,8 +18,6 @@ enum class lane : std::uint8_t { checks, inspections };
 class io_threads {
  public:
   io_threads();
-  io_threads(const io_threads&) = delete;
-  io_threads& operator=(const io_threads&) = delete;
   /// Waits for work that has begun, and drops all other work.
   ~io_threads();
 

@@ -65,13 +65,10 @@ class journal_reader {
   [[nodiscard]] std::string entities(const std::string& previous) const {
     const auto page =
         ask<entity_page>([&](auto done) { store_->entities(previous, rows_max, std::move(done)); });
-    std::vector<std::string> rows;
-    rows.reserve(page.entities.size());
-    for (const std::string& each : page.entities) {
-      rows.push_back(
-          json_object({{"id", json_string(each)}, {"key", json_string(percent_encoded(each))}}));
-    }
-    return json_object({{"entities", json_array(rows)}});
+    const std::string rows = json_array(page.entities, [](const std::string& each) {
+      return json_object({{"id", json_string(each)}, {"key", json_string(percent_encoded(each))}});
+    });
+    return json_object({{"entities", rows}});
   }
 
   // The first page also checks the snapshot.
@@ -86,14 +83,12 @@ class journal_reader {
         (page.events.empty() || page.first != previous + 1)) {
       damage = "event " + std::to_string(previous + 1) + " is missing";
     }
-    std::vector<std::string> rows;
-    rows.reserve(page.events.size());
-    for (const stored_value& each : page.events) {
-      rows.push_back(event_json(entity, page.first + rows.size(), each));
-    }
-    return json_object({{"events", json_array(rows)},
-                        {"last", std::to_string(page.last)},
-                        {"damage", json_string(damage)}});
+    std::uint64_t sequence = page.first;
+    const std::string rows = json_array(page.events, [&](const stored_value& each) {
+      return event_json(entity, sequence++, each);
+    });
+    return json_object(
+        {{"events", rows}, {"last", std::to_string(page.last)}, {"damage", json_string(damage)}});
   }
 
   // Positions have gaps, so the window grows until it has enough events.
@@ -110,12 +105,10 @@ class journal_reader {
         kept.erase(kept.begin(), kept.end() - std::min(std::ssize(kept), static_cast<long>(count)));
       }
     }
-    std::vector<std::string> rows;
-    rows.reserve(kept.size());
-    for (const positioned_event& each : kept) {
-      rows.push_back(event_json(each.entity, each.sequence, each.event));
-    }
-    return json_object({{"events", json_array(rows)}});
+    const std::string rows = json_array(kept, [](const positioned_event& each) {
+      return event_json(each.entity, each.sequence, each.event);
+    });
+    return json_object({{"events", rows}});
   }
 
   [[nodiscard]] std::string copies(streams::stream_source& source) const {

@@ -1,10 +1,9 @@
 #include "observe/json_text.hpp"
 
-#include <algorithm>
 #include <array>
 #include <charconv>
 #include <cmath>
-#include <iterator>
+#include <functional>
 
 #include "runtime/services/printable_text.hpp"
 
@@ -36,17 +35,11 @@ std::string json_number(double number) {
 }
 
 std::string json_array(const std::vector<std::string>& values) {
-  std::string result = "[";
-  for (const std::string& each : values) {
-    result += (result.size() == 1 ? "" : ",") + each;
-  }
-  return result + ']';
+  return json_array(values, std::identity());
 }
 
 std::string json_strings(const std::vector<std::string>& texts) {
-  std::vector<std::string> values;
-  std::ranges::transform(texts, std::back_inserter(values), json_string);
-  return json_array(values);
+  return json_array(texts, json_string);
 }
 
 std::string json_object(std::initializer_list<std::pair<std::string_view, std::string>> members) {

@@ -17,6 +17,15 @@ namespace casty::observe {
 [[nodiscard]] std::string json_number(double number);
 /// @param values  In JSON.
 [[nodiscard]] std::string json_array(const std::vector<std::string>& values);
+/// @param to_json  (element) -> its value in JSON. Called in the order of the elements.
+template <class Range, class ToJson>
+[[nodiscard]] std::string json_array(const Range& elements, const ToJson& to_json) {
+  std::string result = "[";
+  for (const auto& each : elements) {
+    result += (result.size() == 1 ? "" : ",") + to_json(each);
+  }
+  return result + ']';
+}
 [[nodiscard]] std::string json_strings(const std::vector<std::string>& texts);
 /// @param members  Names, and values in JSON.
 [[nodiscard]] std::string json_object(

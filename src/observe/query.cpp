@@ -7,24 +7,6 @@ namespace casty::observe {
 
 namespace {
 
-std::string percent_decoded(std::string_view text) {
-  std::string decoded;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    if (text[at] != '%') {
-      decoded += text[at] == '+' ? ' ' : text[at];
-      continue;
-    }
-    unsigned char byte = 0;
-    const char* const digits = text.data() + at + 1;
-    if (at + 2 >= text.size() || std::from_chars(digits, digits + 2, byte, 16).ptr != digits + 2) {
-      throw query_failure{400, "a % in the request is not followed by two hexadecimal digits"};
-    }
-    decoded += static_cast<char>(byte);
-    at += 2;
-  }
-  return decoded;
-}
-
 // Removes the text up to the separator, and the separator.
 std::string_view take_until(std::string_view& text, char separator) {
   const std::string_view taken = text.substr(0, text.find(separator));
@@ -35,8 +17,10 @@ std::string_view take_until(std::string_view& text, char separator) {
 }  // namespace
 
 query::query(std::string_view target) : path_(take_until(target, '?')) {
-  while (!target.empty()) {
-    std::string_view parameter = take_until(target, '&');
+  std::string parameters(target);
+  std::ranges::replace(parameters, '+', ' ');
+  for (std::string_view rest = parameters; !rest.empty();) {
+    std::string_view parameter = take_until(rest, '&');
     const std::string name = percent_decoded(take_until(parameter, '='));
     values_[name] = percent_decoded(parameter);
   }
@@ -58,6 +42,24 @@ std::uint64_t query::number(const std::string& name, std::uint64_t missing) cons
     throw query_failure{400, name + " is '" + digits + "', which is not a whole number"};
   }
   return value;
+}
+
+std::string percent_decoded(std::string_view text) {
+  std::string decoded;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    if (text[at] != '%') {
+      decoded += text[at];
+      continue;
+    }
+    unsigned char byte = 0;
+    const char* const digits = text.data() + at + 1;
+    if (at + 2 >= text.size() || std::from_chars(digits, digits + 2, byte, 16).ptr != digits + 2) {
+      throw query_failure{400, "a % in the request is not followed by two hexadecimal digits"};
+    }
+    decoded += static_cast<char>(byte);
+    at += 2;
+  }
+  return decoded;
 }
 
 std::string percent_encoded(std::string_view text) {

@@ -35,6 +35,10 @@ class query {
   std::map<std::string, std::string> values_;
 };
 
+/// A plus sign stays one, as in a path.
+///
+/// @throws  `query_failure`.
+[[nodiscard]] std::string percent_decoded(std::string_view text);
 /// Any bytes as the value of a parameter.
 [[nodiscard]] std::string percent_encoded(std::string_view text);
 
