@@ -55,7 +55,10 @@ class order_search {
       }
       if (order_.size() >= longest_) {
         longest_ = order_.size() + 1;
-        blocked_ = candidates();
+        blocked_.clear();
+        for (const std::uint32_t each : candidates()) {
+          blocked_.push_back(points_[each].operation);
+        }
       }
       if (order_.empty()) {
         return linearizability::no;
@@ -70,14 +73,7 @@ class order_search {
   }
 
   [[nodiscard]] std::size_t longest_order() const noexcept { return longest_ - 1; }
-  [[nodiscard]] std::vector<std::size_t> blocked() const {
-    std::vector<std::size_t> operations;
-    operations.reserve(blocked_.size());
-    for (const std::uint32_t each : blocked_) {
-      operations.push_back(points_[each].operation);
-    }
-    return operations;
-  }
+  [[nodiscard]] const std::vector<std::size_t>& blocked() const noexcept { return blocked_; }
 
  private:
   struct point {
@@ -141,8 +137,8 @@ class order_search {
   std::uint32_t state_ = 0;
   std::vector<choice> order_;
   std::unordered_set<std::u32string> visited_;
-  std::size_t longest_ = 0;  // one more than the longest order that could not continue
-  std::u32string blocked_;
+  std::size_t longest_ = 0;           // one more than the longest order that could not continue
+  std::vector<std::size_t> blocked_;  // the operations that could not follow it
 };
 
 std::string description_of(const timed_operation& described, std::size_t position) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <numeric>
 
 namespace casty::cluster {
 
@@ -48,12 +49,8 @@ void failure_detector::add_interval(duration interval) {
 }
 
 void failure_detector::update() noexcept {
-  double sum = 0;
-  for (const double each : intervals_) {
-    sum += each;
-  }
   const auto count = static_cast<double>(intervals_.size());
-  const double mean = sum / count;
+  const double mean = std::accumulate(intervals_.begin(), intervals_.end(), 0.0) / count;
   double squares = 0;
   for (const double each : intervals_) {
     squares += (each - mean) * (each - mean);

@@ -5,6 +5,8 @@
 /// seconds apart. The first ones wait, or the last one would have the only vote and the only copy.
 #pragma once
 
+#include <algorithm>
+
 #include "cluster/membership/gossip.hpp"
 #include "cluster/state/cluster_state.hpp"
 
@@ -17,16 +19,12 @@ inline constexpr const char* terminates_key = "casty\nterminates";
 template <class Predicate>
 [[nodiscard]] bool is_joint_stop_due_if(const cluster_state& state,
                                         const Predicate& has_announced) {
-  bool is_due = false;
-  for (const auto& [id, each] : state.members()) {
-    if (each.status != member_status::leaving) {
-      if (!has_announced(id)) {
-        return false;
-      }
-      is_due = true;
-    }
-  }
-  return is_due;
+  const auto leaves = [](const auto& each) { return each.second.status == member_status::leaving; };
+  const auto will_leave = [&](const auto& each) {
+    return leaves(each) || has_announced(each.first);
+  };
+  return !std::ranges::all_of(state.members(), leaves) &&
+         std::ranges::all_of(state.members(), will_leave);
 }
 
 [[nodiscard]] inline bool is_joint_stop_due(const cluster_state& state, const gossip& records) {

@@ -13,9 +13,8 @@ namespace {
 // After this time without a renewal, a member counts as unreachable, even if its neighbours still
 // reach it: without a lease it cannot act. A more patient failure detector lengthens it.
 duration without_renewal_max(const cluster_timing& timing) noexcept {
-  return duration::seconds(10) +
-         std::max(timing.renewal_timeout - cluster_timing().renewal_timeout,
-                  std::chrono::milliseconds());
+  return duration::seconds(10) + std::max(timing.renewal_timeout - cluster_timing().renewal_timeout,
+                                          std::chrono::milliseconds());
 }
 constexpr duration removal_delay_max = duration::seconds(3);
 
@@ -43,8 +42,7 @@ bool leader_decisions::renew(duration now, member_id from, const lease_renewal& 
 // ended by then.
 duration leader_decisions::last_renewal(member_id id) const noexcept {
   const report* const latest = find(id);
-  const duration renewed_at =
-      latest == nullptr ? duration() : latest->renewed_at.value_or(duration());
+  const duration renewed_at = latest == nullptr ? duration() : latest->renewed_at;
   return std::max(renewed_at, elected_at_);
 }
 

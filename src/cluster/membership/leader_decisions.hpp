@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <set>
 #include <vector>
 
@@ -50,7 +49,7 @@ class leader_decisions {
  private:
   struct report {
     duration heard_at = {};
-    std::optional<duration> renewed_at = {};  // confirmed
+    duration renewed_at = {};  // confirmed
     std::uint64_t applied = 0;
     std::set<member_id> silent = {};
     bool has_stopped = false;

@@ -13,13 +13,7 @@ constexpr duration refusals_within = duration::milliseconds(300);
 constexpr duration recovery = duration::seconds(3);  // of regular heartbeats
 constexpr duration doubt_time = duration::seconds(5);
 
-// The member at a distance, around the circle of ids.
-member_id at_distance(const std::vector<member_id>& members, std::size_t position,
-                      std::size_t distance, bool is_forward) {
-  const std::size_t steps = is_forward ? distance : members.size() - distance;
-  return members[(position + steps) % members.size()];
-}
-
+// The nearest members in one direction, around the circle of ids.
 std::vector<member_id> next_members(member_id id, const std::vector<member_id>& members,
                                     bool is_forward) {
   std::vector<member_id> result;
@@ -30,7 +24,8 @@ std::vector<member_id> next_members(member_id id, const std::vector<member_id>& 
   const auto position = static_cast<std::size_t>(found - members.begin());
   for (std::size_t distance = 1; distance <= std::min(neighbours_max, members.size() - 1);
        ++distance) {
-    result.push_back(at_distance(members, position, distance, is_forward));
+    const std::size_t steps = is_forward ? distance : members.size() - distance;
+    result.push_back(members[(position + steps) % members.size()]);
   }
   return result;
 }
@@ -98,9 +93,7 @@ void member_watch::connection_refused(duration now, member_id to) {
     return;
   }
   if (refusing->refused_at && now - *refusing->refused_at <= refusals_within) {
-    if (!refusing->silent_since) {
-      refusing->silent_since = now;
-    }
+    refusing->silent_since = refusing->silent_since.value_or(now);
     refusing->reached_at.reset();
     refusing->regular_since = duration::max();
   }
@@ -122,9 +115,7 @@ bool member_watch::update(duration now, bool is_lapsing) {
   std::size_t new_silent = 0;
   for (auto& [id, each] : neighbours_) {
     if (now - each.heard_at > each.detector.silence_max()) {
-      if (!each.silent_since) {
-        each.silent_since = now;
-      }
+      each.silent_since = each.silent_since.value_or(now);
       each.regular_since = duration::max();
     } else if (each.silent_since && now - each.heard_at <= timing_.heartbeat * 2 &&
                now - recovery >= each.regular_since) {

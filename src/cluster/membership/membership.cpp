@@ -36,10 +36,6 @@ bool is_for_members_only(const message_content& content) noexcept {
          std::visit([](const auto& each) { return is_service_message<decltype(each)>; }, content);
 }
 
-std::shared_ptr<const std::vector<std::byte>> share(std::vector<std::byte> bytes) {
-  return std::make_shared<const std::vector<std::byte>>(std::move(bytes));
-}
-
 }  // namespace
 
 membership::membership(membership_settings settings, duration now)
@@ -147,8 +143,6 @@ std::uint64_t membership::newest_at(const std::string& address) const {
   const member* const found = state_ ? state_->find_address(address) : nullptr;
   return std::max(quorum_.newest_at(address), found == nullptr ? 0 : found->node.incarnation);
 }
-
-void membership::handle(const tick& /*event*/) {}
 
 void membership::handle(const membership_message& event) {
   if (event.to_incarnation != 0 && event.to_incarnation != settings_.self.incarnation) {
@@ -321,7 +315,8 @@ void membership::update_members() {
   }
   const member* const proposer = own == nullptr ? state_->find_log(settings_.self.log_id) : own;
   if (proposer != nullptr && proposer->id != commands_.proposer()) {
-    propose_as(proposer->id);
+    commands_.set_proposer(proposer->id, state_->get().requests.newest(proposer->id) + 1);
+    decisions_.reset();
   }
   if (own != nullptr && self_ == 0) {
     begin_as_member(*own);
@@ -357,11 +352,6 @@ const member* membership::find(const node_incarnation& node) const {
   const member* const known =
       found == ids_by_address_.end() ? nullptr : state_->find(found->second);
   return known != nullptr && known->node.incarnation == node.incarnation ? known : nullptr;
-}
-
-void membership::propose_as(member_id proposer) {
-  commands_.set_proposer(proposer, state_->get().requests.newest(proposer) + 1);
-  decisions_.reset();
 }
 
 bool membership::may_propose(const change& proposed) {
@@ -404,7 +394,8 @@ void membership::settle(std::uint64_t part, change_result result) {
 
 void membership::save_state() {
   if (unsaved_commands_ >= commands_a_snapshot || unsaved_bytes_ >= bytes_a_snapshot) {
-    output_.saved = saved_state{state_->get().index, share(state_->snapshot())};
+    output_.saved = saved_state{state_->get().index,
+                                std::make_shared<const std::vector<std::byte>>(state_->snapshot())};
     unsaved_commands_ = 0;
     unsaved_bytes_ = 0;
   }
@@ -437,11 +428,7 @@ void membership::stop_together() {
 }
 
 void membership::end_removed() {
-  if (leaving_since_) {
-    end(end_reason::left, std::nullopt);
-    return;
-  }
-  end(end_reason::removed, rejoin_delay());
+  end(leaving_since_ ? end_reason::left : end_reason::removed, rejoin_delay());
 }
 
 duration membership::rejoin_delay() const noexcept {

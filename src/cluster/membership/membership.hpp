@@ -264,7 +264,7 @@ class membership {
   };
 
   // The agreed log, see membership.cpp.
-  void handle(const tick& event);
+  void handle(const tick& /*event*/) {}
   void handle(const membership_message& event);
   void handle(const connection_refused& event);
   void handle(const incarnation_met& event);
@@ -287,7 +287,6 @@ class membership {
   void index_members();
   [[nodiscard]] const member* find(const node_incarnation& node) const;
   void begin_as_member(const member& own);
-  void propose_as(member_id proposer);
   [[nodiscard]] bool may_propose(const change& proposed);
   void settle(std::uint64_t part, change_result result);
   void save_state();

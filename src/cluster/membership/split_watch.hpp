@@ -7,9 +7,7 @@
 #pragma once
 
 #include <algorithm>
-#include <cstddef>
 #include <optional>
-#include <string>
 #include <tuple>
 #include <vector>
 
