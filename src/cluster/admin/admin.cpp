@@ -172,7 +172,7 @@ std::string admin::status(duration now) const {
   for (const observe::finding& each : noted.findings) {
     notes.push_back(each.text);
   }
-  const std::string waiting = json_list(obstacles(now), [](const obstacle& each) {
+  const std::string waiting = json_array(obstacles(now), [](const obstacle& each) {
     return json_object({{"reason", json_string(each.reason)},
                         {"text", json_string(each.text)},
                         {"nodes", json_strings(each.nodes)}});
@@ -239,7 +239,7 @@ std::vector<std::string> admin::describe_shards() const {
                                    {"shard_numbers", json_string(shard_ranges(type, id))},
                                    {"moving", std::to_string(moving)},
                                    {"reason", json_string(reason)},
-                                   {"journals", json_list(record.journal_ids, json_journal_id)}}));
+                                   {"journals", json_array(record.journal_ids, json_journal_id)}}));
     }
     types.push_back(
         json_object({{"type", json_string(name)},

@@ -13,6 +13,7 @@
 
 namespace casty::cluster {
 
+using observe::json_array;
 using observe::json_object;
 using observe::json_string;
 
@@ -170,7 +171,7 @@ void admin::add_peers(observe::node_report& report, duration now) const {
 }
 
 std::string admin::describe_missing(duration now) const {
-  return json_list(missing_.read(now), [now](const auto& each) {
+  return json_array(missing_.read(now), [now](const auto& each) {
     const auto& [address, removed_at] = each;
     return json_object(
         {{"address", json_string(address)},
@@ -179,7 +180,7 @@ std::string admin::describe_missing(duration now) const {
 }
 
 std::string admin::describe_findings(duration now) const {
-  return json_list(report(now).findings, [](const observe::finding& each) {
+  return json_array(report(now).findings, [](const observe::finding& each) {
     return json_object({{"kind", json_string(each.kind)}, {"text", json_string(each.text)}});
   });
 }
@@ -251,7 +252,7 @@ std::string admin::describe_clients() const {
   if (core == nullptr || core->self() == 0) {
     refuse("this node is not a member of a cluster; see casty cluster members");
   }
-  return json_list(core->state()->get().clients.rows, [](const auto& each) {
+  return json_array(core->state()->get().clients.rows, [](const auto& each) {
     const auto& [id, client] = each;
     return json_object({{"id", std::to_string(id)},
                         {"label", json_string(client.label)},

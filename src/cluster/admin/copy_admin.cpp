@@ -19,6 +19,7 @@
 
 namespace casty::cluster {
 
+using observe::json_array;
 using observe::json_bool;
 using observe::json_object;
 using observe::json_string;
@@ -245,7 +246,7 @@ void copy_admin::backup(const std::string& type_word, const std::string& path_wo
 }
 
 std::string copy_admin::describe_backups() const {
-  return json_list(backups_, [](const auto& each) {
+  return json_array(backups_, [](const auto& each) {
     const auto& [type, started] = each;
     const std::optional<std::string> failure = started.outcome->get();
     return json_object({{"type", json_string(type)},

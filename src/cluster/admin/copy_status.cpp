@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "cluster/services/kept_histories.hpp"
-#include "cluster/services/list_text.hpp"
 #include "cluster/state/copy_placement.hpp"
 #include "cluster/state/shard_ranges.hpp"
 #include "observe/json_text.hpp"
@@ -43,7 +42,7 @@ std::string describe_stores(const cluster_state& state, const std::string& name)
   std::vector<store_row> stores = type.stores;
   std::ranges::sort(stores, {},
                     [](const store_row& each) { return std::tie(each.address, each.id); });
-  return json_list(stores, [&](const store_row& each) {
+  return json_array(stores, [&](const store_row& each) {
     const std::vector<shard_row>& owners = state.get().shards.at(name).rows;
     const auto owned =
         each.member == 0 ? 0 : std::ranges::count(owners, each.member, &shard_row::owner);
@@ -66,9 +65,9 @@ std::string describe_sets(const replicated_type& type) {
   for (std::uint32_t shard = 0; shard < type.rows.size(); ++shard) {
     shards[type.rows[shard].in_sync].push_back(shard);
   }
-  return json_list(shards, [](const auto& each) {
+  return json_array(shards, [](const auto& each) {
     const auto& [set, numbers] = each;
-    return json_object({{"stores", json_list(set, json_store_id)},
+    return json_object({{"stores", json_array(set, json_store_id)},
                         {"shard_numbers", json_string(ranges_text(numbers))}});
   });
 }
@@ -95,7 +94,7 @@ std::string describe_waiting(const std::vector<shard_report>& reports) {
       shards[{each.waits_for, each.needs_recover}].push_back(each.shard);
     }
   }
-  return json_list(shards, [](const auto& each) {
+  return json_array(shards, [](const auto& each) {
     const auto& [reason, numbers] = each;
     return json_object({{"shard_numbers", json_string(ranges_text(numbers))},
                         {"reason", json_string(reason.first)},
@@ -118,7 +117,7 @@ std::string describe_absent_hosts(const replicated_type& type, const store_recor
       hosts.erase(each.address);
     }
   }
-  return json_list(hosts, [](const auto& each) {
+  return json_array(hosts, [](const auto& each) {
     const auto& [address, status] = each;
     return json_object(
         {{"address", json_string(address)}, {"has_left", json_bool(status == host_status::left)}});
@@ -126,7 +125,7 @@ std::string describe_absent_hosts(const replicated_type& type, const store_recor
 }
 
 std::string describe_histories(const std::map<std::uint64_t, kept_history>& histories) {
-  return json_list(histories, [](const auto& each) {
+  return json_array(histories, [](const auto& each) {
     const auto& [number, kept] = each;
     return json_object({{"history", json_string(std::to_string(number))},
                         {"shard_numbers", json_string(ranges_text(kept.shards))},

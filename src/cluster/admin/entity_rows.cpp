@@ -2,7 +2,6 @@
 
 #include <cstddef>
 
-#include "cluster/services/list_text.hpp"
 #include "observe/json_text.hpp"
 #include "observe/query.hpp"
 
@@ -22,10 +21,11 @@ std::string shown_json(const casty::detail::shown_value& shown, observe::known_n
 }
 
 std::string entity_row(const casty::detail::work_listing& listing, observe::known_names names) {
-  const std::string events = json_list(listing.events, [&](const casty::detail::shown_value& each) {
-    return observe::json_object(
-        {{"sequence", std::to_string(each.sequence)}, {"event", shown_json(each, names)}});
-  });
+  const std::string events =
+      observe::json_array(listing.events, [&](const casty::detail::shown_value& each) {
+        return observe::json_object(
+            {{"sequence", std::to_string(each.sequence)}, {"event", shown_json(each, names)}});
+      });
   return observe::json_object({{"entity", observe::json_string(listing.entity)},
                                {"records", std::to_string(listing.records)},
                                {"is_blank", observe::json_bool(listing.is_blank)},
