@@ -19,8 +19,6 @@ class entity_places {
   explicit entity_places(const detail::shard_type_options& type);
   entity_places(const entity_places&) = delete;
   entity_places& operator=(const entity_places&) = delete;
-  entity_places(entity_places&&) = delete;
-  entity_places& operator=(entity_places&&) = delete;
   ~entity_places();
 
   /// Errors of asks to `actor` name the place of a shard, as long as this object exists.

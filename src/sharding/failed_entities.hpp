@@ -3,7 +3,6 @@
 /// their other messages wait. No actor exists meanwhile, so they do not delay a hand-off.
 #pragma once
 
-#include <cstdint>
 #include <map>
 #include <string>
 #include <vector>

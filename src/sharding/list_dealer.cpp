@@ -1,6 +1,5 @@
 #include "sharding/list_dealer.hpp"
 
-#include <algorithm>
 #include <charconv>
 #include <map>
 #include <memory>

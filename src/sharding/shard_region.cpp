@@ -3,7 +3,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -153,22 +152,17 @@ replication::shard_hooks hooks_for(const shard_actors& shards) {
               }};
 }
 
-std::shared_ptr<entity_meter> meter_for(const shard_type_options& options, bool is_singleton) {
-  auto meter = std::make_shared<entity_meter>();
-  meter->type = options.name;
-  meter->is_singleton = is_singleton;
-  meter->shard_of = [count = options.num_shards](std::string_view id) {
-    return shard_number(id, count);
-  };
-  return meter;
-}
-
 shard_actors open_region(clustered_actor_system& node, shard_type_options options, shard_type type,
                          const sharding::entity_options::requested& entities,
                          const sharding_options& stored) {
   check_shard_type(options);
   type.name = options.name;
-  type.meter = meter_for(options, type.is_singleton);
+  type.meter = std::make_shared<entity_meter>();
+  type.meter->type = options.name;
+  type.meter->is_singleton = type.is_singleton;
+  type.meter->shard_of = [count = options.num_shards](std::string_view id) {
+    return shard_number(id, count);
+  };
   type.may_move = options.pinned_to.empty();
   type.entities = std::make_shared<const sharding::entity_options>(services_of(node)->config,
                                                                    options.name, entities);

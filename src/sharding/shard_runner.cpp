@@ -380,15 +380,13 @@ void shard_runner::send(const actor_handle& peer, const shard_flushed& flushed) 
 }
 
 void shard_runner::wake_after(shard_timer timer, duration delay) {
-  ctx_.timers().once(std::to_string(static_cast<int>(timer)),
-                     runner_event([timer](shard_runner& runner) { runner.woken(timer); }), delay);
-}
-
-void shard_runner::woken(shard_timer timer) {
-  shard_.woken(timer);
-  if (timer == shard_timer::passivation_scan) {
-    scan_later();
-  }
+  const auto woken = [timer](shard_runner& runner) {
+    runner.shard_.woken(timer);
+    if (timer == shard_timer::passivation_scan) {
+      runner.scan_later();
+    }
+  };
+  ctx_.timers().once(std::to_string(static_cast<int>(timer)), runner_event(woken), delay);
 }
 
 void shard_runner::scan_later() {

@@ -58,9 +58,6 @@ class shard_runner final : public shard_host {
   using context = actor_context<detail::common_shard_messages>;
 
   shard_runner(const context& ctx, std::shared_ptr<const shard_type> type, std::uint32_t number);
-  shard_runner(const shard_runner&) = delete;
-  shard_runner& operator=(const shard_runner&) = delete;
-  ~shard_runner() = default;
 
   [[nodiscard]] shard& logic() noexcept { return shard_; }
   [[nodiscard]] bool checks_asks() const noexcept { return checks_asks_; }
@@ -141,7 +138,6 @@ class shard_runner final : public shard_host {
   void list_replied(const std::vector<std::string>& ids);
   void list_replied(bool is_stored);
   void peer_found(std::uint64_t member, const actor_handle& peer);
-  void woken(shard_timer timer);
   void scan_later();
   void projector_ended(const std::string& name);
   void send_releases();

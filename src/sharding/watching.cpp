@@ -17,16 +17,17 @@ using watch_context = actor_context<entity_watcher>;
 
 // It registers before it asks, so each later commit brings a notice. One ask is open at most.
 struct watch_loop {
-  void read_again(watch_context& ctx) {
+  outcome read_again(watch_context& ctx, entity_changed /*changed*/) {
     if (std::exchange(is_reading, true)) {
       is_stale = true;
     } else {
       const trace_switch untraced;  // the watch outlasts the command that has caused this notice
       is_stale = !read(ctx, system_of(ref_access::get(ctx.self()).actor));
     }
+    return behaviors::same;
   }
 
-  void take(watch_context& ctx, const watch_reading& reading) {
+  outcome take(watch_context& ctx, const watch_reading& reading) {
     is_reading = false;
     failures = reading.failure.empty() ? 0 : failures + 1;
     if (failures == quiet_watch_failures + 1) {
@@ -34,13 +35,14 @@ struct watch_loop {
                         {{"reason", reading.failure}});
     }
     if (failures == 0 && is_stale) {
-      read_again(ctx);
+      (void)read_again(ctx, {});
     } else {
       ctx.timers().once("renewal", entity_changed{}, failures == 0 ? watch_renewal : watch_retry);
     }
     if (failures == 0 && std::exchange(shown, reading.bytes) != reading.bytes) {
       reading.show();
     }
+    return behaviors::same;
   }
 
   std::function<bool(watch_context& ctx, system_services* system)> read;
@@ -56,16 +58,8 @@ behavior<entity_watcher> watcher_of(
     std::function<bool(watch_context& ctx, system_services* system)> read) {
   return behaviors::setup<entity_watcher>([read = std::move(read)](watch_context& first) {
     first.self().tell(entity_changed{});
-    return behaviors::with_state<entity_watcher>(
-        watch_loop{read},
-        [](watch_context& ctx, watch_loop& loop, entity_changed /*changed*/) {
-          loop.read_again(ctx);
-          return behaviors::same;
-        },
-        [](watch_context& ctx, watch_loop& loop, const watch_reading& reading) {
-          loop.take(ctx, reading);
-          return behaviors::same;
-        });
+    return behaviors::with_state<entity_watcher>(watch_loop{read}, &watch_loop::read_again,
+                                                 &watch_loop::take);
   });
 }
 
