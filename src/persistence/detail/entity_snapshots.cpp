@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "casty/persistence/detail/entity_kind.hpp"
-#include "casty/persistence/event_sourcing.hpp"
 #include "persistence/detail/unreadable_snapshot.hpp"
 #include "persistence/entities/snapshot_cache.hpp"
 #include "persistence/messages/message_format.hpp"
@@ -260,10 +259,8 @@ task<void> entity_snapshots::save(entity_base& entity, entity_log& log, std::uin
     co_return;
   }
   last_ = log.sequence();
-  if (!kept_.empty() && kept_.front() == initial_state_only) {
-    co_return;
-  }
-  if (!entity.snapshots().deletes_events) {
+  if ((!kept_.empty() && kept_.front() == initial_state_only) ||
+      !entity.snapshots().deletes_events) {
     co_return;
   }
   // A recovery finds only the newest snapshot, which is enough to count two.

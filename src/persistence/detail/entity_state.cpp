@@ -9,7 +9,6 @@
 
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/persistence/detail/entity_kind.hpp"
-#include "casty/persistence/event_sourcing.hpp"
 #include "core/check.hpp"
 #include "persistence/current_failure.hpp"
 #include "runtime/messaging/limited_log.hpp"
@@ -179,17 +178,13 @@ stored_value entity_state::record(const request_scope& request, ask_state* asked
   const bool was_half_full = keys_->is_half_full(limits());
   stored_value made = keys_->add(request, std::move(given), whole_ms(wall_time_of(log_.actor())));
   if (!was_half_full && keys_->is_half_full(limits())) {
-    warn_of_many_keys();
+    system_services& system = *system_of(log_.actor());
+    log_limited(system, system.measures.refusal_log, log_level::warning,
+                "an entity has half of the keys that it can keep; raise keys_max, or lower "
+                "keep_keys_for",
+                {{"entity", log_.id()}, {"keys", keys_->size()}});
   }
   return made;
-}
-
-void entity_state::warn_of_many_keys() const {
-  system_services& system = *system_of(log_.actor());
-  log_limited(system, system.measures.refusal_log, log_level::warning,
-              "an entity has half of the keys that it can keep; raise keys_max, or lower "
-              "keep_keys_for",
-              {{"entity", log_.id()}, {"keys", keys_->size()}});
 }
 
 void entity_state::add_watcher(const actor_ref<entity_changed>& watcher) {

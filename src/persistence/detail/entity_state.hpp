@@ -101,7 +101,6 @@ class entity_state {
   /// Most entities never get a key, so the first call creates the object. Old keys are dropped.
   [[nodiscard]] key_records& live_keys();
   [[nodiscard]] const message_limits& limits() const noexcept;
-  void warn_of_many_keys() const;
   [[nodiscard]] task<void> replay();
   [[nodiscard]] bool apply(const stored_value& event, std::uint64_t sequence);
   [[nodiscard]] bool replay_of_user(const stored_value& event, std::uint64_t sequence);

@@ -1,6 +1,5 @@
 #include "persistence/entities/call_runner.hpp"
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -67,9 +66,9 @@ class attempt_queue {
   attempt_queue(const actor_context<runner_messages>& ctx, runner_settings settings)
       : ctx_(ctx), settings_(std::move(settings)) {}
 
-  void take(call_offer&& offer) {
+  outcome take_offer(call_offer&& offer) {
     if (calls_.size() >= known_calls_max && !calls_.contains(offer.reminder_key)) {
-      return;
+      return behaviors::same;
     }
     known_call& known = calls_[offer.reminder_key];
     if (known.state == phase::paused && waiting_.size() < waiting_calls_max) {
@@ -85,9 +84,10 @@ class attempt_queue {
     if (!ctx_.timers().is_set("review")) {
       review_later();
     }
+    return behaviors::same;
   }
 
-  void take(attempt_ended&& ended) {
+  outcome end_attempt(attempt_ended&& ended) {
     const auto found = calls_.find(ended.reminder_key);
     CASTY_CHECK(found != calls_.end() && found->second.state == phase::running,
                 "an attempt ends once");
@@ -108,9 +108,10 @@ class attempt_queue {
       report(known, "a call has failed, and is tried again", shown_reason(ended.failure));
     }
     begin_attempts();
+    return behaviors::same;
   }
 
-  void review() {
+  outcome review(calls_review /*review*/) {
     const wall_ms time = now();
     std::erase_if(calls_, [time](const auto& each) {
       return each.second.state != phase::running && each.second.offer.valid_until <= time;
@@ -137,6 +138,7 @@ class attempt_queue {
     if (!calls_.empty()) {
       review_later();
     }
+    return behaviors::same;
   }
 
  private:
@@ -237,19 +239,8 @@ behavior_base call_runner(runner_settings settings) {
   return behaviors::setup<runner_messages>(
       [settings = std::move(settings)](actor_context<runner_messages>& ctx) {
         return behaviors::with_state<runner_messages>(
-            attempt_queue(ctx, settings),
-            [](attempt_queue& queue, call_offer&& offer) {
-              queue.take(std::move(offer));
-              return behaviors::same;
-            },
-            [](attempt_queue& queue, attempt_ended&& ended) {
-              queue.take(std::move(ended));
-              return behaviors::same;
-            },
-            [](attempt_queue& queue, calls_review /*review*/) {
-              queue.review();
-              return behaviors::same;
-            });
+            attempt_queue(ctx, settings), &attempt_queue::take_offer, &attempt_queue::end_attempt,
+            &attempt_queue::review);
       });
 }
 

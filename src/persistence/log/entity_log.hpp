@@ -43,7 +43,6 @@ class entity_log {
   entity_log(cell* actor, const std::string& id, const journal& named) noexcept;
   entity_log(const entity_log&) = delete;
   entity_log& operator=(const entity_log&) = delete;
-  ~entity_log() = default;
 
   [[nodiscard]] cell* actor() const noexcept { return actor_; }
   [[nodiscard]] const std::string& id() const noexcept { return *id_; }
