@@ -1,7 +1,6 @@
 // Tells other nodes which asks are late, so that their entities can skip them. A quick ask costs no
 // message, and the nodes need no common clock.
 #include <algorithm>
-#include <chrono>
 #include <cstdint>
 #include <map>
 #include <mutex>
@@ -10,7 +9,6 @@
 
 #include "remote/node.hpp"
 #include "remote/opcodes.hpp"
-#include "runtime/messaging/ask.hpp"
 #include "runtime/services/system_services.hpp"
 
 namespace casty::remote {

@@ -22,11 +22,9 @@ constexpr std::size_t refused_schemas_max = 1000;  // for each peer
 
 const wire::message_descriptor* descriptor_in(const wire::protocol_descriptor& descriptor,
                                               std::string_view name) {
-  const auto* end = descriptor.messages + descriptor.count;
-  const auto* found =
-      std::find_if(descriptor.messages, end,
-                   [&](const wire::message_descriptor& each) { return each.name == name; });
-  return found == end ? nullptr : found;
+  const std::span messages(descriptor.messages, descriptor.count);
+  const auto found = std::ranges::find(messages, name, &wire::message_descriptor::name);
+  return found == messages.end() ? nullptr : &*found;
 }
 
 void report(actor_system& system, const schema_mismatch& found) {

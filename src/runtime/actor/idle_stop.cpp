@@ -3,6 +3,7 @@
 // Descendants on the actor's own worker are checked at once. Those on other workers are checked by
 // messages, in two waves. If all are idle in both waves, and none has had a turn in between, no
 // message between them was in transit (Mattern 1987).
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <memory>
@@ -72,8 +73,6 @@ struct idle_wave {
       : root(stopped), request(stop_request), is_second(is_last) {}
   idle_wave(const idle_wave&) = delete;
   idle_wave& operator=(const idle_wave&) = delete;
-  idle_wave(idle_wave&&) = delete;
-  idle_wave& operator=(idle_wave&&) = delete;
   ~idle_wave();
 
   actor_handle root;
@@ -82,16 +81,7 @@ struct idle_wave {
   std::atomic<bool> is_busy = false;
 };
 
-void probe_family(cell* actor, const std::shared_ptr<idle_wave>& wave);
-
 struct idle_probe : worker_call {
-  explicit idle_probe(std::shared_ptr<idle_wave> shared) noexcept
-      : worker_call{&idle_probe::arrive}, wave(std::move(shared)) {}
-
-  static void arrive(worker& /*worker*/, cell* actor, worker_call& call) {
-    probe_family(actor, static_cast<idle_probe&>(call).wave);
-  }
-
   std::shared_ptr<idle_wave> wave;
 };
 
@@ -109,8 +99,11 @@ void probe_family(cell* actor, const std::shared_ptr<idle_wave>& wave) {
     rare_data_of(each).is_unchanged = true;
     each->flags |= idle_timed;  // its next turn calls `note_activity`
   }
+  const auto arrive = [](worker& /*worker*/, cell* child, worker_call& call) {
+    probe_family(child, static_cast<idle_probe&>(call).wave);
+  };
   for (const actor_handle& each : family.on_other_workers) {
-    post(make_system_message<idle_probe>(system_message::call, each, wave));
+    post(make_system_message<idle_probe>(system_message::call, each, worker_call{arrive}, wave));
   }
 }
 
@@ -122,8 +115,6 @@ struct idle_wave_end : worker_call {
         is_busy(wave.is_busy) {}
   idle_wave_end(const idle_wave_end&) = delete;
   idle_wave_end& operator=(const idle_wave_end&) = delete;
-  idle_wave_end(idle_wave_end&&) = delete;
-  idle_wave_end& operator=(idle_wave_end&&) = delete;
   ~idle_wave_end() {
     if (request != nullptr) {  // the root has ended
       discard(request);
@@ -188,13 +179,8 @@ void worker::stop_if_idle(cell* actor) noexcept {
     return;
   }
   const local_family family(actor);
-  bool is_busy = false;
-  for (const cell* const each : family.actors) {
-    is_busy = is_busy || has_own_work(each);
-  }
-  for (const actor_handle& each : family.on_other_workers) {
-    is_busy = is_busy || is_on_blocked_thread(each);
-  }
+  const bool is_busy = std::ranges::any_of(family.actors, has_own_work) ||
+                       std::ranges::any_of(family.on_other_workers, is_on_blocked_thread);
   if (is_busy || family.on_other_workers.empty()) {
     end_idle_stop(*this, actor, request, !is_busy);
   } else {

@@ -145,7 +145,7 @@ void end_journal_call(cell* actor, std::uint64_t events, errc failure,
     }
   }
   if (current_trace.is_active()) [[unlikely]] {
-    report_span(worker, actor,
+    report_span(worker.system, handle_of(actor),
                 {.parent = current_trace,
                  .name = std::string(span_names[operation]),
                  .began = begin_of(call),

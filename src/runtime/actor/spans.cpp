@@ -45,11 +45,21 @@ void end_span(worker& worker, cell* actor) noexcept {
   actor_traces& traces = *actor->rare->traces;
   traces.suspended = {};
   if (const std::optional<open_span> ended = std::exchange(traces.span, std::nullopt)) {
-    report_span(worker, actor, *ended);
+    report_span(worker.system, handle_of(actor), *ended);
   }
   if (traces.piped.empty()) {
     actor->rare->traces.reset();
   }
+}
+
+void end_span_with_error(worker& worker, cell* actor, std::string_view error) noexcept {
+  if (actor->rare == nullptr || actor->rare->traces == nullptr) {
+    return;
+  }
+  if (std::optional<open_span>& open = actor->rare->traces->span) {
+    open->error = error;
+  }
+  end_span(worker, actor);
 }
 
 }  // namespace
@@ -82,13 +92,7 @@ void begin_inner_span(cell* actor, const trace_context& parent, std::string_view
 
 void end_inner_span(cell* actor, std::string_view error) noexcept {
   set_trace({});
-  if (actor->rare == nullptr || actor->rare->traces == nullptr) {
-    return;
-  }
-  if (std::optional<open_span>& open = actor->rare->traces->span) {
-    open->error = error;
-  }
-  end_span(*worker::current(), actor);
+  end_span_with_error(*worker::current(), actor, error);
 }
 
 void worker::resume_trace(cell* actor) noexcept {
@@ -108,10 +112,6 @@ void worker::leave_trace(cell* actor) noexcept {
   } else {
     end_span(*this, actor);
   }
-}
-
-void report_span(worker& worker, const cell* actor, const open_span& ended) noexcept {
-  report_span(worker.system, handle_of(actor), ended, {});
 }
 
 void report_span(system_services& system, const actor_handle& actor, const open_span& ended,
@@ -148,13 +148,8 @@ void fail_span(cell* actor, const std::exception_ptr& failure) noexcept {
 }
 
 void abandon_span(worker& worker, cell* actor) noexcept {
-  if (actor->rare->traces == nullptr) {
-    return;
-  }
-  if (std::optional<open_span>& open = actor->rare->traces->span) {
-    open->error = "the actor has stopped or restarted while the handler was suspended";
-  }
-  end_span(worker, actor);
+  end_span_with_error(worker, actor,
+                      "the actor has stopped or restarted while the handler was suspended");
 }
 
 }  // namespace casty::detail

@@ -10,10 +10,10 @@
 namespace casty::detail {
 
 /// Passes a span that ends now to the hook, if there is one. A span without an id gets one.
-void report_span(worker& worker, const cell* actor, const open_span& ended) noexcept;
-/// The same on any thread.
+///
+/// @thread  Any.
 void report_span(system_services& system, const actor_handle& actor, const open_span& ended,
-                 std::string_view structure) noexcept;
+                 std::string_view structure = {}) noexcept;
 /// Puts a part of the running, untraced handler into a trace. If the handler fails or is destroyed,
 /// the worker ends the span.
 void begin_inner_span(cell* actor, const trace_context& parent, std::string_view name) noexcept;

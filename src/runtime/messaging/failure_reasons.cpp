@@ -1,6 +1,5 @@
 #include "runtime/messaging/failure_reasons.hpp"
 
-#include <algorithm>
 #include <cstddef>
 #include <cstring>
 #include <mutex>

@@ -1,7 +1,6 @@
 #include "runtime/messaging/limited_log.hpp"
 
 #include <new>
-#include <string>
 
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/messaging/delivery.hpp"

@@ -1,6 +1,5 @@
 #include "runtime/scheduler/census.hpp"
 
-#include <algorithm>
 #include <deque>
 #include <map>
 #include <vector>

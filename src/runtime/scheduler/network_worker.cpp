@@ -1,6 +1,5 @@
 #include "runtime/scheduler/network_worker.hpp"
 
-#include <cstddef>
 #include <cstdint>
 #include <ctime>
 #include <utility>

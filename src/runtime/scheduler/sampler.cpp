@@ -1,6 +1,5 @@
 #include "runtime/scheduler/sampler.hpp"
 
-#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>

@@ -1,6 +1,5 @@
 // The checks that a worker makes between two rounds, at most a hundred times a second.
 #include <memory>
-#include <string>
 
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/messaging/ask_times.hpp"

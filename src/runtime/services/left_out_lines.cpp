@@ -1,7 +1,5 @@
 #include "runtime/services/left_out_lines.hpp"
 
-#include <iterator>
-
 namespace casty::detail {
 
 bool left_out_lines::add(const counted_line& line, std::int64_t due,

@@ -17,14 +17,6 @@ bool place_pool::place::is_granted() const {
 place_pool::place_pool(std::uint32_t places, std::uint32_t groups, std::uint32_t shares)
     : places_(places), share_(std::max(places / std::min(shares, groups), 1U)), groups_(groups) {}
 
-place_pool::place place_pool::make_place(std::uint32_t group, std::uint64_t ticket) noexcept {
-  place made;
-  made.pool_ = this;
-  made.group_ = group;
-  made.ticket_ = ticket;
-  return made;
-}
-
 void place_pool::count(std::uint32_t group, int change) {
   for (std::atomic<std::uint32_t>* const each : {&taken_, &groups_[group].taken}) {
     const std::uint32_t former = each->load(std::memory_order_relaxed);
@@ -49,18 +41,18 @@ void place_pool::update_next(std::uint32_t group) {
 place_pool::place place_pool::take(std::uint32_t group) {
   const std::lock_guard lock(mutex_);
   count(group, 1);
-  return make_place(group, 0);
+  return {this, group, 0};
 }
 
 place_pool::place place_pool::request(std::uint32_t group, std::function<void()> granted) {
   const std::lock_guard lock(mutex_);
   if (!is_full(group)) {
     count(group, 1);
-    return make_place(group, 0);
+    return {this, group, 0};
   }
   waiting_.emplace(request_key(group, ++last_ticket_), std::move(granted));
   update_next(group);
-  return make_place(group, last_ticket_);
+  return {this, group, last_ticket_};
 }
 
 // Callbacks run and end without the mutex.

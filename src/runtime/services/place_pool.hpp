@@ -47,6 +47,9 @@ class place_pool {
    private:
     friend class place_pool;
 
+    place(place_pool* pool, std::uint32_t group, std::uint64_t ticket) noexcept
+        : pool_(pool), group_(group), ticket_(ticket) {}
+
     void swap(place& other) noexcept {
       std::swap(pool_, other.pool_);
       std::swap(group_, other.group_);
@@ -81,7 +84,6 @@ class place_pool {
   };
   using request_key = std::pair<std::uint32_t, std::uint64_t>;  // the group, and the ticket
 
-  [[nodiscard]] place make_place(std::uint32_t group, std::uint64_t ticket) noexcept;
   void count(std::uint32_t group, int change);
   void update_next(std::uint32_t group);
   void leave(std::uint32_t group, std::uint64_t ticket) noexcept;

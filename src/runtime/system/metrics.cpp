@@ -122,11 +122,8 @@ void add_journals(metric_list& to, const detail::system_measures& measures,
     const std::string name = number == 0 ? "other" : names[number - 1].name;
     to.add({"journal_failing", "1 if an operation of a journal has failed in the last 40 s."},
            {{"journal", name}}, std::ranges::count(failing, name, &detail::failure_run::subject));
-  }
-  for (const detail::worker* const each : workers) {
-    for (std::size_t number = 0; number <= names.size(); ++number) {
-      add_journal_metrics(to, number == 0 ? "other" : names[number - 1].name,
-                          each->stats.journals[number]);
+    for (const detail::worker* const each : workers) {
+      add_journal_metrics(to, name, each->stats.journals[number]);
     }
   }
   for (const detail::journal_name& each : names) {

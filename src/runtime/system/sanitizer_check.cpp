@@ -8,14 +8,6 @@
 #include "casty/runtime/system.hpp"
 #include "runtime/memory/sanitizers.hpp"
 
-#if defined(__SANITIZE_THREAD__)
-#define CASTY_RUNTIME_TSAN 1
-#elif defined(__has_feature)
-#if __has_feature(thread_sanitizer)
-#define CASTY_RUNTIME_TSAN 1
-#endif
-#endif
-
 // Null in a process without the thread sanitizer.
 // NOLINTNEXTLINE(bugprone-reserved-identifier,readability-identifier-naming)
 extern "C" [[gnu::weak]] void __tsan_acquire(void* address);
@@ -24,8 +16,10 @@ namespace casty::detail {
 
 namespace {
 
-#ifdef CASTY_RUNTIME_TSAN
+#if defined(__SANITIZE_THREAD__)
 constexpr bool is_built_with_thread_sanitizer = true;
+#elif defined(__has_feature)
+constexpr bool is_built_with_thread_sanitizer = __has_feature(thread_sanitizer);
 #else
 constexpr bool is_built_with_thread_sanitizer = false;
 #endif

@@ -12,10 +12,7 @@ namespace casty::detail {
 
 namespace {
 
-const termination_hooks*& calling_hooks() noexcept {
-  thread_local const termination_hooks* current = nullptr;
-  return current;
-}
+constinit thread_local const termination_hooks* calling_hooks = nullptr;
 
 }  // namespace
 
@@ -59,7 +56,7 @@ void termination_hooks::release(entry& hook) {
   }
 }
 
-bool termination_hooks::is_calling() const noexcept { return calling_hooks() == this; }
+bool termination_hooks::is_calling() const noexcept { return calling_hooks == this; }
 
 void termination_hooks::call(system_services& system, const std::shared_ptr<entry>& hook) {
   const std::lock_guard lock(hook->call_mutex);
@@ -69,7 +66,7 @@ void termination_hooks::call(system_services& system, const std::shared_ptr<entr
   }
   // A hook that blocks cannot be interrupted. This line then names it.
   logger(&system).info("a termination hook begins", {{"hook", hook->name}});
-  const termination_hooks* const outer = std::exchange(calling_hooks(), this);
+  const termination_hooks* const outer = std::exchange(calling_hooks, this);
   try {
     shared_function<void()> releasing([self = shared_from_this(), hook] { self->release(*hook); });
     hook->is_held = true;
@@ -80,7 +77,7 @@ void termination_hooks::call(system_services& system, const std::shared_ptr<entr
         "a termination hook has thrown",
         {{"hook", hook->name}, {"reason", text_of_exception(std::current_exception())}});
   }
-  calling_hooks() = outer;
+  calling_hooks = outer;
 }
 
 void termination_hooks::run(system_services& system, duration timeout) {
