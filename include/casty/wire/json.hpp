@@ -47,8 +47,6 @@ class form_tree;
 
 namespace detail {
 
-struct has_json_form {};
-
 template <class... Parts>
 consteval bool have_distinct_labels(meta::type_list<Parts...> /*alternatives*/) {
   const std::array labels{detail::label_in_variant<std::remove_cv_t<Parts>>()...};
@@ -79,9 +77,9 @@ consteval bool lacks_own_json_form() {
   }
 }
 
-// Gives the first part without a form, as a `std::type_identity`.
+// A `std::type_identity` of the first part without a form, or of void.
 template <class... Above>
-consteval has_json_form json_flaw_of(meta::type_list<> /*parts*/) {
+consteval std::type_identity<void> json_flaw_of(meta::type_list<> /*parts*/) {
   return {};
 }
 template <class... Above, class First, class... Rest>
@@ -91,7 +89,7 @@ consteval auto json_flaw_of(meta::type_list<First, Rest...> /*parts*/) {
     return std::type_identity<type>{};
   } else {
     constexpr auto inner = detail::json_flaw_of<Above..., type>(detail::named_parts<type>());
-    if constexpr (std::is_same_v<decltype(inner), const has_json_form>) {
+    if constexpr (std::is_void_v<typename decltype(inner)::type>) {
       return detail::json_flaw_of<Above...>(meta::type_list<Rest...>{});
     } else {
       return inner;
@@ -99,19 +97,15 @@ consteval auto json_flaw_of(meta::type_list<First, Rest...> /*parts*/) {
   }
 }
 
-template <class Type, class Part>
-has_no_json_form<Type, Part> explain_json(std::type_identity<Part> /*flaw*/);
-
 /// An incomplete type that names the first flaw of these parts of `Type`; otherwise `void`.
 template <class Type, class Parts>
 auto find_json_complaint() {
   if constexpr (!sendable<Type>) {
     return std::type_identity<decltype(explain(flaw<Type, to_node>{}))>{};
-  } else if constexpr (std::is_same_v<decltype(detail::json_flaw_of<>(Parts{})), has_json_form>) {
-    return std::type_identity<void>{};
   } else {
-    return std::type_identity<decltype(detail::explain_json<Type>(
-        detail::json_flaw_of<>(Parts{})))>{};
+    using part = typename decltype(detail::json_flaw_of<>(Parts{}))::type;
+    return std::type_identity<
+        std::conditional_t<std::is_void_v<part>, void, has_no_json_form<Type, part>>>{};
   }
 }
 template <class Type, class Parts = meta::type_list<Type>>

@@ -92,14 +92,6 @@ template <class... Messages>
 auto watches_in(meta::type_list<Messages...>) -> decltype(detail::ignoring(
     typename join_all<meta::type_list<>, typename watch_traits<Messages>::listed...>::type{}));
 
-template <class Message>
-struct wanted_result {
-  using type = void;
-};
-template <request Message>
-struct wanted_result<Message> {
-  using type = reply_of<Message>;
-};
 // A number must not convert, because that could narrow it.
 template <class Returned, class Wanted>
 concept serves_as = std::is_same_v<Returned, Wanted> ||
@@ -149,7 +141,8 @@ struct short_rules<State, Events, handlers_of<Commands, Handlers...>> {
   template <class Message, class Calls>
   static consteval auto check_message() {
     using returned = std::remove_cvref_t<typename form<Message>::result>;
-    using wanted = typename wanted_result<Message>::type;
+    using wanted =
+        std::conditional_t<request<Message>, typename reply_or_none<Message>::type, void>;
     if constexpr (is_watch<Message>) {
       return check_watch<typename watch_traits<Message>::request>();
     } else if constexpr (is_task<returned>) {

@@ -61,17 +61,13 @@ struct message_reader {
 using message_readers = std::span<const message_reader>;
 
 template <class Message>
-void delete_message(void* message) {
-  delete static_cast<Message*>(message);
-}
-template <class Message>
 [[nodiscard]] void* read_storable(const stored_message& stored) {
   return new Message(wire::decode_stored<Message>(stored.label(), stored.view()));
 }
 template <class Message>
 [[nodiscard]] constexpr message_reader reader_with(void* (*read)(const stored_message&)) noexcept {
   return {&wire::is_titled<Message>, &wire::detail::accept_title<Message>, read,
-          &delete_message<Message>};
+          [](void* message) { delete static_cast<Message*>(message); }};
 }
 
 template <class Message>

@@ -21,16 +21,7 @@ concept has_plain_fields =
 /// It follows containers, optional values, variants, pairs and plain structs. It does not follow
 /// pointers, or types that serialize themselves.
 template <class Value>
-[[nodiscard]] std::size_t heap_bytes(const Value& value) noexcept;
-
-template <class Struct, std::size_t... Positions>
-[[nodiscard]] std::size_t heap_bytes_of_fields(const Struct& value,
-                                               std::index_sequence<Positions...> /*all*/) noexcept {
-  return (std::size_t{0} + ... + detail::heap_bytes(meta::field_at<Positions>(value)));
-}
-
-template <class Value>
-std::size_t heap_bytes(const Value& value) noexcept {
+[[nodiscard]] std::size_t heap_bytes(const Value& value) noexcept {
   if constexpr (std::is_trivially_destructible_v<Value>) {  // NOLINT(bugprone-branch-clone)
     return 0;
   } else if constexpr (requires { value.get_allocator(), std::size(value); }) {
@@ -51,8 +42,9 @@ std::size_t heap_bytes(const Value& value) noexcept {
   } else if constexpr (requires { std::tuple_size<Value>::value, value.first, value.second; }) {
     return detail::heap_bytes(value.first) + detail::heap_bytes(value.second);
   } else if constexpr (has_plain_fields<Value>) {
-    return detail::heap_bytes_of_fields(value,
-                                        std::make_index_sequence<meta::fields<Value>::size>());
+    std::size_t bytes = 0;
+    wire::for_each_member(value, [&](const auto& field) { bytes += detail::heap_bytes(field); });
+    return bytes;
   } else {
     return 0;
   }

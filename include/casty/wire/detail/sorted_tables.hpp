@@ -21,8 +21,6 @@ class sorted_tables {
   sorted_tables() noexcept;
   sorted_tables(const sorted_tables&) = delete;
   sorted_tables& operator=(const sorted_tables&) = delete;
-  sorted_tables(sorted_tables&&) = delete;
-  sorted_tables& operator=(sorted_tables&&) = delete;
   ~sorted_tables();
 
   /// The newest object of this thread, or null.
