@@ -93,9 +93,6 @@ class agreed_log {
   [[nodiscard]] virtual const leadership& current_leadership() const noexcept = 0;
   /// Hands leadership to another member, if this one leads.
   virtual void resign() = 0;
-  /// Whether so many commands have been committed since the last snapshot that it is time for
-  /// another one.
-  [[nodiscard]] virtual bool needs_snapshot() const noexcept = 0;
   /// Stores the state after the command with this index. Earlier commands may be deleted.
   ///
   /// @throws  `casty::error` with too_large, if the state exceeds 32 MiB.

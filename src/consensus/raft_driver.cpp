@@ -12,9 +12,6 @@ namespace casty::consensus {
 
 namespace {
 
-// A snapshot costs time in proportion to the state, and saves replaying so many commands.
-constexpr std::uint64_t entries_per_snapshot = 10'000;
-constexpr std::size_t bytes_per_snapshot = 4 * 1024 * 1024;
 constexpr duration full_disk_pause = duration::seconds(1);
 // While the disk stores nothing, each leader heartbeat adds a reply.
 constexpr std::size_t waiting_messages_max = 4096;
@@ -151,8 +148,6 @@ void raft_driver::handle_outputs() {
     waiting_messages_.pop_front();
   }
   if (output.restore) {
-    entries_since_snapshot_ = 0;
-    bytes_since_snapshot_ = 0;
     events_.restore(output.restore->index, *output.restore->state);
   }
   for (const entry& each : output.committed) {
@@ -173,8 +168,6 @@ void raft_driver::report_committed(const entry& committed) {
     events_.term_started(committed.index, committed.term, committed.proposer);
     return;
   }
-  ++entries_since_snapshot_;
-  bytes_since_snapshot_ += committed.data->size();
   events_.committed(committed.index, *committed.data);
 }
 
@@ -204,19 +197,12 @@ void raft_driver::propose(shared_bytes command, std::optional<std::uint64_t> ter
 
 void raft_driver::resign() { step(consensus::resign{}); }
 
-bool raft_driver::needs_snapshot() const noexcept {
-  return entries_since_snapshot_ >= entries_per_snapshot ||
-         bytes_since_snapshot_ >= bytes_per_snapshot;
-}
-
 void raft_driver::save_snapshot(std::uint64_t index, shared_bytes state) {
   if (state->size() > snapshot_bytes_max_) {
     throw error(errc::too_large, "the cluster state has " + std::to_string(state->size()) +
                                      " bytes; the agreed log stores at most " +
                                      std::to_string(snapshot_bytes_max_));
   }
-  entries_since_snapshot_ = 0;
-  bytes_since_snapshot_ = 0;
   step(snapshot_saved{index, std::move(state)});
 }
 

@@ -60,7 +60,6 @@ class raft_driver final : public agreed_log {
     return leadership_;
   }
   void resign() override;
-  [[nodiscard]] bool needs_snapshot() const noexcept override;
   void save_snapshot(std::uint64_t index, shared_bytes state) override;
   void set_members(std::vector<log_member> members) override;
 
@@ -95,8 +94,6 @@ class raft_driver final : public agreed_log {
   leadership leadership_;
   std::uint64_t last_request_;
   std::map<std::uint64_t, std::function<void(outcome)>> proposals_;
-  std::uint64_t entries_since_snapshot_ = 0;
-  std::size_t bytes_since_snapshot_ = 0;
   duration wake_at_ = duration::max();
   std::optional<error> failure_;  // of a write
 };

@@ -9,7 +9,6 @@ namespace casty::consensus {
 
 namespace {
 
-constexpr std::uint64_t entries_a_snapshot = 10'000;
 constexpr std::size_t stored_state_bytes_max = std::size_t{32} << 20U;
 
 duration part_of_lease(const store_timing& timing, std::int64_t parts) noexcept {
@@ -48,10 +47,6 @@ void store_log::resign() {
     is_resigning_ = true;
     advance();
   }
-}
-
-bool store_log::needs_snapshot() const noexcept {
-  return position().index - snapshot_index_ >= entries_a_snapshot;
 }
 
 void store_log::save_snapshot(std::uint64_t index, shared_bytes state) {

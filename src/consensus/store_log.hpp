@@ -69,7 +69,6 @@ class store_log final : public agreed_log {
     return leadership_;
   }
   void resign() override;
-  [[nodiscard]] bool needs_snapshot() const noexcept override;
   /// Only the leader writes the snapshot, which must have the index of the last event.
   void save_snapshot(std::uint64_t index, shared_bytes state) override;
   void set_members(std::vector<log_member> members) override;

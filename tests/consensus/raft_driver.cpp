@@ -91,25 +91,6 @@ TEST_CASE("consensus/raft_driver: a new member receives a large state on the bul
   CHECK(of_two.world.bulk_bytes() < 2 * state_bytes);
 }
 
-TEST_CASE("consensus/raft_driver: asks for a snapshot after 10,000 commands") {
-  cluster alone(1);
-  alone.run(settled);
-  const auto propose = [&](int count) {
-    for (; count > 0; --count) {
-      alone.world.log(0).propose(command, std::nullopt, [](outcome) {});
-      if (count % 500 == 1) {
-        alone.run(duration::seconds(1));
-      }
-    }
-  };
-  propose(9000);
-  CHECK_FALSE(alone.world.log(0).needs_snapshot());
-  propose(1000);
-  CHECK(alone.world.log(0).needs_snapshot());
-  alone.world.log(0).save_snapshot(alone.states[0]->index(), alone.states[0]->encode());
-  CHECK_FALSE(alone.world.log(0).needs_snapshot());
-}
-
 TEST_CASE("consensus/raft_driver: refuses what exceeds its limits") {
   cluster alone(1);
   const auto sized = [](std::size_t bytes) {

@@ -13,6 +13,7 @@ namespace casty::cluster {
 namespace {
 
 constexpr duration late_timer = duration::milliseconds(300);
+// A snapshot costs time in proportion to the state, and saves replaying so many commands.
 constexpr std::uint64_t commands_a_snapshot = 10'000;
 constexpr std::size_t bytes_a_snapshot = 4 * 1024 * 1024;
 constexpr unsigned rejoin_seconds_max = 60;
