@@ -3,9 +3,10 @@
 #include <string>
 #include <utility>
 
+#include "casty/core/error.hpp"
 #include "persistence/memory_journal.hpp"
 #include "persistence/streams/change_rules.hpp"
-#include "simulation/run_state.hpp"
+#include "persistence/streams/kept_streams.hpp"
 
 namespace casty::simulation {
 
@@ -131,21 +132,6 @@ std::shared_ptr<streams::stream_store> open_streams(const disk::handle& handle,
   }
   user = store;
   return store;
-}
-
-const streams::kept_streams* stored_streams(const node& machine, std::string_view journal_name,
-                                            std::string_view type) {
-  const disk_file* const file = machine.inside().storage.find(journal_name);
-  if (file == nullptr) {
-    return nullptr;
-  }
-  const auto found = file->stores.find(type);
-  return found == file->stores.end() ? nullptr : &found->second;
-}
-
-std::vector<const streams::kept_streams*> stored_streams(const journal& in_memory,
-                                                         std::string_view type) {
-  return casty::detail::streams_in_memory(in_memory).stores(type);
 }
 
 }  // namespace casty::simulation

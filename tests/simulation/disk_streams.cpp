@@ -7,6 +7,7 @@
 #include <doctest/doctest.h>
 
 #include "casty/simulation.hpp"
+#include "support/stored_streams.hpp"
 #include "support/stream_conformance.hpp"
 
 namespace simulated_streams_test {
@@ -31,7 +32,7 @@ stream_client described(simulation::node& node, const char* type = "accounts") {
 }
 
 std::uint64_t stored_end(const simulation::node& node, const char* file = "bank") {
-  return simulation::stored_streams(node, file, "accounts")->copy(0).state().end;
+  return support::stored_streams(node, file, "accounts")->copy(0).state().end;
 }
 
 casty::streams::stream_change event_at(std::uint64_t index) {
@@ -60,8 +61,8 @@ TEST_CASE("simulation/disk_streams: a file has one store for each type") {
     CHECK_THROWS_WITH_AS(stream_client(node.system(), node.journal("bank"), "accounts", 5),
                          doctest::Contains("num_shards is 5"), casty::error);
     CHECK(described(node).describe(8).id == 7);
-    CHECK(simulation::stored_streams(node, "bank", "orders") == nullptr);
-    CHECK(simulation::stored_streams(node, "shop", "accounts") == nullptr);
+    CHECK(support::stored_streams(node, "bank", "orders") == nullptr);
+    CHECK(support::stored_streams(node, "shop", "accounts") == nullptr);
   });
 }
 
@@ -104,8 +105,8 @@ TEST_CASE("simulation/disk_streams: a backup is another journal, whose stores ha
     REQUIRE(!client.write(event_at(2)).failed());
 
     CHECK(stored_end(node, "copy") == 1);
-    CHECK(simulation::stored_streams(node, "copy", "accounts")->id() == 8);
-    CHECK(simulation::stored_streams(node, "copy", "orders")->id() > 8);
+    CHECK(support::stored_streams(node, "copy", "accounts")->id() == 8);
+    CHECK(support::stored_streams(node, "copy", "orders")->id() > 8);
     CHECK(client.begin_backup("copy", 9).get().failure == errc::bad_argument);
   });
 }

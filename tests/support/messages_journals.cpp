@@ -5,8 +5,8 @@
 
 #include "casty/sharding/detail/shard_number.hpp"
 #include "replication/history.hpp"
-#include "simulation/disk_streams.hpp"
 #include "simulation/run_state.hpp"
+#include "support/stored_streams.hpp"
 
 namespace support::messages {
 
@@ -34,9 +34,9 @@ journal_watch::shard_key journal_watch::shard_of(const std::string& name) const 
 const casty::streams::stream_copy* journal_watch::newest_copy(const shard_key& shard) {
   const casty::streams::stream_copy* newest = nullptr;
   for (const auto& [node, journal] : seen_.journals) {
-    std::vector stores{simulation::stored_streams(c_[node], file_name, shard.first)};
+    std::vector stores{support::stored_streams(c_[node], file_name, shard.first)};
     if (!seen_.program.is_durable && c_[node].is_up()) {
-      stores = simulation::stored_streams(journal, shard.first);
+      stores = support::stored_streams(journal, shard.first);
     }
     if (!stores.empty() && stores.front() != nullptr) {
       const casty::streams::stream_copy& copy = stores.front()->copy(shard.second);

@@ -20,8 +20,8 @@
 
 #include "cluster/services/node_services.hpp"
 #include "replication/history.hpp"
-#include "simulation/disk_streams.hpp"
 #include "support/replicated_program.hpp"
+#include "support/stored_streams.hpp"
 
 namespace support::replicated {
 
@@ -34,14 +34,14 @@ using casty::streams::stream_position;
 /// Null if the node has not opened a store.
 inline const kept_streams* store_of(simulation::cluster& c, const history& seen, unsigned node) {
   if (seen.program.is_durable) {
-    return simulation::stored_streams(c[node], seen.program.file, type_name);
+    return support::stored_streams(c[node], seen.program.file, type_name);
   }
   const auto journal = seen.journals.find(node);
   if (!c[node].is_up() || journal == seen.journals.end()) {
     return nullptr;
   }
   const std::vector<const kept_streams*> stores =
-      simulation::stored_streams(journal->second, type_name);
+      support::stored_streams(journal->second, type_name);
   return stores.empty() ? nullptr : stores.front();
 }
 
