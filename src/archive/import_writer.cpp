@@ -4,6 +4,8 @@
 #include <set>
 #include <unordered_map>
 
+#include "cluster/state/containers.hpp"
+
 namespace casty::archive {
 
 namespace {
@@ -185,11 +187,9 @@ task<std::vector<std::uint64_t>> import_writer::verify(std::vector<part_ref> jou
     for (; next < journals.size() && open.size() < verified_at_once; ++next) {
       open.push_back(next);
     }
-    std::vector<part_call> reads;
-    reads.reserve(open.size());
-    for (const std::size_t at : open) {
-      reads.push_back(journals[at].call(part_operation::digest, {positions[at]}));
-    }
+    std::vector<part_call> reads = cluster::transformed(open, [&](std::size_t at) {
+      return journals[at].call(part_operation::digest, {positions[at]});
+    });
     auto reading = client_->call_all(std::move(reads));
     const std::vector<part_values> pages = co_await reading;
     auto page = pages.begin();

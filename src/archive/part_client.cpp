@@ -5,6 +5,7 @@
 #include <deque>
 #include <numeric>
 
+#include "cluster/state/containers.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
 #include "sharding/storage/journal_calls.hpp"
@@ -171,12 +172,7 @@ task<std::vector<part_values>> part_client::call_all(std::vector<part_call> call
   std::vector<std::size_t> open(calls.size());
   std::iota(open.begin(), open.end(), 0);
   for (detail::retry_schedule retries = new_retries(); !open.empty();) {
-    std::vector<part_call> sent;
-    sent.reserve(open.size());
-    for (const std::size_t at : open) {
-      sent.push_back(calls[at]);
-    }
-    auto trying = try_all(std::move(sent));
+    auto trying = try_all(cluster::transformed(open, [&](std::size_t at) { return calls[at]; }));
     std::vector<part_reply> replies = co_await trying;
     part_reply failed;
     auto reply = replies.begin();

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "cluster/state/containers.hpp"
 #include "sharding/storage/projection_offset.hpp"
 
 namespace casty::archive {
@@ -45,11 +46,8 @@ task<bool> review_offsets(part_client& client, std::vector<probed_part>* open, s
 task<std::vector<part_ref>> parts_behind(part_client& client, std::vector<part_ref> parts,
                                          std::string projection, duration patience,
                                          duration deadline) {
-  std::vector<part_call> calls;
-  calls.reserve(parts.size());
-  for (const part_ref& each : parts) {
-    calls.push_back(each.call(part_operation::add_marker));
-  }
+  std::vector<part_call> calls = cluster::transformed(
+      parts, [](const part_ref& each) { return each.call(part_operation::add_marker); });
   auto marking = client.try_all(std::move(calls));
   const std::vector<part_reply> markers = co_await marking;
   std::vector<probed_part> open;
@@ -66,11 +64,7 @@ task<std::vector<part_ref>> parts_behind(part_client& client, std::vector<part_r
     const bool has_advanced = co_await reviewing;
     advanced_at = has_advanced ? client.now() : advanced_at;
   }
-  parts.clear();
-  for (const probed_part& each : open) {
-    parts.push_back(each.part);
-  }
-  co_return parts;
+  co_return cluster::transformed(open, &probed_part::part);
 }
 
 }  // namespace casty::archive

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <map>
 
+#include "cluster/state/containers.hpp"
 #include "persistence/messages/message_format.hpp"
 
 namespace casty::archive {
@@ -47,11 +48,9 @@ task<void> source_copier::copy_events(std::span<export_source> sources, std::uin
     for (; open.size() < open_sources_max && !sources.empty(); sources = sources.subspan(1)) {
       open.push_back(&sources.front());
     }
-    std::vector<part_call> reads;
-    reads.reserve(open.size());
-    for (const export_source* const each : open) {
-      reads.push_back(each->part.call(part_operation::read, {each->position}));
-    }
+    std::vector<part_call> reads = cluster::transformed(open, [](const export_source* each) {
+      return each->part.call(part_operation::read, {each->position});
+    });
     auto reading = client_->call_all(std::move(reads));
     const std::vector<part_values> pages = co_await reading;
     bool has_advanced = false;

@@ -23,7 +23,7 @@ BUGS = {
         ("if (is_new || !leads) {", "if (!BUG && (is_new || !leads)) {"),
     ],
     "shards move before the lease has ended": [
-        ("return (latest != nullptr && latest->has_stopped) ||", "return (BUG && id != self_) || (latest != nullptr && latest->has_stopped) ||"),
+        ("return has_stopped(id) ||", "return (BUG && id != self_) || has_stopped(id) ||"),
     ],
     "a renewal is confirmed after the removal was proposed": [
         ("if (removing_.contains(from))", "if (!BUG && removing_.contains(from))"),

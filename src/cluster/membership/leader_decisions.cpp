@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/membership/member_watch.hpp"
+#include "cluster/state/containers.hpp"
 #include "core/check.hpp"
 
 namespace casty::cluster {
@@ -19,11 +20,6 @@ duration without_renewal_max(const cluster_timing& timing) noexcept {
 constexpr duration removal_delay_max = duration::seconds(3);
 
 }  // namespace
-
-const leader_decisions::report* leader_decisions::find(member_id id) const noexcept {
-  const auto found = reports_.find(id);
-  return found == reports_.end() ? nullptr : &found->second;
-}
 
 bool leader_decisions::renew(duration now, member_id from, const lease_renewal& renewal) {
   report& latest = reports_[from];
@@ -41,26 +37,24 @@ bool leader_decisions::renew(duration now, member_id from, const lease_renewal& 
 // A former leader may have confirmed a renewal until the election, but not later: its own lease had
 // ended by then.
 duration leader_decisions::last_renewal(member_id id) const noexcept {
-  const report* const latest = find(id);
+  const report* const latest = find_value(reports_, id);
   const duration renewed_at = latest == nullptr ? duration() : latest->renewed_at;
   return std::max(renewed_at, elected_at_);
 }
 
 bool leader_decisions::has_lease_ended(duration now, member_id id) const noexcept {
-  const report* const latest = find(id);
-  return (latest != nullptr && latest->has_stopped) ||
-         now >= last_renewal(id) + lengthened(timing_.member_lease);
+  return has_stopped(id) || now >= last_renewal(id) + lengthened(timing_.member_lease);
 }
 
 bool leader_decisions::has_stopped(member_id id) const noexcept {
-  const report* const latest = find(id);
+  const report* const latest = find_value(reports_, id);
   return latest != nullptr && latest->has_stopped;
 }
 
 std::uint64_t leader_decisions::applied_by_all(const cluster_state& state) const noexcept {
   std::uint64_t applied = state.get().index;
   for (const auto& [id, each] : state.members()) {
-    const report* const latest = find(id);
+    const report* const latest = find_value(reports_, id);
     applied = std::min(applied, latest == nullptr ? 0 : latest->applied);
   }
   return applied;
@@ -77,7 +71,7 @@ leader_decisions::opinion leader_decisions::judge(duration now, member_id id,
   std::size_t asked = 0;
   std::size_t silent = 0;
   for (const member_id watcher : watchers_of(id, members)) {
-    const report* const latest = find(watcher);
+    const report* const latest = find_value(reports_, watcher);
     if (now - (latest == nullptr ? elected_at_ : latest->heard_at) >=
         renewal_interval(timing_) + renewal_interval(timing_)) {
       continue;

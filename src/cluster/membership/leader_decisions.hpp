@@ -56,7 +56,6 @@ class leader_decisions {
   };
   enum class opinion : std::uint8_t { reachable, unreachable, undecided };
 
-  [[nodiscard]] const report* find(member_id id) const noexcept;
   [[nodiscard]] duration last_renewal(member_id id) const noexcept;
   [[nodiscard]] opinion judge(duration now, member_id id,
                               const std::vector<member_id>& members) const;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/state/containers.hpp"
+
 namespace casty::cluster {
 
 namespace {
@@ -40,11 +42,6 @@ std::vector<member_id> watchers_of(member_id id, const std::vector<member_id>& m
   return next_members(id, members, true);
 }
 
-member_watch::neighbour* member_watch::find(member_id id) noexcept {
-  const auto found = neighbours_.find(id);
-  return found == neighbours_.end() ? nullptr : &found->second;
-}
-
 void member_watch::set_members(duration now, const std::vector<member_id>& members) {
   others_ = members;
   std::erase(others_, self_);
@@ -62,7 +59,7 @@ void member_watch::set_members(duration now, const std::vector<member_id>& membe
 }
 
 void member_watch::heartbeat_received(duration now, member_id from) {
-  neighbour* const sender = find(from);
+  neighbour* const sender = find_value(neighbours_, from);
   if (sender == nullptr) {
     return;
   }
@@ -76,7 +73,7 @@ void member_watch::heartbeat_received(duration now, member_id from) {
 }
 
 void member_watch::message_received(duration now, member_id from) {
-  if (neighbour* const sender = find(from); sender != nullptr) {
+  if (neighbour* const sender = find_value(neighbours_, from); sender != nullptr) {
     const bool is_regular = now - sender->heard_at <= timing_.heartbeat * 2;
     if (!is_regular || sender->regular_since == duration::max()) {
       sender->regular_since = now;
@@ -88,7 +85,7 @@ void member_watch::message_received(duration now, member_id from) {
 
 // A process that has died refuses connections: after two refusals, it counts as silent.
 void member_watch::connection_refused(duration now, member_id to) {
-  neighbour* const refusing = find(to);
+  neighbour* const refusing = find_value(neighbours_, to);
   if (refusing == nullptr) {
     return;
   }
@@ -101,7 +98,7 @@ void member_watch::connection_refused(duration now, member_id to) {
 }
 
 void member_watch::reached_by_helper(duration now, member_id silent) {
-  if (neighbour* const reached = find(silent); reached != nullptr) {
+  if (neighbour* const reached = find_value(neighbours_, silent); reached != nullptr) {
     reached->reached_at = now;
   }
 }

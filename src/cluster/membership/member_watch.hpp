@@ -68,7 +68,6 @@ class member_watch {
     duration probe_at = {};                   // the next one
   };
 
-  [[nodiscard]] neighbour* find(member_id id) noexcept;
   [[nodiscard]] bool is_reported(duration now, const neighbour& watched) const noexcept;
 
   member_id self_;

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "cluster/services/program_versions.hpp"
+#include "cluster/state/containers.hpp"
 #include "cluster/state/copy_placement.hpp"
 #include "core/check.hpp"
 
@@ -250,11 +251,7 @@ class replicated_plan {
 
   // From the member with the most shards that can give one to a member with at least two fewer.
   [[nodiscard]] std::optional<single_move> take_direct_move() {
-    std::vector<member_id> givers;
-    givers.reserve(movable_.size());
-    for (const auto& [owner, shards] : movable_) {
-      givers.push_back(owner);
-    }
+    auto givers = transformed(movable_, [](const auto& each) { return each.first; });
     std::ranges::sort(givers, [&](member_id left, member_id right) {
       return std::pair(choice_.owned(right), left) < std::pair(choice_.owned(left), right);
     });

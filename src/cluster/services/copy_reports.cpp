@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "cluster/services/record_text.hpp"
+#include "cluster/state/containers.hpp"
 #include "cluster/state/shard_ranges.hpp"
 
 namespace casty::cluster {
@@ -156,12 +157,8 @@ void copy_reports::member_ended() {
 }
 
 const copy_reports::record* copy_reports::find(const std::string& type, member_id writer) const {
-  if (writer == host_.self()) {
-    const auto found = own_.find(type);
-    return found == own_.end() ? nullptr : &found->second;
-  }
-  const auto found = others_.find(std::tie(type, writer));
-  return found == others_.end() ? nullptr : &found->second;
+  return writer == host_.self() ? find_value(own_, type)
+                                : find_value(others_, std::tie(type, writer));
 }
 
 // A report from before the recovery of a shard must not lead to a second recovery.

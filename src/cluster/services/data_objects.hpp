@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "casty/persistence/journal.hpp"
+#include "cluster/state/containers.hpp"
 
 namespace casty::cluster {
 
@@ -96,12 +97,7 @@ class data_objects {
   /// In the order of their names. It does not wait for an object that is being opened.
   [[nodiscard]] std::vector<object_ptr> list() {
     const std::lock_guard lock(mutex_);
-    std::vector<object_ptr> listed;
-    listed.reserve(objects_.size());
-    for (const auto& [name, each] : objects_) {
-      listed.push_back(each);
-    }
-    return listed;
+    return transformed(objects_, [](const auto& each) { return each.second; });
   }
 
  private:

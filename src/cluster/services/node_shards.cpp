@@ -6,6 +6,7 @@
 
 #include "casty/core/error.hpp"
 #include "cluster/membership/levels.hpp"
+#include "cluster/state/containers.hpp"
 
 namespace casty::cluster {
 
@@ -127,11 +128,7 @@ std::uint32_t node_shards::num_shards_in_use(const std::string& type) {
 
 std::vector<std::string> node_shards::type_names() {
   const std::lock_guard lock(mutex_);
-  std::vector<std::string> names;
-  for (const auto& each : observers_) {
-    names.push_back(each.first);
-  }
-  return names;
+  return transformed(observers_, [](const auto& each) { return each.first; });
 }
 
 void node_shards::warn_if_unused(found_data found) {
@@ -332,12 +329,10 @@ void node_shards::report_obstacles() {
 }
 
 std::vector<spawned_type> node_shards::spawned_types() const {
-  std::vector<spawned_type> found;
-  found.reserve(types_.size());
-  for (const auto& [name, type] : types_) {
-    found.push_back({name, type.table_obstacle, transport_.now() - type.changed_at});
-  }
-  return found;
+  return transformed(types_, [this](const auto& each) {
+    const auto& [name, type] = each;
+    return spawned_type{name, type.table_obstacle, transport_.now() - type.changed_at};
+  });
 }
 
 void node_shards::propose_use(const std::string& name, const open_type& type) {

@@ -9,6 +9,7 @@
 
 #include "cluster/services/copy_owners.hpp"
 #include "cluster/services/program_versions.hpp"
+#include "cluster/state/containers.hpp"
 #include "cluster/state/described_member.hpp"
 #include "net/transport/host_and_port.hpp"
 
@@ -84,12 +85,10 @@ std::vector<member_id> wanted_owners(const shard_strategies* strategies, const s
   if (strategies == nullptr || !strategies->contains(name)) {
     return {};
   }
-  std::vector<cluster_member> members;
-  std::ranges::transform(receivers, std::back_inserter(members),
-                         [&](member_id id) { return describe(*state.find(id)); });
-  std::vector<member_id> owners;
-  std::ranges::transform(type.rows, std::back_inserter(owners), &shard_row::owner);
-  std::vector<member_id> wanted = strategies->at(name)(members, owners);
+  const std::vector<cluster_member> members =
+      transformed(receivers, [&](member_id id) { return describe(*state.find(id)); });
+  std::vector<member_id> wanted =
+      strategies->at(name)(members, transformed(type.rows, &shard_row::owner));
   std::ranges::replace_if(
       wanted, [&](member_id id) { return !std::ranges::binary_search(receivers, id); }, 0);
   return wanted;

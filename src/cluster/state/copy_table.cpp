@@ -4,14 +4,11 @@
 #include <functional>
 #include <utility>
 
+#include "cluster/state/containers.hpp"
+
 namespace casty::cluster {
 
 namespace {
-
-replicated_type* changed_type(const copy_command& current, const std::string& name) noexcept {
-  const auto found = current.copies.find(name);
-  return found == current.copies.end() ? nullptr : &found->second;
-}
 
 void drop_unused_stores(replicated_type& type) {
   std::erase_if(type.stores, [&](const store_row& store) {
@@ -188,7 +185,7 @@ bool apply(const copy_command& current, const std::string& address, const open_s
 }
 
 bool apply(const copy_command& current, const close_store& closed) {
-  replicated_type* const type = changed_type(current, closed.type);
+  replicated_type* const type = find_value(current.copies, closed.type);
   if (type == nullptr || !make_absent(*type, current.index, current.proposer)) {
     return false;
   }
@@ -197,7 +194,7 @@ bool apply(const copy_command& current, const close_store& closed) {
 }
 
 bool apply(const copy_command& current, const drain_store& drained) {
-  replicated_type* const type = changed_type(current, drained.type);
+  replicated_type* const type = find_value(current.copies, drained.type);
   if (type == nullptr) {
     return false;
   }
@@ -211,7 +208,7 @@ bool apply(const copy_command& current, const drain_store& drained) {
 }
 
 bool apply(const copy_command& current, const set_in_sync& wanted) {
-  replicated_type* const type = changed_type(current, wanted.type);
+  replicated_type* const type = find_value(current.copies, wanted.type);
   if (type == nullptr) {
     return false;
   }
@@ -229,7 +226,7 @@ bool apply(const copy_command& current, const set_in_sync& wanted) {
 }
 
 bool apply(const copy_command& current, const recover_shards& recovered) {
-  replicated_type* const type = changed_type(current, recovered.type);
+  replicated_type* const type = find_value(current.copies, recovered.type);
   if (type == nullptr) {
     return false;
   }
@@ -256,8 +253,7 @@ void remove_member(copy_table& table, std::uint64_t index, member_id removed) {
 }
 
 const replicated_type* find_copies(const copy_table& table, const std::string& type) noexcept {
-  const auto found = table.find(type);
-  return found == table.end() ? nullptr : &found->second;
+  return find_value(table, type);
 }
 
 const store_row* find_store(const replicated_type& type, store_id id) noexcept {
