@@ -12,6 +12,7 @@
 #include "archive/part_client.hpp"
 #include "casty/sharding/entity_type.hpp"
 #include "cluster/services/entity_erasure.hpp"
+#include "cluster/state/reject_if.hpp"
 #include "core/error_detail.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
 #include "runtime/services/system_services.hpp"
@@ -30,13 +31,9 @@ constexpr duration erasure_pause = duration::milliseconds(200);
 
 storage_layout erasable_layout(const part_client& client, const std::string& type) {
   const auto storage = sharding::find_storage(client.services().shards, type);
-  if (storage == nullptr) {
-    throw error(errc::bad_argument, "this node has not spawned the type '" + type + "'");
-  }
-  if (storage->layout().is_data || storage->layout().is_singleton) {
-    throw error(errc::bad_argument,
-                "'" + type + "' is a singleton or distributed data, so it has no ids");
-  }
+  cluster::reject_if(storage == nullptr, "this node has not spawned the type '" + type + "'");
+  cluster::reject_if(storage->layout().is_data || storage->layout().is_singleton,
+                     "'" + type + "' is a singleton or distributed data, so it has no ids");
   return storage->layout();
 }
 
@@ -257,9 +254,7 @@ void cluster::end_subscriptions(detail::system_services* node, subscribers_order
 // The ref may outlive its node, and another system may use the cell of its shard actor by then.
 future<bool> detail::erase_entity(const actor_handle& shard, const std::string& id,
                                   duration deadline) {
-  if (deadline <= duration()) {
-    throw error(errc::bad_argument, "the deadline of erase must be positive");
-  }
+  cluster::reject_if(deadline <= duration(), "the deadline of erase must be positive");
   std::optional<future<bool>> erased;
   std::exception_ptr failure;
   use_system_of(*home_of(shard.actor), [&](system_services& node) {

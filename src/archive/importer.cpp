@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include "cluster/state/reject_if.hpp"
+
 namespace casty::archive {
 
 namespace {
@@ -22,9 +24,7 @@ task<archive_summary> importer::run(std::vector<std::string> paths) {
            std::ranges::find(options_.skip, type) == options_.skip.end();
   });
   co_await describing;
-  if (parts_.parts().empty()) {
-    throw error(errc::bad_argument, "the cluster has no type with a journal or replicas");
-  }
+  cluster::reject_if(parts_.parts().empty(), "the cluster has no type with a journal or replicas");
   auto awaiting = await_copies();
   co_await awaiting;
   auto finding = find_journals();
@@ -67,9 +67,7 @@ task<archive_summary> importer::run(std::vector<std::string> paths) {
 }
 
 task<void> importer::check_files(std::vector<std::string> paths) {
-  if (paths.empty()) {
-    throw error(errc::bad_argument, "an import needs a file");
-  }
+  cluster::reject_if(paths.empty(), "an import needs a file");
   for (const std::string& path : paths) {
     options_.on_progress({"checking " + path});
     archive_reader& file = files_.emplace_back(path);
@@ -158,19 +156,17 @@ void importer::check_types() const {
     }
   }
   for (const auto& [type, each] : parts_.types()) {
-    if (plan_->fills(each.layout) && !each.awaits_import) {
-      throw error(errc::bad_argument,
-                  "the cluster does not await an import; start all nodes with empty journals, and "
-                  "with awaits_import = true");
-    }
-    if (plan_->fills(each.layout) && each.has_other_journal) {
-      throw error(errc::bad_argument, "remember_in and the entities of '" + type +
-                                          "' must have the object of sharding_options::journal");
-    }
-    if (!plan_->fills(each.layout) && each.layout.is_durable() && !routes_->is_skipped(type)) {
-      throw error(errc::bad_argument, "the import has no data of '" + type +
-                                          "'; to open that type as it is, name it with --skip");
-    }
+    cluster::reject_if(
+        plan_->fills(each.layout) && !each.awaits_import,
+        "the cluster does not await an import; start all nodes with empty journals, and "
+        "with awaits_import = true");
+    cluster::reject_if(plan_->fills(each.layout) && each.has_other_journal,
+                       "remember_in and the entities of '" + type +
+                           "' must have the object of sharding_options::journal");
+    cluster::reject_if(
+        !plan_->fills(each.layout) && each.layout.is_durable() && !routes_->is_skipped(type),
+        "the import has no data of '" + type +
+            "'; to open that type as it is, name it with --skip");
   }
 }
 

@@ -11,8 +11,10 @@
 #include "archive/explained_future.hpp"
 #include "archive/part_client.hpp"
 #include "cluster/services/entity_listing.hpp"
+#include "cluster/state/reject_if.hpp"
 #include "core/error_detail.hpp"
 #include "runtime/services/system_services.hpp"
+#include "wire/json_scalars.hpp"
 
 namespace casty {
 
@@ -30,13 +32,7 @@ struct list_ids {
 
 // The last id determines its part. With another number of parts, the ids have another order.
 std::string cursor_after(const storage_layout& layout, std::string_view id) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string text = std::to_string(layout.parts) + '-';
-  for (const char each : id) {
-    text += digits[static_cast<unsigned char>(each) / 16U];
-    text += digits[static_cast<unsigned char>(each) % 16U];
-  }
-  return text;
+  return std::to_string(layout.parts) + '-' + wire::hex_of(std::as_bytes(std::span(id)));
 }
 
 std::string id_in_cursor(const storage_layout& layout, const std::string& cursor) {
@@ -57,14 +53,10 @@ task<storage_layout> listable_layout(part_client* client, std::string type) {
   auto describing = client->describe(type);
   const sharding::type_description described = co_await describing;
   const storage_layout& layout = described.layout;
-  if (layout.is_data || layout.is_singleton) {
-    throw error(errc::bad_argument,
-                "'" + type + "' is a singleton or distributed data, so it has no ids");
-  }
-  if (!layout.stores_events()) {
-    throw error(errc::bad_argument,
-                "a list of the ids of '" + type + "' needs sharding_options::journal, or replicas");
-  }
+  cluster::reject_if(layout.is_data || layout.is_singleton,
+                     "'" + type + "' is a singleton or distributed data, so it has no ids");
+  cluster::reject_if(!layout.stores_events(), "a list of the ids of '" + type +
+                                                  "' needs sharding_options::journal, or replicas");
   if (described.is_waiting) {
     throw error(errc::unavailable, "'" + type + "' waits for an import, or for its end");
   }
@@ -109,10 +101,8 @@ task<void> add_ids(part_client* client, part_ref source, std::string prefix, std
 
 task<std::vector<std::string>> ids_after(part_client* client, const storage_layout* layout,
                                          std::string cursor) {
-  if (!layout->name_prefix) {
-    throw error(errc::bad_argument,
-                "a list of the ids of '" + layout->type + "' needs sharding_options::name_prefix");
-  }
+  cluster::reject_if(!layout->name_prefix, "a list of the ids of '" + layout->type +
+                                               "' needs sharding_options::name_prefix");
   const std::string prefix = layout->name_prefix.value_or("");
   std::vector<std::string> ids;
   std::string last_id;

@@ -8,6 +8,7 @@
 
 #include "archive/cluster_parts.hpp"
 #include "archive/projection_probe.hpp"
+#include "cluster/state/reject_if.hpp"
 #include "sharding/storage/projection_marks.hpp"
 
 namespace casty::archive {
@@ -46,9 +47,7 @@ task<void> retire_projection(part_client& client, std::string type, std::string 
   cluster_parts parts(client);
   auto describing = parts.describe([&](const std::string& each) { return each == type; });
   co_await describing;
-  if (parts.types().empty()) {
-    throw error(errc::bad_argument, "the cluster has no type '" + type + "'");
-  }
+  cluster::reject_if(parts.types().empty(), "the cluster has no type '" + type + "'");
   bool is_known = std::ranges::count(parts.types().at(type).projections, name) != 0;
   std::vector<part_ref> used;
   std::map<std::uint32_t, std::uint64_t> retirements;  // by part
@@ -63,9 +62,7 @@ task<void> retire_projection(part_client& client, std::string type, std::string 
       used.push_back(each);
     }
   }
-  if (!is_known) {
-    throw error(errc::bad_argument, "'" + type + "' has no projection '" + name + "'");
-  }
+  cluster::reject_if(!is_known, "'" + type + "' has no projection '" + name + "'");
   auto probing = parts_behind(client, std::move(used), name, retirement_probe_time,
                               client.now() + retirement_probe_time);
   const std::vector<part_ref> lagging = co_await probing;

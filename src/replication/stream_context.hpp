@@ -15,6 +15,7 @@
 #include "casty/core/duration.hpp"
 #include "casty/runtime/log.hpp"
 #include "cluster/services/copy_directory.hpp"
+#include "cluster/state/list_text.hpp"
 #include "persistence/streams/stream_store.hpp"
 #include "replication/notes.hpp"
 #include "replication/pace.hpp"
@@ -190,13 +191,10 @@ struct stream_context {
   }
   /// The addresses of stores, for people.
   [[nodiscard]] std::string names_of(const std::vector<store_id>& stores) const {
-    std::string names;
-    for (const store_id each : stores) {
+    return cluster::list_text(stores, [this](store_id each) {
       const cluster::store_row* const row = find(each);
-      names += names.empty() ? "" : ", ";
-      names += row == nullptr ? "store " + std::to_string(each) : row->address;
-    }
-    return names;
+      return row == nullptr ? "store " + std::to_string(each) : row->address;
+    });
   }
 };
 

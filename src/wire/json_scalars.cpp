@@ -85,6 +85,14 @@ std::string hex_of(byte_view bytes) {
   return text;
 }
 
+std::string hex_of_number(std::uint64_t number) {
+  std::string text;
+  for (int shift = 60; shift >= 0; shift -= 4) {
+    text += "0123456789abcdef"[(number >> shift) & 15U];
+  }
+  return text;
+}
+
 std::string base64_of(std::string_view bytes) {
   std::string text;
   unsigned bits = 0;

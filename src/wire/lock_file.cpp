@@ -20,12 +20,7 @@ constexpr std::string_view sample_prefix = "sample ";
 constexpr std::size_t fingerprint_digits = 16;
 
 std::string fingerprint_text_of(std::string_view description) {
-  const std::uint64_t fingerprint = fingerprint_of_text(description);
-  std::string text;
-  for (std::size_t left = fingerprint_digits; left != 0; --left) {
-    text += hex_digits[(fingerprint >> (4 * (left - 1))) & 15U];
-  }
-  return text;
+  return hex_of_number(fingerprint_of_text(description));
 }
 
 std::string_view without_outer_spaces(std::string_view line) noexcept {

@@ -7,10 +7,11 @@
 
 #include "casty/core/error.hpp"
 #include "cluster/admin/refusal.hpp"
-#include "cluster/services/list_text.hpp"
+#include "cluster/state/list_text.hpp"
 #include "cluster/state/shard_ranges.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "observe/json_text.hpp"
+#include "wire/json_scalars.hpp"
 
 namespace casty::cluster {
 
@@ -79,7 +80,10 @@ std::string_view text_of(member_status status) noexcept {
   return "";
 }
 
-std::string json_journal_id(std::uint64_t id) { return json_string(journal_id_text(id)); }
+// The program `casty` prints the first eight digits.
+std::string json_journal_id(std::uint64_t id) {
+  return json_string(wire::hex_of_number(id).substr(0, 8));
+}
 
 std::string store_text(const std::string& failure) {
   return "The store of the agreed log cannot be used: " + failure +
@@ -412,44 +416,35 @@ std::string admin::blockage(duration now) const {
 }
 
 void admin::require_raft(const std::string& command) const {
-  if (driver_.has_store()) {
-    refuse(command +
-           " is not needed: the agreed log is in a store, so any node that reaches the "
-           "store continues the cluster by itself");
-  }
+  refuse_if(driver_.has_store(),
+            command +
+                " is not needed: the agreed log is in a store, so any node that reaches the "
+                "store continues the cluster by itself");
 }
 
 void admin::require_leader() const {
   const membership* const core = driver_.core();
-  if (core == nullptr || core->self() == 0 || !core->has_leader()) {
-    refuse("this node is not a member of a cluster with a leader; see casty cluster members");
-  }
+  refuse_if(core == nullptr || core->self() == 0 || !core->has_leader(),
+            "this node is not a member of a cluster with a leader; see casty cluster members");
 }
 
 void admin::leave() {
-  if (driver_.has_left()) {
-    refuse("this node has left its cluster already");
-  }
+  refuse_if(driver_.has_left(), "this node has left its cluster already");
   driver_.leave();
 }
 
 // The leader removes unreachable members without being asked.
 void admin::remove(const std::string& id) {
   const membership* const core = driver_.core();
-  if (core == nullptr || core->self() == 0) {
-    refuse("this node is not a member of a cluster, so it cannot remove others");
-  }
+  refuse_if(core == nullptr || core->self() == 0,
+            "this node is not a member of a cluster, so it cannot remove others");
   member_id removed = 0;
   const auto parsed = std::from_chars(id.data(), id.data() + id.size(), removed);
-  if (parsed.ptr != id.data() + id.size() || removed == 0) {
-    refuse("'" + id + "' is not the id of a member");
-  }
-  if (removed == core->self()) {
-    refuse("a node does not remove itself, it leaves");
-  }
-  if (!core->has_leader()) {
-    refuse("the cluster has no leader, and only the leader can remove a member");
-  }
+  refuse_if(parsed.ptr != id.data() + id.size() || removed == 0,
+            "'" + id + "' is not the id of a member");
+  refuse_if(removed == core->self(), "a node does not remove itself, it leaves");
+  refuse_if(!core->has_leader(),
+            "the cluster has no leader, and only the leader can remove a member");
   driver_.ask_to_leave(removed);
 }
 
@@ -457,10 +452,9 @@ void admin::remove(const std::string& id) {
 void admin::form(std::vector<std::string> excluded) {
   require_raft("form");
   const membership* const core = driver_.core();
-  if (core == nullptr || core->cluster_id() != 0 || !core->is_founder() ||
-      !driver_.awaited_seeds().empty()) {
-    refuse("only a founder that has no cluster yet can form one");
-  }
+  refuse_if(core == nullptr || core->cluster_id() != 0 || !core->is_founder() ||
+                !driver_.awaited_seeds().empty(),
+            "only a founder that has no cluster yet can form one");
   const std::vector<std::string> missing = core->missing_founders();
   for (std::string& each : excluded) {
     const auto found = std::ranges::find_if(
@@ -484,12 +478,10 @@ void admin::take_over(duration now) {
     driver_.resume_alone();
     return;
   }
-  if (!driver_.can_take_over()) {
-    refuse("only a member of a cluster without a leader can take it over");
-  }
-  if (missing_leader(now).reason != lost_majority) {
-    refuse("most voters may still run, and elect a leader. There is nothing to take over yet");
-  }
+  refuse_if(!driver_.can_take_over(),
+            "only a member of a cluster without a leader can take it over");
+  refuse_if(missing_leader(now).reason != lost_majority,
+            "most voters may still run, and elect a leader. There is nothing to take over yet");
   if (!driver_.take_over()) {
     refuse(
         "this node has left the cluster, so it cannot continue it. Start the node that was stopped "

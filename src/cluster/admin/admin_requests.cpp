@@ -130,22 +130,17 @@ constexpr request_row request_rows[] = {
 };
 
 std::string carry_out(admin& node, duration now, const std::vector<std::string>& words) {
-  if (words.size() < 3 || words[0] != "casty") {
-    refuse("not a request of the program casty");
-  }
-  if (words[1] != admin_version) {
-    refuse("this node understands version " + std::string(admin_version) + " of requests, not " +
-           words[1]);
-  }
+  refuse_if(words.size() < 3 || words[0] != "casty", "not a request of the program casty");
+  refuse_if(words[1] != admin_version, "this node understands version " +
+                                           std::string(admin_version) + " of requests, not " +
+                                           words[1]);
   admin_call call{node, now, std::span(words).subspan(3)};
   const auto* const row = std::ranges::find_if(request_rows, [&](const request_row& each) {
     return each.name == words[2] &&
            (each.words == some_words ? !call.words.empty() : each.words == call.words.size());
   });
-  if (row == std::end(request_rows)) {
-    refuse("unknown request '" + words[2] + "' with " + std::to_string(call.words.size()) +
-           " arguments");
-  }
+  refuse_if(row == std::end(request_rows), "unknown request '" + words[2] + "' with " +
+                                               std::to_string(call.words.size()) + " arguments");
   if (row->needs_leader) {
     node.require_leader();
   }

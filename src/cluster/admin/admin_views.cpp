@@ -7,7 +7,7 @@
 
 #include "cluster/admin/admin.hpp"
 #include "cluster/admin/refusal.hpp"
-#include "cluster/services/list_text.hpp"
+#include "cluster/state/list_text.hpp"
 #include "consensus/voter_changes.hpp"
 #include "observe/json_text.hpp"
 

@@ -7,7 +7,7 @@
 
 #include "cluster/membership/levels.hpp"
 #include "cluster/services/cluster_clock.hpp"
-#include "cluster/services/list_text.hpp"
+#include "cluster/state/list_text.hpp"
 
 namespace casty::cluster {
 

@@ -12,8 +12,8 @@
 #include "cluster/admin/copy_status.hpp"
 #include "cluster/admin/refusal.hpp"
 #include "cluster/services/kept_histories.hpp"
-#include "cluster/services/list_text.hpp"
 #include "cluster/state/copy_placement.hpp"
+#include "cluster/state/list_text.hpp"
 #include "cluster/state/shard_ranges.hpp"
 #include "observe/json_text.hpp"
 
@@ -115,9 +115,8 @@ class copy_admin::backup_promise {
 copy_admin::recovery copy_admin::plan_recovery(std::span<const std::string> words) const {
   const std::string name = unescaped(words.front());
   const replicated_type* const type = find_copies(host_.state()->get().copies, name);
-  if (type == nullptr) {
-    refuse("'" + name + "' is not a replicated type; casty cluster shards lists the types");
-  }
+  refuse_if(type == nullptr,
+            "'" + name + "' is not a replicated type; casty cluster shards lists the types");
   std::vector<std::uint32_t> waiting;
   for (const shard_report& each : copies_.reports().shards_of(name)) {
     if (each.needs_recover) {
@@ -139,9 +138,8 @@ copy_admin::recovery copy_admin::plan_recovery(std::span<const std::string> word
   const bool ends_replication =
       shards.size() == waiting.size() &&
       std::ranges::all_of(type->stores, [](const store_row& each) { return each.member == 0; });
-  if (shards.empty() && !ends_replication) {
-    refuse("no shard of '" + name + "' waits for absent stores, so none needs a recovery");
-  }
+  refuse_if(shards.empty() && !ends_replication,
+            "no shard of '" + name + "' waits for absent stores, so none needs a recovery");
   recovery planned{.wanted = {.type = name},
                    .shard_numbers = ranges_text(shards),
                    .consequences = consequences_of(name, *type, shards, ends_replication)};
@@ -218,9 +216,7 @@ void copy_admin::drain(bool is_draining) {
     }
     changes.push_back({name, own->id, is_draining});
   }
-  if (changes.empty()) {
-    refuse("this node has no open store of a replicated type");
-  }
+  refuse_if(changes.empty(), "this node has no open store of a replicated type");
   for (const drain_store& each : changes) {
     host_.propose(each, [](change_result /*result*/) {});
   }
@@ -230,16 +226,12 @@ void copy_admin::backup(const std::string& type_word, const std::string& path_wo
   const std::string type = unescaped(type_word);
   const std::string path = unescaped(path_word);
   copy_observer* const replicator = copies_.keeper_of_store(type);
-  if (replicator == nullptr) {
-    refuse("this node has no open store of '" + type + "'; casty cluster shards lists the stores");
-  }
-  if (!path.starts_with('/')) {
-    refuse("'" + path + "' is not an absolute path");
-  }
+  refuse_if(replicator == nullptr,
+            "this node has no open store of '" + type + "'; casty cluster shards lists the stores");
+  refuse_if(!path.starts_with('/'), "'" + path + "' is not an absolute path");
   started_backup& last = backups_[type];
-  if (last.outcome != nullptr && !last.outcome->get()) {
-    refuse("the backup of '" + type + "' to " + last.path + " has not ended yet");
-  }
+  refuse_if(last.outcome != nullptr && !last.outcome->get(),
+            "the backup of '" + type + "' to " + last.path + " has not ended yet");
   last = {last.number + 1, path, std::make_shared<backup_outcome>()};
   replicator->backup(path, [promise = std::make_shared<backup_promise>(last.outcome)](
                                std::string failure) { promise->end(std::move(failure)); });

@@ -12,6 +12,7 @@
 #include "cluster/state/copy_placement.hpp"
 #include "cluster/state/shard_ranges.hpp"
 #include "observe/json_text.hpp"
+#include "wire/json_scalars.hpp"
 
 namespace casty::cluster {
 
@@ -23,13 +24,7 @@ using observe::json_string;
 namespace {
 
 // A string, because many readers of JSON round large numbers.
-std::string json_store_id(store_id id) {
-  std::string text;
-  for (int shift = 60; shift >= 0; shift -= 4) {
-    text += "0123456789abcdef"[(id >> shift) & 15U];
-  }
-  return json_string(text);
-}
+std::string json_store_id(store_id id) { return json_string(wire::hex_of_number(id)); }
 
 std::string describe_stores(const cluster_state& state, const std::string& name) {
   const replicated_type& type = state.get().copies.at(name);

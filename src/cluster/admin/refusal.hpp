@@ -14,4 +14,10 @@ struct request_refusal {
 
 [[noreturn]] inline void refuse(std::string reason) { throw request_refusal{std::move(reason)}; }
 
+inline void refuse_if(bool is_wrong, std::string reason) {
+  if (is_wrong) {
+    refuse(std::move(reason));
+  }
+}
+
 }  // namespace casty::cluster

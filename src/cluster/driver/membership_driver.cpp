@@ -415,10 +415,6 @@ void membership_driver::receive(const std::string& from, byte_view message) {
   }
 }
 
-void membership_driver::connection_refused(const std::string& address) {
-  step(cluster::connection_refused{address});
-}
-
 void membership_driver::log_written() {
   call_log([] {});
 }

@@ -54,7 +54,6 @@ class membership_driver final : private log_engine_host {
   ///
   /// @throws  `casty::error` with corrupt.
   void receive(const std::string& from, byte_view message);
-  void connection_refused(const std::string& address);
   /// To be called after the storage has reported a write.
   void log_written();
 
@@ -63,7 +62,7 @@ class membership_driver final : private log_engine_host {
   void request_change(std::uint64_t token, const change& wanted);
   /// Publishes a record of this node to all members, also of later clusters. Nothing deletes it.
   void write_record(const std::string& key, std::optional<std::string> value);
-  /// Passes any other request of a service to the core.
+  /// Passes any other event to the core.
   void request(membership_event event) { step(std::move(event)); }
 
   /// Leaves the cluster in order. `has_left` is true in the end, also if nobody replies.

@@ -7,6 +7,7 @@
 
 #include <boost/asio/ip/address.hpp>
 
+#include "cluster/state/list_text.hpp"
 #include "net/transport/host_and_port.hpp"
 
 namespace casty::cluster {
@@ -23,14 +24,6 @@ std::optional<ip_version> version_of(const std::string& address) {
     return std::nullopt;
   }
   return ip.is_v6() ? ip_version::six : ip_version::four;
-}
-
-std::string joined(const std::vector<std::string>& addresses) {
-  std::string text;
-  for (const std::string& each : addresses) {
-    text += (text.empty() ? "" : ", ") + each;
-  }
-  return text;
 }
 
 }  // namespace
@@ -73,10 +66,9 @@ bool seed_names::node_met(const std::string& advertised) {
     return net::canonical_address(each) == canonical;
   };
   const auto known = advertised_.find(canonical);
-  if (known == advertised_.end()
-          ? std::ranges::none_of(seed_nodes_, is_it) &&
-                std::ranges::none_of(founders().addresses, is_it)
-          : known->second == advertised || known->second == self_) {
+  if (known == advertised_.end() ? std::ranges::none_of(seed_nodes_, is_it) &&
+                                       std::ranges::none_of(founders().addresses, is_it)
+                                 : known->second == advertised || known->second == self_) {
     return false;
   }
   advertised_[canonical] = advertised;
@@ -139,7 +131,7 @@ std::string seed_names::problem_of(const std::string& name, const reply& known) 
   }
   if (is_replaced(known) && std::ranges::find(found, self_) == found.end()) {
     return name + " in seed_nodes does not resolve to this node, " + self_ + ", but to " +
-           joined(found);
+           list_text(found);
   }
   return {};
 }
@@ -182,7 +174,7 @@ std::string seed_names::problem() const {
     return text;
   }
   if (count < known.founders_min) {
-    return "seed_nodes resolves to " + joined(known.addresses) +
+    return "seed_nodes resolves to " + list_text(known.addresses) +
            ", and no cluster forms with fewer nodes than required_quorum = " +
            std::to_string(required_quorum_);
   }

@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "casty/runtime/events.hpp"
-#include "cluster/services/list_text.hpp"
+#include "cluster/state/list_text.hpp"
 #include "consensus/sqlite_storage.hpp"
 #include "net/transport/blocking_thread.hpp"
 #include "persistence/folders.hpp"
@@ -460,7 +460,7 @@ void node_membership::received(const net::node_identity& from, byte_view message
 }
 
 void node_membership::connection_refused(const std::string& address) {
-  driver_.connection_refused(address);
+  driver_.request(cluster::connection_refused{address});
   const membership* const core = driver_.core();
   if (core != nullptr && core->seeks_founders()) {
     for (const node_description& founder : core->state()->get().founders) {

@@ -10,6 +10,7 @@
 #include "cluster/node/store_options.hpp"
 #include "cluster/services/node_hosting.hpp"
 #include "cluster/state/cluster_state.hpp"
+#include "cluster/state/reject_if.hpp"
 #include "config/secret_file.hpp"
 #include "net/peer/identity.hpp"
 #include "net/transport/host_and_port.hpp"
@@ -20,12 +21,6 @@ namespace {
 
 // A recorded handshake allows to check guesses. With 128 random bits, nobody finds the secret.
 constexpr std::size_t secret_bytes_min = 16;
-
-void reject_if(bool is_wrong, const std::string& text) {
-  if (is_wrong) {
-    throw error(errc::bad_argument, text);
-  }
-}
 
 // Throws if `config` has a section [cluster] that these options ignore.
 void check_config(const cluster_options& options) {

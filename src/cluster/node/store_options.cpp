@@ -8,7 +8,7 @@
 
 #include "casty/config/settings.hpp"
 #include "casty/core/error.hpp"
-#include "cluster/services/list_text.hpp"
+#include "cluster/state/list_text.hpp"
 #include "consensus/etcd/etcd_store.hpp"
 #include "consensus/postgres/postgres_store.hpp"
 #include "core/error_detail.hpp"

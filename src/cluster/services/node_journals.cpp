@@ -25,14 +25,6 @@ bool has_number(const std::vector<std::uint64_t>& numbers, std::uint64_t number)
 
 }  // namespace
 
-std::string journal_id_text(std::uint64_t id) {
-  std::string text;
-  for (int shift = 60; shift >= 32; shift -= 4) {
-    text += "0123456789abcdef"[(id >> shift) & 15U];
-  }
-  return text;
-}
-
 void node_journals::update(const cluster_state& agreed, member_id self) {
   const cluster_state::content& state = agreed.get();
   const std::lock_guard lock(mutex_);

@@ -55,9 +55,6 @@ using deletion_holds = std::map<std::string, std::int64_t>;
 /// A longer hold is a finding.
 inline constexpr std::int64_t reported_hold_seconds = 60;
 
-/// The id of a journal, as logs and the program `casty` print it.
-[[nodiscard]] std::string journal_id_text(std::uint64_t id);
-
 /// Whether all members can read the changes that claims need.
 enum class member_levels : std::uint8_t { sufficient, unknown, too_low };
 

@@ -18,10 +18,6 @@ namespace {
 // A key has three lines: this one, the name of the protocol, and the name of the service.
 constexpr std::string_view key_prefix = "service\n";
 
-byte_view bytes_of(const std::string& text) noexcept {
-  return {reinterpret_cast<const std::byte*>(text.data()), text.size()};
-}
-
 // Reading them would create their proxies.
 void skip_refs(wire::byte_reader& reader) {
   for (std::size_t left = reader.read_count(); left != 0; --left) {
@@ -77,7 +73,7 @@ std::vector<detail::actor_handle> shared_services::resolve(const void* protocol,
                                                            const std::string& encoded) {
   std::vector<detail::actor_handle> actors;
   try {
-    wire::byte_reader reader(bytes_of(encoded));
+    wire::byte_reader reader(std::as_bytes(std::span(encoded)));
     for (std::size_t left = reader.read_count(); left != 0; --left) {
       (void)reader.read_number<std::uint64_t>();
     }
@@ -123,7 +119,7 @@ bool shared_services::is_usable(member_id member, std::string_view name, const s
   std::string reason = "none of its messages has the same schema on both nodes";
   const std::span messages(descriptor.messages, descriptor.count);
   try {
-    wire::byte_reader reader(bytes_of(value));
+    wire::byte_reader reader(std::as_bytes(std::span(value)));
     for (std::size_t left = reader.read_count(); left != 0; --left) {
       if (std::ranges::count(messages, reader.read_number<std::uint64_t>(),
                              &wire::message_descriptor::fingerprint) != 0) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "cluster/state/reject_if.hpp"
+
 namespace casty::sharding {
 
 void read_model::move_to(const handled_events& loaded) {
@@ -12,9 +14,7 @@ void read_model::move_to(const handled_events& loaded) {
 
 detail::untyped_projection read_model::make() const {
   detail::untyped_projection made = definition_.factory(part_);
-  if (made.every <= duration()) {
-    throw error(errc::bad_argument, "shard_projection::every must be positive");
-  }
+  cluster::reject_if(made.every <= duration(), "shard_projection::every must be positive");
   return made;
 }
 
@@ -91,14 +91,12 @@ task<bool> read_model::begin(detail::untyped_projection made, part_status status
   }
   auto reading = own_offset(made);
   const std::uint64_t position = co_await reading;
-  if (made.on_reset && position != 0) {
-    throw error(errc::bad_argument, "on_reset must set the offset of the projection to 0");
-  }
-  if (!made.on_reset && made.offset && (has_new_positions || position != 0)) {
-    throw error(errc::bad_argument,
-                "the projection must begin again, as after an import or a loss of events; give "
-                "it an on_reset that deletes its results and its offset");
-  }
+  cluster::reject_if(made.on_reset && position != 0,
+                     "on_reset must set the offset of the projection to 0");
+  cluster::reject_if(
+      !made.on_reset && made.offset && (has_new_positions || position != 0),
+      "the projection must begin again, as after an import or a loss of events; give "
+      "it an on_reset that deletes its results and its offset");
   if (!made.on_reset && has_new_positions) {
     log_.warning(
         "a projection without on_reset begins at the first event, after an import or a loss",
