@@ -1,6 +1,5 @@
 // Heartbeats, leases, the decisions of the leader, and gossip among members.
 #include <algorithm>
-#include <set>
 #include <string>
 #include <utility>
 

@@ -1,5 +1,5 @@
 /// @file
-/// Encodes a struct as the value of a gossip record.
+/// Encodes a struct as a string, such as the value of a gossip record.
 #pragma once
 
 #include <cstddef>

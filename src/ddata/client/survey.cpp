@@ -18,17 +18,15 @@ using observe::json_string;
 // Tokens are strings, because many readers of JSON round numbers above 2^53.
 std::string claims_json(const std::vector<claim_summary>& claims,
                         const cluster::session_view& members) {
-  std::vector<std::string> described;
-  for (const claim_summary& each : claims) {
+  return json_array(claims, [&](const claim_summary& each) {
     const auto found = members.members.find(each.session.member);
     const bool is_member =
         each.session.cluster_id == members.cluster_id && found != members.members.end();
-    described.push_back(
-        json_object({{"node", is_member ? json_string(found->second) : "null"},
-                     {"token", each.token == 0 ? "null" : json_string(std::to_string(each.token))},
-                     {"party", each.party.empty() ? "null" : json_string(each.party)}}));
-  }
-  return json_array(described);
+    return json_object(
+        {{"node", is_member ? json_string(found->second) : "null"},
+         {"token", each.token == 0 ? "null" : json_string(std::to_string(each.token))},
+         {"party", each.party.empty() ? "null" : json_string(each.party)}});
+  });
 }
 
 }  // namespace
@@ -102,14 +100,11 @@ std::string survey::json(const cluster::session_view& members) const {
                                      {"holders", claims_json(each.holders, members)},
                                      {"waiters", claims_json(each.waiters, members)}}));
   }
-  std::vector<std::string> cut_kinds;
-  cut_kinds.reserve(last_complete_.size());
-  for (const auto& [kind, id] : last_complete_) {
-    cut_kinds.push_back(json_string(name_of(kind)));
-  }
+  const std::string cut_kinds =
+      json_array(last_complete_, [](const auto& each) { return json_string(name_of(each.first)); });
   return json_object({{"name", json_string(type_)},
                       {"structures", json_array(described)},
-                      {"kinds_with_more", json_array(cut_kinds)},
+                      {"kinds_with_more", cut_kinds},
                       {"silent_shards", json_string(cluster::ranges_text(
                                             std::vector(silent_.begin(), silent_.end())))}});
 }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "casty/sharding/detail/shard_token.hpp"
+#include "cluster/services/record_text.hpp"
 #include "ddata/format/messages.hpp"
 #include "ddata/shard/data_metrics.hpp"
 #include "ddata/shard/entity_sender.hpp"
@@ -17,6 +18,7 @@
 #include "persistence/log/entity_log.hpp"
 #include "persistence/storage_host.hpp"
 #include "runtime/services/system_services.hpp"
+#include "sharding/storage/taken_by.hpp"
 
 namespace casty::ddata {
 
@@ -89,7 +91,7 @@ class data_shard {
     co_return behaviors::same;
   }
 
-  void write() {
+  void take(write_due /*due*/) {
     is_write_due_ = false;
     if (!is_serving()) {
       current_.reset();
@@ -106,7 +108,7 @@ class data_shard {
   }
 
   // After a failure, the waiting asks fail. The clients repeat them, and the shard recovers.
-  void end_write(write_ended&& ended) {
+  void take(write_ended&& ended) {
     if (ended.recovery != recoveries_ || current_ == nullptr) {
       return;
     }
@@ -137,7 +139,7 @@ class data_shard {
     continue_work();
   }
 
-  void end_delivery(const delivery_ended& ended) {
+  void take(const delivery_ended& ended) {
     if (is_serving() && !ended.sender.expired()) {
       current_->entities->receive(ended);
       continue_work();
@@ -355,14 +357,12 @@ class data_shard {
     const session_id session{request.cluster_id, request.member};
     const cluster::session_view& members = *current_->members;
     if (request.kind == request_kind::survey) {
-      wire::byte_buffer summary;
-      wire::encode(summary, current_->state.describe());
-      reply_when_confirmed(std::move(request.reply_to), std::string(text_of(summary.view())));
+      reply_when_confirmed(std::move(request.reply_to),
+                           cluster::record_text(current_->state.describe()));
     } else if (request.kind == request_kind::list) {
-      wire::byte_buffer list;
-      wire::encode(list, current_->state.list({request.operations, request.number},
-                                              current_->meter->times(), now_));
-      reply_when_confirmed(std::move(request.reply_to), std::string(text_of(list.view())));
+      const shard_list list = current_->state.list({request.operations, request.number},
+                                                   current_->meter->times(), now_);
+      reply_when_confirmed(std::move(request.reply_to), cluster::record_text(list));
     } else if (request.kind == request_kind::end_subscriptions) {
       current_->meter->change(now_, [&] {
         current_->state.end_subscriptions(request.operations, current_->ticket_epoch,
@@ -550,18 +550,8 @@ detail::behavior_base data_shard_behavior(std::shared_ptr<const shard_settings> 
             [shard](context& /*ctx*/, data_request&& request) {
               return shard->handle(std::move(request));
             },
-            [shard](write_due /*due*/) {
-              shard->write();
-              return behaviors::same;
-            },
-            [shard](write_ended&& ended) {
-              shard->end_write(std::move(ended));
-              return behaviors::same;
-            },
-            [shard](const delivery_ended& ended) {
-              shard->end_delivery(ended);
-              return behaviors::same;
-            },
+            sharding::taken_by<write_due>(shard), sharding::taken_by<write_ended>(shard),
+            sharding::taken_by<delivery_ended>(shard),
             [shard](context& /*ctx*/, review_due /*due*/) { return shard->review(); });
       });
 }

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "casty/sharding/entity_type.hpp"
+#include "cluster/services/record_text.hpp"
 #include "runtime/messaging/identified_requests.hpp"
 #include "runtime/routing/mailbox_marker.hpp"
 #include "runtime/services/system_services.hpp"
@@ -79,12 +80,9 @@ class call_parcel final : public shard_parcel {
     if (!is_for_any_node(call_->content.kind)) {
       return;
     }
-    wire::byte_buffer bytes;
-    wire::encode(bytes, call_->content);
-    detail::ref_access::make<detail::shard_control>(peer).tell(detail::shard_call{
-        header, std::move(entity_),
-        std::string(reinterpret_cast<const char*>(bytes.view().data()), bytes.size()),
-        call_->reply_to});
+    std::string content = cluster::record_text(call_->content);
+    detail::ref_access::make<detail::shard_control>(peer).tell(
+        detail::shard_call{header, std::move(entity_), std::move(content), call_->reply_to});
   }
   void drop(const actor_handle& shard, dead_letter_reason reason) override {
     const bool cannot_start =
