@@ -170,8 +170,11 @@ promotion_step promotion::decide_in_set(const std::vector<store_id>& in_sync) {
       return *step;
     }
   }
-  if ((!missing.empty() || (is_alone && !has_floor) || are_opening) &&
-      !has_waited(comparison_timeout)) {
+  // Each epoch asks the present copies again. But a lone copy raises the epochs after its wait for
+  // the absent ones, and must not wait for them a second time.
+  const bool awaits_present = !missing.empty() || are_opening;
+  if ((awaits_present || (is_alone && !has_floor)) &&
+      context_->tick <= (awaits_present ? began_at_ : owned_at_) + ticks_in(comparison_timeout)) {
     return {.reason = "the owner compares its copy with the other in-sync copies"};
   }
   const candidate best = best_of(copies, rank_of_copy);

@@ -30,8 +30,14 @@ struct promotion_step {
 /// Belongs to one epoch.
 class promotion {
  public:
-  promotion(stream_context& context, const local_copy& own, shard_epoch stream) noexcept
-      : context_(&context), own_(&own), stream_(stream), began_at_(context.tick) {}
+  /// @param owned_at  The tick at which this node became the owner, perhaps in an earlier epoch.
+  promotion(stream_context& context, const local_copy& own, shard_epoch stream,
+            std::uint64_t owned_at) noexcept
+      : context_(&context),
+        own_(&own),
+        stream_(stream),
+        owned_at_(owned_at),
+        began_at_(context.tick) {}
 
   void receive(store_id from, state_report report);
   /// Requests the missing states. Call it after each report, each change of the view, and each
@@ -76,13 +82,11 @@ class promotion {
                                              const std::string& reason) const;
   [[nodiscard]] bool has_answered(const cluster::listed_host& host) const;
   [[nodiscard]] shown_list newest_list() const;
-  [[nodiscard]] bool has_waited(duration span) const noexcept {
-    return context_->tick > began_at_ + ticks_in(span);
-  }
 
   stream_context* context_;
   const local_copy* own_;
   shard_epoch stream_;
+  std::uint64_t owned_at_;
   std::uint64_t began_at_;
   std::map<store_id, peer> peers_;
 };

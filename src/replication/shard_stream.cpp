@@ -42,6 +42,7 @@ void shard_stream::end_ownership() {
 
 void shard_stream::review() {
   if (const std::uint64_t epoch = owned_epoch(); epoch != epoch_) {
+    owned_at_ = promotion_ == nullptr ? context_->tick : owned_at_;
     end_ownership();
     epoch_ = epoch;
   }
@@ -116,7 +117,7 @@ void shard_stream::promote() {
     if (context_->in_sync(shard_).empty()) {
       copy_.follow_choice();
     }
-    promotion_ = std::make_unique<promotion>(*context_, copy_, stream);
+    promotion_ = std::make_unique<promotion>(*context_, copy_, stream, owned_at_);
   }
   last_step_ = promotion_->decide();
   if (last_step_.next == begin && copy_.salvage()) {

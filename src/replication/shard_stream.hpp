@@ -25,9 +25,6 @@ class shard_stream {
       : context_(&context), shard_(shard), copy_(context, shard) {}
   shard_stream(const shard_stream&) = delete;
   shard_stream& operator=(const shard_stream&) = delete;
-  shard_stream(shard_stream&&) = delete;
-  shard_stream& operator=(shard_stream&&) = delete;
-  ~shard_stream() = default;
 
   [[nodiscard]] local_copy& copy() noexcept { return copy_; }
   /// Null unless this node is the primary in that epoch.
@@ -82,6 +79,7 @@ class shard_stream {
   std::uint64_t epoch_ = 0;         // of the promotion or the primary
   std::uint64_t begun_epoch_ = 0;   // the last one that this node has written in
   std::uint64_t requested_at_ = 0;  // a tick of `epoch_`; 0: never
+  std::uint64_t owned_at_ = 0;      // a tick; stays if a new epoch interrupts the promotion
   std::unique_ptr<promotion> promotion_;
   promotion_step last_step_;
   std::uint64_t rival_ = 0;  // the history for which the primary has stopped

@@ -91,6 +91,26 @@ TEST_CASE("replication/promotion: a type that begins empty by the timer names wa
   });
 }
 
+// After its wait, the copy raises the epochs. So its promotion begins a second time.
+TEST_CASE("replication/promotion: a lone copy waits only once for the absent one") {
+  with_spawned_lists(2, with_outside_log(), [](spawned_lists& lists) {
+    lists.spawn({0, 1});
+    REQUIRE(lists.append(0, 1).empty());
+    lists.kill({0, 1});
+    lists.wait(60);
+    lists.spawn({0});
+    for (int waits = 0; waits < 60 && !lists.shows(0, "the owner compares its copy"); ++waits) {
+      lists.wait(1);
+    }
+    REQUIRE(lists.shows(0, "the owner compares its copy"));
+
+    lists.wait(11);
+
+    CHECK_FALSE(lists.shows(0, "the owner compares its copy"));
+    CHECK(*lists.read(0) == numbers{1});
+  });
+}
+
 void fork_list(spawned_lists& lists) {
   restart_with_late_file(lists);
   lists.wait(60);
