@@ -17,31 +17,31 @@ namespace casty::detail {
 namespace {
 
 // Counts a restart. False if there were too many within the strategy's window.
-bool counts_restart(interceptor& interceptor, const supervision& strategy, std::int64_t now) {
+bool counts_restart(restart_history& history, const supervision& strategy, std::int64_t now) {
   const std::int64_t since = (duration::nanoseconds(now) - strategy.within).count();
-  std::erase_if(interceptor.restarts, [since](std::int64_t time) { return time <= since; });
+  std::erase_if(history.restarts, [since](std::int64_t time) { return time <= since; });
   if (strategy.max_restarts == UINT32_MAX) {
     return true;  // no limit: the times are not needed
   }
-  if (interceptor.restarts.size() >= strategy.max_restarts) {
+  if (history.restarts.size() >= strategy.max_restarts) {
     return false;
   }
-  interceptor.restarts.push_back(now);
+  history.restarts.push_back(now);
   return true;
 }
 
 // Returns the delay before the next restart, and counts this restart for the delay after it.
-duration next_delay(interceptor& interceptor, const restart_backoff& backoff,
+duration next_delay(restart_history& history, const restart_backoff& backoff,
                     random& generator) noexcept {
   if (backoff.min.count() <= 0) {
     return {};
   }
   const double most = static_cast<double>(std::max(backoff.min, backoff.max).count());
   double wait = static_cast<double>(backoff.min.count());
-  for (std::uint32_t each = 0; each < interceptor.streak && wait < most; ++each) {
+  for (std::uint32_t each = 0; each < history.streak && wait < most; ++each) {
     wait *= 2;
   }
-  ++interceptor.streak;
+  ++history.streak;
   constexpr double all_numbers = 18446744073709551616.0;
   const double part = static_cast<double>(generator.next()) / all_numbers;
   wait = std::min(wait, most) * (1 + std::clamp(backoff.jitter, 0.0, 1.0) * part);
@@ -281,18 +281,22 @@ bool worker::plan_restart(cell* actor, interceptor& interceptor,
                           const std::exception_ptr& failure) {
   const supervision& strategy = *strategy_of(interceptor);
   const std::int64_t failed_at = system.now().count();
-  if (!counts_restart(interceptor, strategy, failed_at)) {
+  if (interceptor.history == nullptr) {
+    interceptor.history = std::make_unique<restart_history>();
+  }
+  restart_history& history = *interceptor.history;
+  if (!counts_restart(history, strategy, failed_at)) {
     return false;
   }
-  if (duration::nanoseconds(failed_at) - duration::nanoseconds(interceptor.last_restart) >=
+  if (duration::nanoseconds(failed_at) - duration::nanoseconds(history.last_restart) >=
       strategy.backoff.reset_after) {
-    interceptor.streak = 0;
+    history.streak = 0;
   }
   auto plan = std::make_unique<restart_plan>();
   plan->from = &interceptor;
   plan->failure = failure;
-  plan->delay = next_delay(interceptor, strategy.backoff, *system.platform.random);
-  interceptor.last_restart = (duration::nanoseconds(failed_at) + plan->delay).count();
+  plan->delay = next_delay(history, strategy.backoff, *system.platform.random);
+  history.last_restart = (duration::nanoseconds(failed_at) + plan->delay).count();
   if (strategy.all_for_one) {
     apply_to_siblings(actor, {false, failure, plan->delay});
   }

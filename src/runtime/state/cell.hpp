@@ -180,6 +180,12 @@ struct worker_timer : timer_node {
   cell* actor = nullptr;
 };
 
+struct restart_history {
+  std::vector<std::int64_t> restarts;     // times of the restarts within the strategy's window
+  std::int64_t last_restart = INT64_MIN;  // when it ended, or will end, with its delay
+  std::uint32_t streak = 0;               // restarts less than `reset_after` apart
+};
+
 // One interceptor around the behavior of an actor. They form a list, the innermost first.
 struct interceptor {
   interceptor(interceptor* outer_interceptor, behavior_base&& wrapped) noexcept
@@ -187,10 +193,8 @@ struct interceptor {
 
   interceptor* outer;
   behavior_base behavior;
-  bool started = false;                   // its hook `pre_start` has run
-  std::vector<std::int64_t> restarts;     // times of the restarts within the strategy's window
-  std::int64_t last_restart = INT64_MIN;  // when it ended, or will end, with its delay
-  std::uint32_t streak = 0;               // restarts less than `reset_after` apart
+  bool started = false;                      // its hook `pre_start` has run
+  std::unique_ptr<restart_history> history;  // null until the first restart: most have none
 };
 
 // A restart in progress.
