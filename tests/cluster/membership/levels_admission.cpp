@@ -103,6 +103,20 @@ TEST_CASE("cluster/membership/levels: a snapshot hides newer changes when replic
   CHECK(leader.agree(recover_shards{"accounts"}).saved.has_value());
 }
 
+TEST_CASE("cluster/membership/levels: other changes get a snapshot after 10,000 commands") {
+  Leader leader;
+  std::vector<int> saved_after;
+
+  for (int commands = 1; commands <= 20'000; ++commands) {
+    if (leader.agree(use_shards{"accounts", {4, "Account"}}).saved) {
+      saved_after.push_back(commands);
+    }
+  }
+
+  REQUIRE(saved_after.size() == 2);
+  CHECK(saved_after[1] - saved_after[0] == 10'000);
+}
+
 TEST_CASE("cluster/membership/levels: after the first client, release 0.3 is not admitted") {
   Leader leader;
   const admit_client first{{"a.client:0", 1}};
