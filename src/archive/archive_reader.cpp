@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/error_detail.hpp"
+#include "core/reject_if.hpp"
 #include "persistence/messages/message_format.hpp"
 #include "persistence/numbers.hpp"
 #include "persistence/page_budget.hpp"
@@ -70,12 +71,10 @@ sqlite::database& archive_reader::checked_file() {
   if (sqlite::log_mark::is_log_lost(file_)) {
     fail("its write-ahead log is missing; put the -wal file beside it");
   }
-  if (sqlite::stream_catalog::exists_in(file_)) {
-    throw error(errc::bad_argument,
-                path() +
-                    ": it has one node's copies of replicated data, which may be outdated; "
-                    "start the nodes with their files, and run casty cluster export");
-  }
+  reject_if(sqlite::stream_catalog::exists_in(file_),
+            path() +
+                ": it has one node's copies of replicated data, which may be outdated; "
+                "start the nodes with their files, and run casty cluster export");
   return file_;
 }
 

@@ -4,6 +4,8 @@
 #include <numeric>
 #include <utility>
 
+#include "core/reject_if.hpp"
+
 namespace casty::archive {
 
 namespace {
@@ -38,8 +40,7 @@ void take_status(cluster_parts::known_part& known, const part_values& reply) {
 }  // namespace
 
 task<void> cluster_parts::describe(std::function<bool(const std::string&)> is_wanted) {
-  auto surveying = client_->survey();
-  co_await surveying;
+  co_await client_->survey();
   const duration began = client_->now();
   for (detail::retry_schedule retries = client_->new_retries();;) {
     part_reply failed;
@@ -61,8 +62,7 @@ task<void> cluster_parts::describe(std::function<bool(const std::string&)> is_wa
     if (client_->services().sessions.view()->self == 0) {
       failed = unavailable_part("this node is not a member of a cluster");
     }
-    auto trying = client_->try_all(std::move(calls));
-    const std::vector<part_reply> replies = co_await trying;
+    const std::vector<part_reply> replies = co_await client_->try_all(std::move(calls));
     parts_.clear();
     types_.clear();
     for (const part_reply& each : replies) {
@@ -76,8 +76,7 @@ task<void> cluster_parts::describe(std::function<bool(const std::string&)> is_wa
     if (failed.failure == 0) {
       break;
     }
-    auto waiting = client_->prepare_retry(retries, std::move(failed));
-    co_await waiting;
+    co_await client_->prepare_retry(retries, std::move(failed));
   }
   for (const auto& [type, each] : types_) {
     for (std::uint32_t part = 0; each.layout.stores_events() && part < each.layout.parts; ++part) {
@@ -88,11 +87,10 @@ task<void> cluster_parts::describe(std::function<bool(const std::string&)> is_wa
 
 void cluster_parts::add_description(const type_description& described) {
   type_description& known = types_.try_emplace(described.layout.type, described).first->second;
-  if (known.layout.kind != described.layout.kind ||
-      known.layout.name_prefix != described.layout.name_prefix) {
-    throw error(errc::bad_argument, "the members differ in the journal or the name_prefix of '" +
-                                        known.layout.type + "'; finish their update first");
-  }
+  reject_if(known.layout.kind != described.layout.kind ||
+                known.layout.name_prefix != described.layout.name_prefix,
+            "the members differ in the journal or the name_prefix of '" + known.layout.type +
+                "'; finish their update first");
   known.awaits_import = known.awaits_import && described.awaits_import;
   known.has_other_journal = known.has_other_journal || described.has_other_journal;
   known.has_plain_events = known.has_plain_events || described.has_plain_events;
@@ -122,8 +120,7 @@ task<void> cluster_parts::change_statuses(status_change change) {
       const std::string entity = parts_[at].layout->status_entity(parts_[at].part);
       reads.push_back(parts_[at].call(part_operation::last_events, {.names = {entity}}));
     }
-    auto reading = client_->try_all(std::move(reads));
-    std::vector<part_reply> replies = co_await reading;
+    std::vector<part_reply> replies = co_await client_->try_all(std::move(reads));
     part_reply failed;
     std::vector<part_call> writes;
     auto reply = replies.begin();
@@ -142,16 +139,14 @@ task<void> cluster_parts::change_statuses(status_change change) {
       }
       ++reply;
     }
-    auto writing = client_->try_all(std::move(writes));
-    replies = co_await writing;
+    replies = co_await client_->try_all(std::move(writes));
     for (const part_reply& each : replies) {
       if (each.failure != 0 || each.values.number != 0) {
         failed = each.failure != 0 ? each : unavailable_part("another command changes the shards");
       }
     }
     if (failed.failure != 0) {
-      auto waiting = client_->prepare_retry(retries, std::move(failed));
-      co_await waiting;
+      co_await client_->prepare_retry(retries, std::move(failed));
     }
   }
 }
@@ -188,15 +183,13 @@ part_reply cluster_parts::shortfall_in(const std::vector<part_reply>& replies) c
 }
 
 task<void> cluster_parts::change_and_notify(status_change change) {
-  auto changing = change_statuses(std::move(change));
-  co_await changing;
+  co_await change_statuses(std::move(change));
   auto trying = client_->try_all(calls_to_hosts(part_operation::refresh), duration::seconds(2));
   (void)co_await trying;
 }
 
 task<void> cluster_parts::await_owners() {
-  auto surveying = client_->survey();
-  co_await surveying;
+  co_await client_->survey();
   for (detail::retry_schedule retries = client_->new_retries();;) {
     auto trying = client_->try_all(calls_to_hosts(part_operation::refresh));
     const std::vector<part_reply> replies = co_await trying;
@@ -204,8 +197,7 @@ task<void> cluster_parts::await_owners() {
     if (failed.failure == 0) {
       co_return;
     }
-    auto waiting = client_->prepare_retry(retries, std::move(failed));
-    co_await waiting;
+    co_await client_->prepare_retry(retries, std::move(failed));
   }
 }
 
@@ -257,8 +249,7 @@ task<void> look_up_all(part_client& client, part_call call,
                        std::function<void(const stream_record&)> visit) {
   std::vector<std::string>& names = call.values.names;
   while (!names.empty()) {
-    auto calling = client.call(call);
-    const part_values found = co_await calling;
+    const part_values found = co_await client.call(call);
     sharding::for_each_record(found.records, visit);
     const auto handled = std::clamp<std::size_t>(found.number, 1, names.size());
     names.erase(names.begin(), names.begin() + static_cast<std::ptrdiff_t>(handled));

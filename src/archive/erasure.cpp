@@ -12,8 +12,8 @@
 #include "archive/part_client.hpp"
 #include "casty/sharding/entity_type.hpp"
 #include "cluster/services/entity_erasure.hpp"
-#include "cluster/state/reject_if.hpp"
 #include "core/error_detail.hpp"
+#include "core/reject_if.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/entity_places.hpp"
@@ -31,9 +31,9 @@ constexpr duration erasure_pause = duration::milliseconds(200);
 
 storage_layout erasable_layout(const part_client& client, const std::string& type) {
   const auto storage = sharding::find_storage(client.services().shards, type);
-  cluster::reject_if(storage == nullptr, "this node has not spawned the type '" + type + "'");
-  cluster::reject_if(storage->layout().is_data || storage->layout().is_singleton,
-                     "'" + type + "' is a singleton or distributed data, so it has no ids");
+  reject_if(storage == nullptr, "this node has not spawned the type '" + type + "'");
+  reject_if(storage->layout().is_data || storage->layout().is_singleton,
+            "'" + type + "' is a singleton or distributed data, so it has no ids");
   return storage->layout();
 }
 
@@ -50,8 +50,7 @@ class eraser {
     detail::check_entity_id(order_->id);
     auto checking = check_descendants("nothing was erased, because");
     co_await checking;
-    auto erasing = call_entity();
-    const bool has_existed = co_await erasing;
+    const bool has_existed = co_await call_entity();
     // A descendant may have written meanwhile.
     auto rechecking = check_descendants("the entity is erased, but");
     co_await rechecking;
@@ -113,8 +112,7 @@ class eraser {
     const std::uint64_t erasure_id = client_.random_id();
     std::string reason = "the entity has not replied, and may still be erased; see: casty top";
     for (;;) {
-      auto preparing = prepare_attempt();
-      co_await preparing;
+      co_await prepare_attempt();
       auto asking = send(erasure_id).within(attempt_timeout()).outcome();
       const result<detail::call_result> reply = co_await asking;
       if (!reply) {
@@ -126,8 +124,7 @@ class eraser {
       } else {
         throw error(reply->failure, reply->reason);
       }
-      auto waiting = pause_or_give_up(reason);
-      co_await waiting;
+      co_await pause_or_give_up(reason);
     }
   }
 
@@ -140,8 +137,7 @@ class eraser {
         layout_.name_prefix.value_or("") + order_->id + layout_.descendant_separator;
     const std::vector calls(1, home.call(part_operation::find_unerased, {.names = {prefix}}));
     for (;;) {
-      auto preparing = prepare_attempt();
-      co_await preparing;
+      co_await prepare_attempt();
       auto asking = client_.try_all(calls, attempt_timeout());
       const std::vector<part_reply> replies = co_await asking;
       const part_reply& reply = replies.front();
@@ -156,8 +152,7 @@ class eraser {
       if (errc{reply.failure} != errc::unavailable) {
         throw error(errc{reply.failure}, reason);
       }
-      auto waiting = pause_or_give_up(reason);
-      co_await waiting;
+      co_await pause_or_give_up(reason);
     }
   }
 
@@ -190,8 +185,7 @@ task<behavior<erasure_order>> erase_and_stop(detail::cell* self, erasure_order o
   bool has_existed = false;
   try {
     eraser steps(self, order);
-    auto running = steps.run();
-    has_existed = co_await running;
+    has_existed = co_await steps.run();
   } catch (const error& failed) {
     status = {failed.code(), std::string(detail::detail_of(failed))};
   }
@@ -205,8 +199,7 @@ task<behavior<cluster::subscribers_order>> unsubscribe_and_stop(detail::cell* se
   journal_status status;
   try {
     part_client client(self);
-    auto surveying = client.survey();
-    co_await surveying;
+    co_await client.survey();
     order.ids.insert(order.ids.begin(), order.type);
     auto asking = client.try_all(client.data_calls(part_operation::end_subscriptions, order.ids),
                                  erasure_attempt_timeout);
@@ -254,7 +247,7 @@ void cluster::end_subscriptions(detail::system_services* node, subscribers_order
 // The ref may outlive its node, and another system may use the cell of its shard actor by then.
 future<bool> detail::erase_entity(const actor_handle& shard, const std::string& id,
                                   duration deadline) {
-  cluster::reject_if(deadline <= duration(), "the deadline of erase must be positive");
+  reject_if(deadline <= duration(), "the deadline of erase must be positive");
   std::optional<future<bool>> erased;
   std::exception_ptr failure;
   use_system_of(*home_of(shard.actor), [&](system_services& node) {

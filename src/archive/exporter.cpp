@@ -49,8 +49,7 @@ task<void> exporter::drop_data_history() {
              return each.layout->type == call.type && each.status.is_closed;
            });
   });
-  auto asking = client_->try_all(std::move(calls));
-  const std::vector<part_reply> replies = co_await asking;
+  const std::vector<part_reply> replies = co_await client_->try_all(std::move(calls));
   for (const part_reply& each : replies) {
     if (errc{each.failure} == errc::unavailable) {
       summary_.notes.push_back("The archive may have values that were removed from " + each.detail);
@@ -129,8 +128,7 @@ task<void> exporter::drain_projections() {
   auto closing = parts_.change_statuses(std::bind_front(&exporter::begin_in, this));
   co_await closing;
   closes_data_ = true;
-  auto cutting = cut();
-  co_await cutting;
+  co_await cut();
   for (const auto& [type, each] : parts_.types()) {
     std::vector<part_ref> own;
     for (std::uint32_t part = 0; part < each.layout.parts && !each.projections.empty(); ++part) {
@@ -151,29 +149,24 @@ task<archive_summary> exporter::run(std::string path, std::function<bool()> is_c
   archive_writer archive(path);
   options_.on_progress({"preparing the shards"});
   const auto is_wanted = [this](const std::string& type) { return !is_skipped(type); };
-  auto describing = parts_.describe(is_wanted);
-  co_await describing;
+  co_await parts_.describe(is_wanted);
   auto waiting = parts_.await_owners();  // nothing closes while the export cannot succeed
   co_await waiting;
   auto updating = parts_.describe(is_wanted);  // the owners have read their status now
   co_await updating;
   check_types();
-  auto dropping = drop_data_history();
-  co_await dropping;
+  co_await drop_data_history();
   self_ = client_->services().journals.self();
   if (options_.is_final) {
-    auto draining = drain_projections();
-    co_await draining;
+    co_await drain_projections();
   }
   auto beginning = parts_.change_statuses(std::bind_front(&exporter::begin_in, this));
   co_await beginning;
-  auto cutting = cut();
-  co_await cutting;
+  co_await cut();
 
   std::exception_ptr gap;  // its cause may be that the shards have ended the export
   try {
-    auto copying = copy_to(archive);
-    co_await copying;
+    co_await copy_to(archive);
   } catch (const error& failed) {
     if (failed.code() != errc::corrupt) {
       throw;
@@ -181,11 +174,9 @@ task<archive_summary> exporter::run(std::string path, std::function<bool()> is_c
     gap = std::current_exception();
   }
   if (options_.is_final && !gap) {
-    auto finishing = finish_move();
-    co_await finishing;
+    co_await finish_move();
   }
-  auto checking = check_unbroken();
-  co_await checking;
+  co_await check_unbroken();
   if (gap) {
     std::rethrow_exception(gap);
   }
@@ -216,11 +207,9 @@ task<void> exporter::copy_to(archive_writer& archive) {
     }
   }
   source_copier copier(*client_, archive, options_.on_progress);
-  auto copying = copier.copy_events(sources_, cut_);
-  co_await copying;
+  co_await copier.copy_events(sources_, cut_);
   for (export_source& each : sources_) {
-    auto completing = copier.copy_entities(each);
-    co_await completing;
+    co_await copier.copy_entities(each);
   }
   for (const storage_layout& type : manifest_.types) {
     const auto has_events = [&](const export_source& each) {
@@ -263,10 +252,8 @@ task<void> exporter::check_unbroken() {
 
 task<void> exporter::cut() {
   for (unsigned attempt = 1;; ++attempt) {
-    auto waiting = parts_.await_owners();
-    co_await waiting;
-    auto trying = try_cut();
-    const part_reply failed = co_await trying;
+    co_await parts_.await_owners();
+    const part_reply failed = co_await try_cut();
     if (failed.failure == 0) {
       co_return;
     }
@@ -275,10 +262,8 @@ task<void> exporter::cut() {
                                             std::to_string(attempt) +
                                             " attempts: " + failed.detail);
     }
-    auto pausing = client_->pause(cut_pause);
-    co_await pausing;
-    auto checking = check_unbroken();
-    co_await checking;
+    co_await client_->pause(cut_pause);
+    co_await check_unbroken();
   }
 }
 
@@ -298,8 +283,7 @@ task<part_reply> exporter::try_cut() {
   std::vector<part_reply> replies = co_await holding;
   part_reply failed = parts_.shortfall_in(replies);
   if (failed.failure == 0) {
-    auto writing = client_->try_all(std::move(writes), sharding::hold_timeout);
-    replies = co_await writing;
+    replies = co_await client_->try_all(std::move(writes), sharding::hold_timeout);
     for (const part_reply& each : replies) {
       if (each.failure != 0 || each.values.number != 0) {
         failed = each.failure != 0 ? each : unavailable_part("an earlier attempt has ended late");
@@ -332,8 +316,7 @@ task<void> exporter::finish_move() {
   for (const auto& each : parts_.types()) {
     for (const std::string& name : each.second.projections) {
       options_.on_progress({"waiting for the projection '" + name + "'"});
-      auto waiting = await_projection(&each.second.layout, name);
-      const bool has_finished = co_await waiting;
+      const bool has_finished = co_await await_projection(&each.second.layout, name);
       if (has_finished) {
         manifest_.finished_projections[each.first].push_back(name);
       } else {

@@ -39,13 +39,11 @@ task<behavior<cluster::history_request>> read_and_stop(detail::cell* self,
   event_page page;
   try {
     part_client client(self, history_timeout);
-    auto describing = client.describe(request.type);
-    const sharding::type_description described = co_await describing;
+    const sharding::type_description described = co_await client.describe(request.type);
     const std::vector<part_call> calls = described.layout.stores_events()
                                              ? history_calls(described.layout, request)
                                              : std::vector<part_call>();
-    auto asking = client.call_all(calls);
-    const std::vector<part_values> replies = co_await asking;
+    const std::vector<part_values> replies = co_await client.call_all(calls);
     for (std::size_t at = 0; at < replies.size() && page.last == 0; ++at) {
       entity = calls[at].values.names.front();
       page.last = replies[at].number;

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <optional>
 
+#include "core/reject_if.hpp"
 #include "persistence/messages/message_format.hpp"
 #include "sharding/list_dealer.hpp"
 #include "sharding/storage/journal_claims.hpp"
@@ -169,10 +170,8 @@ void import_plan::convert(cluster::data_objects& objects) {
     cluster::converted_data data;
     if (!gathered.shards.empty()) {
       const cluster::data_objects::object_ptr object = objects.find(type);
-      if (object == nullptr) {
-        throw error(errc::bad_argument,
-                    "run the import on a node that has opened the data '" + type + "'");
-      }
+      reject_if(object == nullptr,
+                "run the import on a node that has opened the data '" + type + "'");
       data =
           object->convert(gathered.shards, std::bind_front(&import_routes::new_address, routes_));
       epoch_ = std::max(epoch_, data.epoch);

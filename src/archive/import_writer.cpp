@@ -4,7 +4,7 @@
 #include <set>
 #include <unordered_map>
 
-#include "cluster/state/containers.hpp"
+#include "core/containers.hpp"
 
 namespace casty::archive {
 
@@ -58,8 +58,7 @@ task<void> import_writer::flush() {
         target_->parts()[part].call(part_operation::write, {.records = packed.text()}));
   }
   bytes_ = 0;
-  auto writing = client_->call_all(std::move(writes));
-  (void)co_await writing;
+  (void)co_await client_->call_all(std::move(writes));
   auto yielding = client_->pause({});  // also without a write, so that the node can terminate
   co_await yielding;
 }
@@ -87,8 +86,7 @@ task<void> import_writer::write_entities(archive_reader* file) {
         }
       }
       if (is_full() || &row == &rows.back()) {
-        auto flushing = flush();
-        co_await flushing;
+        co_await flush();
       }
     }
   }
@@ -124,8 +122,7 @@ task<void> import_writer::write_events(archive_reader* file) {
     if (std::exchange(position, next) == next) {
       break;
     }
-    auto flushing = flush();
-    co_await flushing;
+    co_await flush();
   }
   if (done != file->digests().events.count) {
     throw error(errc::corrupt, file->path() + " has changed during the import");
@@ -147,19 +144,16 @@ task<void> import_writer::write_converted(import_plan* plan,
       add_event(append, entity.name, ++entity.previous, std::move(event));
       if (is_full()) {
         append.record = nullptr;
-        auto flushing = flush();
-        co_await flushing;
+        co_await flush();
       }
     }
   }
-  auto flushing = flush();
-  co_await flushing;
+  co_await flush();
 }
 
 task<void> import_writer::read_entities(part_ref journal, archive_digests* found) {
   for (std::string previous;;) {
-    auto listing = names_after(*client_, journal, previous);
-    std::vector<std::string> names = co_await listing;
+    std::vector<std::string> names = co_await names_after(*client_, journal, previous);
     if (names.empty()) {
       co_return;
     }
@@ -187,11 +181,10 @@ task<std::vector<std::uint64_t>> import_writer::verify(std::vector<part_ref> jou
     for (; next < journals.size() && open.size() < verified_at_once; ++next) {
       open.push_back(next);
     }
-    std::vector<part_call> reads = cluster::transformed(open, [&](std::size_t at) {
+    std::vector<part_call> reads = transformed(open, [&](std::size_t at) {
       return journals[at].call(part_operation::digest, {positions[at]});
     });
-    auto reading = client_->call_all(std::move(reads));
-    const std::vector<part_values> pages = co_await reading;
+    const std::vector<part_values> pages = co_await client_->call_all(std::move(reads));
     auto page = pages.begin();
     for (const std::size_t at : std::exchange(open, {})) {
       found.events.add(sharding::decode_own<content_digest>(sharding::only_value(page->records)));
@@ -203,8 +196,7 @@ task<std::vector<std::uint64_t>> import_writer::verify(std::vector<part_ref> jou
     on_progress_({"comparing events", found.events.count, written_.events.count});
   }
   for (const part_ref& each : journals) {
-    auto reading = read_entities(each, &found);
-    co_await reading;
+    co_await read_entities(each, &found);
   }
   if (found != written_) {
     throw error(errc::corrupt,

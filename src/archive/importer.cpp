@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <map>
 
-#include "cluster/state/reject_if.hpp"
+#include "core/containers.hpp"
+#include "core/reject_if.hpp"
 
 namespace casty::archive {
 
@@ -16,19 +17,16 @@ constexpr duration copies_timeout = duration::seconds(10);  // nodes may still b
 }  // namespace
 
 task<archive_summary> importer::run(std::vector<std::string> paths) {
-  auto checking = check_files(std::move(paths));
-  co_await checking;
+  co_await check_files(std::move(paths));
   options_.on_progress({"asking the shards"});
   auto describing = parts_.describe([this](const std::string& type) {
     return !client_->places().at(type).hosts.empty() ||
            std::ranges::find(options_.skip, type) == options_.skip.end();
   });
   co_await describing;
-  cluster::reject_if(parts_.parts().empty(), "the cluster has no type with a journal or replicas");
-  auto awaiting = await_copies();
-  co_await awaiting;
-  auto finding = find_journals();
-  std::vector<std::size_t> journals = co_await finding;
+  reject_if(parts_.parts().empty(), "the cluster has no type with a journal or replicas");
+  co_await await_copies();
+  std::vector<std::size_t> journals = co_await find_journals();
   routes_ = std::make_unique<import_routes>(parts_, std::move(journals), options_);
   for (archive_reader& each : files_) {
     routes_->add_file(each);
@@ -57,8 +55,7 @@ task<archive_summary> importer::run(std::vector<std::string> paths) {
         "An earlier command has imported this data, so nothing was copied, and later writes "
         "remain. To return to the archive, start with empty journals.");
   } else {
-    auto copying = copy();
-    co_await copying;
+    co_await copy();
   }
   options_.on_progress({"opening the shards"});
   auto opening = parts_.change_and_notify(std::bind_front(&importer::open, this));
@@ -67,7 +64,7 @@ task<archive_summary> importer::run(std::vector<std::string> paths) {
 }
 
 task<void> importer::check_files(std::vector<std::string> paths) {
-  cluster::reject_if(paths.empty(), "an import needs a file");
+  reject_if(paths.empty(), "an import needs a file");
   for (const std::string& path : paths) {
     options_.on_progress({"checking " + path});
     archive_reader& file = files_.emplace_back(path);
@@ -83,21 +80,17 @@ task<void> importer::check_files(std::vector<std::string> paths) {
 
 // The wait for the files of an earlier cluster does not end by itself. Other waits may.
 task<void> importer::await_copies() {
-  std::vector<part_call> probes;
-  for (const part_ref& each : parts_.parts()) {
-    probes.push_back(each.call(part_operation::list, {1}));
-  }
+  const std::vector<part_call> probes = transformed(
+      parts_.parts(), [](const part_ref& each) { return each.call(part_operation::list, {1}); });
   const auto has_failed = [](const part_reply& each) { return each.failure != 0; };
   for (const duration deadline = client_->now() + copies_timeout; client_->now() < deadline;) {
-    auto probing = client_->try_all(probes, copies_timeout);
-    const std::vector<part_reply> replies = co_await probing;
+    const std::vector<part_reply> replies = co_await client_->try_all(probes, copies_timeout);
     if (std::ranges::none_of(replies, has_failed)) {
       co_return;
     }
     auto pausing = client_->pause(duration::milliseconds(200));
     co_await pausing;
-    auto surveying = client_->survey();
-    co_await surveying;
+    co_await client_->survey();
   }
   for (const auto& [type, placed] : client_->places()) {
     if (!placed.loss.empty() && parts_.types().contains(type)) {
@@ -139,8 +132,7 @@ task<std::vector<std::size_t>> importer::find_journals() {
     journals.push_back(journals.size());
     if (!each.is_stream()) {
       const part_call call = each.call(part_operation::identify);
-      auto asking = client_->call(call);
-      part_values types = co_await asking;
+      part_values types = co_await client_->call(call);
       types.names.push_back(call.is_shared ? "" : client_->host_of(call));
       journals.back() = first_parts.emplace(std::move(types.names), journals.back()).first->second;
     }
@@ -150,23 +142,20 @@ task<std::vector<std::size_t>> importer::find_journals() {
 
 void importer::check_types() const {
   for (const std::string& each : routes_->unknown_names()) {
-    if (!client_->places().contains(each)) {
-      throw error(errc::bad_argument, "--skip or --rename names '" + each +
-                                          "', which is neither in the archive nor in the cluster");
-    }
+    reject_if(!client_->places().contains(each),
+              "--skip or --rename names '" + each +
+                  "', which is neither in the archive nor in the cluster");
   }
   for (const auto& [type, each] : parts_.types()) {
-    cluster::reject_if(
-        plan_->fills(each.layout) && !each.awaits_import,
-        "the cluster does not await an import; start all nodes with empty journals, and "
-        "with awaits_import = true");
-    cluster::reject_if(plan_->fills(each.layout) && each.has_other_journal,
-                       "remember_in and the entities of '" + type +
-                           "' must have the object of sharding_options::journal");
-    cluster::reject_if(
-        !plan_->fills(each.layout) && each.layout.is_durable() && !routes_->is_skipped(type),
-        "the import has no data of '" + type +
-            "'; to open that type as it is, name it with --skip");
+    reject_if(plan_->fills(each.layout) && !each.awaits_import,
+              "the cluster does not await an import; start all nodes with empty journals, and "
+              "with awaits_import = true");
+    reject_if(plan_->fills(each.layout) && each.has_other_journal,
+              "remember_in and the entities of '" + type +
+                  "' must have the object of sharding_options::journal");
+    reject_if(!plan_->fills(each.layout) && each.layout.is_durable() && !routes_->is_skipped(type),
+              "the import has no data of '" + type +
+                  "'; to open that type as it is, name it with --skip");
   }
 }
 
@@ -212,23 +201,19 @@ task<void> importer::check_empty() {
 }
 
 task<void> importer::copy() {
-  auto checking = check_empty();
-  co_await checking;
+  co_await check_empty();
   auto closing = parts_.change_statuses([this](std::size_t part, part_status& status) {
     if (is_filled(part) && status.import_id != id_) {
       status = {.is_importing = true, .import_id = id_};
     }
   });
   co_await closing;
-  auto waiting = parts_.await_owners();
-  co_await waiting;
+  co_await parts_.await_owners();
 
   import_writer writer(*client_, parts_, *routes_, options_.on_progress);
   for (archive_reader& each : files_) {
-    auto beginning = writer.write_entities(&each);
-    co_await beginning;
-    auto writing = writer.write_events(&each);
-    co_await writing;
+    co_await writer.write_entities(&each);
+    co_await writer.write_events(&each);
   }
 
   auto grouping = parts_.journals(&part_status::import_id, id_);
@@ -243,8 +228,7 @@ task<void> importer::copy() {
   }
   auto completing = writer.write_converted(plan_.get(), &group_of);
   co_await completing;
-  auto verifying = writer.verify(std::move(journals));
-  const std::vector<std::uint64_t> ends = co_await verifying;
+  const std::vector<std::uint64_t> ends = co_await writer.verify(std::move(journals));
 
   // The new epoch also lets entities recover that have started before the import.
   const std::uint64_t floor =

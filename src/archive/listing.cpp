@@ -11,8 +11,8 @@
 #include "archive/explained_future.hpp"
 #include "archive/part_client.hpp"
 #include "cluster/services/entity_listing.hpp"
-#include "cluster/state/reject_if.hpp"
 #include "core/error_detail.hpp"
+#include "core/reject_if.hpp"
 #include "runtime/services/system_services.hpp"
 #include "wire/json_scalars.hpp"
 
@@ -50,13 +50,12 @@ std::string id_in_cursor(const storage_layout& layout, const std::string& cursor
 }
 
 task<storage_layout> listable_layout(part_client* client, std::string type) {
-  auto describing = client->describe(type);
-  const sharding::type_description described = co_await describing;
+  const sharding::type_description described = co_await client->describe(type);
   const storage_layout& layout = described.layout;
-  cluster::reject_if(layout.is_data || layout.is_singleton,
-                     "'" + type + "' is a singleton or distributed data, so it has no ids");
-  cluster::reject_if(!layout.stores_events(), "a list of the ids of '" + type +
-                                                  "' needs sharding_options::journal, or replicas");
+  reject_if(layout.is_data || layout.is_singleton,
+            "'" + type + "' is a singleton or distributed data, so it has no ids");
+  reject_if(!layout.stores_events(),
+            "a list of the ids of '" + type + "' needs sharding_options::journal, or replicas");
   if (described.is_waiting) {
     throw error(errc::unavailable, "'" + type + "' waits for an import, or for its end");
   }
@@ -101,8 +100,8 @@ task<void> add_ids(part_client* client, part_ref source, std::string prefix, std
 
 task<std::vector<std::string>> ids_after(part_client* client, const storage_layout* layout,
                                          std::string cursor) {
-  cluster::reject_if(!layout->name_prefix, "a list of the ids of '" + layout->type +
-                                               "' needs sharding_options::name_prefix");
+  reject_if(!layout->name_prefix,
+            "a list of the ids of '" + layout->type + "' needs sharding_options::name_prefix");
   const std::string prefix = layout->name_prefix.value_or("");
   std::vector<std::string> ids;
   std::string last_id;
@@ -129,10 +128,8 @@ task<behavior<list_ids>> list_and_stop(detail::cell* self, list_ids request) {
   std::string next;
   try {
     part_client client(self, listing_timeout);
-    auto describing = listable_layout(&client, request.type);
-    const storage_layout layout = co_await describing;
-    auto listing = ids_after(&client, &layout, request.cursor);
-    ids = co_await listing;
+    const storage_layout layout = co_await listable_layout(&client, request.type);
+    ids = co_await ids_after(&client, &layout, request.cursor);
     next = ids.size() == page_ids_max ? cursor_after(layout, ids.back()) : "";
   } catch (const error& failed) {
     status = {failed.code(), std::string(detail::detail_of(failed))};

@@ -13,6 +13,7 @@
 
 #include "sharding/storage/part_messages.hpp"
 #include "sharding/storage/storage_layout.hpp"
+#include "wire/fixed_name.hpp"
 
 namespace casty::archive {
 
@@ -22,6 +23,8 @@ inline constexpr std::string_view manifest_entity = "casty.archive";
 inline constexpr std::uint32_t current_format = 1;
 
 struct archive_head {
+  static constexpr fixed_name stored_name{"casty.archive"};
+
   std::uint32_t format = current_format;
 };
 
@@ -65,6 +68,8 @@ struct archive_digests {
 };
 
 struct manifest {
+  static constexpr fixed_name stored_name{"casty.archive_manifest"};
+
   std::string system = {};
   std::uint64_t epoch = 0;  // the newest one of the cluster
   std::vector<sharding::storage_layout> types = {};
@@ -81,12 +86,3 @@ struct manifest {
 }
 
 }  // namespace casty::archive
-
-template <>
-struct casty::schema<casty::archive::archive_head> {
-  static constexpr std::string_view name = "casty.archive";
-};
-template <>
-struct casty::schema<casty::archive::manifest> {
-  static constexpr std::string_view name = "casty.archive_manifest";
-};

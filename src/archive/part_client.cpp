@@ -5,7 +5,8 @@
 #include <deque>
 #include <numeric>
 
-#include "cluster/state/containers.hpp"
+#include "core/containers.hpp"
+#include "core/reject_if.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
 #include "sharding/storage/journal_calls.hpp"
@@ -163,8 +164,7 @@ task<void> part_client::prepare_retry(detail::retry_schedule& retries, part_repl
   }
   auto pausing = pause(retries.next_pause());
   co_await pausing;
-  auto surveying = survey();
-  co_await surveying;
+  co_await survey();
 }
 
 task<std::vector<part_values>> part_client::call_all(std::vector<part_call> calls) {
@@ -172,7 +172,7 @@ task<std::vector<part_values>> part_client::call_all(std::vector<part_call> call
   std::vector<std::size_t> open(calls.size());
   std::iota(open.begin(), open.end(), 0);
   for (detail::retry_schedule retries = new_retries(); !open.empty();) {
-    auto trying = try_all(cluster::transformed(open, [&](std::size_t at) { return calls[at]; }));
+    auto trying = try_all(transformed(open, [&](std::size_t at) { return calls[at]; }));
     std::vector<part_reply> replies = co_await trying;
     part_reply failed;
     auto reply = replies.begin();
@@ -185,8 +185,7 @@ task<std::vector<part_values>> part_client::call_all(std::vector<part_call> call
       ++reply;
     }
     if (!open.empty()) {
-      auto waiting = prepare_retry(retries, std::move(failed));
-      co_await waiting;
+      co_await prepare_retry(retries, std::move(failed));
     }
   }
   co_return results;
@@ -195,18 +194,14 @@ task<std::vector<part_values>> part_client::call_all(std::vector<part_call> call
 task<part_values> part_client::call(part_call single) {
   std::vector<part_call> calls;
   calls.push_back(std::move(single));
-  auto calling = call_all(std::move(calls));
-  std::vector<part_values> results = co_await calling;
+  std::vector<part_values> results = co_await call_all(std::move(calls));
   co_return std::move(results.front());
 }
 
 task<sharding::type_description> part_client::describe(std::string type) {
-  auto surveying = survey();
-  co_await surveying;
-  if (!places_.contains(type) && services_->sessions.view()->self != 0) {
-    throw error(errc::bad_argument,
-                "the cluster has no type '" + type + "'; see: casty cluster shards");
-  }
+  co_await survey();
+  reject_if(!places_.contains(type) && services_->sessions.view()->self != 0,
+            "the cluster has no type '" + type + "'; see: casty cluster shards");
   auto refreshing = call({.type = type, .operation = part_operation::refresh});
   (void)co_await refreshing;
   auto asking = call({.type = type, .operation = part_operation::describe});

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "cluster/state/containers.hpp"
+#include "core/containers.hpp"
 #include "sharding/storage/projection_offset.hpp"
 
 namespace casty::archive {
@@ -24,8 +24,7 @@ task<bool> review_offsets(part_client& client, std::vector<probed_part>* open, s
     const std::string entity = each.part.layout->offset_entity(name, each.part.part);
     lookups.push_back(each.part.call(part_operation::snapshots, {.names = {entity}}));
   }
-  auto loading = client.call_all(std::move(lookups));
-  const std::vector<part_values> found = co_await loading;
+  const std::vector<part_values> found = co_await client.call_all(std::move(lookups));
   bool has_advanced = false;
   for (std::size_t at = 0; at < found.size(); ++at) {
     sharding::for_each_record(found[at].records, [&](const streams::stream_record& saved) {
@@ -46,10 +45,9 @@ task<bool> review_offsets(part_client& client, std::vector<probed_part>* open, s
 task<std::vector<part_ref>> parts_behind(part_client& client, std::vector<part_ref> parts,
                                          std::string projection, duration patience,
                                          duration deadline) {
-  std::vector<part_call> calls = cluster::transformed(
+  std::vector<part_call> calls = transformed(
       parts, [](const part_ref& each) { return each.call(part_operation::add_marker); });
-  auto marking = client.try_all(std::move(calls));
-  const std::vector<part_reply> markers = co_await marking;
+  const std::vector<part_reply> markers = co_await client.try_all(std::move(calls));
   std::vector<probed_part> open;
   for (std::size_t at = 0; at < parts.size(); ++at) {
     if (markers[at].failure == 0) {
@@ -60,11 +58,10 @@ task<std::vector<part_ref>> parts_behind(part_client& client, std::vector<part_r
        !open.empty() && client.now() < advanced_at + patience && client.now() < deadline;) {
     auto pausing = client.pause(duration::milliseconds(100));
     co_await pausing;
-    auto reviewing = review_offsets(client, &open, projection);
-    const bool has_advanced = co_await reviewing;
+    const bool has_advanced = co_await review_offsets(client, &open, projection);
     advanced_at = has_advanced ? client.now() : advanced_at;
   }
-  co_return cluster::transformed(open, &probed_part::part);
+  co_return transformed(open, &probed_part::part);
 }
 
 }  // namespace casty::archive

@@ -8,7 +8,7 @@
 
 #include "archive/cluster_parts.hpp"
 #include "archive/projection_probe.hpp"
-#include "cluster/state/reject_if.hpp"
+#include "core/reject_if.hpp"
 #include "sharding/storage/projection_marks.hpp"
 
 namespace casty::archive {
@@ -47,13 +47,12 @@ task<void> retire_projection(part_client& client, std::string type, std::string 
   cluster_parts parts(client);
   auto describing = parts.describe([&](const std::string& each) { return each == type; });
   co_await describing;
-  cluster::reject_if(parts.types().empty(), "the cluster has no type '" + type + "'");
+  reject_if(parts.types().empty(), "the cluster has no type '" + type + "'");
   bool is_known = std::ranges::count(parts.types().at(type).projections, name) != 0;
   std::vector<part_ref> used;
   std::map<std::uint32_t, std::uint64_t> retirements;  // by part
   for (const part_ref& each : parts.parts()) {
-    auto loading = marks_in(client, each, name);
-    const part_marks marks = co_await loading;
+    const part_marks marks = co_await marks_in(client, each, name);
     is_known = is_known || marks.is_listed;
     retirements[each.part] = marks.retirement;
     auto listing = client.call(each.call(part_operation::list, {1}));
@@ -62,7 +61,7 @@ task<void> retire_projection(part_client& client, std::string type, std::string 
       used.push_back(each);
     }
   }
-  cluster::reject_if(!is_known, "'" + type + "' has no projection '" + name + "'");
+  reject_if(!is_known, "'" + type + "' has no projection '" + name + "'");
   auto probing = parts_behind(client, std::move(used), name, retirement_probe_time,
                               client.now() + retirement_probe_time);
   const std::vector<part_ref> lagging = co_await probing;
@@ -74,8 +73,7 @@ task<void> retire_projection(part_client& client, std::string type, std::string 
                 mark.sequence, std::move(mark.state));
     writes.push_back(each.call(part_operation::write, {.records = records.text()}));
   }
-  auto writing = client.call_all(std::move(writes));
-  (void)co_await writing;
+  (void)co_await client.call_all(std::move(writes));
 }
 
 }  // namespace casty::archive

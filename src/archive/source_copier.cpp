@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <map>
 
-#include "cluster/state/containers.hpp"
+#include "core/containers.hpp"
 #include "persistence/messages/message_format.hpp"
 
 namespace casty::archive {
@@ -48,11 +48,10 @@ task<void> source_copier::copy_events(std::span<export_source> sources, std::uin
     for (; open.size() < open_sources_max && !sources.empty(); sources = sources.subspan(1)) {
       open.push_back(&sources.front());
     }
-    std::vector<part_call> reads = cluster::transformed(open, [](const export_source* each) {
+    std::vector<part_call> reads = transformed(open, [](const export_source* each) {
       return each->part.call(part_operation::read, {each->position});
     });
-    auto reading = client_->call_all(std::move(reads));
-    const std::vector<part_values> pages = co_await reading;
+    const std::vector<part_values> pages = co_await client_->call_all(std::move(reads));
     bool has_advanced = false;
     for (std::size_t at = 0; at < open.size(); ++at) {
       has_advanced = has_advanced || !pages[at].records.empty();
@@ -81,8 +80,7 @@ task<void> source_copier::copy_entities(export_source& source) {
     auto copying = copy_named(source, std::move(names));
     co_await copying;
     on_progress_({"copying snapshots", archive_->digests().entities.count});
-    auto listing = names_after(*client_, source.part, std::move(previous));
-    names = co_await listing;
+    names = co_await names_after(*client_, source.part, std::move(previous));
   }
 }
 
@@ -100,8 +98,7 @@ task<void> source_copier::copy_named(export_source& source, std::vector<std::str
       unclear.values.names.push_back(name);
     }
   }
-  auto reading = look_up_all(*client_, unclear, take_deletion);
-  co_await reading;
+  co_await look_up_all(*client_, unclear, take_deletion);
 
   unclear.values.names.clear();
   std::map<std::string, std::optional<stored_snapshot>> later;
@@ -121,8 +118,7 @@ task<void> source_copier::copy_named(export_source& source, std::vector<std::str
       *client_, source.part.call(part_operation::snapshots, {.names = std::move(names)}),
       take_snapshot);
   co_await loading;
-  auto rereading = look_up_all(*client_, std::move(unclear), take_deletion);
-  co_await rereading;
+  co_await look_up_all(*client_, std::move(unclear), take_deletion);
   for (const auto& [name, number] : deleted) {
     take_entity(source, name, std::move(later[name]), number);
   }

@@ -31,8 +31,7 @@ struct run_transfer {
 // part has replied, also after the command has ended.
 task<bool> try_to_clean_up(exporter* exporting, logger log) {
   try {
-    auto cleaning = exporting->clean_up();
-    co_await cleaning;
+    co_await exporting->clean_up();
   } catch (const error& failed) {
     log.warning("some shards have not ended an export yet",
                 {{"reason", detail::detail_of(failed)}});
@@ -46,8 +45,7 @@ task<archive_summary> import_files(part_client* client, transfer_order order) {
   importer importing(*client, std::move(order.importing));
   const duration began = client->now();
   try {
-    auto running = importing.run(order.paths);
-    archive_summary summary = co_await running;
+    archive_summary summary = co_await importing.run(order.paths);
     co_return summary;
   } catch (const error& failed) {
     if (failed.code() == errc::corrupt && !importing.has_reached_parts()) {
@@ -87,16 +85,13 @@ task<behavior<run_transfer>> run(actor_context<run_transfer> ctx, run_transfer r
           exporting.run(order.paths.at(0), [&] { return transfers.is_replaced(request.number); });
       summary = co_await running;
     } else if (order.action == import_archive) {
-      auto running = import_files(&client, order);
-      summary = co_await running;
+      summary = co_await import_files(&client, order);
     } else if (order.action == retire) {
-      auto running = retire_projection(client, order.type, order.projection);
-      co_await running;
+      co_await retire_projection(client, order.type, order.projection);
       ctx.log().warning("an operator has retired a projection",
                         {{"type", order.type}, {"projection", order.projection}});
     } else {
-      auto running = resume_shards(client);
-      co_await running;
+      co_await resume_shards(client);
     }
   } catch (...) {
     status = detail::current_failure();

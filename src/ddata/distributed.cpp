@@ -10,6 +10,7 @@
 #include "casty/runtime/detail/explained_reply.hpp"
 #include "casty/sharding/sharded.hpp"
 #include "config/resolving.hpp"
+#include "core/reject_if.hpp"
 #include "ddata/client/client.hpp"
 #include "ddata/client/surveyor.hpp"
 #include "ddata/format/messages.hpp"
@@ -46,12 +47,10 @@ replication_options replication_of(const configuration* config, const std::strin
   const replication_settings defaults =
       config == nullptr ? replication_settings() : config->defaults.replication;
   options.replicas = options.replicas ? options.replicas : own.replicas;
-  if (options.replicas == 0U) {
-    throw error(errc::bad_argument,
-                "replication.replicas of '" + name +
-                    "' is 0, but data in memory or SQLite moves with its copies; set 1 or more, "
-                    "which also works on a single node");
-  }
+  reject_if(options.replicas == 0U,
+            "replication.replicas of '" + name +
+                "' is 0, but data in memory or SQLite moves with its copies; set 1 or more, "
+                "which also works on a single node");
   if (!options.replicas) {
     options.replicas = defaults.replicas.value_or(0) == 0 ? default_replicas : defaults.replicas;
   }

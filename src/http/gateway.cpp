@@ -1,5 +1,6 @@
 #include "casty/http/gateway.hpp"
 
+#include "core/reject_if.hpp"
 #include "http/dispatcher.hpp"
 #include "http/server.hpp"
 
@@ -27,10 +28,8 @@ std::string http_gateway::openapi() const { return parts_->requests.openapi(); }
 void http_gateway::add(std::string_view type, const std::vector<detail::http_route>& routes,
                        const detail::http_target& target, const expose_options& options) {
   detail::check_deadline(options.deadline);
-  if (!options.is_event_sourced && (options.requires_key || target.shards == nullptr)) {
-    throw error(errc::bad_argument,
-                "a type that is not event-sourced has no keys, and is exposed by its sharded_ref");
-  }
+  reject_if(!options.is_event_sourced && (options.requires_key || target.shards == nullptr),
+            "a type that is not event-sourced has no keys, and is exposed by its sharded_ref");
   std::vector<http::route> added;
   added.reserve(routes.size());
   for (const detail::http_route& each : routes) {

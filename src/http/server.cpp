@@ -18,6 +18,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/thread_pool.hpp>
 
+#include "core/reject_if.hpp"
 #include "http/connection.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/services/thread_name.hpp"
@@ -81,9 +82,7 @@ constexpr std::int64_t drain_ticks_max = 5 * ticks_a_second;
 
 // The node needs descriptors for its peers and files.
 std::size_t connections_allowed(std::uint32_t wanted) {
-  if (wanted == 0) {
-    throw error(errc::bad_argument, "http_options::connections_max is 0");
-  }
+  reject_if(wanted == 0, "http_options::connections_max is 0");
   rlimit files = {};
   return ::getrlimit(RLIMIT_NOFILE, &files) == 0 ? std::min<rlim_t>(wanted, files.rlim_cur / 4)
                                                  : wanted;
@@ -261,9 +260,8 @@ class server::loop final : private connection_host {
 };
 
 server::server(actor_system& system, dispatcher& requests, const http_options& options) {
-  if (detail::services_of(system)->owned_platform == nullptr) {
-    throw error(errc::bad_argument, "a gateway needs a system with threads");
-  }
+  reject_if(detail::services_of(system)->owned_platform == nullptr,
+            "a gateway needs a system with threads");
   try {
     loop_ = std::make_shared<loop>(system, requests, options);
   } catch (const boost::system::system_error& failed) {

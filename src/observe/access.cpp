@@ -9,6 +9,7 @@
 
 #include "casty/core/error.hpp"
 #include "config/secret_file.hpp"
+#include "core/reject_if.hpp"
 
 namespace casty::observe {
 
@@ -38,13 +39,11 @@ bool names_loopback(const std::string& host_header) {
 std::string read_token(const std::string& path) {
   std::string text = detail::read_secret_file("token_file", path);
   const auto is_visible = [](char letter) { return letter > ' ' && letter <= '~'; };
-  if (text.size() > token_bytes_max || text.size() < token_bytes_min ||
-      !std::ranges::all_of(text, is_visible)) {
-    throw error(errc::bad_argument,
-                "token_file '" + path +
-                    "' must contain one word of 16 to 1,024 ASCII characters; `openssl rand -hex "
-                    "16` prints one");
-  }
+  reject_if(text.size() > token_bytes_max || text.size() < token_bytes_min ||
+                !std::ranges::all_of(text, is_visible),
+            "token_file '" + path +
+                "' must contain one word of 16 to 1,024 ASCII characters; `openssl rand -hex "
+                "16` prints one");
   return text;
 }
 

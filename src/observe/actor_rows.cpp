@@ -1,6 +1,5 @@
 #include "observe/actor_rows.hpp"
 
-#include <algorithm>
 #include <chrono>
 #include <future>
 #include <memory>

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "casty/config/settings.hpp"
+#include "core/reject_if.hpp"
 #include "observe/journal_views.hpp"
 #include "observe/json_text.hpp"
 #include "observe/routes.hpp"
@@ -53,10 +54,8 @@ void name_in_metrics(detail::system_measures& measures, const journal& store,
 
 std::shared_ptr<station> station::of_system(actor_system& system, const std::string& name) {
   detail::system_services& services = *detail::services_of(system);
-  if (services.owned_platform == nullptr) {
-    throw error(errc::bad_argument,
-                "an observer needs a system with threads; in tests, use casty::metrics_of");
-  }
+  reject_if(services.owned_platform == nullptr,
+            "an observer needs a system with threads; in tests, use casty::metrics_of");
   return services.measures.observer.change([&](std::weak_ptr<void>& known) {
     auto shared = std::static_pointer_cast<station>(known.lock());
     if (shared == nullptr) {

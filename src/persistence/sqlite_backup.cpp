@@ -6,6 +6,7 @@
 #include "casty/persistence/sqlite_journal.hpp"
 #include "casty/runtime/ask.hpp"
 #include "casty/runtime/system.hpp"
+#include "core/reject_if.hpp"
 #include "persistence/sqlite/file_journal.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
@@ -25,10 +26,8 @@ namespace {
 
 void back_up_sqlite_journal(const journal& source, const std::string& path) {
   auto* const file = dynamic_cast<sqlite::file_journal*>(&*source);
-  if (file == nullptr) {
-    throw error(errc::bad_argument,
-                "back_up_sqlite_journal: the source is not a journal of sqlite_journal");
-  }
+  reject_if(file == nullptr,
+            "back_up_sqlite_journal: the source is not a journal of sqlite_journal");
   const detail::non_worker_scope may_block;
   // A journal replies only to an ask, which needs a system.
   actor_system system({.name = "backup", .workers = 1, .log = log_level::off});

@@ -1,6 +1,5 @@
 #include "replication/page_lane.hpp"
 
-#include <algorithm>
 #include <utility>
 
 #include "replication/ticks.hpp"

@@ -5,7 +5,6 @@
 #include "casty/cluster/system.hpp"
 #include "persistence/admission.hpp"
 #include "replication/replicator.hpp"
-#include "replication/shard_journal.hpp"
 #include "runtime/system/own_actors.hpp"
 
 namespace casty::replication {

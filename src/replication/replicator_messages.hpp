@@ -4,14 +4,13 @@
 
 #include <cstdint>
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include "casty/actor.hpp"
 #include "casty/core/detail/shared_function.hpp"
-#include "casty/wire/schema.hpp"
 #include "persistence/streams/stream_store.hpp"
 #include "replication/write_queue.hpp"
+#include "wire/fixed_name.hpp"
 
 namespace casty::replication {
 
@@ -19,13 +18,17 @@ class replicator;
 
 /// Notes for the replicator of another member.
 struct peer_message {
+  static constexpr fixed_name stored_name{"casty.replication_notes"};
+
   std::uint64_t cluster_id = 0;
   member_id from = 0;
   member_id to = 0;
   store_id store = 0;      // of the sender; 0: it has none that is open
   std::string notes = {};  // bytes; a string is serialized in one piece
 };
-struct peer_traffic : protocol<peer_message> {};
+struct peer_traffic : protocol<peer_message> {
+  static constexpr fixed_name stored_name{"casty.replicator"};
+};
 
 /// The replicator sends it to itself. So the messages in its mailbox share a write.
 struct flush_due {};
@@ -52,12 +55,3 @@ template <class Call>
 }
 
 }  // namespace casty::replication
-
-template <>
-struct casty::schema<casty::replication::peer_message> {
-  static constexpr std::string_view name = "casty.replication_notes";
-};
-template <>
-struct casty::schema<casty::replication::peer_traffic> {
-  static constexpr std::string_view name = "casty.replicator";
-};

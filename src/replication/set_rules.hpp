@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <vector>
 
-#include "replication/history.hpp"
 #include "replication/store_choice.hpp"
 
 namespace casty::replication {

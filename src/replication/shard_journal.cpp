@@ -2,11 +2,8 @@
 
 #include <atomic>
 #include <cstddef>
-#include <memory>
 #include <string>
-#include <string_view>
 #include <utility>
-#include <vector>
 
 #include "casty/persistence/detail/spare_records.hpp"
 #include "persistence/numbers.hpp"

@@ -21,7 +21,6 @@
 #include "replication/pace.hpp"
 #include "replication/page_lane.hpp"
 #include "replication/store_choice.hpp"
-#include "replication/ticks.hpp"
 
 namespace casty::replication {
 

@@ -5,6 +5,7 @@
 
 #include "casty/sharding/detail/shard_messages.hpp"
 #include "config/resolving.hpp"
+#include "core/reject_if.hpp"
 #include "runtime/messaging/bounded_mailbox.hpp"
 #include "sharding/parcel_queue.hpp"
 
@@ -24,10 +25,9 @@ actor_settings defaults_of(const shared_configuration& config) {
 entity_options::entity_options(shared_configuration config, const std::string& type,
                                const requested& code)
     : config_(std::move(config)), supervision_(code.supervision) {
-  if (code.threads > threads_max) {
-    throw error(errc::bad_argument, "threads of '" + type + "' is " + std::to_string(code.threads) +
-                                        "; allowed are up to " + std::to_string(threads_max));
-  }
+  reject_if(code.threads > threads_max, "threads of '" + type + "' is " +
+                                            std::to_string(code.threads) + "; allowed are up to " +
+                                            std::to_string(threads_max));
   if (config_.get() != nullptr) {
     own_ = detail::own_settings_for(*config_.get(), type);
   }

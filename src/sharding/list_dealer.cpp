@@ -92,8 +92,7 @@ class list_dealer {
     for (const std::string& each : numbers) {
       std::uint32_t former = 0;
       (void)std::from_chars(each.data(), each.data() + each.size(), former);
-      auto moving = move_entries(former);
-      co_await moving;
+      co_await move_entries(former);
       auto removing = edit(name_of_numbers(), id_list(1, each), false);
       co_await removing;
     }

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/reject_if.hpp"
 #include "runtime/services/printable_text.hpp"
 #include "sharding/shard_runner.hpp"
 #include "sharding/storage/part_projector.hpp"
@@ -101,9 +102,7 @@ void casty::detail::start_projection(const shard_actors& shards, std::string_vie
     throw error(errc::bad_name,
                 subject + " needs a name of 1 to 100 letters, digits, '-', '_' or '.'");
   }
-  if (!layout.stores_events()) {
-    throw error(errc::bad_argument, subject + " needs sharding_options::journal, or replicas");
-  }
+  reject_if(!layout.stores_events(), subject + " needs sharding_options::journal, or replicas");
   if (!storage->add_projection(std::string(name))) {
     throw error(errc::bad_name, subject + " exists already on this node");
   }

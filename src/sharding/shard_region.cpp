@@ -13,6 +13,7 @@
 #include "casty/sharding/sharded.hpp"
 #include "cluster/services/node_shards.hpp"
 #include "cluster/state/shard_table.hpp"
+#include "core/reject_if.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
@@ -114,16 +115,12 @@ void check_shard_type(const shard_type_options& type) {
     throw error(errc::bad_name, "entities need the name of a type, which is the same on all nodes");
   }
   check_name(type.name);
-  if (type.num_shards == 0 || type.num_shards > shards_of_a_type_max) {
-    throw error(errc::bad_argument, "num_shards of '" + type.name + "' is " +
-                                        std::to_string(type.num_shards) + "; allowed are 1 to " +
-                                        std::to_string(shards_of_a_type_max));
-  }
-  if (!type.pinned_to.empty() && (type.strategy || !type.role.empty())) {
-    throw error(
-        errc::bad_argument,
-        "pinned_to of '" + type.name + "' already places all shards; remove its role and strategy");
-  }
+  reject_if(type.num_shards == 0 || type.num_shards > shards_of_a_type_max,
+            "num_shards of '" + type.name + "' is " + std::to_string(type.num_shards) +
+                "; allowed are 1 to " + std::to_string(shards_of_a_type_max));
+  reject_if(
+      !type.pinned_to.empty() && (type.strategy || !type.role.empty()),
+      "pinned_to of '" + type.name + "' already places all shards; remove its role and strategy");
   for (const std::string& address : type.pinned_to) {
     (void)net::parts_of(address);
   }

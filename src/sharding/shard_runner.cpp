@@ -1,12 +1,6 @@
 #include "sharding/shard_runner.hpp"
 
 #include <algorithm>
-#include <cstdint>
-#include <memory>
-#include <optional>
-#include <string>
-#include <utility>
-#include <vector>
 
 #include "casty/cluster/system.hpp"
 #include "persistence/admission.hpp"

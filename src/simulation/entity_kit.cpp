@@ -5,6 +5,7 @@
 
 #include "casty/runtime/detail/explained_reply.hpp"
 #include "cluster/services/entity_orders.hpp"
+#include "core/reject_if.hpp"
 #include "persistence/admission.hpp"
 #include "sharding/entity_places.hpp"
 #include "sharding/shard_runner.hpp"
@@ -123,10 +124,8 @@ void entity_kit::prepare_hosting() {
 }
 
 void entity_kit::adapt(sharding_options& options) const {
-  if (options.journal && &**options.journal != &*parts_->store) {
-    throw error(errc::bad_argument,
-                "sharding_options::journal is another journal; use entity_kit::journal()");
-  }
+  reject_if(options.journal && &**options.journal != &*parts_->store,
+            "sharding_options::journal is another journal; use entity_kit::journal()");
   options.journal = parts_->store;
   options.num_shards = 1;
   options.role.clear();
@@ -167,10 +166,9 @@ void entity_kit::run() {
 }
 
 void entity_kit::advance(duration span) {
-  if (span < duration() || span > advance_max) {
-    throw error(errc::bad_argument, "entity_kit::advance needs a span from 0 to 100 years (is " +
-                                        detail::text_of(span) + ')');
-  }
+  reject_if(
+      span < duration() || span > advance_max,
+      "entity_kit::advance needs a span from 0 to 100 years (is " + detail::text_of(span) + ')');
   run();
   const duration jumps_from = parts_->wall_time + span_without_jumps;
   const duration end = parts_->wall_time + span;

@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "core/fork_locks.hpp"
-#include "runtime/state/worker.hpp"
 #include "sources/source_side.hpp"
 
 namespace casty::detail {

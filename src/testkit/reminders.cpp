@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "core/reject_if.hpp"
 #include "testkit/stored_records.hpp"
 
 namespace casty::testkit {
@@ -22,10 +23,8 @@ casty::detail::message_records detail::stored_records(actor_system& system, cons
     const auto page = journal_reply<event_page>(system, [&](reply_to<event_page> done) {
       store->load(entity, sequence, page_events_max, std::move(done));
     });
-    if (page.last == 0) {
-      throw error(errc::bad_argument, "the journal has no entity '" + std::string(entity) +
-                                          "'; pass the entity_id of its event_sourcing");
-    }
+    reject_if(page.last == 0, "the journal has no entity '" + std::string(entity) +
+                                  "'; pass the entity_id of its event_sourcing");
     if (page.events.empty()) {
       return records;
     }

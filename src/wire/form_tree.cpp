@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "casty/wire/json.hpp"
+#include "core/reject_if.hpp"
 
 namespace casty::wire {
 
@@ -157,10 +158,8 @@ const form* form_tree::add(const schema_node& node, const detail::type_names* na
 std::shared_ptr<const form_tree> detail::make_forms(std::string_view description,
                                                     const type_names& names) {
   auto made = std::make_shared<const form_tree>(description, &names);
-  if (made->root() == nullptr) {
-    throw error(errc::bad_argument,
-                "the schema of " + std::string(names.label) + " is too deep for JSON");
-  }
+  reject_if(made->root() == nullptr,
+            "the schema of " + std::string(names.label) + " is too deep for JSON");
   return made;
 }
 

@@ -263,4 +263,36 @@ TEST_CASE("runtime/coroutines: awaits with temporaries, moves, conditions and ne
   });
 }
 
+struct Parcel {
+  std::string text;
+  std::shared_ptr<int> owners;
+};
+
+task<long> owners_after_wait(casty::actor_context<Go>& ctx, Go m, Parcel parcel) {
+  (void)co_await ctx.ask<Add>(m.to, std::make_unique<int>(0), parcel.text);
+  co_return parcel.text == "short" ? parcel.owners.use_count() : 0;
+}
+
+TEST_CASE("runtime/coroutines: an awaited call copies and moves named aggregates once") {
+  under_seeds<std::vector<long>>([](auto& system, std::vector<long>& seen) {
+    const auto adder = system.spawn(behaviors::receive<Add>([](Add&& m) {
+      m.reply_to.tell(std::move(m.number));
+      return behaviors::same;
+    }));
+    const auto owners = std::make_shared<int>();
+    const auto goes = system.spawn(
+        behaviors::receive<Go>([&](casty::actor_context<Go>& ctx, Go m) -> task<behavior<Go>> {
+          Parcel parcel{"short", owners};
+          const long with_copy = co_await owners_after_wait(ctx, m, parcel);
+          const long after_copy = owners.use_count();
+          const long with_move = co_await owners_after_wait(ctx, m, std::move(parcel));
+          seen = {with_copy, after_copy, with_move, owners.use_count()};
+          co_return behaviors::stopped;
+        }));
+    goes.tell(Go{adder});
+    system.drain();
+    CHECK(seen == std::vector<long>{3, 2, 2, 1});
+  });
+}
+
 }  // namespace

@@ -125,6 +125,8 @@ STATIC_ASSERT = re.compile(r'\bstatic_assert\b[^;"]*((?:"(?:\\.|[^"\\])*"\s*)+)\
 DIAGNOSTIC = re.compile(r"^[ \t]*// diagnostic[ \t]*$", re.MULTILINE)
 EXPECT = re.compile(r"^// expect(?:-note)?(?:\([^)]*\))?: (.+)$", re.MULTILINE)
 AGGREGATE_IN_CO_AWAIT = re.compile(r"(?<!operator )\bco_await\b[^;{]*?[\w>]\s*\{")
+# A default argument is a temporary of the call. A std::function is not an aggregate.
+BRACED_DEFAULT_OF_TASK = re.compile(r"\btask<[^;(){}]*>\s+\w+\([^;{]*?(?<!\)>) \w+ = [\w:]*\{")
 LISTED = re.compile(r"'([\w./+-]+\.(?:cpp|hpp|py))'")
 SOURCE = re.compile(r"^[\w./]+\.cpp\b", re.MULTILINE)
 
@@ -299,6 +301,9 @@ def aggregates_in_co_await(tree):
         for match in AGGREGATE_IN_CO_AWAIT.finditer(code):
             line = code.count("\n", 0, match.start()) + 1
             yield f"{name}:{line}: a braced temporary in a co_await expression; name it first"
+        for match in BRACED_DEFAULT_OF_TASK.finditer(code):
+            line = code.count("\n", 0, match.start()) + 1
+            yield f"{name}:{line}: a task has a braced default argument; callers await its call"
 
 
 def slow_headers(tree):

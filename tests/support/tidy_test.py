@@ -115,6 +115,12 @@ BAD = [
         "auto x = co_await ask(Item{1});\n",
         "name it first",
     ),
+    (
+        "a braced default argument",
+        "examples/00_hello.cpp",
+        "task<void> save(int times, Item item = {});\n",
+        "braced default argument",
+    ),
     ("a slow header", "include/casty/core/ref.hpp", "#include <chrono>\n", "too slow to compile"),
     (
         "a slow library",

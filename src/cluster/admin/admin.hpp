@@ -19,7 +19,6 @@
 #include "cluster/driver/membership_driver.hpp"
 #include "cluster/services/node_journals.hpp"
 #include "cluster/services/node_shards.hpp"
-#include "cluster/services/shard_allocator.hpp"
 
 namespace casty::cluster {
 

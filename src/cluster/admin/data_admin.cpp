@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <utility>
-#include <vector>
 
 #include "cluster/admin/refusal.hpp"
 #include "observe/json_text.hpp"

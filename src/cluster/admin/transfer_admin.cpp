@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <utility>
-#include <vector>
 
 #include "casty/cluster/system.hpp"
 #include "cluster/admin/refusal.hpp"

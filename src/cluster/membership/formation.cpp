@@ -1,7 +1,6 @@
 #include "cluster/membership/formation.hpp"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "net/transport/host_and_port.hpp"

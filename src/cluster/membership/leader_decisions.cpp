@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "cluster/membership/member_watch.hpp"
-#include "cluster/state/containers.hpp"
 #include "core/check.hpp"
+#include "core/containers.hpp"
 
 namespace casty::cluster {
 

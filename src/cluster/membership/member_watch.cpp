@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "cluster/state/containers.hpp"
+#include "core/containers.hpp"
 
 namespace casty::cluster {
 

@@ -1,9 +1,7 @@
 // Events and the agreed log. See also membership_joining.cpp and membership_watching.cpp.
 #include "cluster/membership/membership.hpp"
 
-#include <algorithm>
 #include <map>
-#include <utility>
 
 #include "casty/core/error.hpp"
 #include "core/check.hpp"

@@ -1,6 +1,5 @@
 #include "cluster/membership/open_commands.hpp"
 
-#include <algorithm>
 #include <iterator>
 #include <utility>
 #include <variant>

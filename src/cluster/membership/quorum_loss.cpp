@@ -1,6 +1,5 @@
 #include "cluster/membership/quorum_loss.hpp"
 
-#include <algorithm>
 #include <iterator>
 #include <utility>
 

@@ -11,7 +11,6 @@
 #include <string_view>
 #include <vector>
 
-#include "casty/cluster/members.hpp"
 #include "casty/runtime/system.hpp"
 #include "cluster/admin/admin_requests.hpp"
 #include "cluster/clients/client_service.hpp"

@@ -10,8 +10,8 @@
 #include "cluster/node/store_options.hpp"
 #include "cluster/services/node_hosting.hpp"
 #include "cluster/state/cluster_state.hpp"
-#include "cluster/state/reject_if.hpp"
 #include "config/secret_file.hpp"
+#include "core/reject_if.hpp"
 #include "net/peer/identity.hpp"
 #include "net/transport/host_and_port.hpp"
 

@@ -12,6 +12,7 @@
 #include "consensus/etcd/etcd_store.hpp"
 #include "consensus/postgres/postgres_store.hpp"
 #include "core/error_detail.hpp"
+#include "core/reject_if.hpp"
 
 namespace casty::cluster {
 
@@ -78,11 +79,7 @@ class option_mistakes {
       text_ += (text_.empty() ? "" : "\n") + place_of_keys(options_, keys) + text;
     }
   }
-  void throw_any() const {
-    if (!text_.empty()) {
-      throw error(errc::bad_argument, text_);
-    }
-  }
+  void throw_any() const { reject_if(!text_.empty(), text_); }
 
  private:
   const cluster_options& options_;

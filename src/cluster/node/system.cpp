@@ -28,6 +28,7 @@
 #include "cluster/node/unused_settings.hpp"
 #include "cluster/services/protocols.hpp"
 #include "core/fork_locks.hpp"
+#include "core/reject_if.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "remote/node.hpp"
 #include "remote/node_platform.hpp"
@@ -562,9 +563,8 @@ clustered_actor_system& node_of(actor_system& system) {
 
 cluster_client& client_of(actor_system& system) {
   clustered_actor_system& node = node_of(system);
-  if (!net::is_client_address(node.address())) {
-    throw error(errc::bad_argument, "the node " + node.address() + " is not a cluster_client");
-  }
+  reject_if(!net::is_client_address(node.address()),
+            "the node " + node.address() + " is not a cluster_client");
   return static_cast<cluster_client&>(node);
 }
 

@@ -1,7 +1,6 @@
 #include "cluster/services/cluster_clock.hpp"
 
 #include <algorithm>
-#include <cstddef>
 #include <utility>
 
 #include "cluster/services/record_text.hpp"

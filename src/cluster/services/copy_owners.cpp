@@ -1,7 +1,6 @@
 #include "cluster/services/copy_owners.hpp"
 
 #include <algorithm>
-#include <cstddef>
 #include <deque>
 #include <optional>
 #include <set>
@@ -10,9 +9,9 @@
 #include <utility>
 
 #include "cluster/services/program_versions.hpp"
-#include "cluster/state/containers.hpp"
 #include "cluster/state/copy_placement.hpp"
 #include "core/check.hpp"
+#include "core/containers.hpp"
 
 namespace casty::cluster {
 

@@ -4,14 +4,12 @@
 #include <cstddef>
 #include <iterator>
 #include <optional>
-#include <set>
 #include <string_view>
-#include <tuple>
 #include <utility>
 
 #include "cluster/services/record_text.hpp"
-#include "cluster/state/containers.hpp"
 #include "cluster/state/shard_ranges.hpp"
+#include "core/containers.hpp"
 
 namespace casty::cluster {
 

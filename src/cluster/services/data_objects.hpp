@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "casty/persistence/journal.hpp"
-#include "cluster/state/containers.hpp"
+#include "core/containers.hpp"
 
 namespace casty::cluster {
 

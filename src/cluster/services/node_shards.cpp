@@ -5,8 +5,7 @@
 #include <variant>
 
 #include "casty/core/error.hpp"
-#include "cluster/membership/levels.hpp"
-#include "cluster/state/containers.hpp"
+#include "core/containers.hpp"
 
 namespace casty::cluster {
 

@@ -9,8 +9,8 @@
 
 #include "cluster/services/copy_owners.hpp"
 #include "cluster/services/program_versions.hpp"
-#include "cluster/state/containers.hpp"
 #include "cluster/state/described_member.hpp"
+#include "core/containers.hpp"
 #include "net/transport/host_and_port.hpp"
 
 namespace casty::cluster {

@@ -1,10 +1,10 @@
 #include "cluster/state/copy_placement.hpp"
 
 #include <algorithm>
-#include <cstddef>
 #include <tuple>
 
 #include "casty/wire/schema.hpp"
+#include "core/containers.hpp"
 
 namespace casty::cluster {
 
@@ -40,11 +40,9 @@ std::vector<store_row> eligible_stores(const cluster_state& state, const replica
 std::vector<store_id> rank_stores(std::span<const store_row> stores, std::string_view type,
                                   std::uint32_t shard) {
   const std::uint64_t salt = mix_bits(wire::fingerprint_of_text(type) + shard);
-  std::vector<ranked_store> ranked;
-  ranked.reserve(stores.size());
-  for (const store_row& each : stores) {
-    ranked.push_back({.hash = mix_bits(each.id ^ salt), .row = &each});
-  }
+  std::vector<ranked_store> ranked = transformed(stores, [salt](const store_row& each) {
+    return ranked_store{.hash = mix_bits(each.id ^ salt), .row = &each};
+  });
   std::ranges::sort(ranked, {},
                     [](const ranked_store& each) { return std::tie(each.row->zone, each.hash); });
   for (std::size_t at = 1; at < ranked.size(); ++at) {

@@ -4,7 +4,7 @@
 #include <functional>
 #include <utility>
 
-#include "cluster/state/containers.hpp"
+#include "core/containers.hpp"
 
 namespace casty::cluster {
 

@@ -7,6 +7,7 @@
 #include <boost/asio/error.hpp>
 
 #include "casty/core/error.hpp"
+#include "core/containers.hpp"
 
 namespace casty::consensus {
 
@@ -93,12 +94,7 @@ std::vector<std::string> endpoint_list::addresses(duration timeout) {
   for (const std::string& each : endpoint.addresses) {
     ranked.emplace(endpoint.avoided_addresses[each], each);
   }
-  std::vector<std::string> sorted;
-  sorted.reserve(ranked.size());
-  for (const auto& each : ranked) {
-    sorted.push_back(each.second);
-  }
-  return sorted;
+  return transformed(ranked, [](const auto& each) { return each.second; });
 }
 
 void endpoint_list::failed(const std::string& address, bool is_silent) {

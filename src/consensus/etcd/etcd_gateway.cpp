@@ -12,6 +12,7 @@
 #undef json
 
 #include "casty/core/error.hpp"
+#include "core/reject_if.hpp"
 #include "wire/json_scalars.hpp"
 
 namespace casty::consensus {
@@ -149,10 +150,8 @@ std::string password_in(const std::string& path) {
     text.erase(0, 3);
   }
   text.erase(text.find_last_not_of("\r\n") + 1);
-  if (text.empty() || is_too_long) {
-    throw error(errc::bad_argument,
-                "password_file '" + path + "' must be a readable file with 1 to 4096 bytes");
-  }
+  reject_if(text.empty() || is_too_long,
+            "password_file '" + path + "' must be a readable file with 1 to 4096 bytes");
   return text;
 }
 
@@ -171,10 +170,9 @@ etcd_gateway::etcd_gateway(const agreed_log_settings& settings, net::name_lookup
       password_file_(settings.password_file),
       password_(password_file_.empty() ? settings.password : password_in(password_file_)) {
   for (const std::string& each : settings.endpoints) {
-    if (!http_endpoint::parse(each).has_tls && !(settings.ca + settings.certificate).empty()) {
-      throw error(errc::bad_argument, "ca and certificate have no effect for the endpoint '" +
-                                          each + "'; begin it with https://");
-    }
+    reject_if(!http_endpoint::parse(each).has_tls && !(settings.ca + settings.certificate).empty(),
+              "ca and certificate have no effect for the endpoint '" + each +
+                  "'; begin it with https://");
   }
   endpoints_.await_any(first_lookup_timeout);
 }

@@ -1,7 +1,6 @@
 #include "ddata/client/client_claims.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace casty::ddata {
 

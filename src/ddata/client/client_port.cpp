@@ -1,6 +1,5 @@
 #include "ddata/client/client_port.hpp"
 
-#include <array>
 #include <string_view>
 
 #include "cluster/services/node_services.hpp"

@@ -49,7 +49,7 @@ constexpr auto op_codes = [] {
 op_code op_code_of(data_call function, data_kind kind) noexcept {
   return function == data_call::get && kind == data_kind::counter
              ? op_code::counter_get
-             : op_codes[ddata::code_of(function)];
+             : op_codes.at(ddata::code_of(function));
 }
 
 // Holds the encoded key and values of one operation. Serialization functions of users may call

@@ -4,10 +4,9 @@
 
 #include <cstdint>
 #include <string>
-#include <string_view>
 
 #include "casty/actor.hpp"
-#include "casty/wire/schema.hpp"
+#include "wire/fixed_name.hpp"
 
 namespace casty::ddata {
 
@@ -25,6 +24,8 @@ enum class request_kind : std::uint8_t {
 };
 
 struct data_replies {
+  static constexpr fixed_name stored_name{"casty.data_replies"};
+
   /// errc{}, or the reason why the request had no effect. After unavailable, the client repeats it.
   std::uint8_t refusal = 0;
   std::string bytes = {};  // for a refusal: its text
@@ -32,6 +33,8 @@ struct data_replies {
 
 /// See `batch_view` for the fields.
 struct data_request {
+  static constexpr fixed_name stored_name{"casty.data_request"};
+
   request_kind kind;
   std::uint64_t cluster_id;
   std::uint64_t member;
@@ -42,19 +45,8 @@ struct data_request {
   casty::reply_to<data_replies> reply_to;
 };
 
-struct data_protocol : protocol<data_request> {};
+struct data_protocol : protocol<data_request> {
+  static constexpr fixed_name stored_name{"casty.data_shard"};
+};
 
 }  // namespace casty::ddata
-
-template <>
-struct casty::schema<casty::ddata::data_replies> {
-  static constexpr std::string_view name = "casty.data_replies";
-};
-template <>
-struct casty::schema<casty::ddata::data_request> {
-  static constexpr std::string_view name = "casty.data_request";
-};
-template <>
-struct casty::schema<casty::ddata::data_protocol> {
-  static constexpr std::string_view name = "casty.data_shard";
-};

@@ -59,8 +59,7 @@ class data_shard {
   task<behavior<shard_inputs>> handle(data_request request) {
     has_had_batch_ = has_had_batch_ || request.kind == request_kind::batch;
     if (!is_serving() || (has_had_batch_ && current_->lacks_layout)) {
-      auto starting = start();
-      co_await starting;
+      co_await start();
     }
     catch_up();
     if (request.kind == request_kind::batch && is_feed_congested()) {
@@ -75,8 +74,7 @@ class data_shard {
   task<behavior<shard_inputs>> review() {
     reviews_at_ = duration::max();
     if (!is_serving() && current_ != nullptr) {  // the epoch has changed
-      auto starting = start();
-      co_await starting;
+      co_await start();
     }
     if (is_serving()) {
       catch_up();
@@ -214,8 +212,7 @@ class data_shard {
       current_->ticket_epoch = choose_ticket_epoch();
       std::uint64_t gaps_since = 0;
       if (current_->log.has_gaps()) {
-        auto loading = events_.epoch_of_mark(detail::gaps_mark);
-        gaps_since = co_await loading;
+        gaps_since = co_await events_.epoch_of_mark(detail::gaps_mark);
       }
       current_->log.end_replay(current_->ticket_epoch, gaps_since != 0);
       if (!settings_->is_replicated) {
@@ -228,8 +225,7 @@ class data_shard {
         co_await sleeping;
       }
       if (lost_at() != 0 || gaps_since != 0) {
-        auto cleaning = clean_after_loss();
-        co_await cleaning;
+        co_await clean_after_loss();
       }
       detail::set_recovering(self(), false);
     } while (!events_.is_current());
@@ -277,8 +273,7 @@ class data_shard {
   // The copy may have claims whose end is lost. A ticket from the epoch of the loss shows that an
   // earlier start has ended them. The claims of an earlier cluster end with their sessions.
   task<void> clean_after_loss() {
-    auto loading = events_.epoch_of_mark(detail::loss_mark);
-    const std::uint64_t lost_in = co_await loading;
+    const std::uint64_t lost_in = co_await events_.epoch_of_mark(detail::loss_mark);
     if (current_->log.has_gaps()) {
       ctx_.log().error(
           "a data shard continues with an earlier state, or empty, because only a partial copy was "

@@ -5,6 +5,7 @@
 
 #include "casty/persistence/detail/journal_client.hpp"
 #include "casty/sharding/sharded.hpp"
+#include "core/reject_if.hpp"
 #include "ddata/format/record.hpp"
 
 namespace casty::ddata {
@@ -33,11 +34,9 @@ task<bool> check_layout(detail::cell* self, const shard_settings& settings,
           record_reader(page.events.empty() ? "" : text_of(page.events[0].bytes)).next();
       const std::uint64_t stored = layout.count != 0 ? layout.count : layout.number;
       const std::uint32_t wanted = layout.count != 0 ? running_shards : settings.num_shards;
-      if (stored != wanted) {
-        throw error(errc::bad_argument, "the journal has '" + settings.type + "' with " +
-                                            std::to_string(stored) + " shards, but num_shards is " +
-                                            std::to_string(wanted));
-      }
+      reject_if(stored != wanted, "the journal has '" + settings.type + "' with " +
+                                      std::to_string(stored) + " shards, but num_shards is " +
+                                      std::to_string(wanted));
       co_return true;
     }
     if (!may_store) {

@@ -1,6 +1,5 @@
 #include "ddata/shard/shard_state.hpp"
 
-#include <algorithm>
 #include <utility>
 
 namespace casty::ddata {

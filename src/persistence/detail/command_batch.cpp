@@ -6,7 +6,6 @@
 #include <new>
 #include <optional>
 #include <string>
-#include <utility>
 
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/persistence/detail/entity_kind.hpp"
@@ -315,8 +314,7 @@ task<bool> command_batch::prepare_handler(const ask_state* ask, bool is_stored) 
     return is_wanted;
   };
   if (lacks_place()) {
-    auto queuing = state_->log().place_to_write();
-    const bool has_waited = co_await queuing;
+    const bool has_waited = co_await state_->log().place_to_write();
     if (has_waited && !check_caller()) {
       co_return false;
     }
@@ -337,8 +335,7 @@ task<bool> command_batch::prepare_handler(const ask_state* ask, bool is_stored) 
 // along.
 task<behavior_base> command_batch::conclude_alone(decision made) {
   try {
-    auto writing = write();
-    co_await writing;
+    co_await write();
   } catch (...) {
     const reason_scope explained(std::current_exception());
     made.replies.refuse(errc::persist_failed);
@@ -411,12 +408,10 @@ task<behavior_base> command_batch::finish(remaining_steps steps, behavior_base n
     result<journal_status> reply = co_await append;
     end_write(std::move(reply), replies, steps.is_traced);
   } else if (steps.writes) {
-    auto writing = write();
-    co_await writing;
+    co_await write();
   }
   if (!is_open() && state_->is_snapshot_due()) {
-    auto saving = save_snapshot();
-    co_await saving;
+    co_await save_snapshot();
   }
   if (steps.erases) {  // the actor may stop now
     auto finishing = ignoring_errors(finish_erasure());
@@ -448,8 +443,7 @@ task<void> command_batch::write() {
   held_replies replies = take_replies();
   std::uint64_t epoch = 0;
   if (state_->needs_preparation()) {
-    auto preparing = prepare_write(replies);
-    epoch = co_await preparing;
+    epoch = co_await prepare_write(replies);
   }
   auto append = begin_write(epoch);
   const open_write counted = state_->log().count_write();
@@ -461,8 +455,7 @@ task<void> command_batch::write() {
 task<std::uint64_t> command_batch::prepare_write(held_replies& replies) {
   commands_ = 0;
   try {
-    auto preparing = state_->messages().prepare();
-    wake_grant grant = co_await preparing;
+    wake_grant grant = co_await state_->messages().prepare();
     if (grant.status.failed()) {
       fail_write(std::move(grant.status), replies);
     }
@@ -518,12 +511,10 @@ task<void> command_batch::write_messages() {
 }
 
 task<void> command_batch::make_current(std::function<bool()> is_needed) {
-  auto writing = write();
-  co_await writing;
+  co_await write();
   if (!state_->is_current()) {
     CASTY_CHECK(!is_open(), "a recovery would drop the events of an open batch");
-    auto recovering = state_->recover(std::move(is_needed));
-    co_await recovering;
+    co_await state_->recover(std::move(is_needed));
   }
 }
 
@@ -563,8 +554,7 @@ task<void> command_batch::finish_erasure() {
   if (!messages.records().can_finish_erasure()) {
     co_return;
   }
-  auto asking = messages.prepare_deletion();
-  const bool may_delete = co_await asking;
+  const bool may_delete = co_await messages.prepare_deletion();
   if (!may_delete) {
     co_return;
   }
@@ -572,8 +562,7 @@ task<void> command_batch::finish_erasure() {
   const bool is_deleted = co_await deleting;
   if (is_deleted) {
     messages.stage_end_of_erasure();
-    auto writing = write_messages();
-    co_await writing;
+    co_await write_messages();
     if (messages.is_blank()) {
       messages.waker().erased();
     }

@@ -1,7 +1,5 @@
 #include "persistence/detail/entity_snapshots.hpp"
 
-#include <algorithm>
-#include <cstddef>
 #include <optional>
 #include <set>
 #include <utility>
@@ -12,22 +10,16 @@
 #include "persistence/messages/message_format.hpp"
 #include "persistence/storage_host.hpp"
 #include "runtime/services/system_services.hpp"
+#include "wire/fixed_name.hpp"
 
 namespace casty::detail {
 
 // The sequence numbers of the snapshots of an entity, in ascending order.
 struct snapshot_list {
+  static constexpr fixed_name stored_name{"casty.snapshot_list"};
+
   std::vector<std::uint64_t> sequences;
 };
-
-}  // namespace casty::detail
-
-template <>
-struct casty::schema<casty::detail::snapshot_list> {
-  static constexpr std::string_view name = "casty.snapshot_list";
-};
-
-namespace casty::detail {
 
 namespace {
 
@@ -75,8 +67,7 @@ task<entity_snapshots::start> entity_snapshots::restore(entity_base& entity, ent
       try {
         auto admitting = admit(entity, log, *found.newest);
         if (const bool is_usable = co_await admitting; is_usable) {
-          auto restoring = load(entity, log, *found.newest);
-          co_await restoring;
+          co_await load(entity, log, *found.newest);
           begun.has_newest = log.sequence() == begun.newest || is_erased_event(found.newest->state);
         }
       } catch (const unreadable_snapshot& failure) {
@@ -85,8 +76,7 @@ task<entity_snapshots::start> entity_snapshots::restore(entity_base& entity, ent
     }
     if (unreadable) {
       begun.has_newest = false;
-      auto checking = has_all_events(log, unreadable->sequence);
-      const bool has_events = co_await checking;
+      const bool has_events = co_await has_all_events(log, unreadable->sequence);
       if (!has_events) {
         unreadable->throw_without_events(log.id());
       }
@@ -153,8 +143,7 @@ task<void> entity_snapshots::load(entity_base& entity, entity_log& log,
     become_partial(entity, log, snapshot.state.type);
   }
   if (is_outdated) {
-    auto checking = has_all_events(log, snapshot.sequence);
-    const bool has_events = co_await checking;
+    const bool has_events = co_await has_all_events(log, snapshot.sequence);
     if (has_events) {
       log_ignored(logger_of(log), outdated);
       co_return;
@@ -193,8 +182,7 @@ task<bool> entity_snapshots::skip_gap(entity_base& entity, entity_log& log,
   if (is_partial_) {
     co_return false;
   }
-  auto checking = log.epoch_of_mark(gaps_mark);
-  const std::uint64_t marked_in = co_await checking;
+  const std::uint64_t marked_in = co_await log.epoch_of_mark(gaps_mark);
   if (marked_in == 0) {
     co_return false;
   }
@@ -266,8 +254,7 @@ task<void> entity_snapshots::save(entity_base& entity, entity_log& log, std::uin
   // A recovery finds only the newest snapshot, which is enough to count two.
   const bool needs_list = keep > 2;
   if (needs_list && kept_.size() == 1) {
-    auto loading = load_list(log);
-    co_await loading;
+    co_await load_list(log);
   }
   kept_.push_back(sequence);
   kept_.erase(kept_.begin(), kept_.end() - std::min<std::ptrdiff_t>(std::ssize(kept_), keep));

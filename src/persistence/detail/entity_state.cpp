@@ -63,8 +63,7 @@ task<void> entity_state::replay() {
   if (messages_ != nullptr) {
     messages_->reset();
   }
-  auto restoring = snapshots_.restore(*entity_, log_);
-  const entity_snapshots::start begun = co_await restoring;
+  const entity_snapshots::start begun = co_await snapshots_.restore(*entity_, log_);
   for (bool has_more = true; has_more;) {
     auto loading = log_.load_next().outcome();
     result<event_page> reply = co_await loading;
@@ -73,8 +72,7 @@ task<void> entity_state::replay() {
       log_.continue_after(page.first - 1);  // the earlier events may be deleted
     }
     if (begun.has_newest && log_.has_gap_before(page)) {
-      auto skipping = snapshots_.skip_gap(*entity_, log_, page);
-      const bool has_skipped = co_await skipping;
+      const bool has_skipped = co_await snapshots_.skip_gap(*entity_, log_, page);
       if (has_skipped) {
         break;
       }
@@ -268,13 +266,11 @@ task<void> entity_state::save_snapshot() {
     co_return;
   }
   const std::uint64_t sequence = log_.sequence();
-  auto storing = store_records_again();
-  const journal_status stored = co_await storing;
+  const journal_status stored = co_await store_records_again();
   if (stored.failed()) {
     snapshots_.failed(log_, stored.detail);
   } else if (!log_.is_frozen()) {  // otherwise the export may lack these records
-    auto saving = snapshots_.save(*entity_, log_, sequence);
-    co_await saving;
+    co_await snapshots_.save(*entity_, log_, sequence);
   }
 }
 
@@ -283,14 +279,12 @@ task<void> entity_state::save_snapshot() {
 task<bool> entity_state::delete_erased(std::uint64_t erased_at) {
   constexpr std::string_view activity = "erasing the entity";
   if (!log_.is_frozen()) {
-    auto storing = store_records_again();
-    result<journal_status> stored = co_await storing;
+    result<journal_status> stored = co_await store_records_again();
     (void)log_.checked(std::move(stored), activity);
   }
   if (!log_.is_frozen()) {
     stored_snapshot blank{erased_at, erased_event()};
-    auto replacing = log_.replace_snapshots(std::move(blank), activity);
-    co_await replacing;
+    co_await log_.replace_snapshots(std::move(blank), activity);
   }
   if (log_.is_frozen()) {
     co_return false;

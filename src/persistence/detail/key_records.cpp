@@ -5,11 +5,14 @@
 
 #include "core/check.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
+#include "wire/fixed_name.hpp"
 
 namespace casty::detail {
 
 // Journals contain these structs, so new fields come last.
 struct stored_key {
+  static constexpr fixed_name stored_name{"casty.key"};
+
   std::uint64_t high = 0;
   std::uint64_t low = 0;
   wall_ms time = 0;
@@ -19,21 +22,10 @@ struct stored_key {
   std::optional<stored_message> reply = {};
 };
 struct keys_record {
+  static constexpr fixed_name stored_name{"casty.keys"};
+
   std::vector<stored_key> keys = {};
 };
-
-}  // namespace casty::detail
-
-template <>
-struct casty::schema<casty::detail::stored_key> {
-  static constexpr std::string_view name = "casty.key";
-};
-template <>
-struct casty::schema<casty::detail::keys_record> {
-  static constexpr std::string_view name = "casty.keys";
-};
-
-namespace casty::detail {
 
 namespace {
 

@@ -11,6 +11,7 @@
 #include "casty/core/behaviors.hpp"
 #include "casty/runtime/context.hpp"
 #include "core/check.hpp"
+#include "core/reject_if.hpp"
 #include "persistence/current_failure.hpp"
 #include "runtime/messaging/limited_log.hpp"
 #include "runtime/services/printable_text.hpp"
@@ -225,14 +226,11 @@ class attempt_queue {
 performer::performer(std::string_view call_name, const call_options& chosen, bool is_blocking)
     : name(call_name), options(chosen), blocks(is_blocking) {
   const std::uint32_t most = blocks ? blocking_attempts_max : attempts_max;
-  if (options.at_once == 0 || options.at_once > most) {
-    throw error(errc::bad_argument, "at_once of " + std::string(name) + " is " +
-                                        std::to_string(options.at_once) + "; allowed are 1 to " +
-                                        std::to_string(most));
-  }
-  if (options.timeout <= duration()) {
-    throw error(errc::bad_argument, "the timeout of " + std::string(name) + " must be positive");
-  }
+  reject_if(options.at_once == 0 || options.at_once > most,
+            "at_once of " + std::string(name) + " is " + std::to_string(options.at_once) +
+                "; allowed are 1 to " + std::to_string(most));
+  reject_if(options.timeout <= duration(),
+            "the timeout of " + std::string(name) + " must be positive");
 }
 
 behavior_base call_runner(runner_settings settings) {

@@ -92,8 +92,7 @@ task<void> offer_again(outside_call call, wall_ms due, entity_state& state, comm
   noted_attempt noted(state, batch, note_key_of_reminder(call.reminder_key()),
                       attempt_note{.due = due, .message = call.stored().call.name});
   if (noted_attempt::may_be_needed(messages, due)) {
-    auto noting = noted.begin(due);
-    const bool may_run = co_await noting;
+    const bool may_run = co_await noted.begin(due);
     if (!may_run) {
       co_return;
     }
@@ -104,8 +103,7 @@ task<void> offer_again(outside_call call, wall_ms due, entity_state& state, comm
   if (noted.is_new()) {
     noted.keep_for(next_due);
   }
-  auto writing = batch.write_messages();
-  co_await writing;
+  co_await batch.write_messages();
   if (noted.is_new() && noted.is_suspect()) {
     auto running_alone = sleeping(state.log().actor(), turn_of_suspect_call);
     co_await running_alone;

@@ -1,7 +1,5 @@
 #include "persistence/log/entity_log.hpp"
 
-#include <utility>
-
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/persistence/events.hpp"
 #include "casty/runtime/context.hpp"
@@ -69,8 +67,7 @@ task<bool> entity_log::open_and_replay(const std::function<task<void>()>& replay
                                        unsigned& own_outages) {
   const bool opens_first = place_->opens_without_call();
   if (opens_first) {
-    auto opening = place_->open(*this, admitted_, own_outages);
-    co_await opening;
+    co_await place_->open(*this, admitted_, own_outages);
   }
   place_pool::place turn;
   if (places_ != nullptr) {
@@ -82,12 +79,10 @@ task<bool> entity_log::open_and_replay(const std::function<task<void>()>& replay
     turn = queuing.take();
   }
   if (!opens_first) {
-    auto opening = place_->open(*this, admitted_, own_outages);
-    co_await opening;
+    co_await place_->open(*this, admitted_, own_outages);
   }
   sequence_ = 0;
-  auto replaying = replay();
-  co_await replaying;
+  co_await replay();
   co_return true;
 }
 
@@ -98,13 +93,11 @@ task<void> entity_log::recover(std::function<task<void>()> replay, std::function
   const storage_wait waiting(actor_, true);
   const std::int64_t began = system_of(actor_)->now().count();
   if (place_.get() == &direct_place()) {
-    auto choosing = choose_place();
-    co_await choosing;
+    co_await choose_place();
   }
   for (unsigned own_outages = 0;;) {
     try {
-      auto replaying = open_and_replay(replay, is_needed, own_outages);
-      const bool has_replayed = co_await replaying;
+      const bool has_replayed = co_await open_and_replay(replay, is_needed, own_outages);
       if (has_replayed) {
         break;
       }

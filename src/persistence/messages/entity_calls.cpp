@@ -13,8 +13,7 @@ namespace {
 task<void> take_receipt(entity_state& state, command_batch& batch, const open_call& call) {
   if (state.messages().confirm(call.content.mark.number)) {
     state.messages().stage_receipts();
-    auto writing = batch.write_messages();
-    co_await writing;
+    co_await batch.write_messages();
   }
 }
 
@@ -22,8 +21,7 @@ task<void> erase_on_call(entity_state& state, command_batch& batch, const open_c
   entity_messages& messages = state.messages();
   const message_records& records = messages.records();
   if (state.log().sequence() == 0) {  // it may still have subscriptions
-    auto asking = messages.prepare_deletion();
-    const bool has_ended = co_await asking;
+    const bool has_ended = co_await messages.prepare_deletion();
     call.reply_to.tell(has_ended
                            ? call_result{}
                            : call_result{errc::would_block, messages.waker().erasure_obstacle()});
@@ -41,12 +39,10 @@ task<void> erase_on_call(entity_state& state, command_batch& batch, const open_c
       co_return;
     }
     messages.accept(draft);
-    auto writing = batch.write_messages();
-    co_await writing;
+    co_await batch.write_messages();
     messages.log_erasure(call.origin);
   }
-  auto finishing = batch.finish_erasure();
-  co_await finishing;
+  co_await batch.finish_erasure();
   if (records.erased_at() == 0) {
     call.reply_to.tell({.has_existed = true});
   } else if (records.needs_erased_events()) {
@@ -63,8 +59,7 @@ task<behavior_base> serve_at_once(entity_state& state, command_batch& batch,
                                   const open_call& call) {
   const call_kind kind = call.content.kind;
   if (!state.is_current() || (kind != call_kind::receipt && batch.is_open())) {
-    auto recovering = batch.make_current();
-    co_await recovering;
+    co_await batch.make_current();
   }
   auto serving = kind == call_kind::receipt   ? take_receipt(state, batch, call)
                  : kind == call_kind::erasure ? erase_on_call(state, batch, call)

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <utility>
 
 #include "casty/runtime/context.hpp"
 #include "core/check.hpp"

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <new>
-#include <utility>
 
 #include "casty/persistence/detail/entity_base.hpp"
 #include "casty/runtime/context.hpp"

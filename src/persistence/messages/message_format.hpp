@@ -14,6 +14,7 @@
 
 #include "casty/persistence/detail/stored_message.hpp"
 #include "casty/persistence/journal.hpp"
+#include "wire/fixed_name.hpp"
 
 namespace casty::detail {
 
@@ -37,6 +38,8 @@ inline constexpr wall_ms retry_pause_max = 600'000;
 
 /// The number of an announcement in a wake list. Later ones are greater. All zero: none.
 struct wake_ticket {
+  static constexpr fixed_name stored_name{"casty.ticket"};
+
   std::uint64_t epoch = 0;
   std::uint64_t count = 0;
 
@@ -49,6 +52,8 @@ struct wake_ticket {
 
 /// Grows with the deliveries of one sender in one wake list.
 struct delivery_number {
+  static constexpr fixed_name stored_name{"casty.delivery_number"};
+
   std::uint64_t list = 0;  // the id of the list; 0 until the delivery is written
   wake_ticket ticket = {};
   std::uint64_t index = 0;  // orders the open deliveries of the sender
@@ -57,6 +62,8 @@ struct delivery_number {
 };
 
 struct stored_reminder {
+  static constexpr fixed_name stored_name{"casty.reminder"};
+
   std::string key = {};
   stored_message message = {};
   wall_ms due = 0;
@@ -67,6 +74,8 @@ struct stored_reminder {
 };
 
 struct stored_delivery {
+  static constexpr fixed_name stored_name{"casty.delivery"};
+
   std::string type = {};  // of the receiver
   std::string id = {};
   stored_message message = {};
@@ -76,6 +85,8 @@ struct stored_delivery {
 
 /// The last delivery of a sender that the entity has applied.
 struct received_mark {
+  static constexpr fixed_name stored_name{"casty.received"};
+
   std::string sender = {};
   delivery_number number = {};
   wake_ticket floor = {};  // all senders of the list have stored the receipts for lower tickets
@@ -86,6 +97,8 @@ struct received_mark {
 ///
 /// It is stored as a reminder that is never due, which release 0.4 can keep.
 struct attempt_note {
+  static constexpr fixed_name stored_name{"casty.note"};
+
   // The message: a reminder has its `due`, and a delivery its number.
   wall_ms due = 0;
   delivery_number number = {};
@@ -106,6 +119,8 @@ inline constexpr std::string_view note_prefix{"\0casty.note/", 12};
 /// An open call to the outside is a reminder with this message. Each firing offers the call to its
 /// runner, and sets the reminder again. An outcome that cannot be handled takes its place.
 struct stored_call {
+  static constexpr fixed_name stored_name{"casty.call"};
+
   stored_message call = {};
   wall_ms began = 0;
   wall_ms deadline = never_due;  // for the beginning of attempts
@@ -120,6 +135,8 @@ inline constexpr std::string_view call_prefix{"\0casty.call/", 12};
 
 /// Applying it again changes nothing.
 struct messages_record {
+  static constexpr fixed_name stored_name{"casty.messages"};
+
   std::vector<stored_reminder> reminders = {};
   std::vector<std::string> ended_reminders = {};
   std::vector<stored_delivery> deliveries = {};
@@ -152,36 +169,3 @@ struct decoded_message {
 [[nodiscard]] decoded_message read_message(message_readers readers, const stored_message& stored);
 
 }  // namespace casty::detail
-
-template <>
-struct casty::schema<casty::detail::wake_ticket> {
-  static constexpr std::string_view name = "casty.ticket";
-};
-template <>
-struct casty::schema<casty::detail::delivery_number> {
-  static constexpr std::string_view name = "casty.delivery_number";
-};
-template <>
-struct casty::schema<casty::detail::stored_reminder> {
-  static constexpr std::string_view name = "casty.reminder";
-};
-template <>
-struct casty::schema<casty::detail::stored_delivery> {
-  static constexpr std::string_view name = "casty.delivery";
-};
-template <>
-struct casty::schema<casty::detail::received_mark> {
-  static constexpr std::string_view name = "casty.received";
-};
-template <>
-struct casty::schema<casty::detail::attempt_note> {
-  static constexpr std::string_view name = "casty.note";
-};
-template <>
-struct casty::schema<casty::detail::stored_call> {
-  static constexpr std::string_view name = "casty.call";
-};
-template <>
-struct casty::schema<casty::detail::messages_record> {
-  static constexpr std::string_view name = "casty.messages";
-};

@@ -1,7 +1,5 @@
 #include "persistence/messages/message_records.hpp"
 
-#include <algorithm>
-
 #include "core/check.hpp"
 
 namespace casty::detail {

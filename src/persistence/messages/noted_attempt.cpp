@@ -43,8 +43,7 @@ task<bool> noted_attempt::begin(wall_ms due) {
   const std::uint64_t process = messages.waker().shard()->process();
   if (note_.process != 0 && note_.process != process) {
     if (++note_.crashes >= crashes_of_a_hold) {
-      auto holding = hold();
-      co_await holding;
+      co_await hold();
       co_return false;
     }
     messages.write_log(
@@ -52,14 +51,12 @@ task<bool> noted_attempt::begin(wall_ms due) {
         {{"entity", state_->log().id()}, {"item", item()}, {"message", note_.message}});
   }
   if (note_.crashes != 0) {
-    auto waiting = wait_for_turn();
-    co_await waiting;
+    co_await wait_for_turn();
   }
   if (std::exchange(note_.process, process) != process) {
     note_.held_until = 0;
     is_new_ = true;
-    auto storing = store_note();
-    co_await storing;
+    co_await store_note();
   }
   co_return true;
 }
@@ -89,8 +86,7 @@ task<void> noted_attempt::hold() {
       first_hold << std::min(note_.crashes - crashes_of_a_hold, hold_doublings_max);
   note_.process = 0;
   note_.held_until = waker.now() + span;
-  auto storing = store_note();
-  co_await storing;
+  co_await store_note();
   waker.shard()->count_hold();
   state_->messages().write_log(
       log_level::error,

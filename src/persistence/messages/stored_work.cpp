@@ -148,8 +148,7 @@ task<void> work_turn::receive(const open_call& call) {
     }
     command_draft draft = messages_->new_draft();
     draft.add(delivery.mark);
-    auto handling = handle(call.readers, delivery.message, draft);
-    status = co_await handling;
+    status = co_await handle(call.readers, delivery.message, draft);
     if (noted) {
       auto ending = noted->end(status.failed());
       co_await ending;
@@ -188,11 +187,9 @@ task<void> work_turn::fire(message_readers readers, stored_reminder reminder) {
     draft.set({reminder.key, without_trace(reminder.message),
                reminder.due + ((missed + 1) * reminder.interval), reminder.interval});
   }
-  auto handling = handle(readers, reminder.message, draft);
-  const journal_status status = co_await handling;
+  const journal_status status = co_await handle(readers, reminder.message, draft);
   if (status.failed()) {
-    auto postponing = postpone(std::move(reminder), status.detail);
-    co_await postponing;
+    co_await postpone(std::move(reminder), status.detail);
   }
   if (noted) {
     auto ending = noted->end(status.failed());
@@ -238,11 +235,9 @@ task<void> work_turn::take_outcome(const open_call& call) {
 task<void> work_turn::apply_outcome(message_readers readers, stored_reminder outcome) {
   if (noted_attempt::may_be_needed(*messages_, outcome.due)) {
     messages_->stage(outcome);
-    auto storing = batch_->write_messages();
-    co_await storing;
+    co_await batch_->write_messages();
   }
-  auto firing = fire(readers, std::move(outcome));
-  co_await firing;
+  co_await fire(readers, std::move(outcome));
 }
 
 const stored_reminder* work_turn::first_reminder(wall_ms due) const {
@@ -257,11 +252,9 @@ const stored_reminder* work_turn::first_reminder(wall_ms due) const {
 task<void> work_turn::continue_wake_up(work_queue::wake_up& open) {
   const wall_ms began_at = open.began_at.value_or(waker().now());
   if (!std::exchange(open.began_at, began_at)) {
-    auto writing = batch_->write();
-    co_await writing;
+    co_await batch_->write();
     while (messages_->stage_corrections(command_batch::full_bytes)) {
-      auto correcting = batch_->write_messages();
-      co_await correcting;
+      co_await batch_->write_messages();
     }
   }
   if (const stored_reminder* const first = first_reminder(began_at)) {
@@ -282,26 +275,22 @@ task<void> work_turn::continue_wake_up(work_queue::wake_up& open) {
 }
 
 task<void> work_turn::end_wake_up(const work_queue::wake_up& open) {
-  auto writing = batch_->make_current();
-  co_await writing;
+  co_await batch_->make_current();
   // A late write could add work that the report lacks. A later write makes it fail.
   const bool needs_fence = !open.calls.empty() && state_->log().may_have_late_write();
   if (needs_fence || messages_->has_receipts()) {
     messages_->stage_receipts();
-    auto storing = batch_->write_messages();
-    co_await storing;
+    co_await batch_->write_messages();
   }
   if (records().can_finish_erasure()) {
-    auto finishing = batch_->finish_erasure();
-    co_await finishing;
+    co_await batch_->finish_erasure();
   }
   if (open.calls.empty()) {
     waker().continue_work();
   }
   report(open);
   if (state_->is_snapshot_due()) {
-    auto saving = batch_->save_snapshot();
-    co_await saving;
+    co_await batch_->save_snapshot();
   }
 }
 
@@ -315,8 +304,7 @@ void work_turn::report(const work_queue::wake_up& open) const {
 task<behavior_base> work_turn::run() {
   while (queue_->continues() && !is_last_behavior(next_) && !is_closing()) {
     if (!state_->is_current()) {
-      auto recovering = batch_->make_current();
-      co_await recovering;
+      co_await batch_->make_current();
     }
     const work_queue::call_ptr delivery = queue_->begin_step();
     auto working = delivery == nullptr ? continue_wake_up(*queue_->open_wake_up())
@@ -325,8 +313,7 @@ task<behavior_base> work_turn::run() {
     co_await working;
   }
   if (batch_->is_open()) {
-    auto writing = batch_->write();
-    co_await writing;
+    co_await batch_->write();
   }
   if (is_last_behavior(next_) || is_closing()) {
     queue_->end_wake_up();  // it may have its report
@@ -341,8 +328,7 @@ task<behavior_base> work_turn::run() {
 task<behavior_base> run_turn_of_work(entity_state& state, command_batch& batch, work_queue& queue) {
   work_turn turn(state, batch, queue);
   try {
-    auto running = turn.run();
-    co_return co_await running;
+    co_return co_await turn.run();
   } catch (...) {
     queue.fail_all();  // the actor may resume
     throw;

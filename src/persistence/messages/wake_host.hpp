@@ -5,15 +5,17 @@
 #include <cstdint>
 #include <memory>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "persistence/messages/message_format.hpp"
+#include "wire/fixed_name.hpp"
 
 namespace casty::detail {
 
 /// The work of an entity, as its wake list keeps it. Journals contain it, so new fields come last.
 struct entity_work {
+  static constexpr fixed_name stored_name{"casty.work"};
+
   wall_ms due = never_due;
   wake_ticket open_ticket = {};  // no open or future delivery has a lower one
   // For operators.
@@ -141,8 +143,3 @@ class wake_host {
 };
 
 }  // namespace casty::detail
-
-template <>
-struct casty::schema<casty::detail::entity_work> {
-  static constexpr std::string_view name = "casty.work";
-};

@@ -176,8 +176,7 @@ task<void> carry_out_order(entity_state& state, command_batch& batch, const open
   const bool drops = words[0] == "drop";
   const delivery_number sent = named->delivery ? named->delivery->number : delivery_number();
   drops ? stage_drop(messages, *named) : stage_retry(messages, *named);
-  auto writing = batch.write_messages();
-  co_await writing;
+  co_await batch.write_messages();
   if (drops) {  // the wake list would count the item until its former time
     messages.waker().shard()->dropped(self_of(state.log().actor()), sent);
   }

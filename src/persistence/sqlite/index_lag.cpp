@@ -1,6 +1,5 @@
 #include "persistence/sqlite/index_lag.hpp"
 
-#include <algorithm>
 #include <functional>
 
 #include "persistence/sqlite/stream_inbox.hpp"

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <utility>
 
 #include "persistence/admission.hpp"
 #include "persistence/numbers.hpp"

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <span>
-#include <utility>
 
+#include "core/containers.hpp"
 #include "persistence/streams/change_rules.hpp"
 
 namespace casty::sqlite {
@@ -123,8 +123,7 @@ open_copy& stream_tables::add_copy(open_store& store, std::int64_t stream, copy_
 }
 
 stream_tables::open_store* stream_tables::find_store(std::string_view type) {
-  const auto found = stores_.find(type);
-  return found == stores_.end() ? nullptr : &found->second;
+  return find_value(stores_, type);
 }
 
 open_copy* stream_tables::find_copy(std::string_view type, std::uint32_t shard) {
@@ -132,10 +131,7 @@ open_copy* stream_tables::find_copy(std::string_view type, std::uint32_t shard) 
   return store == nullptr || !store->copies.contains(shard) ? nullptr : store->copies.at(shard);
 }
 
-open_copy* stream_tables::find_stream(std::int64_t stream) {
-  const auto found = copies_.find(stream);
-  return found == copies_.end() ? nullptr : &found->second;
-}
+open_copy* stream_tables::find_stream(std::int64_t stream) { return find_value(copies_, stream); }
 
 stream_tables::open_store& stream_tables::add_store(const store_row& store) {
   has_changes_ = true;
@@ -373,12 +369,7 @@ bool stream_tables::has_entity(open_copy& copy, std::string_view entity) {
 }
 
 std::vector<std::int64_t> stream_tables::streams_of_copies() const {
-  std::vector<std::int64_t> found;
-  found.reserve(copies_.size());
-  for (const auto& [stream, copy] : copies_) {
-    found.push_back(stream);
-  }
-  return found;
+  return transformed(copies_, [](const auto& each) { return each.first; });
 }
 
 void stream_tables::purge(std::int64_t stream) {

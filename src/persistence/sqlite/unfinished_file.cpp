@@ -11,6 +11,7 @@
 #include <filesystem>
 #include <system_error>
 
+#include "core/reject_if.hpp"
 #include "persistence/folders.hpp"
 #include "persistence/streams/change_rules.hpp"
 
@@ -28,9 +29,8 @@ namespace {
 
 // SQLite would apply an old log to the new file.
 std::string unused_backup_path(const std::string& path) {
-  if (path.empty() || path.find('\0') != std::string::npos) {
-    throw error(errc::bad_argument, "the path of a backup is empty, or contains a null character");
-  }
+  reject_if(path.empty() || path.find('\0') != std::string::npos,
+            "the path of a backup is empty, or contains a null character");
   for (const std::string& each : {path, path + "-wal"}) {
     if (struct stat found = {}; ::lstat(each.c_str(), &found) == 0) {
       fail_backup(each, EEXIST);

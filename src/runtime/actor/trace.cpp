@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "core/reject_if.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
 
@@ -59,10 +60,9 @@ std::string current_traceparent() {
 }
 
 void set_tracing(actor_system& system, trace_options options) {
-  if (!(options.share >= 0 && options.share <= 1)) {
-    throw error(errc::bad_argument, "trace_options.share must be between 0 and 1 (is " +
-                                        std::to_string(options.share) + ")");
-  }
+  reject_if(
+      !(options.share >= 0 && options.share <= 1),
+      "trace_options.share must be between 0 and 1 (is " + std::to_string(options.share) + ")");
   using hook = detail::system_measures::span_hook;
   std::shared_ptr<const hook> replacement;
   if (options.spans_to) {

@@ -4,6 +4,8 @@
 #include <map>
 #include <utility>
 
+#include "core/containers.hpp"
+
 namespace casty::detail {
 
 std::shared_ptr<loss> loss_log::add(std::int64_t now, std::string actor, std::string message,
@@ -38,12 +40,7 @@ std::vector<std::shared_ptr<const loss>> loss_log::entries() const {
   for (const std::shared_ptr<loss>& each : entries_) {
     by_time.emplace(each->last_at.load(), each);
   }
-  std::vector<std::shared_ptr<const loss>> sorted;
-  sorted.reserve(by_time.size());
-  for (const auto& [time, each] : by_time) {
-    sorted.push_back(each);
-  }
-  return sorted;
+  return transformed(by_time, [](const auto& each) { return each.second; });
 }
 
 }  // namespace casty::detail

@@ -99,8 +99,7 @@ class deletion_gate {
     round_at_ = duration::max();
     end_subscriptions();
     try {
-      auto reviewing = review_batches();
-      co_await reviewing;
+      co_await review_batches();
     } catch (const std::exception&) {
       holders_.clear();  // the entities report a journal that fails, and a later round repeats
     }
@@ -177,8 +176,7 @@ class deletion_gate {
       co_return;
     }
     const projection_marks marks(self_, *access_of(*token).store(), type_->layout(), part_);
-    auto loading = passed_markers(marks);
-    const std::map<std::string, std::uint64_t> passed = co_await loading;
+    const std::map<std::string, std::uint64_t> passed = co_await passed_markers(marks);
     for (const auto& [name, marker] : passed) {
       if (closed_ && marker < closed_->marker) {
         holders_.push_back(name);
@@ -195,8 +193,7 @@ class deletion_gate {
       pause_ = duration();
     }
     if (closed_ && now() >= marked_at_ + marker_pause_) {
-      auto adding = marks.add_marker();
-      const std::uint64_t marker = co_await adding;
+      const std::uint64_t marker = co_await marks.add_marker();
       closed_->marker = std::min(closed_->marker, marker);
       marked_at_ = now();
       marker_pause_ = marker_pauses.after(marker_pause_);
@@ -206,8 +203,7 @@ class deletion_gate {
 
   // Has each projection that is not retired.
   task<std::map<std::string, std::uint64_t>> passed_markers(const projection_marks& marks) {
-    auto loading = marks.load_list();
-    const std::pair<projection_list, std::uint64_t> list = co_await loading;
+    const std::pair<projection_list, std::uint64_t> list = co_await marks.load_list();
     const std::set<std::string> running = type_->running_projections();
     std::set<std::string> names = running;
     for (const auto& each : list.first.run_at) {
@@ -215,19 +211,16 @@ class deletion_gate {
     }
     std::map<std::string, std::uint64_t> passed;
     for (const std::string& name : names) {
-      auto checking = marks.retirement_of(name);
-      const std::uint64_t retirement = co_await checking;
+      const std::uint64_t retirement = co_await marks.retirement_of(name);
       if (is_retired(retirement)) {
         continue;
       }
       if (!running.contains(name) && is_abandoned(list.first.run_at.at(name))) {
-        auto retiring = marks.advance_retirement(name, retirement);
-        co_await retiring;
+        co_await marks.advance_retirement(name, retirement);
         type_->projections().log_retirement(ctx_.log(), type_->layout().type, name);
         continue;
       }
-      auto reading = marks.passed_marker(name);
-      const std::uint64_t marker = co_await reading;
+      const std::uint64_t marker = co_await marks.passed_marker(name);
       passed[name] = marker;
     }
     co_return passed;

@@ -25,8 +25,7 @@ gap_search::gap_search(detail::cell* self, journal store, const storage_layout& 
       previous_(layout.is_singleton ? "" : prefix_) {}
 
 task<std::vector<event_gap>> gap_search::next() {
-  auto listing = list_names(self_, store_, previous_, searched_at_once);
-  entity_page names = co_await listing;
+  entity_page names = co_await list_names(self_, store_, previous_, searched_at_once);
   previous_ = names.entities.empty() ? previous_ : names.entities.back();
   has_ended_ = names.entities.empty() || previous_.substr(0, prefix_.size()) > prefix_;
   std::erase_if(names.entities, [this](const std::string& name) {

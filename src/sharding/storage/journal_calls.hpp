@@ -71,8 +71,7 @@ template <class Reply, class Begin>
 /// @param first  A load of the entity from its beginning.
 [[nodiscard]] inline task<event_page> load_last(detail::cell* self, journal store,
                                                 std::string entity, pending<event_page> first) {
-  auto loading = reply_of_journal(std::move(first));
-  event_page page = co_await loading;
+  event_page page = co_await reply_of_journal(std::move(first));
   if (!page.events.empty() && page.first + page.events.size() <= page.last) {
     auto rest = reply_of_journal(begin_load(self, store, entity, page.last - 1, 1));
     page = co_await rest;

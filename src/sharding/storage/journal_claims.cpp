@@ -6,11 +6,6 @@
 #include "casty/wire/codec.hpp"
 #include "persistence/admission.hpp"
 
-template <>
-struct casty::schema<casty::sharding::claim> {
-  static constexpr std::string_view name = "casty.claim";
-};
-
 namespace casty::sharding {
 
 namespace {

@@ -12,10 +12,13 @@
 
 #include "casty/persistence/journal.hpp"
 #include "cluster/services/node_journals.hpp"
+#include "wire/fixed_name.hpp"
 
 namespace casty::sharding {
 
 struct claim {
+  static constexpr fixed_name stored_name{"casty.claim"};
+
   std::uint64_t cluster_id = 0;
   std::uint64_t origin = 0;  // see `cluster::claimant`
   std::uint64_t take_overs = 0;

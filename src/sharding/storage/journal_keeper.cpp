@@ -70,16 +70,14 @@ class keeper {
     }
     const journal store(locked);
     if (settings_.is_checked && !settings_.services->journals.hosts_of(settings_.type).is_host) {
-      auto seeking = seek_hosting(store);
-      co_await seeking;
+      co_await seek_hosting(store);
       review_after(checks_.next_pause());
       co_return behaviors::same;
     }
     checks_.reset();
     hosts_seen_at_.reset();
     is_loaded_ = false;
-    auto deciding = decide(store, nullptr, 0);
-    const admission decided = co_await deciding;
+    const admission decided = co_await decide(store, nullptr, 0);
     if (decided.status.failed() || reported_.successor != 0) {
       review_after(successor_interval);
     } else if (settings_.services->journals.self().levels == cluster::member_levels::sufficient) {
@@ -221,8 +219,7 @@ class keeper {
       const result<event_page> page = co_await loading;
       const journal_status status = page ? take_page(*page) : silence(page.error());
       if (status.failure == errc::unavailable && settings_.services->journals.self().member != 0) {
-        auto waiting = wait_for_journal(status);
-        co_await waiting;
+        co_await wait_for_journal(status);
       } else if (status.failed()) {
         detail::note_journal_failure(&*store, status.failure, status.detail);
         co_return status;
@@ -267,11 +264,9 @@ class keeper {
     is_loaded_ = !status.failed();
     if (is_loaded_) {
       claims_.push_back(appended);
-      auto looking = look_for_other_names(store);
-      co_await looking;
+      co_await look_for_other_names(store);
     } else if (status.failure == errc::unavailable) {
-      auto waiting = wait_for_journal(status);
-      co_await waiting;
+      co_await wait_for_journal(status);
     } else if (status.failure != errc::conflict) {
       detail::note_journal_failure(&*store, status.failure, status.detail);
       co_return status;
@@ -321,8 +316,7 @@ class keeper {
     if (hosts.journal_id != 0) {
       if (hosts.journal_id != missing_id_ || now() - loaded_at_ >= mismatch_interval) {
         is_loaded_ = false;
-        auto loading = load(store);
-        (void)co_await loading;
+        (void)co_await load(store);
         compare_with(hosts);
       }
     } else if (missing_id_ != 0) {

@@ -47,8 +47,7 @@ task<void> limited_place::open(const entity_log& log, log_admission& admitted,
         throw_other_owner();
       }
     }
-    auto becoming = admit(log, admitted, own_outages);
-    co_await becoming;
+    co_await admit(log, admitted, own_outages);
     if (access_->has(storage_limit::unread)) {
       auto reading = detail::ask_journal<journal_status>(
           log.actor(),

@@ -4,21 +4,16 @@
 #include <string_view>
 #include <utility>
 
+#include "wire/fixed_name.hpp"
+
 namespace casty::sharding {
 
 struct name_owner {
+  static constexpr fixed_name stored_name{"casty.owner"};
+
   std::string system = {};
   std::string type = {};
 };
-
-}  // namespace casty::sharding
-
-template <>
-struct casty::schema<casty::sharding::name_owner> {
-  static constexpr std::string_view name = "casty.owner";
-};
-
-namespace casty::sharding {
 
 namespace {
 

@@ -13,6 +13,7 @@
 
 #include "casty/actor.hpp"
 #include "persistence/streams/record_codec.hpp"
+#include "wire/fixed_name.hpp"
 
 namespace casty::sharding {
 
@@ -62,19 +63,25 @@ struct part_values {
 };
 
 struct part_reply {
+  static constexpr fixed_name stored_name{"casty.part_reply"};
+
   std::uint8_t failure = 0;  // an `errc`
   std::string detail = {};
   part_values values = {};
 };
 
 struct part_request {
+  static constexpr fixed_name stored_name{"casty.part_request"};
+
   std::uint8_t operation;
   std::uint32_t part;
   part_values values;
   casty::reply_to<part_reply> reply_to;
 };
 
-struct part_traffic : protocol<part_request> {};
+struct part_traffic : protocol<part_request> {
+  static constexpr fixed_name stored_name{"casty.part_server"};
+};
 
 /// The same on all nodes.
 [[nodiscard]] std::string part_server_name(const std::string& type);
@@ -104,6 +111,9 @@ void for_each_record(const std::string& records,
 
 /// A checksum of stored values that does not depend on their order. Archives store it.
 struct content_digest {
+  // Archives have this name, which was derived from the C++ name.
+  static constexpr fixed_name stored_name{"casty::sharding::content_digest"};
+
   std::uint64_t count = 0;
   std::uint64_t sum = 0;
 
@@ -119,21 +129,3 @@ struct content_digest {
 };
 
 }  // namespace casty::sharding
-
-// Archives have this name, which was derived from the C++ name.
-template <>
-struct casty::schema<casty::sharding::content_digest> {
-  static constexpr std::string_view name = "casty::sharding::content_digest";
-};
-template <>
-struct casty::schema<casty::sharding::part_request> {
-  static constexpr std::string_view name = "casty.part_request";
-};
-template <>
-struct casty::schema<casty::sharding::part_reply> {
-  static constexpr std::string_view name = "casty.part_reply";
-};
-template <>
-struct casty::schema<casty::sharding::part_traffic> {
-  static constexpr std::string_view name = "casty.part_server";
-};

@@ -92,8 +92,7 @@ task<event_stream_page> part_operations::read_page(std::uint64_t previous) const
 }
 
 task<part_values> part_operations::read(std::uint64_t previous) {
-  auto reading = read_page(previous);
-  event_stream_page page = co_await reading;
+  event_stream_page page = co_await read_page(previous);
   record_packer records;
   streams::stream_record record;
   for (positioned_event& each : page.events) {
@@ -108,8 +107,7 @@ task<part_values> part_operations::read(std::uint64_t previous) {
 }
 
 task<part_values> part_operations::digest(std::uint64_t previous) {
-  auto reading = read_page(previous);
-  const event_stream_page page = co_await reading;
+  const event_stream_page page = co_await read_page(previous);
   content_digest events;
   for (const positioned_event& each : page.events) {
     previous = each.position;

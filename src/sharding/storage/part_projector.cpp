@@ -63,13 +63,11 @@ class part_projector {
     try {
       if (has_unsaved_position() &&
           (is_last || now() >= save_at_ || model_.handled().marker != offset_.marker())) {
-        auto saving = save_offset();
-        co_await saving;
+        co_await save_offset();
         save_at_ = now() + offset_interval;
       }
       if (!is_last) {
-        auto stepping = step();
-        delay = co_await stepping;
+        delay = co_await step();
         delay = has_unsaved_position() ? std::min(delay, offset_interval) : delay;
       }
     } catch (...) {
@@ -124,19 +122,16 @@ class part_projector {
       (void)co_await asking;
     }
     if (may_run_in(epoch) && !has_valid_position()) {
-      auto loading = load_position(epoch);
-      co_await loading;
+      co_await load_position(epoch);
     }
     if (!has_valid_position()) {
       co_return longer_pause(waiting_pause_max);
     }
     if (offset_.stored() && now() >= renews_at_) {
-      auto renewing = renew_entry();
-      co_await renewing;
+      co_await renew_entry();
     }
     if (!model_.has_handlers()) {
-      auto making = make_handlers();
-      co_await making;
+      co_await make_handlers();
     }
     const std::size_t count_max = model_.page_size();
     auto reading = checked_call<event_stream_page>(self_, [&](reply_to<event_stream_page> done) {
@@ -160,8 +155,7 @@ class part_projector {
       checks_retirement_at_ = now() + retirement_interval;
     }
     if (!has_more && offset_.stored() && now() >= checks_retirement_at_) {
-      auto returning = end_retirement();
-      co_await returning;
+      co_await end_retirement();
     }
     co_return finish_page(page, has_more);
   }
@@ -190,8 +184,7 @@ class part_projector {
       throw error(errc::unavailable, "the shard has closed while the projection started");
     }
     if (offset_.stored()) {
-      auto resuming = model_.resume(std::move(made));
-      co_await resuming;
+      co_await model_.resume(std::move(made));
     } else {
       auto beginning = model_.begin(std::move(made), access_->status(), origin_);
       begins_anew_ = co_await beginning;
@@ -202,25 +195,21 @@ class part_projector {
   // stays blank. The entry in the list comes first, so that no gap opens behind the search.
   task<void> save_first_offset(bool has_events) {
     if (has_events) {
-      auto renewing = renew_entry();
-      co_await renewing;
+      co_await renew_entry();
     }
     bool has_gaps = false;
     if (begins_anew_ || has_searched_early_) {
-      auto reporting = report_gaps();
-      has_gaps = co_await reporting;
+      has_gaps = co_await report_gaps();
     }
     has_searched_early_ = std::exchange(begins_anew_, false) && !has_events && !has_gaps;
     if ((has_events || has_gaps) && has_valid_position()) {
-      auto saving = save_offset();
-      co_await saving;
+      co_await save_offset();
     }
   }
 
   // All projections of the node write the same names, so their writes may race.
   task<void> renew_entry() {
-    auto loading = marks_.load_list();
-    std::pair<projection_list, std::uint64_t> list = co_await loading;
+    std::pair<projection_list, std::uint64_t> list = co_await marks_.load_list();
     const duration time = detail::system_of(self_)->shared_wall_time();
     const auto own = list.first.run_at.find(model_.name());
     if (own == list.first.run_at.end() ||
@@ -244,8 +233,7 @@ class part_projector {
       co_await advancing;
     }
     if (retirement != 0) {
-      auto reporting = report_gaps();
-      (void)co_await reporting;
+      (void)co_await report_gaps();
       auto ending = marks_.end_retirement(model_.name());
       co_await ending;
     }
@@ -258,13 +246,11 @@ class part_projector {
     std::string example;
     for (gap_search search(self_, *access_->store(), type_->layout(), part_);
          !search.has_ended();) {
-      auto searching = search.next();
-      const std::vector<event_gap> gaps = co_await searching;
+      const std::vector<event_gap> gaps = co_await search.next();
       if (!has_valid_position()) {
         throw error(errc::unavailable, "the shard has closed during the search for gaps");
       }
-      auto taking = model_.take_gaps(gaps);
-      co_await taking;
+      co_await model_.take_gaps(gaps);
       count += gaps.size();
       example = gaps.empty() ? example : gaps.back().entity;
     }

@@ -64,8 +64,7 @@ task<behavior<part_traffic>> serve_and_stop(detail::cell* self, std::shared_ptr<
     } else if (operation == part_operation::add_marker) {
       const projection_marks marks(self, part_operations(self, *type, request.part).store(),
                                    type->layout(), request.part);
-      auto adding = marks.add_marker();
-      reply.values.number = co_await adding;
+      reply.values.number = co_await marks.add_marker();
       type->projections().wake(request.part);
     } else {
       part_operations part(self, *type, request.part);

@@ -4,19 +4,13 @@
 
 #include "sharding/storage/journal_calls.hpp"
 #include "sharding/storage/storage_layout.hpp"
+#include "wire/fixed_name.hpp"
 
 namespace casty::sharding {
 
-struct prefix_mark {};
-
-}  // namespace casty::sharding
-
-template <>
-struct casty::schema<casty::sharding::prefix_mark> {
-  static constexpr std::string_view name = "casty.prefix";
+struct prefix_mark {
+  static constexpr fixed_name stored_name{"casty.prefix"};
 };
-
-namespace casty::sharding {
 
 std::string prefix_refusal(const std::string& type, std::string_view stored_name) {
   constexpr std::size_t shown_bytes_max = 64;
@@ -32,14 +26,12 @@ std::string prefix_refusal(const std::string& type, std::string_view stored_name
 task<std::string> check_prefix_in_stream(detail::cell* self, journal store, std::string type) {
   constexpr std::size_t page_names = 64;
   const std::string prefix = type + '/';
-  auto looking = list_names(self, store, prefix, 1);
-  entity_page page = co_await looking;
+  entity_page page = co_await list_names(self, store, prefix, 1);
   if (!page.entities.empty() && page.entities.front().starts_with(prefix)) {
     co_return "";
   }
   for (std::string previous;; previous = page.entities.back()) {
-    auto listing = list_names(self, store, previous, page_names);
-    page = co_await listing;
+    page = co_await list_names(self, store, previous, page_names);
     if (page.entities.empty()) {
       co_return "";
     }
@@ -66,8 +58,7 @@ task<std::string> check_prefix_in_journal(detail::cell* self, journal store, std
     }
   }
   const stored_snapshot marked{1, stored_value::of(prefix_mark())};
-  auto saving = write_snapshot(self, store, mark, marked, 1);
-  co_await saving;
+  co_await write_snapshot(self, store, mark, marked, 1);
   co_return "";
 }
 

@@ -11,15 +11,17 @@
 #include <cstdint>
 #include <map>
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include "casty/actor.hpp"
 #include "sharding/storage/storage_layout.hpp"
+#include "wire/fixed_name.hpp"
 
 namespace casty::sharding {
 
 struct projection_list {
+  static constexpr fixed_name stored_name{"casty.projection_list"};
+
   std::map<std::string, std::int64_t> run_at = {};  // nanoseconds of the cluster's wall clock
 };
 
@@ -65,8 +67,3 @@ class projection_marks {
 };
 
 }  // namespace casty::sharding
-
-template <>
-struct casty::schema<casty::sharding::projection_list> {
-  static constexpr std::string_view name = "casty.projection_list";
-};

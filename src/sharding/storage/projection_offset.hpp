@@ -6,11 +6,11 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include "casty/actor.hpp"
 #include "casty/persistence/journal.hpp"
+#include "wire/fixed_name.hpp"
 
 namespace casty::sharding {
 
@@ -24,6 +24,8 @@ struct position_origin {
 
 /// The state of that snapshot. New fields come last.
 struct offset_state {
+  static constexpr fixed_name stored_name{"casty.position_origin"};
+
   std::uint64_t import_id = 0;
   std::uint64_t loss_epoch = 0;
   std::uint64_t marker = 0;  // see projection_marks.hpp
@@ -56,8 +58,3 @@ class projection_offset {
 };
 
 }  // namespace casty::sharding
-
-template <>
-struct casty::schema<casty::sharding::offset_state> {
-  static constexpr std::string_view name = "casty.position_origin";
-};

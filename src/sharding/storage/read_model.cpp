@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "cluster/state/reject_if.hpp"
+#include "core/reject_if.hpp"
 
 namespace casty::sharding {
 
@@ -14,7 +14,7 @@ void read_model::move_to(const handled_events& loaded) {
 
 detail::untyped_projection read_model::make() const {
   detail::untyped_projection made = definition_.factory(part_);
-  cluster::reject_if(made.every <= duration(), "shard_projection::every must be positive");
+  reject_if(made.every <= duration(), "shard_projection::every must be positive");
   return made;
 }
 
@@ -22,8 +22,7 @@ detail::untyped_projection read_model::make() const {
 task<std::uint64_t> read_model::own_offset(const detail::untyped_projection& made) {
   std::uint64_t position = 0;
   if (made.offset) {
-    auto reading = made.offset.run();
-    position = co_await reading;
+    position = co_await made.offset.run();
   }
   co_return position;
 }
@@ -49,25 +48,20 @@ task<bool> read_model::continue_after_import(const detail::untyped_projection& m
   if (!made.offset) {
     co_return true;
   }
-  auto opening = own_offset(made);
-  (void)co_await opening;
-  auto storing = made.on_page.run(status.import_end);
-  co_await storing;
-  auto checking = own_offset(made);
-  const std::uint64_t stored = co_await checking;
+  (void)co_await own_offset(made);
+  co_await made.on_page.run(status.import_end);
+  const std::uint64_t stored = co_await own_offset(made);
   co_return stored == status.import_end;
 }
 
 // An import into fewer parts must not leave the results of the others.
 task<void> read_model::reset(const detail::untyped_projection& made,
                              std::uint32_t former_parts) const {
-  auto resetting = made.on_reset.run();
-  co_await resetting;
+  co_await made.on_reset.run();
   for (std::uint32_t at = part_ + layout_->parts; at < former_parts; at += layout_->parts) {
     const detail::untyped_projection former = definition_.factory(at);
     if (former.on_reset) {
-      auto clearing = former.on_reset.run();
-      co_await clearing;
+      co_await former.on_reset.run();
     }
   }
 }
@@ -76,8 +70,7 @@ task<void> read_model::reset(const detail::untyped_projection& made,
 task<bool> read_model::begin(detail::untyped_projection made, part_status status,
                              position_origin origin) {
   if (origin.loss_epoch == 0 && std::ranges::count(status.continued, name()) != 0) {
-    auto continuing = continue_after_import(made, status);
-    const bool continues = co_await continuing;
+    const bool continues = co_await continue_after_import(made, status);
     if (continues) {
       handled_ = {status.import_end};
       handlers_ = std::move(made);
@@ -86,17 +79,13 @@ task<bool> read_model::begin(detail::untyped_projection made, part_status status
   }
   const bool has_new_positions = origin != position_origin();
   if (made.on_reset) {
-    auto resetting = reset(made, status.former_parts);
-    co_await resetting;
+    co_await reset(made, status.former_parts);
   }
-  auto reading = own_offset(made);
-  const std::uint64_t position = co_await reading;
-  cluster::reject_if(made.on_reset && position != 0,
-                     "on_reset must set the offset of the projection to 0");
-  cluster::reject_if(
-      !made.on_reset && made.offset && (has_new_positions || position != 0),
-      "the projection must begin again, as after an import or a loss of events; give "
-      "it an on_reset that deletes its results and its offset");
+  const std::uint64_t position = co_await own_offset(made);
+  reject_if(made.on_reset && position != 0, "on_reset must set the offset of the projection to 0");
+  reject_if(!made.on_reset && made.offset && (has_new_positions || position != 0),
+            "the projection must begin again, as after an import or a loss of events; give "
+            "it an on_reset that deletes its results and its offset");
   if (!made.on_reset && has_new_positions) {
     log_.warning(
         "a projection without on_reset begins at the first event, after an import or a loss",
@@ -132,8 +121,7 @@ task<bool> read_model::take_page(const event_stream_page& page, permission_check
       co_return false;
     }
     if (count != 0 && running.on_page) {
-      auto storing = running.on_page.run(reached.position);
-      co_await storing;
+      co_await running.on_page.run(reached.position);
     }
   } catch (...) {
     const bool has_page_failed = count == page.events.size() || next != permission::goes_on;
@@ -167,8 +155,7 @@ task<void> read_model::take_gaps(const std::vector<event_gap>& gaps) {
     }
   }
   if (!gaps.empty() && running.on_page) {
-    auto storing = running.on_page.run(handled_.position);
-    co_await storing;
+    co_await running.on_page.run(handled_.position);
   }
   handlers_ = std::move(running);
 }

@@ -56,8 +56,7 @@ class status_reader {
         tokens.push_back(each.token);
       }
     }
-    auto reading = read(std::move(tokens));
-    const journal_status failure = co_await reading;
+    const journal_status failure = co_await read(std::move(tokens));
     for (const status_request& each : requests) {
       const bool is_read = !is_for_all(each) && !access_of(*each.token).has(storage_limit::unread);
       each.reply_to.tell(is_read ? journal_status() : failure);

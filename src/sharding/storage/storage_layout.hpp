@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "casty/persistence/journal.hpp"
+#include "wire/fixed_name.hpp"
 
 namespace casty::sharding {
 
@@ -88,6 +89,8 @@ struct own_name {
 /// The last event of `storage_layout::status_entity`. Each new owner of a shard reads it before its
 /// entities recover. New fields come last.
 struct part_status {
+  static constexpr fixed_name stored_name{"casty.status"};
+
   std::uint64_t export_id = 0;  // random; 0: no export is running
   // The export ends with this member.
   std::uint64_t exporter_cluster = 0;
@@ -122,8 +125,3 @@ template <class Value>
 }
 
 }  // namespace casty::sharding
-
-template <>
-struct casty::schema<casty::sharding::part_status> {
-  static constexpr std::string_view name = "casty.status";
-};

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "config/resolving.hpp"
+#include "core/reject_if.hpp"
 #include "persistence/streams/stream_store.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/storage/deletion_gate.hpp"
@@ -84,10 +85,8 @@ bool type_storage::has_rivals() const {
 
 void type_storage::check_prefix() const {
   if (!layout_.name_prefix) {
-    if (!layout_.descendant_separator.empty()) {
-      throw error(errc::bad_argument,
-                  "descendant_separator of '" + layout_.type + "' needs name_prefix");
-    }
+    reject_if(!layout_.descendant_separator.empty(),
+              "descendant_separator of '" + layout_.type + "' needs name_prefix");
     return;
   }
   const std::string& own = *layout_.name_prefix;

@@ -10,13 +10,13 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "casty/sharding/detail/shard_token.hpp"
 #include "cluster/services/node_services.hpp"
 #include "sharding/storage/shard_storage.hpp"
 #include "sharding/type_limits.hpp"
+#include "wire/fixed_name.hpp"
 
 namespace casty::sharding {
 
@@ -27,6 +27,8 @@ using token_ptr = std::shared_ptr<const detail::shard_token>;
 
 /// A type, as one of its hosts describes it. New fields come last.
 struct type_description {
+  static constexpr fixed_name stored_name{"casty.type_description"};
+
   storage_layout layout = {};
   bool awaits_import = false;
   bool has_other_journal = false;      // entities or remembered ids are outside of the parts
@@ -144,8 +146,3 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
 [[nodiscard]] std::shared_ptr<type_storage> storage_behind(const detail::shard_actors& shards);
 
 }  // namespace casty::sharding
-
-template <>
-struct casty::schema<casty::sharding::type_description> {
-  static constexpr std::string_view name = "casty.type_description";
-};

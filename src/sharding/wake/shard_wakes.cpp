@@ -1,6 +1,5 @@
 #include "sharding/wake/shard_wakes.hpp"
 
-#include <cstdint>
 #include <utility>
 
 #include "cluster/services/node_services.hpp"

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "persistence/messages/wake_host.hpp"
+#include "wire/fixed_name.hpp"
 
 namespace casty::sharding {
 
@@ -23,6 +24,8 @@ using detail::wall_ms;
 
 /// The event of a wake list. Journals contain it, so new fields come last.
 struct wake_record {
+  static constexpr fixed_name stored_name{"casty.wake"};
+
   /// With ids of 1 KiB, an event stays below the limit of a replicated write.
   static constexpr std::size_t entries_max = 2000;
 
@@ -35,6 +38,8 @@ struct wake_record {
 
 /// The only event of `storage_layout::wake_layout_entity`.
 struct wake_layout {
+  static constexpr fixed_name stored_name{"casty.wake_layout"};
+
   std::uint32_t num_shards = 0;
 };
 
@@ -125,12 +130,3 @@ class wake_entries {
 };
 
 }  // namespace casty::sharding
-
-template <>
-struct casty::schema<casty::sharding::wake_record> {
-  static constexpr std::string_view name = "casty.wake";
-};
-template <>
-struct casty::schema<casty::sharding::wake_layout> {
-  static constexpr std::string_view name = "casty.wake_layout";
-};

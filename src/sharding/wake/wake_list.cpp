@@ -144,8 +144,7 @@ class wake_list {
       } else if (system_->now() < recovers_at_) {
         refuse_all(failure_);
       } else {
-        auto working = work();
-        co_await working;
+        co_await work();
       }
     } catch (...) {
       fail(detail::current_failure());
@@ -213,8 +212,7 @@ class wake_list {
     if (!log_.is_current()) {
       places_.clear();
       if (!is_stream()) {
-        auto checking = check_layout();
-        co_await checking;
+        co_await check_layout();
       }
       auto recovering = log_.recover([this] { return replay(); }, [this] { recovered(); });
       co_await recovering;
@@ -233,8 +231,7 @@ class wake_list {
     }
     const bool may_write = is_only_owner() && system_->now() >= writes_at_;
     if (!waiting_.empty() || (entries_.has_changes() && may_write)) {
-      auto writing = write();
-      co_await writing;
+      co_await write();
       set_failing(false);
     } else if (!entries_.is_waking()) {
       set_failing(false);

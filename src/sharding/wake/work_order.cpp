@@ -6,6 +6,7 @@
 #include "casty/sharding/entity_ref.hpp"
 #include "cluster/services/entity_orders.hpp"
 #include "core/error_detail.hpp"
+#include "core/reject_if.hpp"
 #include "sharding/entity_places.hpp"
 #include "sharding/storage/type_storage.hpp"
 #include "sharding/wake/call_parcel.hpp"
@@ -79,9 +80,8 @@ void start_work_order(clustered_actor_system& node, work_order order) {
   detail::check_entity_id(order.id);
   detail::shard_directory& directory = detail::shards_of(node);
   const auto storage = sharding::find_storage(directory, order.type);
-  if (storage == nullptr || storage->layout().is_data) {
-    throw error(errc::bad_argument, "this node has not spawned the type '" + order.type + "'");
-  }
+  reject_if(storage == nullptr || storage->layout().is_data,
+            "this node has not spawned the type '" + order.type + "'");
   const detail::actor_handle shard = sharding::find_shard_actor(directory, order.type, order.id);
   send_order(detail::services_of(node), shard, std::move(order), attempts_max);
 }

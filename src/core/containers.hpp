@@ -6,7 +6,7 @@
 #include <type_traits>
 #include <vector>
 
-namespace casty::cluster {
+namespace casty {
 
 /// Returns a pointer to the value with this key, or null.
 template <class Map, class Key>
@@ -27,4 +27,4 @@ template <class Range, class Function>
   return results;
 }
 
-}  // namespace casty::cluster
+}  // namespace casty

@@ -6,7 +6,7 @@
 
 #include "casty/core/error.hpp"
 
-namespace casty::cluster {
+namespace casty {
 
 /// The caller builds the text in any case, so this is not for the path of messages.
 ///
@@ -17,4 +17,4 @@ inline void reject_if(bool is_wrong, const std::string& text) {
   }
 }
 
-}  // namespace casty::cluster
+}  // namespace casty
