@@ -44,11 +44,11 @@ class Repository:
         self.git("add", "--all")
         self.git("commit", "--message=change")
 
-    def failures(self):
+    def failures(self, *options):
         """The checks that fail, each as `LINTER FILE`."""
         environment = {**os.environ, "XDG_CACHE_HOME": str(self.folder / "build/cache")}
         done = subprocess.run(
-            [self.folder / ".ci/lint"], env=environment, capture_output=True, text=True
+            [self.folder / ".ci/lint", *options], env=environment, capture_output=True, text=True
         )
         lines = done.stdout.splitlines()
         failed = {line.removeprefix("failed: ") for line in lines if line.startswith("failed: ")}
@@ -113,12 +113,23 @@ def a_changed_source_must_compile_without_its_unit(repository):
     assert repository.failures() == set()
 
 
+def only_the_latest_of_many_changed_sources_are_compiled(repository):
+    repository.write("src/base.cpp", "std::string base();\n")
+    repository.commit()
+    for number in range(40):
+        repository.write(f"src/later_{number}.cpp", f"int later_{number}() {{ return 0; }}\n")
+    repository.commit()
+    assert repository.failures() == set()
+    assert repository.failures("--all") == {"clang++-19 src/base.cpp"}
+
+
 CASES = [
     each_linter_fails_a_new_file,
     an_old_file_stays_old_when_it_moves_and_changes,
     a_changed_header_ends_a_cached_result,
     units_have_the_findings_of_their_files,
     a_changed_source_must_compile_without_its_unit,
+    only_the_latest_of_many_changed_sources_are_compiled,
 ]
 
 
