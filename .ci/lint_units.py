@@ -13,7 +13,7 @@ import sys
 import tempfile
 from typing import NamedTuple
 
-from lint_sources import Commands, text_of
+from lint_sources import Commands, text_of, with_includes
 
 # More files would save little, and leave a core idle at the end.
 ISOLATED_FILES_MAX = 16
@@ -22,6 +22,11 @@ PLAIN_FILES_MAX = 90
 GLOBAL_CODE = re.compile(r'^(template <>|namespace (casty|std|cereal|support)\b|#\s*define'
                          r'|extern "C"|CEREAL_|void\* operator new)', re.MULTILINE)
 ERROR = re.compile(r"^(\S+?):\d+:\d+: error: ", re.MULTILINE)
+# The headers in these folders declare the same names, such as `Deposit`, outside any namespace.
+CONFLICTING_HEADERS = ("examples/", "tests/compile_fail/")
+# Most units of sources include these headers, so they are parsed only once.
+PRECOMPILED = ["tests/precompiled/header/libraries.hh", "include/casty/cluster.hpp",
+               "include/casty/persistence.hpp", "include/casty/simulation.hpp"]
 
 
 class Kind(NamedTuple):
@@ -31,6 +36,7 @@ class Kind(NamedTuple):
     isolates: bool  # each file gets a namespace of its own
     settings: tuple[pathlib.Path, ...]
     defines: tuple[str, ...]
+    own_headers: frozenset[pathlib.Path] = frozenset()  # from CONFLICTING_HEADERS
 
 
 class Unit(NamedTuple):
@@ -66,6 +72,15 @@ class Units:
     def __init__(self, build: pathlib.Path, commands: Commands) -> None:
         self.build = build
         self.commands = commands
+        self.precompiled_flags: list[str] = []
+
+    def precompile(self, clang: str) -> None:
+        """If that fails, the units parse the headers, and report their errors."""
+        header, output = self.build / "precompiled.hpp", self.build.resolve() / "precompiled.pch"
+        header.write_text("".join(f'#include "{each}"\n' for each in PRECOMPILED))
+        command = [clang, "-fpch-instantiate-templates", str(header), "-o", str(output)]
+        done = subprocess.run([*command, *self.commands.flags("-isystem")], capture_output=True)
+        self.precompiled_flags = ["-include-pch", str(output)] if done.returncode == 0 else []
 
     def kind_of(self, file: str) -> Kind:
         path = pathlib.Path(file)
@@ -75,7 +90,9 @@ class Units:
         defines = self.commands.defines_of(file)
         is_test = path.parts[0] in ("tests", "bench") and path.parts[1] != "support"
         if is_test or re.search(r"^int main\(", text_of(path), re.MULTILINE):
-            return Kind(path.parts[0], True, settings, defines)
+            own_headers = frozenset(each for each in with_includes(file) - {path}
+                                    if str(each).startswith(CONFLICTING_HEADERS))
+            return Kind(path.parts[0], True, settings, defines, own_headers)
         # The build compiles the sources of a target as a unit, too.
         return Kind(self.commands.target_of(file) or str(path.parent), False, settings, defines)
 
@@ -100,6 +117,7 @@ class Units:
             # headers so, because no header includes one of its files.
             has_sources = unit.files[0].endswith(".cpp")
             flags = self.commands.flags("-isystem" if has_sources else "-I")
+            flags += self.precompiled_flags if has_sources else []
             done = subprocess.run(
                 [*command, *flags, *unit.kind.defines], capture_output=True, text=True
             )

@@ -37,7 +37,7 @@ demo_packages=("${library_packages[@]}" libpq-dev libutf8proc-dev)
 # Meson needs cmake to find doctest and rapidcheck, which have no pkg-config files.
 test_packages=("${demo_packages[@]}" cmake doctest-dev etcd-server iproute2 librapidcheck-dev
   libbenchmark-dev nftables openssl pgbouncer postgresql python3-yaml)
-lint_packages=(clang-19 clang-format-19 clang-tidy-22 flake8 git mypy shellcheck)
+lint_packages=(clang-19 clang-22 clang-format-19 clang-tidy-22 flake8 git mypy shellcheck)
 
 meson=meson
 # The packages that `install_missing` was not allowed to install.
