@@ -23,7 +23,7 @@ GLOBAL_CODE = re.compile(r'^(template <>|namespace (casty|std|cereal|support)\b|
                          r'|extern "C"|CEREAL_|void\* operator new)', re.MULTILINE)
 ERROR = re.compile(r"^(\S+?):\d+:\d+: error: ", re.MULTILINE)
 # The headers in these folders declare the same names, such as `Deposit`, outside any namespace.
-CONFLICTING_HEADERS = ("examples/", "tests/compile_fail/")
+CONFLICTING_HEADERS = re.compile("examples/(?!ledger/)|tests/compile_fail/")
 # Most units of sources include these headers, so they are parsed only once.
 PRECOMPILED = ["tests/precompiled/header/libraries.hh", "include/casty/cluster.hpp",
                "include/casty/persistence.hpp", "include/casty/simulation.hpp"]
@@ -91,7 +91,7 @@ class Units:
         is_test = path.parts[0] in ("tests", "bench") and path.parts[1] != "support"
         if is_test or re.search(r"^int main\(", text_of(path), re.MULTILINE):
             own_headers = frozenset(each for each in with_includes(file) - {path}
-                                    if str(each).startswith(CONFLICTING_HEADERS))
+                                    if CONFLICTING_HEADERS.match(str(each)))
             return Kind(path.parts[0], True, settings, defines, own_headers)
         # The build compiles the sources of a target as a unit, too.
         return Kind(self.commands.target_of(file) or str(path.parent), False, settings, defines)

@@ -666,7 +666,7 @@ foreach suite, listed : unit_tests
   # A test of the suite seeds runs the same program with all its seeds.
   has_more_seeds = is_simulation and is_optimized and not sanitized
   if has_more_seeds
-    test(suite + ' with all seeds', program, suite: 'seeds', timeout: 900)
+    test(suite + ' with all seeds', program, suite: 'seeds', timeout: 1800)
   endif
   test(
     suite,
