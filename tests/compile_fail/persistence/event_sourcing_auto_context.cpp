@@ -1,4 +1,7 @@
-// expect: TakeACommandContextInsteadOfAuto
+// expect(g++): TakeACommandContextInsteadOfAuto
+// clang prints the instantiations of the generic lambda before the note with that name.
+// expect(clang): call to deleted member function 'reminders'
+// expect-note: TakeACommandContextInsteadOfAuto
 // lines: g++ 30 clang 40
 #include "../support/short_entity.hpp"
 
