@@ -58,19 +58,19 @@ void archive_reader::fail(const std::string& reason) const {
   throw error(errc::corrupt, path() + ": " + reason);
 }
 
+void archive_reader::fail_if(bool is_wrong, const char* reason) const {
+  if (is_wrong) {
+    fail(reason);
+  }
+}
+
 sqlite::database& archive_reader::checked_file() {
-  if (file_.number("PRAGMA application_id") != id_of_journals) {
-    fail("it is neither an archive nor a journal of casty");
-  }
-  if (file_.number("PRAGMA user_version") > 1) {
-    fail("it was written by a later release of casty");
-  }
-  if (file_.is_log_damaged()) {
-    fail("its write-ahead log is damaged");
-  }
-  if (sqlite::log_mark::is_log_lost(file_)) {
-    fail("its write-ahead log is missing; put the -wal file beside it");
-  }
+  fail_if(file_.number("PRAGMA application_id") != id_of_journals,
+          "it is neither an archive nor a journal of casty");
+  fail_if(file_.number("PRAGMA user_version") > 1, "it was written by a later release of casty");
+  fail_if(file_.is_log_damaged(), "its write-ahead log is damaged");
+  fail_if(sqlite::log_mark::is_log_lost(file_),
+          "its write-ahead log is missing; put the -wal file beside it");
   reject_if(sqlite::stream_catalog::exists_in(file_),
             path() +
                 ": it has one node's copies of replicated data, which may be outdated; "
@@ -83,9 +83,7 @@ void archive_reader::read_manifest() {
   std::vector<stored_value> events;
   for (std::uint64_t previous = 0; previous < 3; ++previous) {
     event_page page = load(entity, previous);
-    if (page.events.empty()) {
-      fail("the archive is incomplete; export again");
-    }
+    fail_if(page.events.empty(), "the archive is incomplete; export again");
     events.push_back(std::move(page.events.front()));
   }
   std::uint32_t format = 0;
@@ -122,9 +120,8 @@ std::uint64_t archive_reader::scan(std::uint64_t previous,
   for (std::size_t bytes = 0; bytes < scanned_bytes_max && row.step();) {
     const event_row event{number_in(row, 0), row.number(1),          row.text(2),
                           number_in(row, 3), type_at(row.number(4)), row.bytes(5)};
-    if (std::exchange(previous, event.position) >= event.position) {
-      fail("it is damaged: its events are out of order");
-    }
+    fail_if(std::exchange(previous, event.position) >= event.position,
+            "it is damaged: its events are out of order");
     bytes += row_bytes + event.entity.size() + event.bytes.size();
     if (event.entity != manifest_entity) {
       visit(event);
@@ -144,9 +141,7 @@ std::vector<entity_row> archive_reader::entities(std::string& from, std::size_t 
     const std::string_view name = row.text(0);
     const std::uint64_t first = number_in(row, 2);
     const std::uint64_t last = std::max(number_in(row, 1), number_in(row, 3));
-    if (name < from) {
-      fail("it is damaged: its names are out of order");
-    }
+    fail_if(name < from, "it is damaged: its names are out of order");
     from.assign(name).push_back('\0');
     if (last != 0 && name != manifest_entity) {
       found.push_back({std::string(name), {first == 0 ? last : first - 1, last}});
@@ -239,12 +234,10 @@ bool archive_reader::continue_check() {
       note_size(name, snapshot->state.bytes.size());
     }
   }
-  if (rows.empty() && manifest_ && manifest_->digests != digests_) {
-    fail("the archive is damaged: its content does not match its checksums");
-  }
-  if (rows.empty() && ranged_events_ != digests_.events.count) {
-    fail("it is damaged: events are missing; see: casty journal check");
-  }
+  fail_if(rows.empty() && manifest_ && manifest_->digests != digests_,
+          "the archive is damaged: its content does not match its checksums");
+  fail_if(rows.empty() && ranged_events_ != digests_.events.count,
+          "it is damaged: events are missing; see: casty journal check");
   return !rows.empty();
 }
 

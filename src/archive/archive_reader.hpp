@@ -76,6 +76,7 @@ class archive_reader {
  private:
   [[nodiscard]] sqlite::database& checked_file();
   [[noreturn]] void fail(const std::string& reason) const;
+  void fail_if(bool is_wrong, const char* reason) const;
   void read_manifest();
   [[nodiscard]] const stored_type& type_at(std::int64_t id) const;
   void note_size(std::string_view entity, std::size_t bytes);

@@ -8,6 +8,7 @@
 #include <system_error>
 
 #include "archive/projection_probe.hpp"
+#include "core/reject_if.hpp"
 
 namespace casty::archive {
 
@@ -90,9 +91,8 @@ void exporter::check_types() {
   for (const std::string& each : problems) {
     text.append("; ").append(each);
   }
-  if (!problems.empty() || parts_.types().empty()) {
-    throw error(errc::bad_argument, problems.empty() ? "the cluster has no type to export" : text);
-  }
+  reject_if(!problems.empty(), text);
+  reject_if(parts_.types().empty(), "the cluster has no type to export");
   for (const std::string& each : options_.skip) {
     if (!client_->places().contains(each)) {
       summary_.notes.push_back("The cluster does not run the skipped type '" + each + "'.");

@@ -42,10 +42,9 @@ std::string id_in_cursor(const storage_layout& layout, const std::string& cursor
     (void)std::from_chars(&cursor[at], &cursor[at + 2], byte, 16);
     id += static_cast<char>(byte);
   }
-  if (cursor_after(layout, id) != cursor) {
-    throw error(errc::bad_argument, "the cursor does not fit the storage of '" + layout.type +
-                                        "'; begin again without a cursor");
-  }
+  reject_if(
+      cursor_after(layout, id) != cursor,
+      "the cursor does not fit the storage of '" + layout.type + "'; begin again without a cursor");
   return id;
 }
 

@@ -5,18 +5,15 @@
 #include <utility>
 
 #include "core/check.hpp"
+#include "core/mix_bits.hpp"
 #include "persistence/checksum.hpp"
 
 namespace casty::consensus {
 
 namespace {
 
-// Steele, Lea & Flood 2014, "Fast splittable pseudorandom number generators".
 std::uint64_t next_random(std::uint64_t& state) noexcept {
-  std::uint64_t mixed = state += 0x9E3779B97F4A7C15U;
-  mixed = (mixed ^ (mixed >> 30)) * 0xBF58476D1CE4E5B9U;
-  mixed = (mixed ^ (mixed >> 27)) * 0x94D049BB133111EBU;
-  return mixed ^ (mixed >> 31);
+  return detail::mix_bits(state += 0x9E3779B97F4A7C15U);
 }
 
 // A trial is granted in the term of the voter, which may be an earlier one.

@@ -80,10 +80,9 @@ access_rules::access_rules(const std::string& host, const std::string& token_fil
     throw error(errc::bad_argument, "the host '" + host + "' of the " + server.name +
                                         " is not an IP address, such as 0.0.0.0");
   }
-  if (token_file.empty() && !address->is_loopback()) {
-    throw error(errc::bad_argument, "others can reach the " + server.name + " at " + host +
-                                        ": set token_file in " + server.options);
-  }
+  reject_if(token_file.empty() && !address->is_loopback(),
+            "others can reach the " + server.name + " at " + host + ": set token_file in " +
+                server.options);
   address_ = address->to_string();
   token_ = token_file.empty() ? "" : read_token(token_file);
 }

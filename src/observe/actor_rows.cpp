@@ -50,7 +50,8 @@ actor_row named_row(detail::system_services& system, const cell& actor) {
 void describe_wait(detail::worker& worker, const cell& actor, actor_row& row) {
   const detail::rare_data& rare = *actor.rare;
   row.seconds = seconds_waited(worker, actor);
-  row.awaits_journal = rare.journal.is_open;
+  const bool has_reply = (actor.flags & detail::resumable) != 0;
+  row.awaits_journal = rare.journal.is_open && !has_reply;
   if (row.awaits_journal) {
     row.activity =
         "awaits the journal (" + std::string(name_of_operation(rare.journal.operation)) + ')';
@@ -58,7 +59,7 @@ void describe_wait(detail::worker& worker, const cell& actor, actor_row& row) {
     row.awaited = describe_awaited(worker.system, rare.awaited);
     row.activity = "awaits " + row.awaited.text;
   } else {
-    row.activity = "is suspended";
+    row.activity = has_reply ? "waits for its worker" : "is suspended";
   }
   row.activity += ", in " + std::string(rare.waiting.message->operations->name);
 }

@@ -8,6 +8,7 @@
 #include "core/assert.hpp"
 #include "runtime/messaging/ask_queue.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
+#include "runtime/messaging/inflight_sends.hpp"
 #include "sharding/type_limits.hpp"
 
 namespace casty::sharding {
@@ -84,6 +85,17 @@ shard_entities::entity* shard_entities::start_for(parcel_ptr& parcel) {
   return &started;
 }
 
+// A command needs two turns of its entity: one for its handler, and one after its write. A start
+// needs about eight, and may wait for a place, so one start at a time is timed. It counts only
+// while the worker is behind: otherwise it waits for its storage, and requests outlast a failover.
+bool shard_entities::is_flooded(const actor_handle& receiver) {
+  const duration wait_max = host_.limits().chosen().wait_max;
+  const std::int64_t lap_ns = wait_max == duration() ? 0 : home_of(receiver.actor)->lap_ns.load();
+  const auto start = lap_ns == 0 ? nullptr : timed_start_.lock();
+  return lap_ns > wait_max.count() / (receiver == host_.self() ? 8 : 2) ||
+         (start != nullptr && !start->has_any_left() && start->stands(host_.limits().now()));
+}
+
 bool shard_entities::is_refused(entity& receiver, const shard_parcel& parcel) {
   type_limits& limits = host_.limits();
   if (limits.chosen().wait_max == duration()) {
@@ -92,6 +104,9 @@ bool shard_entities::is_refused(entity& receiver, const shard_parcel& parcel) {
   const duration now = limits.now();
   if (receiver.asks == nullptr) {
     receiver.asks = std::make_shared<detail::ask_queue>(limits.chosen().wait_max, now);
+    if (const auto start = timed_start_.lock(); start == nullptr || start->has_any_left()) {
+      timed_start_ = receiver.asks;
+    }
   }
   if (receiver.asks->stands(now)) {
     limits.refuse(parcel, parcel.header.request == 0 ? errc::overloaded
@@ -122,6 +137,10 @@ void shard_entities::deliver(parcel_ptr parcel) {
     return;
   }
   const bool is_new = found == entities_.end();
+  if (parcel->ask() != nullptr && is_flooded(is_new ? host_.self() : found->second.actor)) {
+    host_.limits().refuse_flood(*parcel);
+    return;
+  }
   entity* const running = is_new ? start_for(parcel) : &found->second;
   const bool is_ask = running != nullptr && parcel->ask() != nullptr;
   if (running == nullptr || (is_ask && is_refused(*running, *parcel))) {

@@ -162,6 +162,7 @@ class shard_entities {
   [[nodiscard]] entity_table::value_type* find(const std::string& id) noexcept;
   [[nodiscard]] entity_table::value_type* find(const actor_handle& actor) noexcept;
   void deliver_unlisted(parcel_ptr parcel);
+  [[nodiscard]] bool is_flooded(const actor_handle& receiver);
   [[nodiscard]] bool is_refused(entity& receiver, const shard_parcel& parcel);
   [[nodiscard]] entity* start_for(parcel_ptr& parcel);
   entity& start(const std::string& id);
@@ -196,7 +197,8 @@ class shard_entities {
   detail::place_pool::place granted_;           // while the messages of its entity are delivered
   // The longest idle entities, as of some time ago. The oldest one comes last.
   std::vector<std::pair<std::uint64_t, std::string>> evictable_;
-  std::size_t evicted_ = 0;  // they have not ended yet
+  std::size_t evicted_ = 0;                       // they have not ended yet
+  std::weak_ptr<detail::ask_queue> timed_start_;  // see `is_flooded`
 };
 
 }  // namespace casty::sharding

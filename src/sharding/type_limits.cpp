@@ -7,6 +7,7 @@
 
 #include "casty/config/settings.hpp"
 #include "casty/sharding/sharded.hpp"
+#include "core/reject_if.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/messaging/limited_log.hpp"
@@ -38,26 +39,20 @@ chosen_limits choose_limits(const detail::system_services& system, const std::st
       system.config.get() == nullptr ? actor_settings() : settings_for(*system.config.get(), type);
   const sharding_settings& file = configured_type.sharding;
   const sharding_settings overload = code.hosted.is_hosted ? sharding_settings() : file;
-  const auto refuse = [&type](const std::string& option, const std::string& problem) {
-    throw error(errc::bad_argument, option + " of '" + type + "' " + problem);
+  const auto refuse_if = [&type](bool is_wrong, const char* option, const std::string& problem) {
+    reject_if(is_wrong, option + (" of '" + type + "' ") + problem);
   };
   const auto choose = [&](const char* option, std::uint32_t own,
                           const std::optional<std::uint32_t>& configured, std::uint32_t built_in,
                           std::uint32_t most = UINT32_MAX) {
-    if (own > most) {
-      refuse(option, "is " + std::to_string(own) + "; allowed are up to " + std::to_string(most));
-    }
+    refuse_if(own > most, option,
+              "is " + std::to_string(own) + "; allowed are up to " + std::to_string(most));
     return own != 0 ? own : configured.value_or(built_in);
   };
-  if (code.wait_max < duration()) {
-    refuse("wait_max", "is negative; use 0 for no limit");
-  }
-  if (code.keep_keys_for < duration()) {
-    refuse("keep_keys_for", "is negative");
-  }
-  if (code.running_max != 0 && code.remember_in) {
-    refuse("running_max", "would stop entities that remember_in keeps running; remove one option");
-  }
+  refuse_if(code.wait_max < duration(), "wait_max", "is negative; use 0 for no limit");
+  refuse_if(code.keep_keys_for < duration(), "keep_keys_for", "is negative");
+  refuse_if(code.running_max != 0 && code.remember_in, "running_max",
+            "would stop entities that remember_in keeps running; remove one option");
   const detail::message_limits usual;
   using seconds = std::chrono::duration<double>;
   const duration configured_wait = seconds(overload.wait_max_seconds.value_or(0));
@@ -158,7 +153,13 @@ bool type_limits::skips(const shard_parcel& parcel) noexcept {
 void type_limits::refuse(const shard_parcel& parcel, errc failure) {
   ++meter_->refused_asks;
   detail::fail_with_reason(parcel.ask(), failure, "asks have waited for longer than wait_max");
-  note_overload("refuses asks, because its queue stands", [&] { return parcel.entity(); });
+  note_overload("refuses asks, because it is too far behind", [&] { return parcel.entity(); });
+}
+
+void type_limits::refuse_flood(const shard_parcel& parcel) {
+  ++meter_->refused_asks;
+  detail::fail_with_reason(parcel.ask(), errc::overloaded, "too many entities wait for a worker");
+  note_overload("refuses asks, because its worker is overloaded", [&] { return parcel.entity(); });
 }
 
 void type_limits::note_slow_starts(const shard_parcel& parcel, bool is_refused) {

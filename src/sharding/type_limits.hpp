@@ -67,6 +67,8 @@ class type_limits {
   [[nodiscard]] bool skips(const shard_parcel& parcel) noexcept;
   /// Fails the ask of a parcel because of `wait_max`.
   void refuse(const shard_parcel& parcel, errc failure);
+  /// The same because many entities wait, although its own may have no backlog.
+  void refuse_flood(const shard_parcel& parcel);
   /// The parcel arrives while starts have waited for a second, or for `wait_max`.
   void note_slow_starts(const shard_parcel& parcel, bool is_refused);
   /// Whether the parcel may wait. From then on it counts, until it is destroyed.

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "core/reject_if.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 #include "sources/source_side.hpp"
 
@@ -248,9 +249,7 @@ class sink_side final : public source_side {
 sink_side& as_sink(source_side& side) noexcept { return static_cast<sink_side&>(side); }
 
 void require_positive(bool is_positive, const std::string& option) {
-  if (!is_positive) {
-    throw error(errc::bad_argument, "sink_options." + option + " must be positive");
-  }
+  reject_if(!is_positive, "sink_options." + option + " must be positive");
 }
 
 }  // namespace
@@ -276,9 +275,7 @@ source_step write_to_sink(const side_handle& side, append_element append, void* 
 void close_sink(const side_handle& side) { as_sink(*side.checked()).end(errc{}, {}); }
 
 void fail_sink(const side_handle& side, errc code, std::string_view reason) {
-  if (code == errc{}) {
-    throw error(errc::bad_argument, "sink::fail needs an error code");
-  }
+  reject_if(code == errc{}, "sink::fail needs an error code");
   as_sink(*side.checked()).end(code, reason);
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "casty/testkit/unexpected.hpp"
+#include "core/mix_bits.hpp"
 #include "runtime/system/engine.hpp"
 
 namespace casty::testkit {
@@ -66,10 +67,7 @@ system_options without_workers(system_options options) {
 }  // namespace
 
 std::uint64_t seeded_random::next() noexcept {
-  std::uint64_t mixed = state_ += 0x9E3779B97F4A7C15U;
-  mixed = (mixed ^ (mixed >> 30)) * 0xBF58476D1CE4E5B9U;
-  mixed = (mixed ^ (mixed >> 27)) * 0x94D049BB133111EBU;
-  return mixed ^ (mixed >> 31);
+  return casty::detail::mix_bits(state_ += 0x9E3779B97F4A7C15U);
 }
 
 // Runs the first worker that has something to do, beginning with a random one.

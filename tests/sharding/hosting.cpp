@@ -336,6 +336,47 @@ TEST_CASE("sharding/hosting: a sender refuses new asks while its own queue stand
   });
 }
 
+TEST_CASE("sharding/hosting: a flood over many entities is refused, and ends by itself") {
+  till_cluster t;
+  t.hosted = {.num_shards = 30};
+  t.program = [&](casty::simulation::node& node) {
+    const auto own = t.kept.emplace_back(std::make_shared<outside>());
+    own->keeps_entries = false;
+    own->on_order = [&node](const Order& /*order*/) { node.occupy(20ms); };
+    (void)host_tills(node.system(), *own, t.hosted);
+  };
+  t.options.node.workers = 1;  // so the cluster handles 150 orders a second
+  std::map<errc, int> ends;
+  int slow_refusals = 0;
+  int sent = 0;
+  t.run([&](cluster& c) {
+    const auto order = [&] {
+      auto asked = c[3].system().ask<Book>(tills[std::to_string(++sent % 2000)], Order{});
+      std::move(asked).then([&, began = c.now()](const casty::result<Verdict>& reply) {
+        ++ends[reply ? errc{} : reply.error()];
+        slow_refusals += fails_with(reply, errc::overloaded) && c.now() - began > 200ms ? 1 : 0;
+      });
+    };
+    c.offer_load(75, 5s, order);
+    c.run_for(7s);
+    CHECK(ends == std::map<errc, int>{{errc{}, sent}});
+
+    ends.clear();
+    c.offer_load(300, 30s, order);
+    c.run_for(40s);
+    CHECK(ends[errc{}] > 4200);
+    CHECK(ends[errc::overloaded] > 3500);
+    CHECK(ends[errc{}] + ends[errc::overloaded] > 8500);
+    CHECK(slow_refusals < 200);
+
+    ends.clear();
+    sent = 0;
+    c.offer_load(75, 2s, order);
+    c.run_for(4s);
+    CHECK(ends == std::map<errc, int>{{errc{}, sent}});
+  });
+}
+
 TEST_CASE("sharding/hosting: snapshots do not store a backlog of requests again and again") {
   till_kit t;
   t.world.keeps_entries = false;

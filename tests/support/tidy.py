@@ -69,6 +69,7 @@ SPLIT_CLASSES = {
 
 # Tests of several headers together. Every other test has the path of its header or source.
 TOPICS = {
+    "persistence/detail/unreadable_snapshot",
     "runtime/asio",
     "runtime/blocking",
     "runtime/coroutines",

@@ -15,11 +15,8 @@
 
 namespace casty::cluster {
 
-using observe::json_array;
-using observe::json_bool;
-using observe::json_object;
-using observe::json_string;
-using observe::json_strings;
+using observe::json_array, observe::json_bool, observe::json_object, observe::json_string,
+    observe::json_strings;
 
 namespace {
 
@@ -459,15 +456,13 @@ void admin::form(std::vector<std::string> excluded) {
   for (std::string& each : excluded) {
     const auto found = std::ranges::find_if(
         missing, [&](const std::string& founder) { return net::is_same_address(founder, each); });
-    if (found == missing.end()) {
-      refuse(each + " is not a missing founder. Missing: " + list_text(missing));
-    }
+    refuse_if(found == missing.end(),
+              each + " is not a missing founder. Missing: " + list_text(missing));
     each = *found;
   }
   for (const std::string& each : missing) {
-    if (std::ranges::find(excluded, each) == excluded.end()) {
-      refuse("the founder " + each + " does not run either. Start it, or exclude it as well");
-    }
+    refuse_if(std::ranges::find(excluded, each) == excluded.end(),
+              "the founder " + each + " does not run either. Start it, or exclude it as well");
   }
   driver_.form_without(excluded);
 }
@@ -482,18 +477,16 @@ void admin::take_over(duration now) {
             "only a member of a cluster without a leader can take it over");
   refuse_if(missing_leader(now).reason != lost_majority,
             "most voters may still run, and elect a leader. There is nothing to take over yet");
-  if (!driver_.take_over()) {
-    refuse(
-        "this node has left the cluster, so it cannot continue it. Start the node that was stopped "
-        "last. If it is gone, empty the data_dir of all nodes, and use casty cluster form "
-        "--without HOST:PORT");
-  }
+  refuse_if(
+      !driver_.take_over(),
+      "this node has left the cluster, so it cannot continue it. Start the node that was stopped "
+      "last. If it is gone, empty the data_dir of all nodes, and use casty cluster form "
+      "--without HOST:PORT");
 }
 
 void admin::claim(const std::string& type) {
-  if (!journals_.overrule_successors(type)) {
-    refuse("no member has found that another cluster uses a journal of '" + type + "'");
-  }
+  refuse_if(!journals_.overrule_successors(type),
+            "no member has found that another cluster uses a journal of '" + type + "'");
 }
 
 }  // namespace casty::cluster

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <iterator>
 #include <set>
 #include <utility>
 
@@ -13,9 +14,7 @@
 
 namespace casty::cluster {
 
-using observe::json_array;
-using observe::json_object;
-using observe::json_string;
+using observe::json_array, observe::json_object, observe::json_string;
 
 namespace {
 
@@ -198,9 +197,7 @@ observe::node_report admin::report(duration now) const {
   for (const obstacle& each : found) {
     made.findings.push_back({std::string(each.reason), each.text});
   }
-  for (observe::finding& each : copies_.notes()) {
-    made.findings.push_back(std::move(each));
-  }
+  std::ranges::move(copies_.notes(), std::back_inserter(made.findings));
   for (const std::string_view reason : obstacle_reasons) {
     made.metrics.add({"cluster_waiting", "1 while this node or its cluster waits for this reason."},
                      {{"reason", std::string(reason)}},

@@ -15,38 +15,26 @@
 #include "cluster/state/list_text.hpp"
 #include "cluster/state/shard_ranges.hpp"
 #include "observe/json_text.hpp"
+#include "observe/query.hpp"
 
 namespace casty::cluster {
 
-using observe::json_array;
-using observe::json_bool;
-using observe::json_object;
-using observe::json_string;
+using observe::json_array, observe::json_bool, observe::json_object, observe::json_string;
 
 namespace {
 
-std::optional<std::uint32_t> whole_number(std::string_view text, int base = 10) {
+std::optional<std::uint32_t> whole_number(std::string_view text) {
   std::uint32_t number = 0;
-  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), number, base);
+  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), number);
   const bool is_whole = parsed.ec == std::errc() && parsed.ptr == text.data() + text.size();
   return is_whole ? std::optional(number) : std::nullopt;
 }
 
-std::string unescaped(std::string_view word) {
-  std::string text;
-  for (std::size_t at = 0; at < word.size(); ++at) {
-    if (word[at] != '%') {
-      text += word[at];
-      continue;
-    }
-    const std::uint32_t byte = whole_number(word.substr(at + 1, 2), 16).value_or(0);
-    if (byte == 0 || at + 2 >= word.size()) {
-      refuse("'" + std::string(word) + "' has an invalid escape; write %25 for a percent sign");
-    }
-    text += static_cast<char>(byte);
-    at += 2;
-  }
-  return text;
+std::string unescaped(std::string_view word) try {
+  refuse_if(word.find("%00") != std::string_view::npos, "'%00' is an invalid escape");
+  return observe::percent_decoded(word);
+} catch (const observe::query_failure&) {
+  refuse("'" + std::string(word) + "' has an invalid escape; write %25 for a percent sign");
 }
 
 void add_named_shards(std::string_view word, std::size_t num_shards,
@@ -127,10 +115,9 @@ copy_admin::recovery copy_admin::plan_recovery(std::span<const std::string> word
     add_named_shards(word, type->rows.size(), named);
   }
   for (const std::uint32_t shard : named) {
-    if (!std::ranges::binary_search(waiting, shard)) {
-      refuse("shard " + std::to_string(shard) + " of '" + name +
-             "' does not wait for absent stores, so it needs no recovery");
-    }
+    refuse_if(!std::ranges::binary_search(waiting, shard),
+              "shard " + std::to_string(shard) + " of '" + name +
+                  "' does not wait for absent stores, so it needs no recovery");
   }
   const std::vector<std::uint32_t> shards =
       named.empty() ? waiting : std::vector(named.begin(), named.end());

@@ -16,10 +16,7 @@
 
 namespace casty::cluster {
 
-using observe::json_array;
-using observe::json_bool;
-using observe::json_object;
-using observe::json_string;
+using observe::json_array, observe::json_bool, observe::json_object, observe::json_string;
 
 namespace {
 

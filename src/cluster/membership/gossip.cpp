@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "casty/core/error.hpp"
+#include "core/mix_bits.hpp"
 
 namespace casty::cluster {
 
@@ -19,13 +20,6 @@ std::size_t bytes_of(const std::map<std::string, gossip_record>& records) noexce
     bytes += key.size() + (record.value ? record.value->size() : 0);
   }
   return bytes;
-}
-
-// Steele, Lea & Flood 2014, "Fast splittable pseudorandom number generators".
-std::uint64_t mixed(std::uint64_t value) noexcept {
-  value = (value ^ (value >> 30)) * 0xBF58476D1CE4E5B9U;
-  value = (value ^ (value >> 27)) * 0x94D049BB133111EBU;
-  return value ^ (value >> 31);
 }
 
 }  // namespace
@@ -159,7 +153,7 @@ gossip_digest gossip::digest() const noexcept {
   std::uint64_t hash = 0;
   for (const auto& [writer, each] : written_) {
     if (each.version != 0) {
-      hash += mixed(mixed(writer) + each.version);
+      hash += detail::mix_bits(detail::mix_bits(writer) + each.version);
     }
   }
   return {hash};

@@ -144,10 +144,8 @@ std::uint64_t membership::newest_at(const std::string& address) const {
 }
 
 void membership::handle(const membership_message& event) {
-  if (event.to_incarnation != 0 && event.to_incarnation != settings_.self.incarnation) {
-    return;
-  }
-  if (!quorum_.node_met(event.from)) {
+  if ((event.to_incarnation != 0 && event.to_incarnation != settings_.self.incarnation) ||
+      !quorum_.node_met(event.from)) {
     return;
   }
   handle(incarnation_met{event.from});

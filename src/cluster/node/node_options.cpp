@@ -155,9 +155,7 @@ namespace {
 
 std::string configured_secret(const std::string& key, const std::optional<std::string>& text,
                               const std::optional<std::string>& file) {
-  if (text && file) {
-    throw error(errc::bad_argument, key + " and " + key + "_file are both set; remove one of them");
-  }
+  reject_if(text && file, key + " and " + key + "_file are both set; remove one of them");
   return file ? detail::read_secret_file(key + "_file", *file) : text.value_or("");
 }
 

@@ -5,17 +5,11 @@
 
 #include "casty/wire/schema.hpp"
 #include "core/containers.hpp"
+#include "core/mix_bits.hpp"
 
 namespace casty::cluster {
 
 namespace {
-
-// The last step of SplitMix64.
-std::uint64_t mix_bits(std::uint64_t bits) noexcept {
-  bits = (bits ^ (bits >> 30U)) * 0xBF58476D1CE4E5B9U;
-  bits = (bits ^ (bits >> 27U)) * 0x94D049BB133111EBU;
-  return bits ^ (bits >> 31U);
-}
 
 struct ranked_store {
   std::size_t place_in_zone = 0;
@@ -39,9 +33,9 @@ std::vector<store_row> eligible_stores(const cluster_state& state, const replica
 // `mix_bits` is a permutation, so two stores never have the same hash.
 std::vector<store_id> rank_stores(std::span<const store_row> stores, std::string_view type,
                                   std::uint32_t shard) {
-  const std::uint64_t salt = mix_bits(wire::fingerprint_of_text(type) + shard);
+  const std::uint64_t salt = detail::mix_bits(wire::fingerprint_of_text(type) + shard);
   std::vector<ranked_store> ranked = transformed(stores, [salt](const store_row& each) {
-    return ranked_store{.hash = mix_bits(each.id ^ salt), .row = &each};
+    return ranked_store{.hash = detail::mix_bits(each.id ^ salt), .row = &each};
   });
   std::ranges::sort(ranked, {},
                     [](const ranked_store& each) { return std::tie(each.row->zone, each.hash); });

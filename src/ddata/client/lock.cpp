@@ -45,10 +45,7 @@ future<std::optional<held_lock>> distributed_semaphore::try_hold() const {
 }
 
 std::optional<held_lock> distributed_semaphore::optional_lock_in(detail::data_outcome& outcome) {
-  if (outcome.owner == nullptr) {
-    return std::nullopt;
-  }
-  return held_lock(outcome);
+  return outcome.owner == nullptr ? std::nullopt : std::optional(held_lock(outcome));
 }
 
 }  // namespace casty

@@ -11,9 +11,7 @@ namespace casty::ddata {
 
 namespace {
 
-using observe::json_array;
-using observe::json_object;
-using observe::json_string;
+using observe::json_array, observe::json_object, observe::json_string;
 
 // Tokens are strings, because many readers of JSON round numbers above 2^53.
 std::string claims_json(const std::vector<claim_summary>& claims,

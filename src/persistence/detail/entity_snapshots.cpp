@@ -1,11 +1,11 @@
 #include "persistence/detail/entity_snapshots.hpp"
 
+#include <exception>
 #include <optional>
 #include <set>
 #include <utility>
 
 #include "casty/persistence/detail/entity_kind.hpp"
-#include "persistence/detail/unreadable_snapshot.hpp"
 #include "persistence/entities/snapshot_cache.hpp"
 #include "persistence/messages/message_format.hpp"
 #include "persistence/storage_host.hpp"
@@ -28,6 +28,40 @@ constexpr std::string_view list_prefix = "casty.snapshots/";
 // In `kept_`, the initial state stands for an unreadable snapshot. Later snapshots may be
 // unreadable, too. So no event is deleted until a recovery has read one of them.
 constexpr std::uint64_t initial_state_only = 0;
+
+// Why an entity cannot use its newest snapshot. It is thrown and caught within the recovery.
+struct unreadable_snapshot {
+  std::uint64_t sequence = 0;  // 0: the journal has reported damage instead of the snapshot
+  errc code = errc::corrupt;
+  std::string reason;
+
+  [[nodiscard]] static unreadable_snapshot from_current_exception(std::uint64_t sequence) {
+    try {
+      throw;
+    } catch (const error& failed) {
+      return {.sequence = sequence, .code = failed.code(), .reason = failed.what()};
+    } catch (const std::exception& failed) {
+      return {.sequence = sequence, .reason = failed.what()};
+    } catch (...) {
+      return {.sequence = sequence, .reason = "an exception that is not a std::exception"};
+    }
+  }
+
+  void log_ignored(const logger& log, std::string_view entity) const {
+    log.warning("snapshot cannot be read; replaying all events instead",
+                {{"entity", entity}, {"reason", reason}});
+  }
+
+  // The remedy comes before the reason, because a long text is cut.
+  [[noreturn]] void throw_without_events(std::string_view entity) const {
+    const std::string problem =
+        sequence == 0 ? "the snapshot is damaged, and its events were deleted; restore a backup"
+                      : "the snapshot after event " + std::to_string(sequence) +
+                            " cannot be read, and its events were deleted; if the state type has "
+                            "changed, add a version and an upcaster, or else restore a backup";
+    throw error(code, "'" + std::string(entity) + "': " + problem + ": " + reason);
+  }
+};
 
 logger logger_of(const entity_log& log) {
   return actor_context<protocol<recovery>>(log.actor()).log();

@@ -11,6 +11,7 @@
 
 #include <libpq-fe.h>
 
+#include "core/reject_if.hpp"
 #include "persistence/store_requests.hpp"
 #include "runtime/services/thread_name.hpp"
 
@@ -33,9 +34,7 @@ constexpr std::string_view mistyped_conninfo =
 [[nodiscard]] bool may_quote_password(const std::string& conninfo) {
   const std::unique_ptr<PQconninfoOption, decltype(&::PQconninfoFree)> parsed(
       ::PQconninfoParse(conninfo.c_str(), nullptr), &::PQconninfoFree);
-  if (parsed == nullptr) {
-    throw error(errc::bad_argument, mistyped_conninfo);
-  }
+  reject_if(parsed == nullptr, std::string(mistyped_conninfo));
   const auto is_suspicious = [](std::string_view name, std::string_view value) {
     return name == "port" ? value.find_first_not_of("0123456789,") != std::string_view::npos
                           : (name == "host" || name == "dbname") && value.find('@') < value.size();

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <utility>
 
+#include "core/reject_if.hpp"
 #include "persistence/admission.hpp"
 #include "persistence/streams/change_rules.hpp"
 #include "persistence/streams/content_rules.hpp"
@@ -142,13 +143,10 @@ void file_journal::note_store(const streams::journal_contents::replicated_type& 
 std::shared_ptr<streams::stream_store> file_journal::open(std::string_view type,
                                                           std::uint32_t num_shards) {
   const std::lock_guard lock(mutex_);
-  if (open_types_.contains(type)) {
-    throw error(errc::bad_argument, streams::store_in_use(type).detail);
-  }
-  if (const std::uint32_t stored = writer().store().num_shards_of(type);
-      stored != 0 && stored != num_shards) {
-    throw error(errc::bad_argument, streams::other_num_shards(type, stored, num_shards).detail);
-  }
+  reject_if(open_types_.contains(type), streams::store_in_use(type).detail);
+  const std::uint32_t stored = writer().store().num_shards_of(type);
+  reject_if(stored != 0 && stored != num_shards,
+            streams::other_num_shards(type, stored, num_shards).detail);
   return std::make_shared<opened_store>(shared_from_this(), type, num_shards);
 }
 

@@ -20,9 +20,7 @@ namespace casty::sqlite {
 namespace {
 
 [[noreturn]] void fail_backup(const std::string& path, int code) {
-  if (code == EEXIST) {
-    throw error(errc::bad_argument, streams::backup_exists(path).detail);
-  }
+  reject_if(code == EEXIST, streams::backup_exists(path).detail);
   throw error(code == ENOSPC || code == EDQUOT ? errc::full : errc::unavailable,
               path + ": the backup cannot be written: " + std::generic_category().message(code));
 }

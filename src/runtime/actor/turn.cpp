@@ -155,7 +155,7 @@ unsigned worker::run_turns(unsigned turns) noexcept {
 void worker::run_chosen_turn() noexcept {
   worked_ = true;
   scheduler::turn chosen;
-  if (chooses_) {
+  if (chooses_ && (inbox->lap_ns == 0 || !is_own_top_actor(runnable_.first()))) {
     chosen = system.platform.scheduler->choose(runnable_.count(scheduler::choices_max));
   }
   run_turn<true>(runnable_.take(chosen.actor), chosen.messages);

@@ -25,6 +25,7 @@ class ask_queue {
   void add(duration now);
   /// Whether the oldest ask has waited for longer than `wait_max`.
   [[nodiscard]] bool stands(duration now);
+  [[nodiscard]] bool has_any_left() const noexcept { return left_ != 0; }
 
   /// @thread  Any.
   void note_left() noexcept { left_.fetch_add(1, std::memory_order_relaxed); }

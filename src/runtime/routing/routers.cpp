@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "casty/runtime/context.hpp"
+#include "core/mix_bits.hpp"
 #include "runtime/messaging/bounded_mailbox.hpp"
 #include "runtime/routing/routers.hpp"
 #include "runtime/system/engine.hpp"
@@ -28,13 +29,6 @@ struct routee_ended {
 // would become more expensive with each routee. A few choices balance nearly as well (Mitzenmacher
 // 2001, "The power of two choices in randomized load balancing").
 constexpr std::size_t choices = 16;
-
-// The finalizer of Steele, Lea & Flood 2014, "Fast splittable pseudorandom number generators".
-std::uint64_t mix(std::uint64_t word) noexcept {
-  word = (word ^ (word >> 30)) * 0xBF58476D1CE4E5B9U;
-  word = (word ^ (word >> 27)) * 0x94D049BB133111EBU;
-  return word ^ (word >> 31);
-}
 
 constexpr std::uint64_t golden = 0x9E3779B97F4A7C15U;
 
@@ -169,7 +163,7 @@ std::size_t router::least_loaded(const worker& worker) noexcept {
 std::size_t router::first_choice(const worker& worker) noexcept {
   switch (plan_.kind) {
     case routing_kind::random:
-      return mix(random_ += golden) % routees_.size();
+      return mix_bits(random_ += golden) % routees_.size();
     case routing_kind::least_loaded:
       return least_loaded(worker);
     default:
@@ -181,7 +175,7 @@ const routee* router::routee_for_key(const worker& worker, std::uint64_t key) co
   const routee* chosen = nullptr;
   std::uint64_t highest = 0;
   for (const routee& each : routees_) {
-    const std::uint64_t weight = mix(key ^ each.id);
+    const std::uint64_t weight = mix_bits(key ^ each.id);
     if ((chosen == nullptr || weight > highest) && lives(worker, each.to)) {
       chosen = &each;
       highest = weight;
@@ -290,7 +284,7 @@ void enter_pool(cell* self, void* slot, behavior_base& inner) {
   for (unsigned each = 0; each < plan.size; ++each) {
     const actor_handle child =
         worker::current()->spawn_routee(self, plan.make(each), plan.routees, each, is_counted);
-    made->add(child, mix(each + golden));
+    made->add(child, mix_bits(each + golden));
     envelope* end =
         seal_with<routee_ended>(handle_of(self), static_cast<std::uint16_t>(plan.routing.messages),
                                 [&](void* storage) { ::new (storage) routee_ended{child}; });
@@ -391,7 +385,7 @@ step lose_routee(cell*, void* slot, envelope* message) {
   return router.empty() ? step::stopped : step::same;
 }
 
-std::uint64_t hash_of(std::uint64_t number) noexcept { return mix(number + golden); }
+std::uint64_t hash_of(std::uint64_t number) noexcept { return mix_bits(number + golden); }
 
 // Fowler, Noll & Vo's FNV-1a, then mixed, because its upper bits are of poor quality.
 std::uint64_t hash_of(std::string_view text) noexcept {
@@ -399,7 +393,7 @@ std::uint64_t hash_of(std::string_view text) noexcept {
   for (const char letter : text) {
     hash = (hash ^ static_cast<unsigned char>(letter)) * 0x100000001B3U;
   }
-  return mix(hash);
+  return mix_bits(hash);
 }
 
 void destroy_router(void* slot) noexcept {

@@ -44,10 +44,10 @@ worker& home_beside_network(worker_pool& pool) noexcept {
 }
 
 worker& home_for_shard(worker_pool& pool) noexcept {
+  pool.has_shards.store(true, std::memory_order_relaxed);
   if (!pool.platform.scheduler->has_io_driver()) {
     return pool.next_worker();
   }
-  pool.has_shards.store(true, std::memory_order_relaxed);
   const unsigned reserved = reserved_workers(pool);
   if (reserved == 0) {
     return *pool.workers.front();

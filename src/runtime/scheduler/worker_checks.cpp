@@ -1,4 +1,4 @@
-// The checks that a worker makes between two rounds, at most a hundred times a second.
+// The checks that a worker makes between two rounds. Most run at most a hundred times a second.
 #include <memory>
 
 #include "runtime/messaging/ask_errors.hpp"
@@ -14,6 +14,7 @@ constexpr std::int64_t blocked_round_ns = 200'000'000;
 constexpr std::int64_t backlog_interval_ns = 1'000'000'000;
 constexpr unsigned rises_min = 4;
 constexpr std::uint64_t backlog_min = 100;
+constexpr std::int64_t reorder_pause_ns = 500;  // for each waiting actor: ten times a visit of it
 
 // The workers only have the sum of their mailboxes, so a census finds the longest. It begins on all
 // workers, because the parent of an actor may be on another one.
@@ -81,6 +82,46 @@ void worker::run_checks(std::int64_t spent) noexcept {
   }
   if (now >= stats.backlog.check_at) {
     check_backlog(*this);
+  }
+}
+
+// In a lap, each actor that was runnable at its start has a turn. So the age of a lap tells how
+// long actors wait for this worker, and shards refuse asks by it. A process that has not run for a
+// while is not overloaded, so one check adds only a limited time.
+void worker::check_lap() noexcept {
+  auto& lap = stats.lap;
+  std::int64_t age = inbox->lap_ns;
+  if (now - lap.checked_at >= ask_timing_interval_ns || (age != 0 && runnable_.empty())) {
+    age += std::min(now - std::exchange(lap.checked_at, now), blocked_round_ns);
+    if (lap.turns_left <= 0 || runnable_.empty()) {
+      age = 0;
+      lap = {now, pool_of(system).has_shards ? runnable_.count(UINT_MAX) : 0, now, now};
+    }
+    inbox->lap_ns = age;
+    stats.long_round_ended = age >= blocked_round_ns ? now : stats.long_round_ended;
+  }
+  if (age != 0) [[unlikely]] {
+    put_own_actors_first();
+  }
+}
+
+// Thousands of entities must not delay the shards, which refuse asks, nor the replicators, for
+// which other nodes wait. The other actors then get as much time as these have taken, so a flood
+// of messages to the shards cannot starve them.
+void worker::put_own_actors_first() noexcept {
+  auto& lap = stats.lap;
+  if (is_own_top_actor(runnable_.first())) {
+    lap.reorder_at = std::max(lap.reorder_at, now + (now - lap.reordered_at));
+  } else if (now >= lap.reorder_at) {
+    run_queue own;
+    std::int64_t others = 0;
+    runnable_.remove_if(UINT_MAX, [&](cell* actor) {
+      is_own_top_actor(actor) ? own.append(actor) : (void)++others;
+      return is_own_top_actor(actor);
+    });
+    lap = {lap.checked_at, std::min(lap.turns_left, others) + own.count(UINT_MAX), now,
+           now + (others * reorder_pause_ns)};
+    runnable_.prepend(own);
   }
 }
 

@@ -119,11 +119,13 @@ void worker::run() noexcept {
     if (has_peers) {
       placing.review();
     }
+    check_lap();
     if (migrates_at_once_) {
       turns = 0;
     } else {
       turns = traffic == nullptr ? run_turns(turns_a_round_) : run_sampled_turns(turns_a_round_);
     }
+    stats.lap.turns_left -= turns;
     if (turns == 0 && !has_expired && inbox->empty() && migration_target_ == nullptr &&
         !finished()) {
       store(stats.busy_since, worker_stats::resting);
@@ -161,8 +163,10 @@ bool worker::advance() noexcept {
   if (chooses_ && pool_of(system).workers.size() > 1) {
     worked = balance_load_at_random() || worked;
   }
+  check_lap();
   if (!runnable_.empty()) {
     run_chosen_turn();
+    --stats.lap.turns_left;
     worked = true;
   }
   if (!worked) {

@@ -12,6 +12,7 @@
 #include <system_error>
 #include <thread>
 
+#include "core/mix_bits.hpp"
 #include "runtime/memory/brief_wait.hpp"
 #include "runtime/services/boot_time_cache.hpp"
 #include "runtime/services/futex_word.hpp"
@@ -68,12 +69,8 @@ default_platform::~default_platform() = default;
 
 duration default_platform::now() const noexcept { return steady::now().time_since_epoch(); }
 
-// Steele, Lea & Flood 2014, "Fast splittable pseudorandom number generators".
 std::uint64_t default_platform::next() noexcept {
-  std::uint64_t mixed = seed_.fetch_add(0x9E3779B97F4A7C15U, std::memory_order_relaxed);
-  mixed = (mixed ^ (mixed >> 30)) * 0xBF58476D1CE4E5B9U;
-  mixed = (mixed ^ (mixed >> 27)) * 0x94D049BB133111EBU;
-  return mixed ^ (mixed >> 31);
+  return mix_bits(seed_.fetch_add(0x9E3779B97F4A7C15U, std::memory_order_relaxed));
 }
 
 unsigned default_platform::workers() const noexcept { return shared_; }

@@ -295,6 +295,7 @@ struct rare_data {
   bool is_unreadable = false;   // see `set_unreadable`
   bool needs_lease = false;     // see `entity_traits`
   bool has_limits = false;      // likewise
+  bool is_own = false;          // from `spawn_own`
   std::uint8_t failed_starts = 0;                                // in a row; only of an entity
   dead_letter_reason stop_reason = dead_letter_reason::stopped;  // for its mailbox
   std::uint32_t failures = 0;  // of all incarnations; see `post_marker`
@@ -402,6 +403,10 @@ inline void give_number(cell* actor, std::uint64_t number) noexcept {
 // the mailbox. Null if there is none.
 [[nodiscard]] inline const envelope* next_message_of(const cell* actor) noexcept {
   return (actor->flags & waiting) != 0 ? actor->rare->waiting.message : actor->mail.first();
+}
+
+[[nodiscard]] inline bool is_own_top_actor(const cell* actor) noexcept {
+  return actor->parent == nullptr && actor->rare != nullptr && actor->rare->is_own;
 }
 
 [[nodiscard]] inline rare_data& rare_data_of(cell* actor) {

@@ -49,6 +49,7 @@ struct alignas(64) worker_inbox {
   unsigned number = 0;
   std::atomic<const ask_state*> timed_future{nullptr};  // see ask_times.cpp
   std::atomic<std::uint32_t> open_requests{0};          // see open_requests.hpp
+  std::atomic<std::int64_t> lap_ns{0};                  // see `worker::check_lap`
 
   // False if the inbox is closed. Then the envelope still belongs to the caller.
   [[nodiscard]] bool push(envelope* message) noexcept {

@@ -31,6 +31,12 @@ class run_queue {
     return taken;
   }
   [[nodiscard]] const cell* first() const noexcept { return first_; }
+  // Puts the actors of another queue, which is not used afterwards, before these.
+  void prepend(run_queue& earlier) noexcept {
+    *earlier.end_ = first_;
+    end_ = empty() && !earlier.empty() ? earlier.end_ : end_;
+    first_ = earlier.first_;
+  }
   // Calls `takes` with each of the first `most` actors. If it returns true, the actor has left the
   // queue, and `takes` may have used its link.
   template <class Takes>

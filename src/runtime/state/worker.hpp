@@ -236,6 +236,8 @@ struct worker {
   void poll_io() noexcept;
   [[nodiscard]] bool trim_memory() noexcept;
   void run_checks(std::int64_t spent) noexcept;
+  void check_lap() noexcept;
+  void put_own_actors_first() noexcept;
 
   // Actors migrate from a busy worker to an idle one: see migration.cpp.
   void balance_load(std::int64_t spent, unsigned turns) noexcept;

@@ -60,6 +60,12 @@ struct worker_stats {
     std::uint64_t last = 0;
     unsigned rises = 0;
   } backlog;
+  struct {
+    std::int64_t checked_at = 0;
+    std::int64_t turns_left = 0;
+    std::int64_t reordered_at = 0;
+    std::int64_t reorder_at = 0;
+  } lap;  // see `worker::check_lap`
 
   // The last dead letter, so that a flood of equal ones takes no lock.
   struct {

@@ -41,6 +41,7 @@ struct spawn_request {
   const spawn_options& options;
   std::string_view remote_path = {};  // path of the remote actor, if this is its proxy
   std::uint16_t exempt_messages = 0;  // see `own_options`
+  bool is_own = false;                // from `spawn_own` or `spawn_internal`
 };
 
 // Each worker takes numbers in ranges, so that workers do not compete for the shared counter.
@@ -53,7 +54,7 @@ struct spawn_request {
 }
 
 cell* make_cell(system_services& system, worker_inbox* home, const spawn_request& request) {
-  const auto& [parent, first, name, options, remote_path, exempt_messages] = request;
+  const auto& [parent, first, name, options, remote_path, exempt_messages, is_own] = request;
   check_name(name);
   if (first.operations() == nullptr && first.as_outcome() != outcome::stopped) {
     throw error(errc::bad_behavior,
@@ -69,8 +70,8 @@ cell* make_cell(system_services& system, worker_inbox* home, const spawn_request
     actor->rare->bound->exempt = exempt_messages;
   }
   const bool has_layers = interceptor_of(first) != nullptr;
-  if (has_layers || !name.empty()) {
-    (void)rare_data_of(actor);
+  if (has_layers || is_own || !name.empty()) {
+    rare_data_of(actor).is_own = is_own;
   }
   if (!name.empty()) {
     path_step* above = parent == nullptr ? user_step() : worker::current()->kept_step(parent);
@@ -293,7 +294,8 @@ actor_handle spawn_internal(system_services* system, behavior_base&& first, std:
   if (system->terminated.load(std::memory_order_acquire)) {
     throw error(errc::system_terminated, "a terminated system cannot spawn actors");
   }
-  return spawn_on(*system, *pool_of(*system).workers.front(), {nullptr, first, {}, options, path});
+  return spawn_on(*system, *pool_of(*system).workers.front(),
+                  {nullptr, first, {}, options, path, 0, true});
 }
 
 actor_handle spawn_own(system_services* system, behavior_base&& first, std::string_view name,
@@ -303,10 +305,10 @@ actor_handle spawn_own(system_services* system, behavior_base&& first, std::stri
   }
   const spawn_options settled{options.mailbox, dispatcher::shared};
   worker_pool& pool = pool_of(*system);
-  worker& home = options.home == own_home::any        ? pool.next_worker()
-                 : options.home == own_home::of_shard ? home_for_shard(pool)
-                                                      : home_beside_network(pool);
-  return spawn_on(*system, home, {nullptr, first, name, settled, {}, options.exempt_messages});
+  worker& to = options.home == own_home::any        ? pool.next_worker()
+               : options.home == own_home::of_shard ? home_for_shard(pool)
+                                                    : home_beside_network(pool);
+  return spawn_on(*system, to, {nullptr, first, name, settled, {}, options.exempt_messages, true});
 }
 
 actor_handle spawn_own_child(cell* parent, behavior_base&& first, std::string_view name,

@@ -12,6 +12,7 @@
 
 #include "casty/cluster.hpp"
 #include "casty/persistence.hpp"
+#include "runtime/system/own_actors.hpp"
 
 namespace network_worker_test {
 
@@ -20,6 +21,7 @@ struct Compute {
   casty::reply_to<unsigned> reply_to;  // the number of the worker
 };
 struct Computed {};
+struct Again {};
 
 }  // namespace network_worker_test
 
@@ -90,6 +92,37 @@ TEST_CASE(
     CHECK(casty::detail::home_beside_network(pool).number == (workers < 8 ? 0 : 1));
     CHECK(casty::detail::runs_replicators(*pool.workers[1]) == (workers == 8));
   }
+}
+
+TEST_CASE("runtime/scheduler/network_worker: own actors pass a crowd, and do not starve it") {
+  using network_worker_test::Again;
+  constexpr int crowd = 200;
+  constexpr int laps = 3;
+  std::atomic<int> crowd_turns = 0;
+  std::atomic<int> own_turns = 0;
+  computing_node computing(1);
+  const auto counting_in = [](std::atomic<int>& turns) {
+    return casty::behaviors::receive<Again>([&turns](casty::actor_context<Again>& ctx, Again) {
+      for (std::atomic<int> step = 0; step < 100'000; ++step) {
+      }
+      ++turns;
+      turns.notify_all();
+      ctx.self().tell(Again{});
+      return casty::behaviors::same;
+    });
+  };
+  for (int each = 0; each < crowd; ++each) {
+    computing.node.spawn(counting_in(crowd_turns)).tell(Again{});
+  }
+  casty::detail::ref_access::make<Again>(
+      casty::detail::spawn_own(casty::detail::services_of(computing.node), counting_in(own_turns)))
+      .tell(Again{});
+  const int end = crowd_turns + (crowd * laps);
+  for (int seen = 0; seen < end; seen = crowd_turns) {
+    crowd_turns.wait(seen);
+  }
+
+  CHECK(own_turns > 10 * laps);  // in its order, it would have one turn in each lap
 }
 
 }  // namespace
