@@ -216,12 +216,13 @@ def of_compilers(options):
 def flags_of(build):
     """The include folders with which the library is compiled."""
     for entry in json.loads((build / "compile_commands.json").read_text()):
-        if entry["file"].endswith("core/version.cpp"):
+        if entry["file"].endswith(("core/version.cpp", "src/runtime.cc")):
             folder = entry["directory"]
             for word in shlex.split(entry["command"]):
                 if word.startswith(("-I", "-isystem")) and word not in ("-I", "-isystem"):
                     kind = "-isystem" if word.startswith("-isystem") else "-I"
                     yield kind + os.path.join(folder, word.removeprefix(kind))
+            return
 
 
 MISTAKES_THAT_SAY_MORE = re.compile(r"^// (?:errors|lines): ", re.MULTILINE)
@@ -245,6 +246,8 @@ def of_mistakes(options):
             output = subprocess.run(command, capture_output=True, text=True, env=plain).stderr
             errors.append(len(re.findall(r"^\S.*?:\d+:\d+: error:", output, re.MULTILINE)))
             lines.append(len(output.splitlines()))
+        if max(errors) == 0:
+            raise Failed(f"{compiler} has found none of the mistakes\n{output}")
         for what, all_values in (("errors of a mistake", errors), ("lines of a mistake", lines)):
             figure = {"suite": "build", "name": f"{kind}: {what}", "unit": ""}
             figures.append({**figure, "values": [max(all_values)]})
