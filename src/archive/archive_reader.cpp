@@ -104,9 +104,7 @@ void archive_reader::read_manifest() {
 
 const stored_type& archive_reader::type_at(std::int64_t id) const {
   const auto found = types_.find(id);
-  if (found == types_.end()) {
-    fail("it is damaged: a value has an unknown type");
-  }
+  fail_if(found == types_.end(), "it is damaged: a value has an unknown type");
   return found->second;
 }
 

@@ -1,5 +1,6 @@
 #include "casty/http/gateway.hpp"
 
+#include "core/containers.hpp"
 #include "core/reject_if.hpp"
 #include "http/dispatcher.hpp"
 #include "http/server.hpp"
@@ -30,13 +31,10 @@ void http_gateway::add(std::string_view type, const std::vector<detail::http_rou
   detail::check_deadline(options.deadline);
   reject_if(!options.is_event_sourced && (options.requires_key || target.shards == nullptr),
             "a type that is not event-sourced has no keys, and is exposed by its sharded_ref");
-  std::vector<http::route> added;
-  added.reserve(routes.size());
-  for (const detail::http_route& each : routes) {
-    added.push_back({std::string(type), each, target, options,
-                     wire::detail::make_forms(each.request.description, *each.request.names)});
-  }
-  parts_->requests.add(added);
+  parts_->requests.add(transformed(routes, [&](const detail::http_route& each) {
+    return http::route{std::string(type), each, target, options,
+                       wire::detail::make_forms(each.request.description, *each.request.names)};
+  }));
 }
 
 }  // namespace casty

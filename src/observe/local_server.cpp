@@ -40,11 +40,9 @@ constexpr int waiting_clients_max = 8;
 
 // Creates the folder if necessary. Nobody else may exchange the sockets in it.
 void open_folder(const std::string& path) {
-  if (::mkdir(path.c_str(), S_IRWXU) != 0 && errno != EEXIST) {
-    fail(path);
-  }
   struct stat found = {};
-  if (::lstat(path.c_str(), &found) != 0) {
+  if ((::mkdir(path.c_str(), S_IRWXU) != 0 && errno != EEXIST) ||
+      ::lstat(path.c_str(), &found) != 0) {
     fail(path);
   }
   if (!S_ISDIR(found.st_mode) || found.st_uid != ::geteuid() ||

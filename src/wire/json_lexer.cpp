@@ -42,16 +42,16 @@ bool json_lexer::take(std::string_view token) noexcept {
   return !is_at_end() && take_at_once(token);
 }
 
-void json_lexer::refuse(std::string_view wanted) const {
-  throw json_mistake{"expected " + std::string(wanted) +
-                     (left_.empty() ? ", but the text ends"
-                                    : " at byte " + std::to_string(json_.size() - left_.size()))};
+void json_lexer::require(bool is_met, std::string_view wanted) const {
+  if (!is_met) {
+    throw json_mistake{"expected " + std::string(wanted) +
+                       (left_.empty() ? ", but the text ends"
+                                      : " at byte " + std::to_string(json_.size() - left_.size()))};
+  }
 }
 
 void json_lexer::expect(std::string_view token, std::string_view wanted) {
-  if (!take(token)) {
-    refuse(wanted);
-  }
+  require(take(token), wanted);
 }
 
 std::string json_lexer::text(std::string_view wanted) {
@@ -60,9 +60,8 @@ std::string json_lexer::text(std::string_view wanted) {
   while (!take_at_once("\"")) {
     const auto next =
         left_.empty() ? casty::detail::character() : casty::detail::first_character(left_);
-    if (next.length == 0 || next.code < ' ') {
-      refuse("UTF-8 without control characters, up to a quote");
-    }
+    require(next.length != 0 && next.code >= ' ',
+            "UTF-8 without control characters, up to a quote");
     const std::string_view letter = left_.substr(0, next.length);
     left_.remove_prefix(next.length);
     letter == "\\" ? append_escaped(made) : (void)made.append(letter);
@@ -73,9 +72,8 @@ std::string json_lexer::text(std::string_view wanted) {
 unsigned json_lexer::code_unit() {
   const std::string_view digits = left_.substr(0, 4);
   unsigned code = 0;
-  if (std::from_chars(digits.begin(), digits.end(), code, 16).ptr - digits.begin() != 4) {
-    refuse("four hexadecimal digits");
-  }
+  require(std::from_chars(digits.begin(), digits.end(), code, 16).ptr - digits.begin() == 4,
+          "four hexadecimal digits");
   left_.remove_prefix(4);
   return code;
 }
@@ -88,15 +86,11 @@ void json_lexer::append_escaped(std::string& to) {
     left_.remove_prefix(1);
     return;
   }
-  if (!take_at_once("u")) {
-    refuse("an escape of JSON");
-  }
+  require(take_at_once("u"), "an escape of JSON");
   unsigned code = code_unit();
   if (code >= 0xD800 && code <= 0xDFFF) {
     const unsigned low = code < 0xDC00 && take_at_once("\\u") ? code_unit() : 0;
-    if (low < 0xDC00 || low > 0xDFFF) {
-      refuse("a pair of surrogates");
-    }
+    require(low >= 0xDC00 && low <= 0xDFFF, "a pair of surrogates");
     code = 0x10000 + ((code - 0xD800) << 10U) + (low - 0xDC00);
   }
   append_character(to, code);
@@ -117,9 +111,7 @@ std::string_view json_lexer::number(std::string_view wanted) {
     (void)(take_at_once("+") || take_at_once("-"));
     is_valid = take_digits();
   }
-  if (!is_valid) {
-    refuse(wanted);
-  }
+  require(is_valid, wanted);
   return begin.substr(0, begin.size() - left_.size());
 }
 

@@ -28,7 +28,8 @@ class json_lexer {
   [[nodiscard]] std::string text(std::string_view wanted);
   /// As it is written.
   [[nodiscard]] std::string_view number(std::string_view wanted);
-  [[noreturn]] void refuse(std::string_view wanted) const;
+  /// @throws  `json_mistake`, which names `wanted` and the current place.
+  void require(bool is_met, std::string_view wanted) const;
 
  private:
   [[nodiscard]] bool take_at_once(std::string_view token) noexcept;

@@ -95,9 +95,7 @@ class json_reader {
 
   [[nodiscard]] std::string whole(const form& type) {
     read(type);
-    if (!from_.is_at_end()) {
-      from_.refuse("the end of the text");
-    }
+    from_.require(from_.is_at_end(), "the end of the text");
     return std::move(bytes_);
   }
 

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "core/containers.hpp"
 #include "wire/field_plan.hpp"
 #include "wire/lock_file.hpp"
 #include "wire/lock_names.hpp"
@@ -178,12 +179,9 @@ std::vector<lock_finding> detail::check_lock(const locked_program& program, std:
           {compatibility::broken, "its sample has other bytes, but the same version"});
     }
   }
-  std::vector<lock_finding> findings;
-  findings.reserve(by_name.size());
-  for (auto& [name, found] : by_name) {
-    findings.push_back({std::string(name), found.verdict, std::move(found.reason)});
-  }
-  return findings;
+  return transformed(by_name, [](const auto& each) {
+    return lock_finding{std::string(each.first), each.second.verdict, each.second.reason};
+  });
 }
 
 }  // namespace casty::wire

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <span>
 #include <sstream>
 #include <utility>
@@ -152,10 +153,7 @@ std::string carry_out(admin& node, duration now, const std::vector<std::string>&
 
 std::string reply_to_request(admin& node, duration now, std::string_view request) {
   std::istringstream text{std::string(request)};
-  std::vector<std::string> words;
-  for (std::string word; text >> word;) {
-    words.push_back(std::move(word));
-  }
+  const std::vector<std::string> words(std::istream_iterator<std::string>(text), {});
   std::string reason;
   try {
     return carry_out(node, now, words) + '\n';

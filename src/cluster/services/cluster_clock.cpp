@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/services/record_text.hpp"
+#include "core/containers.hpp"
 
 namespace casty::cluster {
 
@@ -92,10 +93,8 @@ void cluster_clock::choose_peers() {
       ids.push_back(id);
     }
   }
-  std::vector<std::string> peers;
-  for (const member_id each : watchers_of(host_.self(), ids)) {
-    peers.push_back(state->find(each)->node.address);
-  }
+  std::vector<std::string> peers = transformed(
+      watchers_of(host_.self(), ids), [&](member_id id) { return state->find(id)->node.address; });
   const bool is_due = timer_ == nullptr || (peers != peers_ && (!offset_ || peers.empty()));
   peers_ = std::move(peers);
   if (is_due) {

@@ -401,11 +401,9 @@ std::vector<leader_duty::addressed_message> shard_allocator::take_messages(
   if (is_calm || !planned.empty()) {
     request_at_ = now + request_interval;
   }
-  std::vector<addressed_message> messages;
-  for (auto& [owner, moves] : planned) {
-    messages.push_back({owner, move_request{.moves = std::move(moves)}});
-  }
-  return messages;
+  return transformed(planned, [](const auto& each) {
+    return addressed_message{each.first, move_request{.moves = each.second}};
+  });
 }
 
 }  // namespace casty::cluster

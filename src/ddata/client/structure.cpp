@@ -36,41 +36,34 @@ std::string subject_of(const detail::data_definition& definition) {
 
 void check_definition(const detail::data_definition& definition, const std::string& subject) {
   const structure_options& options = *definition.options;
-  const auto refuse = [&](errc code, const std::string& option, const std::string& problem) {
-    throw error(code, option + subject + ' ' + problem);
+  const auto refuse_if = [&](bool is_wrong, const char* option, const std::string& problem) {
+    if (is_wrong) {
+      throw error(errc::bad_argument, option + subject + ' ' + problem);
+    }
   };
   if (definition.name.empty() || definition.name.size() > name_bytes_max) {
-    refuse(errc::bad_name, "the name",
-           "has " + std::to_string(definition.name.size()) + " bytes; allowed are 1 to 256");
+    throw error(errc::bad_name, "the name" + subject + " has " +
+                                    std::to_string(definition.name.size()) +
+                                    " bytes; allowed are 1 to 256");
   }
-  if (options.shards == 0 || options.shards > shards_max) {
-    refuse(errc::bad_argument, "shards",
-           "is " + std::to_string(options.shards) + "; allowed are 1 to 4096");
-  }
-  if (options.timeout <= duration()) {
-    refuse(errc::bad_argument, "timeout", "must be positive");
-  }
-  if (!options.party.empty() && definition.kind != data_kind::barrier) {
-    refuse(errc::bad_argument, "party", "has no effect; only a barrier has parties");
-  }
-  if (options.party.size() > name_bytes_max) {
-    refuse(errc::bad_argument, "party",
-           "has " + std::to_string(options.party.size()) + " bytes; the limit is 256");
-  }
-  if (definition.kind == data_kind::semaphore && definition.permits == 0) {
-    refuse(errc::bad_argument, "permits", "is 0; a semaphore needs at least one");
-  }
+  refuse_if(options.shards == 0 || options.shards > shards_max, "shards",
+            "is " + std::to_string(options.shards) + "; allowed are 1 to 4096");
+  refuse_if(options.timeout <= duration(), "timeout", "must be positive");
+  refuse_if(!options.party.empty() && definition.kind != data_kind::barrier, "party",
+            "has no effect; only a barrier has parties");
+  refuse_if(options.party.size() > name_bytes_max, "party",
+            "has " + std::to_string(options.party.size()) + " bytes; the limit is 256");
+  refuse_if(definition.kind == data_kind::semaphore && definition.permits == 0, "permits",
+            "is 0; a semaphore needs at least one");
   const char* const of_queues = options.capacity != 0               ? "capacity"
                                 : options.reserve_for != duration() ? "reserve_for"
                                 : options.attempts_max != 0         ? "attempts_max"
                                                                     : nullptr;
-  if (of_queues != nullptr && definition.kind != data_kind::queue &&
-      definition.kind != data_kind::failed_queue) {
-    refuse(errc::bad_argument, of_queues, "has no effect; only a queue has this option");
-  }
-  if (options.reserve_for != duration() && options.reserve_for < reserve_for_min) {
-    refuse(errc::bad_argument, "reserve_for", "must be at least 10 ms, or 0 for no limit");
-  }
+  refuse_if(of_queues != nullptr && definition.kind != data_kind::queue &&
+                definition.kind != data_kind::failed_queue,
+            of_queues, "has no effect; only a queue has this option");
+  refuse_if(options.reserve_for != duration() && options.reserve_for < reserve_for_min,
+            "reserve_for", "must be at least 10 ms, or 0 for no limit");
 }
 
 }  // namespace
