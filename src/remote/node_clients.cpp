@@ -1,4 +1,5 @@
 // The end of clients on a member, and the limit of requests on a client.
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -16,7 +17,7 @@ namespace {
 constexpr duration client_scan_interval = duration::seconds(1);
 // A client gives up a member after 10 s. Until then, it may continue where it was interrupted.
 constexpr duration client_reconnect_time = duration::seconds(15);
-// A search for asks that have timed out visits all of them.
+// A search for asks that have timed out visits all of them, so a slow one pauses for longer.
 constexpr duration request_scan_interval = duration::milliseconds(100);
 
 }  // namespace
@@ -64,12 +65,11 @@ bool node::take_permits(byte_view message) {
       ask->permit = request_permits_;
     }
   });
-  const auto fits = [this] {
-    return std::cmp_less_equal(request_permits_.use_count() - 1, requests_max_);
-  };
-  if (!fits() && system()->now() >= expires_requests_at_) {
-    expires_requests_at_ = system()->now() + request_scan_interval;
-    expired = take_expired_asks(system()->now());
+  const auto fits = [this] { return request_permits_.use_count() - 1 <= requests_max_; };
+  if (const duration now = system()->now(); !fits() && now >= expires_requests_at_) {
+    expired = take_expired_asks(now);
+    const duration took = std::min(system()->now() - now, request_scan_interval);
+    expires_requests_at_ = now + request_scan_interval + duration::nanoseconds(20 * took.count());
     for (pending_ask& each : expired) {
       each.permit.reset();
     }

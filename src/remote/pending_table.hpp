@@ -8,6 +8,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -33,11 +34,8 @@ class pending_table {
 
   /// Removes an entry. Returns nothing if there is none, or if another node owes the reply.
   [[nodiscard]] std::optional<Entry> take(std::uint64_t number, const std::string& sender) {
-    const auto found = entries_.find(number);
-    if (found == entries_.end() || found->second.node != sender) {
-      return std::nullopt;
-    }
-    return take(number);
+    const Entry* const found = find(number);
+    return found != nullptr && found->node == sender ? take(number) : std::nullopt;
   }
   [[nodiscard]] std::optional<Entry> take(std::uint64_t number) {
     auto found = entries_.extract(number);
@@ -113,8 +111,10 @@ class pending_table {
     }
   }
 
-  std::map<std::uint64_t, Entry, std::less<>,
-           detail::block_allocator<std::pair<const std::uint64_t, Entry>>>
+  // The numbers are random. In a tree, an ask would cost more with each open one, so a node that
+  // has fallen behind would never catch up.
+  std::unordered_map<std::uint64_t, Entry, std::hash<std::uint64_t>, std::equal_to<>,
+                     detail::block_allocator<std::pair<const std::uint64_t, Entry>>>
       entries_;
   std::map<std::string, std::size_t> counts_;  // of the entries, by node
 };

@@ -4,11 +4,12 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <mutex>
+#include <unordered_map>
 #include <utility>
 
 #include "core/block_allocator.hpp"
+#include "core/mix_bits.hpp"
 #include "runtime/messaging/ask_deadlines.hpp"
 
 namespace casty::remote {
@@ -39,10 +40,18 @@ class received_asks {
   }
 
  private:
+  // Peers choose the numbers. They do not know the table's address, so they cannot fill one bucket.
+  struct key_hash {
+    std::uint64_t salt = 0;
+    [[nodiscard]] std::size_t operator()(const key& number) const noexcept {
+      return detail::mix_bits(number.second ^ salt) + number.first;
+    }
+  };
+
   std::mutex mutex_;
-  std::map<key, detail::ask_state*, std::less<>,
-           detail::block_allocator<std::pair<const key, detail::ask_state*>>>
-      asks_;
+  std::unordered_map<key, detail::ask_state*, key_hash, std::equal_to<>,
+                     detail::block_allocator<std::pair<const key, detail::ask_state*>>>
+      asks_{0, key_hash{std::hash<const void*>()(this)}};
 };
 
 }  // namespace casty::remote

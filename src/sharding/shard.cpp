@@ -87,7 +87,7 @@ void shard::fail_waiting_asks() {
 
 const actor_handle* shard::peer_for(shard_header& header) {
   if (header.epoch != 0 || owner_ == 0 || is_owner() || flushing_ != 0 || !held_.empty() ||
-      should_fail(header)) {
+      should_fail(header) || host_.limits().is_link_behind(header)) {
     return nullptr;
   }
   const actor_handle* const peer = peers_.find(owner_);
@@ -138,6 +138,9 @@ void shard::receive_local(parcel_ptr parcel) {
   parcel->header.origin = self_;
   if (is_owner()) {
     route(std::move(parcel), false);
+  } else if (parcel->ask() != nullptr && host_.limits().is_link_behind(parcel->header)) {
+    host_.limits().refuse(*parcel, "the sending node cannot keep up with its replies",
+                          "is not asked, because this node cannot keep up with the replies");
   } else {
     has_sent_ = true;
     sent_tells_ += is_tell(parcel->header) ? 1U : 0U;

@@ -86,13 +86,14 @@ shard_entities::entity* shard_entities::start_for(parcel_ptr& parcel) {
 }
 
 // A command needs two turns of its entity: one for its handler, and one after its write. A start
-// needs about eight, and may wait for a place, so one start at a time is timed. It counts only
-// while the worker is behind: otherwise it waits for its storage, and requests outlast a failover.
-bool shard_entities::is_flooded(const actor_handle& receiver) {
+// needs more, and may wait for a place, so one start at a time is timed. It counts only while the
+// worker is behind: otherwise it waits for its storage, and requests outlast a failover.
+bool shard_entities::is_flooded(const entity* running) {
   const duration wait_max = host_.limits().chosen().wait_max;
-  const std::int64_t lap_ns = wait_max == duration() ? 0 : home_of(receiver.actor)->lap_ns.load();
+  const auto* const home = home_of((running == nullptr ? host_.self() : running->actor).actor);
+  const std::int64_t lap_ns = wait_max == duration() ? 0 : home->lap_ns.load();
   const auto start = lap_ns == 0 ? nullptr : timed_start_.lock();
-  return lap_ns > wait_max.count() / (receiver == host_.self() ? 8 : 2) ||
+  return lap_ns > wait_max.count() / (running == nullptr ? 8 : 2) ||
          (start != nullptr && !start->has_any_left() && start->stands(host_.limits().now()));
 }
 
@@ -109,8 +110,10 @@ bool shard_entities::is_refused(entity& receiver, const shard_parcel& parcel) {
     }
   }
   if (receiver.asks->stands(now)) {
-    limits.refuse(parcel, parcel.header.request == 0 ? errc::overloaded
-                                                     : receiver.asks->refusal_of_attempt(now));
+    limits.refuse(
+        parcel, "asks have waited for longer than wait_max",
+        "refuses asks, because it is too far behind",
+        parcel.header.request == 0 ? errc::overloaded : receiver.asks->refusal_of_attempt(now));
     return true;
   }
   return false;
@@ -137,8 +140,9 @@ void shard_entities::deliver(parcel_ptr parcel) {
     return;
   }
   const bool is_new = found == entities_.end();
-  if (parcel->ask() != nullptr && is_flooded(is_new ? host_.self() : found->second.actor)) {
-    host_.limits().refuse_flood(*parcel);
+  if (parcel->ask() != nullptr && is_flooded(is_new ? nullptr : &found->second)) {
+    host_.limits().refuse(*parcel, "too many entities wait for a worker",
+                          "refuses asks, because its worker is overloaded");
     return;
   }
   entity* const running = is_new ? start_for(parcel) : &found->second;

@@ -162,7 +162,7 @@ class shard_entities {
   [[nodiscard]] entity_table::value_type* find(const std::string& id) noexcept;
   [[nodiscard]] entity_table::value_type* find(const actor_handle& actor) noexcept;
   void deliver_unlisted(parcel_ptr parcel);
-  [[nodiscard]] bool is_flooded(const actor_handle& receiver);
+  [[nodiscard]] bool is_flooded(const entity* running);  // null: it has to start
   [[nodiscard]] bool is_refused(entity& receiver, const shard_parcel& parcel);
   [[nodiscard]] entity* start_for(parcel_ptr& parcel);
   entity& start(const std::string& id);

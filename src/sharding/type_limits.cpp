@@ -11,6 +11,7 @@
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/messaging/limited_log.hpp"
+#include "runtime/services/node_link.hpp"
 #include "runtime/services/printable_text.hpp"
 
 namespace casty::sharding {
@@ -150,16 +151,18 @@ bool type_limits::skips(const shard_parcel& parcel) noexcept {
          check(parcel.ask(), [&] { return parcel.entity(); });
 }
 
-void type_limits::refuse(const shard_parcel& parcel, errc failure) {
+void type_limits::refuse(const shard_parcel& parcel, std::string_view reason,
+                         std::string_view effect, errc failure) {
   ++meter_->refused_asks;
-  detail::fail_with_reason(parcel.ask(), failure, "asks have waited for longer than wait_max");
-  note_overload("refuses asks, because it is too far behind", [&] { return parcel.entity(); });
+  detail::fail_with_reason(parcel.ask(), failure, reason);
+  note_overload(effect, [&] { return parcel.entity(); });
 }
 
-void type_limits::refuse_flood(const shard_parcel& parcel) {
-  ++meter_->refused_asks;
-  detail::fail_with_reason(parcel.ask(), errc::overloaded, "too many entities wait for a worker");
-  note_overload("refuses asks, because its worker is overloaded", [&] { return parcel.entity(); });
+// Requests with `exactly_once` have their own limit.
+bool type_limits::is_link_behind(const shard_header& header) const noexcept {
+  const bool applies = chosen_.wait_max != duration() && is_plain_ask(header);
+  const detail::node_link* const link = applies ? system_->node.load() : nullptr;
+  return link != nullptr && now().count() < link->behind_until_ns;
 }
 
 void type_limits::note_slow_starts(const shard_parcel& parcel, bool is_refused) {

@@ -65,10 +65,12 @@ class type_limits {
   [[nodiscard]] bool skips(const detail::ask_state* ask, const detail::cell* entity) noexcept;
   /// The same for a message whose entity has not started.
   [[nodiscard]] bool skips(const shard_parcel& parcel) noexcept;
-  /// Fails the ask of a parcel because of `wait_max`.
-  void refuse(const shard_parcel& parcel, errc failure);
-  /// The same because many entities wait, although its own may have no backlog.
-  void refuse_flood(const shard_parcel& parcel);
+  /// Fails the ask of a parcel because of `wait_max`. The caller gets `reason`, and the operator
+  /// sees `effect`, which must be a literal.
+  void refuse(const shard_parcel& parcel, std::string_view reason, std::string_view effect,
+              errc failure = errc::overloaded);
+  /// Whether a message to another node must be refused, because its reply would come too late.
+  [[nodiscard]] bool is_link_behind(const shard_header& header) const noexcept;
   /// The parcel arrives while starts have waited for a second, or for `wait_max`.
   void note_slow_starts(const shard_parcel& parcel, bool is_refused);
   /// Whether the parcel may wait. From then on it counts, until it is destroyed.

@@ -49,6 +49,37 @@ TEST_CASE("sharding/type_limits: with wait_max, most failures of an overload are
   (void)run_standing_queue(2);
 }
 
+TEST_CASE("sharding/type_limits: a sender that cannot keep up with its replies refuses asks") {
+  service s;
+  s.options.skips_late = true;
+  s.options.wait_max = 200ms;
+  (void)s.run(1, [&](cluster& c) {
+    s.offer({300, 1s, {}, 30});
+    c.run_for(2s);
+    // Refusals are longer than replies, so they fill this link.
+    c[0].set_bandwidth(150'000);
+    const duration began = c.now();
+    const tally& flood = s.offer({9000, 16s, {.work_ms = 10}, 30});
+    std::string texts;
+    c.offer_load(50, 16s, [&] {
+      s.system()
+          .ask<Call>(s.desk(std::to_string(s.last_id() % 30)), Job{})
+          .then([&](const casty::result<bool>& reply) { texts += support::error_text(reply); });
+    });
+    c.run_for(22s);
+
+    CHECK(std::ranges::count(flood.requests, errc::timeout, &request::failure) < 5000);
+    CHECK(flood.replies_per_second(began + 10s, began + 16s) > 2400);
+    CHECK(std::ranges::none_of(flood.requests, [&](const request& each) {
+      return each.failure == errc::overloaded && s.runs.contains(each.job.id);
+    }));
+    CHECK(texts.find("the sending node cannot keep up with its replies") != std::string::npos);
+    const tally& later = s.offer({300, 1s, {}, 30});
+    c.run_for(2s);
+    CHECK(later.share_of_replies({}) == 1);
+  });
+}
+
 TEST_CASE("sharding/type_limits: a blocked entity collects only wait_max of asks") {
   (void)run_blocked_handler(1);
   with_limit(&casty::sharding_options::wait_max, 500ms, "wait_max_seconds = 0.5",
