@@ -46,10 +46,8 @@ class control_parcel final : public shard_parcel {
   Message message_;
 };
 
-parcel_ptr pack(shard_host& host, shard_flush flush) {
-  const shard_header header = flush.header;
-  const std::uint64_t number = flush.number;
-  return std::make_unique<control_parcel<shard_flush>>(host, header, number, std::move(flush));
+parcel_ptr pack(shard_host& host, const shard_flush& flush) {
+  return std::make_unique<control_parcel<shard_flush>>(host, flush.header, flush.number, flush);
 }
 parcel_ptr pack(shard_host& host, shard_flushed flushed) {
   return std::make_unique<control_parcel<shard_flushed>>(host, shard_header(), 0, flushed);
