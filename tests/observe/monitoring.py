@@ -225,6 +225,8 @@ class Prometheus(ObserverTest):
         [node] = self.start_nodes(1)
         for command, text in (("load", 10), ("data", "jobs"), ("fail", "x"), ("save", "a")):
             node.run(command, text)
+        node.run("replicate-in", self.folder / "savings.db")  # only files have metrics of damage
+        self.await_text(lambda: node.request("/metrics").body, "casty_replication_damaged_copies")
         metrics = node.request("/metrics").body
         subprocess.run(["promtool", "check", "metrics"], input=metrics, text=True, check=True)
         subprocess.run(["promtool", "check", "rules", RULES], check=True)

@@ -191,6 +191,8 @@ class program {
       agents[text].tell(Call{"left"});
     } else if (command == "poison") {
       pay_broken_wallet();
+    } else if (command == "replicate-in") {
+      replicate_in(text);
     } else if (command == "subscribe") {
       const auto reader = system_.spawn(
           behaviors::receive<Break>([](const Break& /*news*/) { return behaviors::same; }));
@@ -220,6 +222,14 @@ class program {
     wallets["bob"].tell(counting::Pay{"broken", 4});
     wallets["broken"].tell(counting::Remind{"soon", 1});
     wallets["broken"].tell(counting::Remind{"again", 1});
+  }
+
+  void replicate_in(const std::string& path) {
+    const casty::journal file = casty::sqlite_journal(path);
+    const auto account = [file](const std::string& id) { return observed::account(id, file); };
+    const casty::sharding_options options{
+        .num_shards = 2, .journal = file, .replication = {.replicas = 1}};
+    (void)node_->spawn(behaviors::sharded(account, options), "savings");
   }
 
   void use_data(const std::string& name) {
