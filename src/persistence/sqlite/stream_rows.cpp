@@ -11,27 +11,20 @@ namespace casty::sqlite {
 
 namespace {
 
+using streams::read_small_number;
+using streams::read_up_to;
+
 std::string take_text(wire::byte_reader& from) {
   std::string text(from.read_count(), '\0');
   from.read(text.data(), text.size());
   return text;
 }
 
-std::uint64_t take_up_to(wire::byte_reader& from, std::uint64_t limit) {
-  const std::uint64_t number = from.read_varint();
-  if (number > limit) {
-    from.throw_bad("a number of a stream is too great");
-  }
-  return number;
-}
-std::uint32_t take_small(wire::byte_reader& from) {
-  return static_cast<std::uint32_t>(take_up_to(from, UINT32_MAX));
-}
 void put_id(wire::byte_buffer& to, std::int64_t id) {
   to.append_varint(static_cast<std::uint64_t>(id));
 }
 std::int64_t take_id(wire::byte_reader& from) {
-  return static_cast<std::int64_t>(take_up_to(from, detail::number_max));
+  return static_cast<std::int64_t>(read_up_to(from, detail::number_max));
 }
 
 void put_position(wire::byte_buffer& to, const streams::stream_position& position) {
@@ -90,7 +83,7 @@ void put_copy(wire::byte_buffer& to, const copy_row& copy) {
 }
 copy_row take_copy(wire::byte_reader& from) {
   return copy_row{take_id(from),
-                  take_small(from),
+                  read_small_number(from),
                   {take_list(from, take_position), from.read_varint(), take_position(from)},
                   from.read_varint(),
                   take_id(from)};
@@ -121,10 +114,10 @@ void put_catalog_row(wire::byte_buffer& to, const catalog_row& row) {
 }
 
 catalog_row take_catalog_row(wire::byte_reader& from) {
-  switch (take_up_to(from, std::variant_size_v<catalog_row> - 1)) {
+  switch (read_up_to(from, std::variant_size_v<catalog_row> - 1)) {
     case 0: {
       const std::string name = take_text(from);
-      const std::uint32_t version = take_small(from);
+      const std::uint32_t version = read_small_number(from);
       const std::string description = take_text(from);
       return stored_type({name, version, description});
     }
@@ -132,7 +125,7 @@ catalog_row take_catalog_row(wire::byte_reader& from) {
       return store_row{
           take_text(from),
           from.read_varint(),
-          take_small(from),
+          read_small_number(from),
           {from.read_varint(), take_list(from, take_store_id), take_list(from, take_store_id)}};
     case 2:
       return take_copy(from);
@@ -249,8 +242,8 @@ std::vector<inbox_entry> decode_inbox_row(byte_view content, streams::record_dec
   std::vector<inbox_entry> entries;
   for (wire::byte_reader from(content); from.left() != 0;) {
     streams::stream_change& change = entries.emplace_back(inbox_entry{take_id(from)}).change;
-    change.previous = take_up_to(from, detail::number_max);
-    change.end = change.previous + take_up_to(from, detail::number_max - change.previous);
+    change.previous = read_up_to(from, detail::number_max);
+    change.end = change.previous + read_up_to(from, detail::number_max - change.previous);
     change.confirmed = take_position(from);
     std::uint64_t preceding = change.previous;
     for (std::size_t left = from.read_count(); left != 0; --left) {
@@ -295,10 +288,10 @@ record_head record_head::decode(byte_view record) {
   wire::byte_reader from(record);
   record_head head;
   head.kind = static_cast<streams::record_kind>(
-      take_up_to(from, static_cast<std::uint64_t>(streams::record_kind::deletion)));
+      read_up_to(from, static_cast<std::uint64_t>(streams::record_kind::deletion)));
   head.index = from.read_varint();
   head.number = from.read_varint();
-  head.keep = take_small(from);
+  head.keep = read_small_number(from);
   const std::size_t size = from.read_count();
   head.entity = name_of_bytes(record.subspan(from.position(), size));
   from.skip(size);

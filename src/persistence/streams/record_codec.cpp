@@ -6,17 +6,17 @@
 
 namespace casty::streams {
 
-namespace {
-
-std::uint32_t read_small_number(wire::byte_reader& from) {
+std::uint64_t read_up_to(wire::byte_reader& from, std::uint64_t limit) {
   const std::uint64_t number = from.read_varint();
-  if (number > UINT32_MAX) {
-    from.throw_bad("a number of a record exceeds 32 bits");
+  if (number > limit) {
+    from.throw_bad("a number of a stream is too great");
   }
-  return static_cast<std::uint32_t>(number);
+  return number;
 }
 
-}  // namespace
+std::uint32_t read_small_number(wire::byte_reader& from) {
+  return static_cast<std::uint32_t>(read_up_to(from, UINT32_MAX));
+}
 
 bool is_possible(const stream_record& record) {
   const std::size_t values = record.values.size();

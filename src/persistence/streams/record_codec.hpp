@@ -24,6 +24,10 @@ void read_sized(wire::byte_reader& from, Bytes& bytes) {
   from.read(bytes.data(), bytes.size());
 }
 
+/// These two read a varint, and throw `casty::error` with corrupt if it is too great.
+[[nodiscard]] std::uint64_t read_up_to(wire::byte_reader& from, std::uint64_t limit);
+[[nodiscard]] std::uint32_t read_small_number(wire::byte_reader& from);
+
 /// True if the numbers of a record fit its kind. The decoder refuses other records.
 [[nodiscard]] bool is_possible(const stream_record& record);
 
