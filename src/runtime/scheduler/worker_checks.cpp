@@ -111,8 +111,8 @@ void worker::check_lap() noexcept {
 void worker::put_own_actors_first() noexcept {
   auto& lap = stats.lap;
   if (is_own_top_actor(runnable_.first())) {
-    lap.reorder_at = std::max(lap.reorder_at, now + (now - lap.reordered_at));
-  } else if (now >= lap.reorder_at) {
+    lap.next_reorder = std::max(lap.next_reorder, now + (now - lap.own_first_since));
+  } else if (now >= lap.next_reorder) {
     run_queue own;
     std::int64_t others = 0;
     runnable_.remove_if(UINT_MAX, [&](cell* actor) {

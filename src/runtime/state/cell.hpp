@@ -295,7 +295,7 @@ struct rare_data {
   bool is_unreadable = false;   // see `set_unreadable`
   bool needs_lease = false;     // see `entity_traits`
   bool has_limits = false;      // likewise
-  bool is_own = false;          // from `spawn_own`
+  bool is_own = false;          // casty has spawned it, with `spawn_own` or `spawn_internal`
   std::uint8_t failed_starts = 0;                                // in a row; only of an entity
   dead_letter_reason stop_reason = dead_letter_reason::stopped;  // for its mailbox
   std::uint32_t failures = 0;  // of all incarnations; see `post_marker`

@@ -63,9 +63,9 @@ struct worker_stats {
   struct {
     std::int64_t checked_at = 0;
     std::int64_t turns_left = 0;
-    std::int64_t reordered_at = 0;
-    std::int64_t reorder_at = 0;
-  } lap;  // see `worker::check_lap`
+    std::int64_t own_first_since = 0;  // when casty's own actors were last moved to the front
+    std::int64_t next_reorder = 0;     // not before this time
+  } lap;                               // see `worker::check_lap`
 
   // The last dead letter, so that a flood of equal ones takes no lock.
   struct {
