@@ -351,7 +351,9 @@ class node final : public detail::remote_node,
   void on_late(wire::byte_reader& reader);
   void search_late_asks_after(duration pause);
   void search_late_asks();
-  void note_failure(const pending_ask& ask, errc error);
+  // Needs the mutex.
+  [[nodiscard]] duration pause_after_search(duration began);
+  void note_slow_refusal(const pending_ask& ask, errc error);
   void send_drops();
   // Publishes a message to a remote actor as a dead letter.
   void lose_message(const actor_address& to, std::uint64_t fingerprint, dead_letter_reason reason);

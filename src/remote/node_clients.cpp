@@ -66,10 +66,10 @@ bool node::take_permits(byte_view message) {
     }
   });
   const auto fits = [this] { return request_permits_.use_count() - 1 <= requests_max_; };
-  if (const duration now = system()->now(); !fits() && now >= expires_requests_at_) {
+  if (!fits() && system()->now() >= expires_requests_at_) {
+    const duration now = system()->now();
     expired = take_expired_asks(now);
-    const duration took = std::min(system()->now() - now, request_scan_interval);
-    expires_requests_at_ = now + request_scan_interval + duration::nanoseconds(20 * took.count());
+    expires_requests_at_ = now + request_scan_interval + pause_after_search(now);
     for (pending_ask& each : expired) {
       each.permit.reset();
     }

@@ -283,7 +283,7 @@ void node::on_failed(const net::node_identity& from, wire::byte_reader& reader) 
   if (const auto ask = take_pending(pending_asks_, number, from.address);
       ask && ask->asker->ask() != nullptr) {
     detail::fail_with_reason(ask->asker->ask(), error, reason);
-    note_failure(*ask, error);
+    note_slow_refusal(*ask, error);
   }
 }
 

@@ -18,10 +18,12 @@ namespace {
 constexpr duration late_search_pause_min = duration::milliseconds(25);
 constexpr duration late_search_pause_max = duration::milliseconds(250);
 constexpr std::int64_t search_per_ask_ns = 100;  // the least; a simulated clock stands still
+constexpr duration search_time_max = duration::milliseconds(100);  // beyond it, the process stood
 constexpr std::int64_t pause_per_search = 20;
 // An ask without a timeout can stand for another one, and get its deadline later.
 constexpr duration watched_age_min = duration::seconds(60);
 constexpr duration refusal_age_max = duration::milliseconds(500);
+constexpr duration refusing_time = duration::milliseconds(100);
 constexpr std::size_t flood_asks = 10'000;
 constexpr std::size_t late_notice_bytes_max = std::size_t{64} << 10U;
 
@@ -72,24 +74,27 @@ void node::search_late_asks() {
   }
   searches_late_asks_ = youngest != duration::max();
   if (searches_late_asks_) {
-    // No reply is read during a search, and unread replies make the next one longer. So the pause
-    // follows the measured time, which is far longer with cold caches or on a shared core.
-    const std::int64_t took_ns =
-        std::max(std::min(system()->now() - now, late_search_pause_max).count(),
-                 static_cast<std::int64_t>(pending_asks_.size()) * search_per_ask_ns);
     search_late_asks_after(std::clamp(duration::nanoseconds(youngest.count() / 4),
                                       late_search_pause_min, late_search_pause_max) +
-                           duration::nanoseconds(took_ns * pause_per_search));
+                           pause_after_search(now));
   }
+}
+
+// No reply is read during a search, and unread replies make the next one longer. So the pause
+// follows the measured time, which is far longer with cold caches or on a shared core.
+duration node::pause_after_search(duration began) {
+  const std::int64_t least_ns = static_cast<std::int64_t>(pending_asks_.size()) * search_per_ask_ns;
+  const duration took = std::min(system()->now() - began, search_time_max);
+  return duration::nanoseconds(std::max(took.count(), least_ns) * pause_per_search);
 }
 
 // A shard refuses at once, so the age of a refusal is the time that asks spend in links and
 // mailboxes. These have no limit of time, and would grow until each reply comes too late. With few
 // open asks, the cause is another one, such as a move of the shard.
-void node::note_failure(const pending_ask& ask, errc error) {
-  if (const duration now = system()->now();
-      error == errc::overloaded && now - ask.asked_at > refusal_age_max && owed() >= flood_asks) {
-    behind_until_ns = (now + duration::milliseconds(100)).count();
+void node::note_slow_refusal(const pending_ask& ask, errc error) {
+  if (error == errc::overloaded && system()->now() - ask.asked_at > refusal_age_max &&
+      owed() >= flood_asks) {
+    behind_until_ns = (system()->now() + refusing_time).count();
   }
 }
 

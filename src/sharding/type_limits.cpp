@@ -162,7 +162,7 @@ void type_limits::refuse(const shard_parcel& parcel, std::string_view reason,
 bool type_limits::is_link_behind(const shard_header& header) const noexcept {
   const bool applies = chosen_.wait_max != duration() && is_plain_ask(header);
   const detail::node_link* const link = applies ? system_->node.load() : nullptr;
-  return link != nullptr && now().count() < link->behind_until_ns;
+  return link != nullptr && link->behind_until_ns != 0 && now().count() < link->behind_until_ns;
 }
 
 void type_limits::note_slow_starts(const shard_parcel& parcel, bool is_refused) {

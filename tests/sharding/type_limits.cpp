@@ -44,6 +44,11 @@ std::string refusal_of(service& s, Plan plan) {
   return support::error_text(reply);
 }
 
+bool is_refusal_of_sender(const casty::result<bool>& reply) {
+  return support::error_text(reply).find("the sending node cannot keep up with its replies") !=
+         std::string::npos;
+}
+
 TEST_CASE("sharding/type_limits: with wait_max, most failures of an overload are quick") {
   (void)run_standing_queue(1);
   (void)run_standing_queue(2);
@@ -60,11 +65,13 @@ TEST_CASE("sharding/type_limits: a sender that cannot keep up with its replies r
     c[0].set_bandwidth(150'000);
     const duration began = c.now();
     const tally& flood = s.offer({9000, 16s, {.work_ms = 10}, 30});
-    std::string texts;
+    bool has_refused = false;
     c.offer_load(50, 16s, [&] {
       s.system()
           .ask<Call>(s.desk(std::to_string(s.last_id() % 30)), Job{})
-          .then([&](const casty::result<bool>& reply) { texts += support::error_text(reply); });
+          .then([&](const casty::result<bool>& reply) {
+            has_refused |= is_refusal_of_sender(reply);
+          });
     });
     c.run_for(22s);
 
@@ -73,11 +80,50 @@ TEST_CASE("sharding/type_limits: a sender that cannot keep up with its replies r
     CHECK(std::ranges::none_of(flood.requests, [&](const request& each) {
       return each.failure == errc::overloaded && s.runs.contains(each.job.id);
     }));
-    CHECK(texts.find("the sending node cannot keep up with its replies") != std::string::npos);
+    CHECK(has_refused);
     const tally& later = s.offer({300, 1s, {}, 30});
     c.run_for(2s);
     CHECK(later.share_of_replies({}) == 1);
   });
+}
+
+TEST_CASE("sharding/type_limits: a sender that refuses asks outlives bugs, a kill and a stop") {
+  for (const bool is_killed : {true, false}) {
+    CAPTURE(is_killed);
+    service s;
+    s.options.skips_late = true;
+    s.options.wait_max = 2s;
+    (void)s.run(1, [&](cluster& c) {
+      s.offer({300, 1s, {}, 30});
+      c.run_for(2s);
+      c[0].set_bandwidth(150'000);
+      const auto break_some = [](Job& job) {
+        job.has = job.id % 5000 == 0 ? bug::throws : bug::none;
+      };
+      const tally& flood = s.offer({9000, 14s, {.work_ms = 10}, 30, 5s, false, 0, break_some});
+      bool has_refused = false;
+      c.offer_load(50, 12s, [&] {
+        s.system()
+            .ask<Call>(s.desk(std::to_string(c.below(30))), Job{})
+            .then([&](const casty::result<bool>& reply) {
+              has_refused |= is_refusal_of_sender(reply);
+            });
+      });
+      c.run_for(12s);
+      CHECK(has_refused);
+      is_killed ? c[1].kill() : c[1].stop();
+      c.run_for(40s);
+
+      CHECK(std::ranges::all_of(flood.requests,
+                                [](const request& each) { return each.ended.has_value(); }));
+      CHECK(std::ranges::none_of(flood.requests, [&](const request& each) {
+        return each.failure == errc::overloaded && s.runs.contains(each.job.id);
+      }));
+      const tally& later = s.offer({300, 1s, {}, 30});
+      c.run_for(3s);
+      CHECK(later.share_of_replies({}) == 1);
+    });
+  }
 }
 
 TEST_CASE("sharding/type_limits: a blocked entity collects only wait_max of asks") {

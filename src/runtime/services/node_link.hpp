@@ -38,7 +38,8 @@ class node_link {
   bool has_lost_copies = false;
   /// See `clustered_actor_system::started`.
   std::function<void()> program_started = [] {};
-  /// Until this time, replies reach the node more slowly than it asks. See `node::note_failure`.
+  /// Until this time, replies reach the node more slowly than it asks; 0 before its first flood.
+  /// See `node::note_slow_refusal`.
   std::atomic<std::int64_t> behind_until_ns = 0;
   /// The system that actors see; null if there is none.
   clustered_actor_system* facade = nullptr;
