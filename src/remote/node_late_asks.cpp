@@ -18,7 +18,8 @@ namespace {
 constexpr duration late_search_pause_min = duration::milliseconds(25);
 constexpr duration late_search_pause_max = duration::milliseconds(250);
 constexpr std::int64_t search_per_ask_ns = 100;  // the least; a simulated clock stands still
-constexpr duration search_time_max = duration::milliseconds(100);  // beyond it, the process stood
+// A search that seems to take longer was interrupted, for example by a suspension of the process.
+constexpr duration search_time_max = duration::milliseconds(100);
 constexpr std::int64_t pause_per_search = 20;
 // An ask without a timeout can stand for another one, and get its deadline later.
 constexpr duration watched_age_min = duration::seconds(60);

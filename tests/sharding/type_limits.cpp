@@ -88,8 +88,9 @@ TEST_CASE("sharding/type_limits: a sender that cannot keep up with its replies r
 }
 
 TEST_CASE("sharding/type_limits: a sender that refuses asks outlives bugs, a kill and a stop") {
-  for (const bool is_killed : {true, false}) {
-    CAPTURE(is_killed);
+  enum class ending : std::uint8_t { other_killed, other_stops, sender_stops };
+  for (const ending end : {ending::other_killed, ending::other_stops, ending::sender_stops}) {
+    CAPTURE(static_cast<int>(end));
     service s;
     s.options.skips_late = true;
     s.options.wait_max = 2s;
@@ -98,11 +99,13 @@ TEST_CASE("sharding/type_limits: a sender that refuses asks outlives bugs, a kil
       c.run_for(2s);
       c[0].set_bandwidth(150'000);
       const auto break_some = [](Job& job) {
-        job.has = job.id % 5000 == 0 ? bug::throws : bug::none;
+        job.has = job.id % 1000 == 0 ? bug::throws : bug::none;
       };
-      const tally& flood = s.offer({9000, 14s, {.work_ms = 10}, 30, 5s, false, 0, break_some});
+      // A node that has stopped cannot ask any more.
+      const duration lasts = end == ending::sender_stops ? 11'990ms : 14'000ms;
+      const tally& flood = s.offer({9000, lasts, {.work_ms = 10}, 30, 5s, false, 0, break_some});
       bool has_refused = false;
-      c.offer_load(50, 12s, [&] {
+      c.offer_load(50, 11s, [&] {
         s.system()
             .ask<Call>(s.desk(std::to_string(c.below(30))), Job{})
             .then([&](const casty::result<bool>& reply) {
@@ -111,11 +114,17 @@ TEST_CASE("sharding/type_limits: a sender that refuses asks outlives bugs, a kil
       });
       c.run_for(12s);
       CHECK(has_refused);
-      is_killed ? c[1].kill() : c[1].stop();
+      CHECK(std::ranges::any_of(flood.requests, [](const request& each) { return !each.ended; }));
+      simulation::node& ended = c[end == ending::sender_stops ? 0 : 1];
+      end == ending::other_killed ? ended.kill() : ended.stop();
       c.run_for(40s);
+      s.caller = 2;
 
       CHECK(std::ranges::all_of(flood.requests,
                                 [](const request& each) { return each.ended.has_value(); }));
+      CHECK(std::ranges::any_of(flood.requests, [&](const request& each) {
+        return each.job.has == bug::throws && s.runs.contains(each.job.id);
+      }));
       CHECK(std::ranges::none_of(flood.requests, [&](const request& each) {
         return each.failure == errc::overloaded && s.runs.contains(each.job.id);
       }));

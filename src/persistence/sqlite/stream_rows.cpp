@@ -15,8 +15,8 @@ using streams::read_small_number;
 using streams::read_up_to;
 
 std::string take_text(wire::byte_reader& from) {
-  std::string text(from.read_count(), '\0');
-  from.read(text.data(), text.size());
+  std::string text;
+  streams::read_sized(from, text);
   return text;
 }
 
