@@ -35,7 +35,7 @@ library_packages=(g++ meson ninja-build pkg-config "$boost_package" libcereal-de
   libcli11-dev libspdlog-dev libsqlite3-dev libssl-dev libtomlplusplus-dev)
 demo_packages=("${library_packages[@]}" libpq-dev libutf8proc-dev)
 # Meson needs cmake to find doctest and rapidcheck, which have no pkg-config files.
-test_packages=("${demo_packages[@]}" cmake doctest-dev etcd-server iproute2 librapidcheck-dev
+test_packages=("${demo_packages[@]}" cmake curl doctest-dev etcd-server iproute2 librapidcheck-dev
   libbenchmark-dev nftables openssl pgbouncer postgresql python3-yaml)
 lint_packages=(clang-19 clang-22 clang-format-19 clang-tidy-22 flake8 git mypy shellcheck)
 
