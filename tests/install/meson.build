@@ -20,7 +20,8 @@ foreach way, suite : ways
     depends: [installed_targets, casty_tool],
     suite: suite,
     is_parallel: way != 'tutorial',
-    timeout: 1800,
+    # `subproject` compiles each source alone.
+    timeout: way == 'subproject' ? 5400 : 1800,
   )
 endforeach
 
