@@ -197,7 +197,8 @@ def threads(session: Session) -> Values:
 def starts(session: Session) -> Values:
     """A sample of the entities shares few pages, like the starts in a large file."""
     store = Service(session.servers(), session.options.build, Setup())
-    keys, sample = session.sized(5000), session.sized(500)
+    keys = session.sized(5000)
+    sample = keys // 10
     store.fill(keys, HISTORY_EVENTS * keys)
     measured: Measured = {}
     for name in ("first", "second"):
