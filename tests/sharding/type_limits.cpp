@@ -115,10 +115,13 @@ TEST_CASE("sharding/type_limits: a sender that refuses asks outlives bugs, a kil
       c.run_for(12s);
       CHECK(has_refused);
       CHECK(std::ranges::any_of(flood.requests, [](const request& each) { return !each.ended; }));
-      simulation::node& ended = c[end == ending::sender_stops ? 0 : 1];
-      end == ending::other_killed ? ended.kill() : ended.stop();
+      if (end == ending::sender_stops) {
+        c[0].stop();
+        s.caller = 2;
+      } else {
+        end == ending::other_killed ? c[1].kill() : c[1].stop();
+      }
       c.run_for(40s);
-      s.caller = 2;
 
       CHECK(std::ranges::all_of(flood.requests,
                                 [](const request& each) { return each.ended.has_value(); }));
