@@ -88,8 +88,8 @@ struct sharding_options {
   /// Entities skip asks whose callers have timed out. For a while after that, they also skip asks
   /// that have used half of their timeout. These fail with timeout. Tells are never skipped.
   bool skips_late = false;
-  /// New asks fail at once with `errc::overloaded` while the oldest ask of their entity has waited
-  /// for longer. Also, `exactly_once` obeys the capacity of the mailbox. 0: asks wait.
+  /// New asks fail at once with `errc::overloaded` while their entity is this far behind, or its
+  /// worker or their node is overloaded. `exactly_once` obeys the mailbox's capacity. 0: asks wait.
   duration wait_max = {};
   /// The most entities on this node that begin their due reminders at the same time. After 5 s, an
   /// entity does not count any more. 0: 64 for each shard.
