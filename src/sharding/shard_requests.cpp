@@ -42,13 +42,10 @@ shard_requests::~shard_requests() {
 }
 
 void shard_requests::start(std::unique_ptr<repeated_request> request, std::uint64_t epoch) {
-  if (waiting_.size() >= waiting_max) {
-    request->fail(errc::mailbox_full);
-    return;
-  }
   const std::uint32_t ticks = ticks_until(request->deadline);
-  if (request->avoids_backlog && has_stood_for(ticks / 5)) {
-    request->fail(errc::overloaded);
+  const bool is_full = waiting_.size() >= waiting_max;
+  if (is_full || (request->avoids_backlog && has_stood_for(ticks / 5))) {
+    request->fail(is_full ? errc::mailbox_full : errc::overloaded);
     return;
   }
   waiting_.push_back({.request = std::move(request), .ticks_left = ticks});
@@ -100,6 +97,7 @@ void shard_requests::begin_waiting(std::uint64_t epoch) {
     }
     const auto begun = open_.emplace(last_number_, std::move(waiting_.front())).first;
     waiting_.pop_front();
+    by_entity_.emplace(begun->second.request->entity(), begun->first);
     send(begun->first, begun->second, epoch);
   }
 }
@@ -118,10 +116,8 @@ bool shard_requests::is_skipped(const open_request& waiting) const noexcept {
 }
 
 void shard_requests::send(std::uint64_t number, open_request& sent, std::uint64_t epoch) {
-  const auto oldest = std::ranges::find_if(open_, [&](const auto& each) {
-    return each.second.request->entity() == sent.request->entity();
-  });
-  const std::uint64_t older = std::min<std::uint64_t>(number - oldest->first, UINT32_MAX);
+  const std::uint64_t oldest = by_entity_.lower_bound({sent.request->entity(), 0})->second;
+  const std::uint64_t older = std::min<std::uint64_t>(number - oldest, UINT32_MAX);
   parcel_ptr attempt = sent.request->attempt(
       host_.self(), {.request = number,
                      .older = static_cast<std::uint32_t>(older),
@@ -141,6 +137,7 @@ void shard_requests::send(std::uint64_t number, open_request& sent, std::uint64_
 // If the shard table of this node lacks the raised epoch, the next tick tries again.
 void shard_requests::refused(std::uint64_t number, errc failure, std::uint64_t epoch) {
   auto ended = open_.extract(number);
+  by_entity_.erase({ended.mapped().request->entity(), number});
   if (ended.mapped().failures != 0 && failure == detail::number_refused) {
     ended.mapped().request->fail(errc::unavailable);
     return;
@@ -175,6 +172,7 @@ void shard_requests::ended(std::uint64_t number, errc failure, const detail::ask
                         (failure == errc::overloaded && open.failures == 0);
   if (is_final) {
     ticks_without_end_ = 0;
+    by_entity_.erase({open.request->entity(), number});
     if (failure != errc{}) {
       open.request->fail(failure);
     }
@@ -204,6 +202,7 @@ void shard_requests::tick(std::uint64_t epoch) {
     ticks_of_skipping_ = ticks_until(missed_deadline_);
   }
   std::erase_if(refused_, [](const auto& each) { return each.second.ticks_left == 0; });
+  std::erase_if(by_entity_, [&](const auto& key) { return open_.at(key.second).ticks_left == 0; });
   std::erase_if(open_, [](const auto& each) { return each.second.ticks_left == 0; });
   std::erase_if(waiting_, [](const open_request& each) { return each.ticks_left == 0; });
   for (auto& [number, each] : open_) {
@@ -233,6 +232,7 @@ void shard_requests::tick(std::uint64_t epoch) {
 }
 
 void shard_requests::end_session() {
+  by_entity_.clear();
   for (auto& [number, each] : std::exchange(open_, {})) {
     each.request->fail(errc::unavailable);
   }

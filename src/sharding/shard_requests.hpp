@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "casty/core/duration.hpp"
@@ -73,6 +74,8 @@ class shard_requests {
   std::map<std::uint64_t, open_request> open_;     // by number
   std::deque<open_request> waiting_;               // without a number
   std::map<std::uint64_t, open_request> refused_;  // by their former number
+  // The entities and numbers of `open_`. Each attempt names the oldest open request to its entity.
+  std::set<std::pair<std::string, std::uint64_t>> by_entity_;
   std::uint64_t last_number_ = 0;
   // A request has reached this deadline before its first attempt, so late ones are not sent.
   duration missed_deadline_;
