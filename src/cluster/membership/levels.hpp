@@ -30,7 +30,7 @@ using protocol_level = std::uint16_t;
 inline constexpr protocol_level first_level = 4;
 
 /// The level of this release.
-inline constexpr protocol_level current_level = 8;
+inline constexpr protocol_level current_level = 9;
 
 /// The changes up to this level wait for their members, so a lower limit would give no error.
 inline constexpr protocol_level lowest_level_max = 6;
@@ -121,8 +121,8 @@ struct published_level {
       return "level " + std::to_string(needed) + ", but level_max is " +
              std::to_string(*level_max) + " on " + address + "; raise or remove it on all members";
     }
-    return std::string(needed <= 7 ? "casty 0.4" : "casty 0.5") + " on all members; update " +
-           address;
+    const std::string release = needed <= 7 ? "0.4" : needed == 8 ? "0.5" : "0.6";
+    return "casty " + release + " on all members; update " + address;
   }
 };
 
